@@ -29,9 +29,10 @@ static void keep_busiest(struct experiment_link *busiest, double bytes, uint64_t
     int64_t us = bps == 0 ? 0 : llround(1e6 * bytes / (double)bps);
     va_list ap;
 
-    if (us <= busiest->us)
+    if (us <= busiest->duration_us)
         return;
-    *busiest = (struct experiment_link){.bytes = (uint64_t)llround(bytes), .bps = bps, .us = us};
+    *busiest =
+        (struct experiment_link){.bytes = (uint64_t)llround(bytes), .bps = bps, .duration_us = us};
     va_start(ap, name);
     vsnprintf(busiest->name, sizeof(busiest->name), name, ap);
     va_end(ap);
@@ -71,7 +72,7 @@ static double carried(const struct experiment_peer *p, size_t holder)
     double bytes = 0;
 
     for (size_t k = 0; k < p->count; k++) {
-        if (p->files[k].holder == holder && p->files[k].is_carried)
+        if (p->files[k].holder == holder && p->files[k].is_relayed)
             bytes += (double)p->files[k].wire_bytes;
     }
     return bytes;
@@ -91,7 +92,7 @@ static struct experiment_link busiest_in_round(const struct experiment *e,
 
         double bytes = received(&run->peer[i], get.from);
         double through = with_tunnels ? carried(&run->peer[i], get.from) : 0;
-        size_t from = experiment_computer_of(e, get.from), to = experiment_computer_of(e, i);
+        size_t from = experiment_peer_computer(e, get.from), to = experiment_peer_computer(e, i);
 
         l.peer_up[get.from] += bytes;
         l.up[from] += from == to ? through : bytes;
@@ -150,7 +151,7 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
 
     for (size_t i = 1; i < e->peers; i++) {
         double bytes = received(&run->peer[i], TASK_PLAN_ANYONE);
-        size_t c = experiment_computer_of(e, i);
+        size_t c = experiment_peer_computer(e, i);
 
         add_need(&all, bytes, all_wire);
         if (c != 0) {
@@ -182,10 +183,10 @@ static int64_t add_rounds(const struct experiment *e, struct experiment_run *run
 
     for (size_t round = 0; round < run->rounds; round++) {
         if (run->task == EXPERIMENT_SWARM)
-            run->busiest[round] = busiest_in_swarm(e, run, all_bytes, with_tunnels);
+            run->bottlenecks[round] = busiest_in_swarm(e, run, all_bytes, with_tunnels);
         else
-            run->busiest[round] = busiest_in_round(e, run, round, with_tunnels);
-        us += run->busiest[round].us;
+            run->bottlenecks[round] = busiest_in_round(e, run, round, with_tunnels);
+        us += run->bottlenecks[round].duration_us;
     }
     return us;
 }
@@ -196,9 +197,9 @@ void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t 
 
     const int64_t direct_us = add_rounds(e, run, all_bytes, false);
 
-    run->bound_us = add_rounds(e, run, all_bytes, true);
+    run->lower_bound_us = add_rounds(e, run, all_bytes, true);
     /* The run is unfair if tunnels raise its bound by more than 2%. */
-    run->is_unfair = run->bound_us > direct_us + direct_us / 50;
+    run->is_tunnel_limited = run->lower_bound_us > direct_us + direct_us / 50;
 }
 
 /* Computes the bound of an imaginary run, in which each peer's share of the documents is one file. */
@@ -243,7 +244,7 @@ static bool is_held_up_by_channel(const struct experiment *e, const struct exper
 
     const double us = (double)experiment_run_us(run);
     const double central_us = (double)experiment_run_us(e->runs[EXPERIMENT_CENTRALISED]);
-    const bool is_slow = us > 0.9 * central_us && us > 1.5 * (double)run->bound_us;
+    const bool is_slow = us > 0.9 * central_us && us > 1.5 * (double)run->lower_bound_us;
     /* What guests send each other crosses the channel twice. */
     const double channel_us = 2e6 * bytes / (double)e->computer[0].up_bps;
 
@@ -254,7 +255,8 @@ bool bound_suggests_channel(const struct experiment *e)
 {
     const struct experiment_run *central = e->runs[EXPERIMENT_CENTRALISED];
 
-    if (e->computers < 3 || central == NULL || experiment_run_us(central) > 2 * central->bound_us)
+    if (e->computers < 3 || central == NULL ||
+        experiment_run_us(central) > 2 * central->lower_bound_us)
         return false;
     return is_held_up_by_channel(e, e->runs[EXPERIMENT_BEST]) ||
            is_held_up_by_channel(e, e->runs[EXPERIMENT_SWARM]);

@@ -268,7 +268,7 @@ enum di_err experiment_execute(struct experiment_runner *lab, struct experiment 
     }
     if (err == DI_OK)
         err = run_all(lab, why);
-    out->lost = lab->culprit;
+    out->lost_computer = lab->culprit;
     if (err == DI_CANCELLED)
         snprintf(out->failure, sizeof(out->failure), "it was interrupted by the user");
     else if (err != DI_OK)
@@ -278,7 +278,7 @@ enum di_err experiment_execute(struct experiment_runner *lab, struct experiment 
     if (err == DI_OK && bound_suggests_channel(out))
         out->shares_channel = links_share_channel(lab);
     forecast_repeats(&lab->cfg, &lab->docs, may_resize(lab), out);
-    leader_server_end(lab->leader_server, out->lost, why);
+    leader_server_end(lab->leader_server, out->lost_computer, why);
     return err;
 }
 
@@ -362,9 +362,9 @@ enum di_err experiment_make_fair(struct experiment_runner *lab, const struct exp
                                  char why[DI_LONG_WHY_SIZE])
 {
     lab->up_bps = experiment_fair_up_bps(e);
-    if (e->fair.size_bytes == 0)
+    if (e->fair_repeat.size_bytes == 0)
         return DI_OK;
-    lab->cfg.size_bytes = e->fair.size_bytes;
+    lab->cfg.size_bytes = e->fair_repeat.size_bytes;
     return documents_regenerate(&lab->docs, &lab->cfg, why);
 }
 

@@ -51,9 +51,9 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
 {
     struct experiment next = *e;
 
-    if (e->lost != 0) {
+    if (e->lost_computer != 0) {
         next.computers--;
-        for (size_t c = e->lost; c < next.computers; c++)
+        for (size_t c = e->lost_computer; c < next.computers; c++)
             next.computer[c] = e->computer[c + 1];
         /* On a single computer the peers may compress, so there is no forecast. */
         if (next.computers > 1)
@@ -63,6 +63,6 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
     if (next.up_bps == 0)
         return;
     if (may_resize && forecast_us(cfg, docs, &next) > FAIR_MOST_US)
-        e->fair.size_bytes = fitting_size(cfg, docs, &next);
-    e->fair.least_us = add_bounds(cfg, docs, &next, e->fair.size_bytes);
+        e->fair_repeat.size_bytes = fitting_size(cfg, docs, &next);
+    e->fair_repeat.min_duration_us = add_bounds(cfg, docs, &next, e->fair_repeat.size_bytes);
 }

@@ -82,7 +82,7 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
         return DI_MISMATCH;
     }
     if (ev.kind == EXPERIMENT_EV_DONE) {
-        v->progress.peer[peer].done++;
+        v->progress.peer[peer].done_count++;
         v->progress.peer[peer].bytes += ev.bytes;
     }
     return DI_OK;
@@ -133,7 +133,7 @@ static enum di_err prepare_peer(struct visit *v, uint64_t peer)
     struct task_plan_share share =
         task_plan_share(s->task, (size_t)peer, s->peers, v->docs.group_size);
 
-    v->progress.peer[peer].downloads = true;
+    v->progress.peer[peer].is_downloader = true;
     for (size_t i = share.first; i < share.first + share.count && err == DI_OK; i++) {
         struct buf text;
 

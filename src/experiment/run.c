@@ -164,9 +164,9 @@ static int by_arrival(const void *a, const void *b)
 {
     const struct experiment_file *x = a, *y = b;
 
-    if (x->at_us == y->at_us)
+    if (x->verified_us == y->verified_us)
         return 0;
-    return x->at_us < y->at_us ? -1 : 1;
+    return x->verified_us < y->verified_us ? -1 : 1;
 }
 
 /*
@@ -186,7 +186,7 @@ static void settle_times(struct run *r)
             struct experiment_file *f = &peer->files[k];
 
             /* Events are written a little late, so the arrival is capped at the time of publication. */
-            f->at_us = DI_MIN(f->at_us, f->published_us) + offset;
+            f->verified_us = DI_MIN(f->verified_us, f->published_us) + offset;
             f->published_us += offset;
         }
         qsort(peer->files, peer->count, sizeof(*peer->files), by_arrival);
@@ -283,7 +283,7 @@ static void name_child(struct run *r, size_t i)
     const struct experiment *e = r->lab->out;
     struct child_state *t = &r->told[i];
 
-    t->computer = i == RS ? 0 : experiment_computer_of(e, i);
+    t->computer = i == RS ? 0 : experiment_peer_computer(e, i);
     if (i == RS)
         snprintf(t->name, sizeof(t->name), "the registration server");
     else if (e->computers == 0)
@@ -308,7 +308,7 @@ enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
     r->progress = (struct experiment_progress){.task = task,
                                                .run = lab->run,
                                                .runs = lab->runs,
-                                               .least_us = lab->least_us,
+                                               .min_duration_us = lab->least_us,
                                                .peers = lab->cfg.peers,
                                                .files = lab->cfg.files,
                                                .up_bps = lab->up_bps};
@@ -322,7 +322,7 @@ enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
     for (size_t i = 0; i < lab->cfg.peers && err == DI_OK; i++) {
         if (lab->out->computers > 0)
             r->progress.peer[i].computer = lab->out->computer[r->told[i].computer].name;
-        r->progress.peer[i].downloads = task_plan_downloads(task, i);
+        r->progress.peer[i].is_downloader = task_plan_downloads(task, i);
         r->told[i].start_t_us = calloc(lab->docs.count, sizeof(*r->told[i].start_t_us));
         out->peer[i].files = calloc(lab->cfg.files, sizeof(*out->peer[i].files));
         if (r->told[i].start_t_us == NULL || out->peer[i].files == NULL)

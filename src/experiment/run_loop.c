@@ -202,8 +202,8 @@ static void on_neighbour(struct run *r, size_t i, const struct experiment_neighb
         if (r->awaited == EXPERIMENT_EV_PEERS)
             r->told[i].missed &= ~bit_of(k);
         if (n->is_tunnelled && holder != 0) {
-            computers[holder].is_carried = true;
-            r->progress.peer[k].is_carried = true;
+            computers[holder].is_relayed = true;
+            r->progress.peer[k].is_relayed = true;
             r->out->tunnelled[asker] |= UINT64_C(1) << holder;
         }
     }
@@ -306,20 +306,20 @@ static enum di_err on_done(struct run *r, size_t i, const struct experiment_even
     peer->files[peer->count++] =
         (struct experiment_file){.rfc = ev->rfc,
                                  .holder = (uint32_t)holder,
-                                 .is_carried = is_carried,
+                                 .is_relayed = is_carried,
                                  .bytes = ev->bytes,
                                  .wire_bytes = ev->wire_bytes,
-                                 .us = ev->us,
-                                 .own_us = ev->own_us,
-                                 .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
+                                 .duration_us = ev->us,
+                                 .individual_us = ev->own_us,
+                                 .verified_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
                                  .published_us = ev->t_us};
     if (is_carried)
-        r->lab->out->computer[r->told[holder].computer].is_carried = true;
+        r->lab->out->computer[r->told[holder].computer].is_relayed = true;
     r->told[i].failed_us = 0;
     r->told[i].missed &= ~bit_of(holder);
-    r->progress.peer[i].done = peer->count;
+    r->progress.peer[i].done_count = peer->count;
     r->progress.peer[i].bytes += ev->bytes;
-    r->progress.peer[holder].sent += ev->bytes;
+    r->progress.peer[holder].sent_bytes += ev->bytes;
     return DI_OK;
 }
 

@@ -278,9 +278,9 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     read_counters(rs, s);
     s->refused = STATS_GET(&rs->stats, connections_refused_total);
     s->load = stats_load(&rs->stats);
-    s->polls = rs->tracer.poll_count;
+    s->poll_count = rs->tracer.poll_count;
     s->addr = *server_addr(rs->service.server);
-    net_keys_newest(s->key);
+    net_keys_newest(s->key_name);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;

@@ -47,7 +47,7 @@ void compare_frozen(void (*run)(void))
 bool compare_is_value(const struct rows_type *type, size_t at)
 {
     for (size_t i = 0; i < type->text_count; i++)
-        if (at >= type->text_at[i] && at < type->text_at[i] + sizeof(void *))
+        if (at >= type->text_offsets[i] && at < type->text_offsets[i] + sizeof(void *))
             return false;
     RETURN_IF_TYPE(snap_peer)
     RETURN_IF_TYPE(snap_rfc)

@@ -50,7 +50,7 @@ static void forget_rows(struct peer_view *v)
         struct snap_transfer *t = must(rows_edit(&c->transfers, i));
 
         if (t->state == SNAP_TRANSFER_QUEUED)
-            t->holders = UINT32_MAX; /* so the row is written again */
+            t->holder_count = UINT32_MAX; /* so the row is written again */
     }
     v->transfers_are_stale = true;
     peer_view_choose(v, chosen);
@@ -84,25 +84,25 @@ static void compare_totals(const struct snap_content *c)
     for (size_t i = 0; i < c->transfers.count; i++) {
         const struct snap_transfer *t = rows_at(&c->transfers, i);
 
-        if (snap_transfer_is_coming(t))
+        if (snap_transfer_is_receiving(t))
             active++;
-        if (t->state == SNAP_TRANSFER_FAILED && !t->cancelled)
+        if (t->state == SNAP_TRANSFER_FAILED && !t->is_cancelled)
             failed++;
         if (t->state != SNAP_TRANSFER_DONE)
             continue;
         done++;
         if (t->end_us < c->peer.run_start_us)
             continue;
-        bytes += (int64_t)t->have_bytes;
+        bytes += (int64_t)t->received_bytes;
         wire_bytes += (int64_t)t->wire_bytes;
-        sum_us += t->took_us;
+        sum_us += t->elapsed_us;
     }
     EXPECT(seeded_same_number("active", (int64_t)c->peer.active, active));
     EXPECT(seeded_same_number("done", (int64_t)c->peer.done, done));
     EXPECT(seeded_same_number("failed", (int64_t)c->peer.failed, failed));
     EXPECT(seeded_same_number("bytes", (int64_t)c->peer.bytes, bytes));
     EXPECT(seeded_same_number("wire_bytes", (int64_t)c->peer.wire_bytes, wire_bytes));
-    EXPECT(seeded_same_number("sum_us", c->peer.sum_us, sum_us));
+    EXPECT(seeded_same_number("sum_us", c->peer.individual_sum_us, sum_us));
 }
 
 static void compare_views(void)
@@ -133,7 +133,7 @@ static void outdate_each_field(struct rows *rows)
 
         if (at >= type->size) {
             shared_text_unref(row_text(type, bytes, at - type->size));
-            row_put_text(type, bytes, at - type->size, shared_text_new(SLICE("outdated")));
+            row_set_text(type, bytes, at - type->size, shared_text_new(SLICE("outdated")));
         } else if (compare_is_value(type, at)) {
             bytes[at] ^= 1;
         }

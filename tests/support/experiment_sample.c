@@ -64,10 +64,11 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
                 f->holder = (uint32_t)holder_of(t, i, k, peers, each, &p);
                 f->bytes = 5000 + prng_below(&p, 200000);
                 f->wire_bytes = f->bytes / 4;
-                f->us = (int64_t)((200 + f->bytes / 20) * slowness[t] / 10 + prng_below(&p, 3000));
-                f->own_us = t == EXPERIMENT_SWARM ? f->us / 2 : f->us;
-                clock += t == EXPERIMENT_SWARM ? f->us / 4 : f->us;
-                f->at_us = clock;
+                f->duration_us =
+                    (int64_t)((200 + f->bytes / 20) * slowness[t] / 10 + prng_below(&p, 3000));
+                f->individual_us = t == EXPERIMENT_SWARM ? f->duration_us / 2 : f->duration_us;
+                clock += t == EXPERIMENT_SWARM ? f->duration_us / 4 : f->duration_us;
+                f->verified_us = clock;
                 f->published_us = clock + 1000;
             }
             peer->elapsed_us = clock + 1000;

@@ -52,13 +52,13 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
 
     *p = (struct snap_peer){
         .peer = id,
-        .documents = id == 7    ? 60
-                     : id == 21 ? 0
-                                : 12,
+        .document_count = id == 7    ? 60
+                          : id == 21 ? 0
+                                     : 12,
         .registrations = id % 5 + 1,
         .last_registered_s = WALL_S - 31 * (int64_t)id,
-        .asked = id != 21,
-        .failed = id == 12,
+        .was_queried = id != 21,
+        .has_failed = id == 12,
         .addr = addr_ipv4(192, 168, 1, (uint8_t)(40 + id), (uint16_t)(40000 + id)),
         .name = name_of(id),
         .reachable = id == 15 ? SNAP_REACHABLE_NO : SNAP_REACHABLE_YES,
@@ -81,8 +81,8 @@ static void add_rfc(struct snap_board *b, uint32_t i, bool bad, bool is_large)
                  : i < 49 ? SNAP_RFC_WANTED
                           : SNAP_RFC_KNOWN,
         .size_bytes = 20000 + 1713 * i,
-        .holders = two ? 2 : 1,
-        .holder = {7, two ? 9 : 0},
+        .holder_count = two ? 2 : 1,
+        .holder_ids = {7, two ? 9 : 0},
         .title = text(bad ? hostile[i % 8] : titles[i % 8]),
     };
     if (is_large && i >= 57)
@@ -98,13 +98,13 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
 
     *t = (struct snap_transfer){
         .rfc = 8586 + i,
-        .from = i % 3 == 1 ? 9 : 7,
+        .from_peer = i % 3 == 1 ? 9 : 7,
         .addr = addr_ipv4(192, 168, 1, i % 3 == 1 ? 49 : 47, i % 3 == 1 ? 40009 : 40007),
         .title = text(bad ? hostile[i % 8] : titles[i % 8]),
         .name = name_of(i % 3 == 1 ? 9 : 7),
         .state = SNAP_TRANSFER_DONE,
         .size_bytes = size,
-        .have_bytes = size,
+        .received_bytes = size,
         .wire_bytes = size * 10 / 36,
         .start_us = begin + i * 30000,
         .bps = 20 * size,
@@ -115,20 +115,20 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
                    : i < 49 ? SNAP_TRANSFER_ACTIVE
                    : i < 52 ? SNAP_TRANSFER_QUEUED
                             : SNAP_TRANSFER_FAILED;
-        t->have_bytes = i < 48 ? size * (i - 40) / 10 + more : 0;
-        t->wire_bytes = t->have_bytes * 10 / 36;
+        t->received_bytes = i < 48 ? size * (i - 40) / 10 + more : 0;
+        t->wire_bytes = t->received_bytes * 10 / 36;
         t->bps = t->wire_bytes;
-        t->is_behind = i == 48;
-        t->place = i;
+        t->is_awaiting_turn = i == 48;
+        t->queue_position = i;
         t->wait = i == 49 ? SNAP_WAIT_SILENT : i == 50 ? SNAP_WAIT_BUSY : SNAP_WAIT_TURN;
-        t->silent_us = now_us - 12 * CLOCK_US_PER_S;
+        t->silent_since_us = now_us - 12 * CLOCK_US_PER_S;
         t->start_us = i < 49 || i >= 52 ? now_us - 1000000 + 10000 * i : 0;
         t->end_us = i >= 52 ? t->start_us + 3000 : 0;
-        t->why = i >= 52 ? text("connection refused") : NULL;
-        t->word = i >= 52 ? text("refused") : NULL;
+        t->failure_text = i >= 52 ? text("connection refused") : NULL;
+        t->failure_keyword = i >= 52 ? text("refused") : NULL;
     }
-    if (t->start_us != 0 && !t->is_behind)
-        t->took_us = (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
+    if (t->start_us != 0 && !t->is_awaiting_turn)
+        t->elapsed_us = (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
 }
 
 static void add_upload(struct snap_board *b, uint32_t i)
@@ -142,11 +142,11 @@ static void add_upload(struct snap_board *b, uint32_t i)
         .name = name_of(ids[i]),
         .rfc = 8590 + i,
         .title = text(titles[(4 + i) % 8]),
-        .documents = 12 - i,
+        .document_count = 12 - i,
         .bytes = 420000 / (i + 1),
         .bps = i == 1 ? 0 : 72000 / (i + 1),
         .start_us = MODEL_NOW_US - 9 * CLOCK_US_PER_S,
-        .moved_us = MODEL_NOW_US - CLOCK_US_PER_S,
+        .last_sent_us = MODEL_NOW_US - CLOCK_US_PER_S,
     };
     if (ids[i] == 0)
         u->addr.port = 0; /* a browser */
@@ -164,8 +164,8 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         .peer = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
         .addr = addr_ipv4(192, 168, 1, 31, 40117),
         .rs = addr_ipv4(192, 168, 1, 20, 65423),
-        .registered = scene != SCENE_EMPTY && !only_downloads,
-        .only_downloads = only_downloads,
+        .is_registered = scene != SCENE_EMPTY && !only_downloads,
+        .is_download_only = only_downloads,
         .reachable = SNAP_REACHABLE_YES,
         .expires_us = now_us + 7188 * CLOCK_US_PER_S,
         .load = {.workers = 4, .downloaders = 16, .up_limit_bps = 100000},
@@ -181,13 +181,14 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     for (uint32_t i = 0; i < 3 && scene != SCENE_IDLE; i++)
         add_upload(b, i);
     for (int i = 0; i < 90; i++) {
-        snap_history_push(&s->down, (i * 37 % 100) * 31000);
-        snap_history_push(&s->up, scene == SCENE_IDLE && i == 89 ? 0 : (i * 17 % 60) * 9000);
+        snap_history_push(&s->down_history, (i * 37 % 100) * 31000);
+        snap_history_push(&s->up_history,
+                          scene == SCENE_IDLE && i == 89 ? 0 : (i * 17 % 60) * 9000);
     }
-    s->sending = scene != SCENE_IDLE;
+    s->is_sending = scene != SCENE_IDLE;
     s->load.connections = 5;
-    s->load.workers_busy = s->sending ? 2 : 0;
-    s->load.up_bps = s->sending ? 96000 : 0;
+    s->load.workers_busy = s->is_sending ? 2 : 0;
+    s->load.up_bps = s->is_sending ? 96000 : 0;
     s->load.downloaders_busy = done ? 0 : 2;
     s->load.down_bps = done ? 0 : 164000;
     s->known = 60;
@@ -198,7 +199,7 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     s->failed = done ? 0 : 2;
     s->run_start_us = MODEL_NOW_US - (done ? 62 : 2) * CLOCK_US_PER_S;
     s->run_end_us = done ? MODEL_NOW_US - 60 * CLOCK_US_PER_S : 0;
-    s->sum_us = 1148000;
+    s->individual_sum_us = 1148000;
     s->bytes = 2700000;
     s->run_done = done ? 54 : 41;
     s->run_failed = done ? 0 : 2;
@@ -225,7 +226,8 @@ static void pause_downloads(struct snap_content *c)
 
         if (t->state < SNAP_TRANSFER_FAILED) {
             t->state = SNAP_TRANSFER_QUEUED;
-            t->place = (uint32_t)(c->transfers.count - i); /* those with bytes are the last ones */
+            t->queue_position =
+                (uint32_t)(c->transfers.count - i); /* those with bytes are the last ones */
         }
     }
     c->peer.load.paused = 1;
@@ -236,7 +238,7 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
 {
     struct snap_peer_status *s = &c->peer;
 
-    s->from_outside = scene == SCENE_OUTSIDE;
+    s->is_remote_view = scene == SCENE_OUTSIDE;
     if (scene == SCENE_PAUSED) {
         pause_downloads(c);
     } else if (scene == SCENE_CANCELLED) {
@@ -248,10 +250,10 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
         s->run_cancelled = 27;
         s->run_start_us = s->run_end_us - 63 * CLOCK_US_PER_S;
     } else if (scene == SCENE_HOLDER_BACK) {
-        ((struct snap_peer *)rows_edit(&c->peers, 0))->failed = true;
+        ((struct snap_peer *)rows_edit(&c->peers, 0))->has_failed = true;
     } else if (scene == SCENE_EXPIRED) {
-        s->registered = false;
-        s->has_expired = s->rs_silent = true;
+        s->is_registered = false;
+        s->has_expired = s->is_rs_silent = true;
         s->rs_error = text("192.168.1.20:65423: connection refused");
         s->rs_hint = text("run `p2pdi rs` on that host, or choose another server with --rs");
     }
@@ -307,7 +309,7 @@ static void fill_rs(struct snap_board *b, uint32_t count)
         .known = count,
         .requests = {412, 6120, 3011, 77, 12, 0},
         .errors = 9,
-        .polls = 2900,
+        .poll_count = 2900,
         .load = {.connections = 31, .workers = 4, .workers_busy = 1, .up_bps = 2400},
         .store_bytes = 1234567,
         .store = text("/var/lib/p2pdi/rs.db"),
@@ -328,7 +330,7 @@ static void fill_demo(struct snap_board *b, bool over)
     struct snap_demo *d = &b->content.demo;
 
     *d = (struct snap_demo){
-        .running = !over,
+        .is_running = !over,
         .task = EXPERIMENT_BEST,
         .run = 2,
         .runs = 3,
@@ -337,25 +339,25 @@ static void fill_demo(struct snap_board *b, bool over)
         .files = 29,
         .up_limit_bps = 2000000,
         .start_us = MODEL_NOW_US - 6 * CLOCK_US_PER_S,
-        .doing = "downloading",
-        .took_us = {9000000},
+        .activity = "downloading",
+        .duration_us = {9000000},
     };
     for (size_t i = 0; i < d->peers; i++)
-        d->peer[i] = (struct snap_demo_peer){.downloads = i > 0,
-                                             .done = i,
+        d->peer[i] = (struct snap_demo_peer){.is_downloader = i > 0,
+                                             .done_count = i,
                                              .down_bps = i * 50000,
                                              .up_bps = 2000000 / (i + 1),
                                              .end_us = i == 29 ? 5500000 : 0};
     for (uint32_t i = 0; i < 290; i++) {
         struct snap_transfer *t = rows_append(&b->content.transfers);
 
-        *t = (struct snap_transfer){.from = 1 + i % 3,
+        *t = (struct snap_transfer){.from_peer = 1 + i % 3,
                                     .state = SNAP_TRANSFER_DONE,
                                     .end_us = d->start_us + (int64_t)i * 15000};
     }
     b->content.peer.run_start_us = d->start_us;
     if (over)
-        d->text = shared_text_new(
+        d->comparison = shared_text_new(
             SLICE("What you saw:\n  Task 1 took 9.00s, because all peers waited for P0.\n"
                   "  Task 2 took 5.50s.\n\nWhat to try next:\n  p2pdi peer"));
     b->content.log.version++;

@@ -70,8 +70,8 @@ TEST(a_running_timer_reaches_the_top_of_a_long_queue_in_the_next_frame)
 
     rows_init(&rows, &snap_transfer_type);
     for (uint32_t rfc = 1; rfc <= 9000; rfc++)
-        *(struct snap_transfer *)rows_append(&rows) =
-            (struct snap_transfer){.rfc = rfc, .state = SNAP_TRANSFER_QUEUED, .place = rfc};
+        *(struct snap_transfer *)rows_append(&rows) = (struct snap_transfer){
+            .rfc = rfc, .state = SNAP_TRANSFER_QUEUED, .queue_position = rfc};
     grid_init(&t, &view_transfers);
     grid_update(&t, &rows, frame_us);
     t.order_cost_us = 3000; /* whatever the sort has taken on this machine */

@@ -21,8 +21,8 @@ void __wrap_model_fill(struct snap_board *b, enum model_scene scene, int64_t now
     for (size_t i = 0; i < c->peers.count; i++) {
         struct snap_peer *p = rows_edit(&c->peers, i);
 
-        p->asked = i != doubt->peer || !doubt->is_unasked;
-        p->failed = i == doubt->peer && doubt->has_failed;
+        p->was_queried = i != doubt->peer || !doubt->is_unasked;
+        p->has_failed = i == doubt->peer && doubt->has_failed;
     }
     c->peer.known = c->rfcs.count + doubt->unshown_rfcs;
 }

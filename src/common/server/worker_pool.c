@@ -138,7 +138,7 @@ static struct server_conn *wait_for_job(struct worker_pool *p)
     if (wake_next)
         cond_signal(&p->wake);
     if (c != NULL)
-        stats_window_raise(&c->server->stats->workers_busy, busy);
+        stats_window_update_max(&c->server->stats->workers_busy, busy);
     return c;
 }
 

@@ -1,4 +1,6 @@
-/* Figures of the last second, and the counters as Prometheus text (exposition format 0.0.4). Any thread. */
+/*
+ * Per-second statistics, and the counters as Prometheus text (exposition format 0.0.4). Any thread.
+ */
 #include "p2pdi/common/stats/counters.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -6,7 +8,7 @@
 
 #include <stdatomic.h>
 
-static void advance(struct stats_window *w)
+static void advance_window(struct stats_window *w)
 {
     const int64_t now_s = clock_mono_us() / CLOCK_US_PER_S;
     int64_t second = w->second;
@@ -19,19 +21,19 @@ static void advance(struct stats_window *w)
 
 void stats_window_add(struct stats_window *w, uint64_t n)
 {
-    advance(w);
+    advance_window(w);
     w->current += n;
     atomic_fetch_add_explicit(&w->total, n, memory_order_relaxed);
 }
 
-void stats_window_raise(struct stats_window *w, uint64_t n)
+void stats_window_update_max(struct stats_window *w, uint64_t n)
 {
-    advance(w);
+    advance_window(w);
     if (n > w->current)
         w->current = n;
 }
 
-static uint64_t value_in(const struct stats_window *w, int64_t second)
+static uint64_t window_value(const struct stats_window *w, int64_t second)
 {
     if (w->second == second)
         return w->current;
@@ -41,8 +43,8 @@ static uint64_t value_in(const struct stats_window *w, int64_t second)
 struct stats_load stats_load(const struct stats_counters *s)
 {
     const int64_t last_s = clock_mono_us() / CLOCK_US_PER_S - 1;
-    const uint64_t busy_before = value_in(&s->workers_busy, last_s);
-    const uint64_t busy_now = value_in(&s->workers_busy, last_s + 1);
+    const uint64_t busy_before = window_value(&s->workers_busy, last_s);
+    const uint64_t busy_now = window_value(&s->workers_busy, last_s + 1);
 
     return (struct stats_load){.connections = (uint64_t)STATS_GET(s, connections_open),
                                .workers = (uint64_t)STATS_GET(s, workers),
@@ -50,11 +52,11 @@ struct stats_load stats_load(const struct stats_counters *s)
                                .downloaders = (uint64_t)STATS_GET(s, downloaders),
                                .downloaders_busy = (uint64_t)STATS_GET(s, downloaders_busy),
                                .paused = (uint64_t)STATS_GET(s, downloads_paused),
-                               .down_bps = value_in(&s->downloaded, last_s),
-                               .up_bps = value_in(&s->sent, last_s),
+                               .down_bps = window_value(&s->downloaded, last_s),
+                               .up_bps = window_value(&s->sent, last_s),
                                .tunnels = (uint64_t)STATS_GET(s, tunnels_open),
                                .tunnels_possible = (uint64_t)STATS_GET(s, tunnels_possible),
-                               .tunnel_bps = value_in(&s->tunnelled, last_s),
+                               .tunnel_bps = window_value(&s->tunnelled, last_s),
                                .down_limit_bps = (uint64_t)STATS_GET(s, down_limit_bytes),
                                .up_limit_bps = (uint64_t)STATS_GET(s, up_limit_bytes)};
 }

@@ -1,4 +1,4 @@
-/* Names the experiment's tasks, and sums up and frees its results. Pure. */
+/* Names the experiment's tasks, and summarises and frees its results. Pure. */
 #include "p2pdi/common/stats/experiment.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -72,21 +72,21 @@ int64_t experiment_run_us(const struct experiment_run *run)
     return most;
 }
 
-uint64_t experiment_carried_bytes(const struct experiment_run *run)
+uint64_t experiment_relayed_bytes(const struct experiment_run *run)
 {
     uint64_t bytes = 0;
 
     for (size_t i = 0; run != NULL && i < EXPERIMENT_PEERS_MAX; i++)
         for (size_t k = 0; k < run->peer[i].count; k++)
-            if (run->peer[i].files[k].is_carried)
+            if (run->peer[i].files[k].is_relayed)
                 bytes += run->peer[i].files[k].wire_bytes;
     return bytes;
 }
 
-bool experiment_is_unfair(const struct experiment *e)
+bool experiment_is_tunnel_limited(const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (e->runs[t] != NULL && e->runs[t]->is_unfair)
+        if (e->runs[t] != NULL && e->runs[t]->is_tunnel_limited)
             return true;
     }
     return false;
@@ -101,13 +101,13 @@ uint64_t experiment_fair_up_bps(const struct experiment *e)
     const struct experiment_computer *leader = &e->computer[0];
     uint64_t unit = 1000;
 
-    if (!experiment_is_unfair(e) && !e->shares_channel)
+    if (!experiment_is_tunnel_limited(e) && !e->shares_channel)
         return 0;
 
     uint64_t bps = DI_MIN(leader->up_bps, leader->down_bps) / (2 * e->peers);
 
     if (e->shares_channel)
-        bps /= 2; /* what guests send each other crosses the channel twice */
+        bps /= 2; /* traffic between guests crosses the channel twice */
     while (bps / unit >= 100)
         unit *= 10;
     return bps < unit ? unit : bps / unit * unit;
@@ -126,7 +126,7 @@ const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE])
     return out;
 }
 
-size_t experiment_runs(const struct experiment *e)
+size_t experiment_completed_count(const struct experiment *e)
 {
     size_t n = 0;
 
@@ -174,7 +174,7 @@ void experiment_fini(struct experiment *e)
     *e = (struct experiment){0};
 }
 
-const char *experiment_task_line(enum experiment_task task)
+const char *experiment_task_description(enum experiment_task task)
 {
     switch (task) {
     case EXPERIMENT_CENTRALISED:

@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * used: how many rows exist, for the writer and for freeing. The writer also appends to a shared
- * chunk, since a snapshot never reads rows beyond its own count.
+ * `used` is the number of rows, for the writer and for freeing. The writer may append even to a
+ * shared chunk, since a snapshot never reads rows beyond its own count.
  */
 struct rows_chunk {
     _Atomic(uint32_t) refs;
@@ -62,14 +62,14 @@ struct shared_text *row_text(const struct rows_type *t, const void *row, size_t 
     struct shared_text *text;
 
     /* cppcheck-suppress pointerSize ; the row holds a pointer there */
-    memcpy(&text, (const char *)row + t->text_at[i], sizeof(struct shared_text *));
+    memcpy(&text, (const char *)row + t->text_offsets[i], sizeof(struct shared_text *));
     return text;
 }
 
-void row_put_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text)
+void row_set_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text)
 {
     /* cppcheck-suppress pointerSize ; the row holds a pointer there */
-    memcpy((char *)row + t->text_at[i], &text, sizeof(struct shared_text *));
+    memcpy((char *)row + t->text_offsets[i], &text, sizeof(struct shared_text *));
 }
 
 static void release_texts(const struct rows *r, const unsigned char *row)
@@ -99,7 +99,7 @@ static void chunk_unref(const struct rows *r, struct rows_chunk *c)
 }
 
 /* Clones chunk i if a snapshot shares it. */
-static struct rows_chunk *chunk_own(struct rows *r, size_t i)
+static struct rows_chunk *chunk_unshare(struct rows *r, size_t i)
 {
     struct rows_chunk *old = r->chunks[i];
 
@@ -150,7 +150,7 @@ const void *rows_at(const struct rows *r, size_t i)
 
 void *rows_edit(struct rows *r, size_t i)
 {
-    struct rows_chunk *c = chunk_own(r, i / ROWS_PER_CHUNK);
+    struct rows_chunk *c = chunk_unshare(r, i / ROWS_PER_CHUNK);
 
     if (c == NULL)
         return NULL;
@@ -182,17 +182,17 @@ void *rows_append(struct rows *r)
 bool rows_remove(struct rows *r, size_t i)
 {
     size_t last = r->count - 1;
-    struct rows_chunk *to = chunk_own(r, i / ROWS_PER_CHUNK);
-    struct rows_chunk *from = to == NULL ? NULL : chunk_own(r, last / ROWS_PER_CHUNK);
+    struct rows_chunk *to = chunk_unshare(r, i / ROWS_PER_CHUNK);
+    struct rows_chunk *from = to == NULL ? NULL : chunk_unshare(r, last / ROWS_PER_CHUNK);
 
     if (from == NULL)
         return false;
 
-    unsigned char *gone = chunk_row(r, to, i % ROWS_PER_CHUNK);
+    unsigned char *removed = chunk_row(r, to, i % ROWS_PER_CHUNK);
 
-    release_texts(r, gone);
+    release_texts(r, removed);
     if (i != last)
-        memcpy(gone, chunk_row(r, from, last % ROWS_PER_CHUNK), r->type->size);
+        memcpy(removed, chunk_row(r, from, last % ROWS_PER_CHUNK), r->type->size);
     from->used--;
     r->count--;
     r->version++;
@@ -232,12 +232,13 @@ enum di_err rows_share(const struct rows *r, struct rows *out)
     return DI_OK;
 }
 
-#define ROWS_FEW 500
+#define SMALL_TABLE_ROWS 500
 #define SHARE 200                 /* passes over a large table take at most 1/SHARE of the time */
-#define STALE_US INT64_C(2000000) /* from this age of the last pass on, SHARE_STALE applies */
+#define STALE_US INT64_C(2000000) /* SHARE_STALE applies once the last pass is this old */
 #define SHARE_STALE 10            /* passes over a stale table may take 1/SHARE_STALE of the time */
 
-bool rows_are_due(size_t count, int64_t age_us, int64_t cost_us)
+bool rows_is_pass_due(size_t count, int64_t age_us, int64_t cost_us)
 {
-    return count < ROWS_FEW || age_us >= cost_us * (age_us < STALE_US ? SHARE : SHARE_STALE);
+    return count < SMALL_TABLE_ROWS ||
+           age_us >= cost_us * (age_us < STALE_US ? SHARE : SHARE_STALE);
 }

@@ -19,14 +19,14 @@ void report_csv_files(struct buf *out, const struct experiment *e)
             for (size_t k = 0; k < p->count; k++) {
                 const struct experiment_file *f = &p->files[k];
 
-                cumulative += f->us;
-                cumulative_own += f->own_us;
+                cumulative += f->duration_us;
+                cumulative_own += f->individual_us;
                 buf_printf(out, "%s,P%zu,%zu,%u,P%u,%llu,%llu,%lld,%lld,%lld,%lld,%lld,%lld\n",
                            experiment_task_name(t), i, k + 1, f->rfc, f->holder,
                            (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
-                           (long long)f->us, (long long)cumulative, (long long)f->at_us,
-                           (long long)f->published_us, (long long)f->own_us,
-                           (long long)cumulative_own);
+                           (long long)f->duration_us, (long long)cumulative,
+                           (long long)f->verified_us, (long long)f->published_us,
+                           (long long)f->individual_us, (long long)cumulative_own);
             }
         }
     }
@@ -86,10 +86,10 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
         put_name(out, "from", f->holder);
         json_u64(out, "bytes", f->bytes);
         json_u64(out, "wire_bytes", f->wire_bytes);
-        json_i64(out, "us", f->us);
-        json_i64(out, "at_us", f->at_us);
+        json_i64(out, "us", f->duration_us);
+        json_i64(out, "at_us", f->verified_us);
         json_i64(out, "published_us", f->published_us);
-        json_i64(out, "own_us", f->own_us);
+        json_i64(out, "own_us", f->individual_us);
         json_object_end(out);
     }
     json_array_end(out);
@@ -110,7 +110,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_u64(out, "files", totals.files);
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
-    json_i64(out, "bound_us", e->runs[task]->bound_us); /* 0 if no bound is known */
+    json_i64(out, "bound_us", e->runs[task]->lower_bound_us); /* 0 if no bound is known */
     json_i64(out, "skew_us", e->runs[task]->skew_us);
     json_array_begin(out, "repeats_us");
     for (size_t i = 0; i < e->repeats[task]; i++)
@@ -123,8 +123,8 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     }
     json_array_end(out);
     json_i64(out, "own_sum_us", totals.sums.own_us);
-    if (experiment_carried_bytes(e->runs[task]) > 0)
-        json_u64(out, "tunnel_bytes", experiment_carried_bytes(e->runs[task]));
+    if (experiment_relayed_bytes(e->runs[task]) > 0)
+        json_u64(out, "tunnel_bytes", experiment_relayed_bytes(e->runs[task]));
     json_object_end(out);
 }
 
@@ -139,7 +139,7 @@ static void put_computer(struct buf *out, const struct experiment *e, size_t c)
     for (size_t i = c; i < e->peers; i += e->computers)
         put_name(out, NULL, i);
     json_array_end(out);
-    if (e->computer[c].is_carried)
+    if (e->computer[c].is_relayed)
         json_bool(out, "tunnel", true);
     json_object_end(out);
 }
@@ -169,10 +169,10 @@ void report_json_members(struct buf *out, const struct experiment *e)
     json_array_end(out);
     if (experiment_fair_up_bps(e) != 0)
         json_u64(out, "fair_up_bytes_per_s", experiment_fair_up_bps(e));
-    if (e->fair.size_bytes != 0)
-        json_u64(out, "fair_size_bytes", e->fair.size_bytes);
-    if (e->fair.least_us != 0)
-        json_i64(out, "fair_bound_us", e->fair.least_us);
+    if (e->fair_repeat.size_bytes != 0)
+        json_u64(out, "fair_size_bytes", e->fair_repeat.size_bytes);
+    if (e->fair_repeat.min_duration_us != 0)
+        json_i64(out, "fair_bound_us", e->fair_repeat.min_duration_us);
     if (e->shares_channel)
         json_bool(out, "shared_channel", true);
     if (e->failure[0] != '\0')

@@ -87,18 +87,18 @@ static void say_bound(struct page *p, const struct experiment *e, const struct e
 {
     int64_t us = experiment_run_us(run);
 
-    if (run->bound_us == 0)
+    if (run->lower_bound_us == 0)
         return;
     page_say(p, "The run took %s s, against a theoretical minimum of %s s", seconds_digits(us).s,
-             seconds_digits(run->bound_us).s);
-    if (us * 100 < run->bound_us * BELOW_BOUND)
+             seconds_digits(run->lower_bound_us).s);
+    if (us * 100 < run->lower_bound_us * BELOW_BOUND)
         page_say(p, ". ");
-    else if (us * 100 <= run->bound_us * NEAR_BOUND)
+    else if (us * 100 <= run->lower_bound_us * NEAR_BOUND)
         page_say(p, ", so the links were the bottleneck. ");
     else
         page_say(p, ", so much of the time was lost to latency, processing, disk access or "
                     "contention for shared links. ");
-    if (us >= run->bound_us)
+    if (us >= run->lower_bound_us)
         return;
     page_say(p, "A run can beat this minimum because ");
     if (e->up_bps != 0)
@@ -128,10 +128,10 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     size_t carried = 0;
 
     for (size_t c = 0; c < e->computers; c++)
-        if (e->computer[c].is_carried)
+        if (e->computer[c].is_relayed)
             carried++;
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        bytes += experiment_carried_bytes(e->runs[t]);
+        bytes += experiment_relayed_bytes(e->runs[t]);
         if (e->runs[t] != NULL)
             all_bytes += run_totals(e, t).wire_bytes;
     }
@@ -141,7 +141,7 @@ static void put_tunnels(struct page *p, const struct experiment *e)
              "%zu of the %zu computers could not accept direct connections from at least one other "
              "computer, so the leader relayed %s of the %s transferred. ",
              carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
-    if (experiment_is_unfair(e))
+    if (experiment_is_tunnel_limited(e))
         page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as a "
                     "single server's link would be.");
     else
@@ -155,14 +155,15 @@ static void put_proposal(struct page *p, const struct experiment *e)
 
     page_say(p, "For a fair comparison, repeat the experiment with --up %juk",
              (uintmax_t)experiment_fair_up_bps(e) / 1000);
-    if (e->fair.size_bytes != 0)
-        page_say(p, " and documents of %ju kB", (uintmax_t)e->fair.size_bytes / 1000);
+    if (e->fair_repeat.size_bytes != 0)
+        page_say(p, " and documents of %ju kB", (uintmax_t)e->fair_repeat.size_bytes / 1000);
     page_say(p, ". ");
-    if (e->fair.least_us != 0)
-        page_say(p, "This will take at least %s.", experiment_time_text(e->fair.least_us, time));
+    if (e->fair_repeat.min_duration_us != 0)
+        page_say(p, "This will take at least %s.",
+                 experiment_time_text(e->fair_repeat.min_duration_us, time));
     page_paragraph(p);
-    if (e->fair.command[0] != '\0')
-        page_command(p, e->fair.command);
+    if (e->fair_repeat.command[0] != '\0')
+        page_command(p, e->fair_repeat.command);
 }
 
 /* Says how the network has affected the comparison, and what helps. */
@@ -197,7 +198,7 @@ void put_answer(struct page *p, const struct experiment *e)
     if (compared == 0)
         page_say(p, "Answering this question requires results for the centralised case and at "
                     "least one other arrangement.");
-    else if (experiment_is_unfair(e))
+    else if (experiment_is_tunnel_limited(e))
         page_say(p, "Answer: inconclusive, because this network did not allow a fair comparison.");
     else if (wins > 0)
         page_say(p, "Answer: peer-to-peer was faster%s.",
@@ -224,7 +225,7 @@ void put_answer(struct page *p, const struct experiment *e)
 void put_verdicts(struct page *p, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (is_compared(e, t) && !experiment_is_unfair(e)) {
+        if (is_compared(e, t) && !experiment_is_tunnel_limited(e)) {
             say_verdict(p, e, t);
             page_paragraph(p);
         }
@@ -238,13 +239,13 @@ void put_explanation(struct page *p, const struct experiment *e)
         if (e->runs[t] == NULL)
             continue;
         say_senders(p, e, t);
-        if (experiment_carried_bytes(e->runs[t]) > 0)
+        if (experiment_relayed_bytes(e->runs[t]) > 0)
             page_say(p, "The leader relayed %s. ",
-                     bytes_text(experiment_carried_bytes(e->runs[t])).s);
+                     bytes_text(experiment_relayed_bytes(e->runs[t])).s);
         say_bound(p, e, e->runs[t]);
         page_paragraph(p);
     }
-    if (experiment_runs(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
+    if (experiment_completed_count(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
         page_say(p, "Each arrangement was run only once, so a small difference may be due to "
                     "chance. ");
         if (!p->is_file)

@@ -79,7 +79,7 @@ void report_html(struct buf *out, const struct experiment *e)
     put_answer(&p, e);
     put_verdicts(&p, e);
     html_put(out, "</div>\n");
-    if (experiment_runs(e) > 0) {
+    if (experiment_completed_count(e) > 0) {
         report_svg_totals(&svg, e);
         embed(out, &svg);
         put_section(&p, e, put_why);

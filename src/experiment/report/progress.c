@@ -63,12 +63,12 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
     for (size_t i = 0, lines = 1; i < p->peers && lines < rows; i++) {
         char bytes[TEXT_HUMAN_SIZE];
 
-        if (!p->peer[i].downloads)
+        if (!p->peer[i].is_downloader)
             continue;
         text_human_bytes(p->peer[i].bytes, bytes);
         buf_printf(out, "P%-2zu ", i);
-        put_bar(out, p->peer[i].done, p->files, width);
-        buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done, p->files, bytes);
+        put_bar(out, p->peer[i].done_count, p->files, width);
+        buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done_count, p->files, bytes);
         lines++;
     }
 }

@@ -89,8 +89,8 @@ struct time_sums peer_sums(const struct experiment_peer *p, size_t holder)
 
     for (size_t i = 0; i < p->count; i++) {
         if (holder == ALL_HOLDERS || p->files[i].holder == holder) {
-            sums.us += p->files[i].us;
-            sums.own_us += p->files[i].own_us;
+            sums.us += p->files[i].duration_us;
+            sums.own_us += p->files[i].individual_us;
         }
     }
     return sums;

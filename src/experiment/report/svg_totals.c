@@ -19,13 +19,13 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
 {
     const struct experiment_run *run = e->runs[task], *central = e->runs[EXPERIMENT_CENTRALISED];
     int64_t us = experiment_run_us(run), length = svg_scale(us, max_us, LONGEST);
-    int64_t bound = svg_scale(run->bound_us, max_us, LONGEST);
+    int64_t bound = svg_scale(run->lower_bound_us, max_us, LONGEST);
     int64_t x = LEFT + DI_MAX(bound, length) + 8 * PX;
     char text[120];
 
     svg_text(out, LEFT - 10 * PX, y + 15 * PX, SVG_END, "", system_name(task));
     svg_rect(out, LEFT, y, DI_MAX(length, PX), BAR, run == central ? "central" : "shared");
-    if (run->bound_us > 0)
+    if (run->lower_bound_us > 0)
         svg_line(out, LEFT + bound, y - 3 * PX, LEFT + bound, y + BAR + 3 * PX, "bound");
     if (central == NULL || run == central)
         snprintf(text, sizeof(text), "%s s", seconds_digits(us).s);
@@ -45,12 +45,12 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
 
         if (run != NULL && experiment_run_us(run) > max_us)
             max_us = experiment_run_us(run);
-        if (run != NULL && run->bound_us > bound_us)
-            bound_us = run->bound_us;
+        if (run != NULL && run->lower_bound_us > bound_us)
+            bound_us = run->lower_bound_us;
     }
     snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peers, links_text(e).s,
              bound_us > 0 ? " The marks show the theoretical minimum time." : "");
-    svg_begin(out, WIDTH, TOP + (int64_t)experiment_runs(e) * ROW, TITLE, sub);
+    svg_begin(out, WIDTH, TOP + (int64_t)experiment_completed_count(e) * ROW, TITLE, sub);
     svg_text(out, 4 * PX, 24 * PX, SVG_START, "head", TITLE);
     svg_text(out, 4 * PX, 43 * PX, SVG_START, "tick", sub);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {

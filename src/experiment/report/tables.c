@@ -64,7 +64,7 @@ void put_computers(struct page *p, const struct experiment *e)
         if (c == 0)
             page_say(p, "%s, leader\t", it->name);
         else
-            page_say(p, "%s%s\t", it->name, it->is_carried ? ", via tunnel" : "");
+            page_say(p, "%s%s\t", it->name, it->is_relayed ? ", via tunnel" : "");
         if (is_wide)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
@@ -93,11 +93,11 @@ static void files_table(struct page *p, const struct experiment *e,
         for (size_t k = 0; k < run->peer[i].count; k++) {
             const struct experiment_file *f = &run->peer[i].files[k];
 
-            cumulative += f->own_us;
+            cumulative += f->individual_us;
             page_say(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc, f->holder,
                      (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
-                     seconds_digits(f->own_us).s, seconds_digits(cumulative).s,
-                     seconds_digits(f->at_us).s);
+                     seconds_digits(f->individual_us).s, seconds_digits(cumulative).s,
+                     seconds_digits(f->verified_us).s);
         }
     }
     page_table(p, 1);
@@ -165,7 +165,7 @@ static void peers_table(struct page *p, const struct experiment *e,
 void put_task(struct page *p, const struct experiment *e, enum experiment_task task, bool files)
 {
     page_heading(p, experiment_task_title(task));
-    page_say(p, "%s", experiment_task_line(task));
+    page_say(p, "%s", experiment_task_description(task));
     if (e->repeats[task] > 1)
         page_say(p, " These results are from the median of %zu runs.", e->repeats[task]);
     page_paragraph(p);
@@ -187,7 +187,7 @@ void put_interrupted(struct page *p, const struct experiment *e)
     snprintf(title, sizeof(title), "%s: interrupted after %s", experiment_task_title(run->task),
              seconds_text_short(run->interrupted_us).s);
     page_heading(p, title);
-    page_say(p, "%s %s", experiment_task_line(run->task),
+    page_say(p, "%s %s", experiment_task_description(run->task),
              experiment_run_us(run) == 0 ? "No documents had arrived."
                                          : "Downloads completed before the interruption:");
     page_paragraph(p);
@@ -198,7 +198,7 @@ void put_interrupted(struct page *p, const struct experiment *e)
 static bool has_bounds(const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (e->runs[t] != NULL && e->runs[t]->bound_us > 0)
+        if (e->runs[t] != NULL && e->runs[t]->lower_bound_us > 0)
             return true;
     }
     return false;
@@ -221,7 +221,7 @@ void put_summary(struct page *p, const struct experiment *e)
             continue;
 
         struct run_totals it = run_totals(e, t);
-        int64_t bound_us = e->runs[t]->bound_us;
+        int64_t bound_us = e->runs[t]->lower_bound_us;
 
         page_say(p, "%s\t%s", system_name(t), seconds_digits(it.slowest_us).s);
         if (has_range)
@@ -260,14 +260,14 @@ void put_bounds(struct page *p, const struct experiment *e)
         const struct experiment_run *run = e->runs[t];
 
         for (size_t i = 0; run != NULL && i < run->rounds; i++) {
-            const struct experiment_link *link = &run->busiest[i];
+            const struct experiment_link *link = &run->bottlenecks[i];
 
             page_say(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? system_name(t) : "", i + 1,
                      link->name, mega_text(link->bytes).s, mega_text(link->bps).s,
-                     seconds_digits(link->us).s);
+                     seconds_digits(link->duration_us).s);
         }
         if (run != NULL && run->rounds > 1)
-            page_say(p, "\tall\t\t\t\t%s\n", seconds_digits(run->bound_us).s);
+            page_say(p, "\tall\t\t\t\t%s\n", seconds_digits(run->lower_bound_us).s);
     }
     page_table(p, 3);
     page_say(p, "MB: the amount of data that must cross the link. ");
@@ -283,7 +283,7 @@ void put_bounds(struct page *p, const struct experiment *e)
 
 void put_sums(struct page *p, const struct experiment *e)
 {
-    if (experiment_runs(e) == 0)
+    if (experiment_completed_count(e) == 0)
         return;
     page_heading(p, "Time and Sum");
     page_say(p,

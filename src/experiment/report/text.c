@@ -7,7 +7,7 @@
 static void put_result(struct page *p, const struct experiment *e)
 {
     put_computers(p, e);
-    if (experiment_runs(e) == 0)
+    if (experiment_completed_count(e) == 0)
         return;
     put_bounds(p, e);
     page_heading(p, "Result");
@@ -72,7 +72,7 @@ static void put_tasks(struct buf *out, const struct experiment *e)
                        "\n%s: %s until the last peer finished\n"
                        "%s\n",
                        experiment_task_title(t), seconds_text_short(run_totals(e, t).slowest_us).s,
-                       experiment_task_line(t));
+                       experiment_task_description(t));
     }
 }
 

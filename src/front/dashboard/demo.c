@@ -55,11 +55,11 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     d->screen.board.content.peer.run_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
     s->start_us = 0;
-    s->took_us[p->task] = 0; /* forgets the time of an earlier run of the same task */
+    s->duration_us[p->task] = 0; /* forgets the time of an earlier run of the same task */
     s->task = p->task;
     s->run = p->run;
     s->runs = p->runs;
-    s->least_us = p->least_us;
+    s->min_duration_us = p->min_duration_us;
     s->peers = p->peers;
     s->files = p->files;
     s->up_limit_bps = p->up_bps;
@@ -79,7 +79,7 @@ static void put_documents_locked(struct demo_run *d, size_t peer, size_t more, i
 
         if (t == NULL)
             return; /* out of memory; the curve merely lacks a point */
-        t->from = (uint32_t)peer;
+        t->from_peer = (uint32_t)peer;
         t->state = SNAP_TRANSFER_DONE;
         t->end_us = at_us;
     }
@@ -99,7 +99,7 @@ static void put_rates_locked(struct demo_run *d, const struct experiment_progres
         struct snap_demo_peer *to = &d->screen.board.content.demo.peer[i];
 
         now.down[i] = p->peer[i].bytes;
-        now.up[i] = p->peer[i].sent;
+        now.up[i] = p->peer[i].sent_bytes;
         to->down_bps = (now.down[i] - old->down[i]) * CLOCK_US_PER_S / us;
         to->up_bps = (now.up[i] - old->up[i]) * CLOCK_US_PER_S / us;
     }
@@ -115,10 +115,10 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     lock_acquire(&d->screen.lock);
     if (s->run != p->run)
         begin_run_locked(d, p);
-    s->running = p->phase == EXPERIMENT_RUNNING;
+    s->is_running = p->phase == EXPERIMENT_RUNNING;
     s->registered = p->registered;
-    snprintf(s->doing, sizeof(s->doing), "%s", report_phase_text(p->phase));
-    if (s->running && s->start_us == 0) {
+    snprintf(s->activity, sizeof(s->activity), "%s", report_phase_text(p->phase));
+    if (s->is_running && s->start_us == 0) {
         s->start_us = now_us - p->elapsed_us;
         d->screen.board.content.peer.run_start_us = s->start_us;
         d->sample[0] = (struct sample){.at_us = s->start_us};
@@ -127,18 +127,19 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     for (size_t i = 0; i < p->peers; i++) {
         struct snap_demo_peer *to = &s->peer[i];
 
-        put_documents_locked(d, i, p->peer[i].done - to->done, s->start_us + p->elapsed_us);
-        to->downloads = p->peer[i].downloads;
-        to->is_carried = p->peer[i].is_carried;
-        to->done = p->peer[i].done;
-        if (to->downloads && to->done >= p->files && to->end_us == 0)
+        put_documents_locked(d, i, p->peer[i].done_count - to->done_count,
+                             s->start_us + p->elapsed_us);
+        to->is_downloader = p->peer[i].is_downloader;
+        to->is_relayed = p->peer[i].is_relayed;
+        to->done_count = p->peer[i].done_count;
+        if (to->is_downloader && to->done_count >= p->files && to->end_us == 0)
             to->end_us = p->elapsed_us;
-        if (to->end_us > s->took_us[p->task] && p->phase != EXPERIMENT_RUNNING)
-            s->took_us[p->task] = to->end_us;
-        if (!s->running)
+        if (to->end_us > s->duration_us[p->task] && p->phase != EXPERIMENT_RUNNING)
+            s->duration_us[p->task] = to->end_us;
+        if (!s->is_running)
             to->down_bps = to->up_bps = 0;
     }
-    if (s->running)
+    if (s->is_running)
         put_rates_locked(d, p, now_us);
     snap_board_touch(&d->screen.board);
     top_screen_tell_locked(&d->screen);
@@ -159,8 +160,8 @@ static void run_lab(void *arg)
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays)
-        s->text = shared_text_new(buf_slice(&text));
-    s->running = false;
+        s->comparison = shared_text_new(buf_slice(&text));
+    s->is_running = false;
     d->screen.over = !stays; /* an error or the report is printed once the screen is gone */
     snap_board_touch(&d->screen.board);
     top_screen_tell_locked(&d->screen);

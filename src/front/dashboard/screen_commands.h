@@ -24,7 +24,7 @@ void screen_commands_put(struct screen_commands *all, const char *text, bool typ
 /* Resumes the download queue of the last run (peer_resume_queue), before lines that are put later. */
 void screen_commands_resume(struct screen_commands *all, bool awaits_user);
 /*
- * Maps a log level to the screen's. LOG_INFO becomes SNAP_ANSWER while this thread runs a typed
+ * Maps a log level to the screen's. LOG_INFO becomes SNAP_RESULT while this thread runs a typed
  * line.
  */
 enum snap_level screen_commands_level(enum log_level level);

@@ -36,33 +36,33 @@ union any_row {
     X(snap_record_type, snap_record, allows_tunnels, 1)                                            \
     X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_TUNNEL)                             \
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
-    X(snap_peer_type, snap_peer, asked, 1)                                                         \
-    X(snap_peer_type, snap_peer, failed, 1)                                                        \
-    X(snap_peer_type, snap_peer, is_isolated, 1)                                                   \
+    X(snap_peer_type, snap_peer, was_queried, 1)                                                   \
+    X(snap_peer_type, snap_peer, has_failed, 1)                                                    \
+    X(snap_peer_type, snap_peer, is_locally_unreachable, 1)                                        \
     X(snap_peer_type, snap_peer, is_silent, 1)                                                     \
     X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_TUNNEL)                                 \
     X(snap_rfc_type, snap_rfc, state, SNAP_RFC_HELD)                                               \
     X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
-    X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
-    X(snap_transfer_type, snap_transfer, is_behind, 1)                                             \
+    X(snap_transfer_type, snap_transfer, is_cancelled, 1)                                          \
+    X(snap_transfer_type, snap_transfer, is_awaiting_turn, 1)                                      \
     X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_LIBRARY)                                  \
     X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
-    X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, is_registered, 1)                                   \
     X(snap_peer_status_type, snap_peer_status, has_expired, 1)                                     \
-    X(snap_peer_status_type, snap_peer_status, rs_wrong_key, 1)                                    \
-    X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
-    X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
+    X(snap_peer_status_type, snap_peer_status, has_key_mismatch, 1)                                \
+    X(snap_peer_status_type, snap_peer_status, is_download_only, 1)                                \
+    X(snap_peer_status_type, snap_peer_status, is_rs_silent, 1)                                    \
     X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, serves_by_tunnel, 1)                                \
-    X(snap_peer_status_type, snap_peer_status, syncing, 1)                                         \
-    X(snap_peer_status_type, snap_peer_status, sending, 1)                                         \
-    X(snap_peer_status_type, snap_peer_status, grows, 1)                                           \
-    X(snap_peer_status_type, snap_peer_status, more_left, 1)                                       \
-    X(snap_peer_status_type, snap_peer_status, from_outside, 1)                                    \
+    X(snap_peer_status_type, snap_peer_status, is_syncing, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, is_sending, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, is_total_growing, 1)                                \
+    X(snap_peer_status_type, snap_peer_status, has_unknown_sizes, 1)                               \
+    X(snap_peer_status_type, snap_peer_status, is_remote_view, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, reachable, SNAP_REACHABLE_TUNNEL)                   \
-    X(snap_peer_status_type, snap_peer_status, down.count, SNAP_SAMPLES)                           \
-    X(snap_peer_status_type, snap_peer_status, up.count, SNAP_SAMPLES)                             \
-    X(snap_rs_status_type, snap_rs_status, from_outside, 1)                                        \
+    X(snap_peer_status_type, snap_peer_status, down_history.count, SNAP_SAMPLES)                   \
+    X(snap_peer_status_type, snap_peer_status, up_history.count, SNAP_SAMPLES)                     \
+    X(snap_rs_status_type, snap_rs_status, is_remote_view, 1)                                      \
     X(snap_rs_status_type, snap_rs_status, error_rate.count, SNAP_SAMPLES)                         \
     X(snap_rs_status_type, snap_rs_status, registrations.count, SNAP_SAMPLES)
 
@@ -93,7 +93,7 @@ static void mix_type(uint32_t *hash, const struct rows_type *t)
 {
     mix(hash, t->size);
     for (size_t i = 0; i < t->text_count; i++)
-        mix(hash, t->text_at[i]);
+        mix(hash, t->text_offsets[i]);
 }
 
 uint32_t snapshot_codec_layout(void)
@@ -138,7 +138,7 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
         return;
     memcpy(to, row, t->size);
     for (size_t i = 0; i < t->text_count; i++)
-        row_put_text(t, to, i, NULL); /* does not reveal this process's pointers */
+        row_set_text(t, to, i, NULL); /* does not reveal this process's pointers */
     if (t == &snap_rfc_type)
         encode_format(to, row);
     buf_commit(out, t->size);
@@ -282,7 +282,7 @@ static enum di_err read_row(struct slice *in, const struct rows_type *t, void *r
 
         if (err == DI_OK)
             err = read_text(in, &text);
-        row_put_text(t, raw, i, text);
+        row_set_text(t, raw, i, text);
         shared_text_unref(row_text(t, row, i));
     }
     if (t == &snap_rfc_type)

@@ -129,10 +129,10 @@ static bool add_document(void *arg, const struct wire_index_row *from)
     f->failed = holder == NULL;
     if (holder == NULL)
         return false;
-    holder->documents++;
-    if (row->holders < SNAP_HOLDERS_MAX)
-        row->holder[row->holders] = holder->peer;
-    row->holders++;
+    holder->document_count++;
+    if (row->holder_count < SNAP_HOLDERS_MAX)
+        row->holder_ids[row->holder_count] = holder->peer;
+    row->holder_count++;
     return true;
 }
 
@@ -155,7 +155,7 @@ static void show_next(struct top_far *f)
     move_rows(&next->records, &c->records);
     move_rows(&next->rfcs, &c->rfcs);
     move_rows(&next->peers, &c->peers);
-    c->rs.from_outside = c->peer.from_outside = true;
+    c->rs.is_remote_view = c->peer.is_remote_view = true;
     c->rs.addr = c->peer.addr = f->addr;
     c->rs.active = c->rs.known = c->records.count;
     c->peer.known = c->rfcs.count;
@@ -268,7 +268,7 @@ static void keep_looking(void *arg)
 static void on_command(void *ctx, const char *line)
 {
     (void)line;
-    say(ctx, SNAP_ANSWER,
+    say(ctx, SNAP_RESULT,
         SLICE("this view is read-only; to download RFCs, run p2pdi get with the same options"));
 }
 

@@ -20,8 +20,8 @@ static void push_samples_locked(struct peer_view *v, int64_t seconds, uint64_t m
         const bool is_last = i + 1 == seconds;
         if (!v->was_paused) /* paused downloads say nothing about the link's rate */
             snap_history_push(&v->text, text_bps);
-        snap_history_push(&s->down, is_last ? (int64_t)v->down_bps : 0);
-        snap_history_push(&s->up, is_last ? (int64_t)v->up_bps : 0);
+        snap_history_push(&s->down_history, is_last ? (int64_t)v->down_bps : 0);
+        snap_history_push(&s->up_history, is_last ? (int64_t)v->up_bps : 0);
     }
 }
 
@@ -66,12 +66,12 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     const uint64_t ms = (uint64_t)((now_us - v->second_us) / CLOCK_US_PER_MS);
     measure_locked(v, down - v->down_before, up - v->up_before, ms);
     push_samples_locked(v, (now_us - v->second_us) / CLOCK_US_PER_S, ms);
-    s->polls = serve_tracer(peer_modules(p).serve)->poll_count;
+    s->poll_count = serve_tracer(peer_modules(p).serve)->poll_count;
     /* Much traffic may be just the index. It counts as an upload once a file is requested. */
     if (up - v->up_before < SENDING)
-        s->sending = v->is_uploading;
+        s->is_sending = v->is_uploading;
     else if (is_asked || v->was_asked || v->is_uploading)
-        s->sending = true;
+        s->is_sending = true;
     v->was_asked = is_asked;
     v->second_us = now_us;
     v->text_bytes = 0;

@@ -10,26 +10,26 @@ void view_count_locked(struct peer_view *v, const struct snap_transfer *t, int b
 {
     struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
-    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled;
+    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->is_cancelled;
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
     v->count[t->state] += by;
     v->ended_us = DI_MAX(v->ended_us, t->end_us);
-    if (snap_transfer_is_coming(t))
+    if (snap_transfer_is_receiving(t))
         v->coming += by;
     if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
-        v->begun_bytes += (uint64_t)by * t->have_bytes;
+        v->begun_bytes += (uint64_t)by * t->received_bytes;
     if (failed)
         v->failed += by;
     if (failed && in_run)
         v->run_failed += by;
-    if (t->cancelled && in_run)
+    if (t->is_cancelled && in_run)
         v->run_cancelled += by;
     if (t->state != SNAP_TRANSFER_DONE || !in_run)
         return;
     v->run_done += by;
     v->saved_us = DI_MAX(v->saved_us, t->end_us);
-    s->sum_us += by * t->took_us;
-    s->bytes += (uint64_t)by * t->have_bytes;
+    s->individual_sum_us += by * t->elapsed_us;
+    s->bytes += (uint64_t)by * t->received_bytes;
     s->wire_bytes += (uint64_t)by * t->wire_bytes;
 }
 

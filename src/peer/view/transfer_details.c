@@ -10,10 +10,10 @@ static void credit_bytes_locked(struct peer_view *v, struct place *p, struct hol
     const struct snap_transfer *is = row_of(v, p);
     if (h != NULL && is->wire_bytes > p->wire_counted)
         h->bytes += is->wire_bytes - p->wire_counted;
-    if (is->have_bytes > p->counted)
-        v->text_bytes += is->have_bytes - p->counted;
+    if (is->received_bytes > p->counted)
+        v->text_bytes += is->received_bytes - p->counted;
     p->wire_counted = is->wire_bytes;
-    p->counted = is->have_bytes;
+    p->counted = is->received_bytes;
 }
 
 /* Copies a missing title and size from the index into p's row of transfers. */
@@ -39,13 +39,13 @@ static void fill_holder_locked(struct peer_view *v, const struct place *p,
                                const struct holder_row *h)
 {
     const struct snap_transfer *is = row_of(v, p);
-    if (h->name == is->name && h->peer == is->from)
+    if (h->name == is->name && h->peer == is->from_peer)
         return;
     struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
     if (t == NULL)
         return;
     view_set_text(&t->name, h->name);
-    t->from = h->peer;
+    t->from_peer = h->peer;
 }
 
 /* Counts the new bytes of p's download, and fills its title and its sender's name into the row. */

@@ -33,7 +33,7 @@ static int compare_sources(const struct snap_transfer *a, const struct snap_tran
 
     if (order != 0 || a->addr.port != 0)
         return order;
-    return compare_numbers(a->from, b->from);
+    return compare_numbers(a->from_peer, b->from_peer);
 }
 
 static int compare_arrivals(const void *pa, const void *pb)
@@ -50,9 +50,9 @@ static void name_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE]
     char name[CELL_SIZE];
 
     if (t->addr.port == 0)
-        snprintf(name, sizeof(name), "P%u", t->from);
+        snprintf(name, sizeof(name), "P%u", t->from_peer);
     else
-        peer_format(t->from, NULL, &t->addr, LABEL_CELLS, name);
+        peer_format(t->from_peer, NULL, &t->addr, LABEL_CELLS, name);
     snprintf(out, PLOT_LABEL_SIZE, "%.*s", LABEL_CELLS, name);
 }
 
@@ -102,7 +102,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 
     if (c->version == rows->version && c->start_us == begin)
         return;
-    if (c->start_us == begin && !rows_are_due(rows->count, now_us - c->made_at_us, c->cost_us))
+    if (c->start_us == begin && !rows_is_pass_due(rows->count, now_us - c->made_at_us, c->cost_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
     next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
@@ -185,8 +185,9 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_c
         down = up = (struct rect){r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
         up.x += down.w + 1;
     }
-    draw_throughput(down, g->utf8 ? g->down : "in ", s->load.down_bps, &s->down, STYLE_CURVE_2);
-    draw_throughput(up, g->utf8 ? g->up : "out", s->load.up_bps, &s->up, STYLE_CURVE_1);
+    draw_throughput(down, g->utf8 ? g->down : "in ", s->load.down_bps, &s->down_history,
+                    STYLE_CURVE_2);
+    draw_throughput(up, g->utf8 ? g->up : "out", s->load.up_bps, &s->up_history, STYLE_CURVE_1);
     plot_draw_legend((struct rect){r.y + r.h, r.x + 1, 1, r.w - 2}, c->curves, c->count);
     r.h = down.y - r.y;
     if (c->count == 0 && r.h > 0)
@@ -249,7 +250,7 @@ void curves_draw_rs(struct rect r, const struct draw_context *m)
         if (line.y >= r.y + r.h)
             continue;
         if (i < SNAP_REQUEST_OTHER)
-            draw_rate(line, snap_request_word((enum snap_request_kind)i), &s->rate[i],
+            draw_rate(line, snap_request_name((enum snap_request_kind)i), &s->rate[i],
                       s->requests[i], STYLE_CURVE_2);
         else if (i == SNAP_REQUEST_OTHER)
             draw_rate(line, "errors", &s->error_rate, s->errors, STYLE_BAD);

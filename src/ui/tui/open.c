@@ -96,7 +96,7 @@ static bool find_title_and_offer(struct app *a, uint32_t rfc)
     else if (a->reader.document != NULL && !shows_download(a) &&
              !rfc_text_reference_title(a->reader.document->text, rfc, title))
         title[0] = '\0';
-    return r != NULL && r->holders > 0;
+    return r != NULL && r->holder_count > 0;
 }
 
 /* Is the RFC known to have no text at all? If so, shows the reason as a message. */
@@ -438,7 +438,7 @@ static void open_peer(struct app *a, uint32_t peer)
     char line[48];
 
     snprintf(line, sizeof(line), "rfcquery %u", peer);
-    if (!a->moment.content->peer.from_outside)
+    if (!a->moment.content->peer.is_remote_view)
         command_send(a, line, "requesting the peer's index");
     a->cfg->choose(a->cfg->ctx, peer);
     a->dash.focus = PANE_INDEX;

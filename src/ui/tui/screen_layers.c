@@ -43,7 +43,7 @@ void app_say(struct app *a, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(a->message, sizeof(a->message), fmt, ap);
     va_end(ap);
-    a->message_level = SNAP_ANSWER;
+    a->message_level = SNAP_RESULT;
     a->message_waits = false;
     a->message_us = MESSAGE_US;
     a->message_drawn_us = 0;
@@ -113,7 +113,7 @@ static void tell_log(struct app *a)
     const uint64_t seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
     /* Of what was logged before there was a screen, only problems are of interest. */
     bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
-    const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_ANSWER;
+    const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_RESULT;
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;

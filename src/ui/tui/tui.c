@@ -136,7 +136,7 @@ static bool has_only_screen_left(const struct tui_config *cfg)
     if (cfg->kind != TUI_DEMO)
         return cfg->elsewhere;
     struct snapshot *s = cfg->snapshot(cfg->ctx);
-    const bool has_result = s != NULL && s->content.demo.text != NULL;
+    const bool has_result = s != NULL && s->content.demo.comparison != NULL;
 
     snapshot_unref(s);
     return has_result;
@@ -200,7 +200,7 @@ static int64_t redraw_period_us(const struct app *a)
 {
     const struct snap_content *c = a->moment.content;
     const bool has_timers =
-        c != NULL && (c->peer.active > 0 || c->demo.running || open_is_waiting(a));
+        c != NULL && (c->peer.active > 0 || c->demo.is_running || open_is_waiting(a));
 
     return has_timers ? FRAME_US : CLOCK_US_PER_S;
 }

@@ -22,7 +22,7 @@ static const char *describe_while_waiting(const struct app *a, const struct key_
     case KEY_DO_FOLLOW:
         return "retry this download if it has failed";
     case KEY_DO_PAGER:
-        return a->moment.content->peer.from_outside ? NULL : keys[KEY_DO_PAUSE - 1].what;
+        return a->moment.content->peer.is_remote_view ? NULL : keys[KEY_DO_PAUSE - 1].what;
     case KEY_DO_RETURN:
     case KEY_DO_CLOSE:
         return key->what;
@@ -35,7 +35,7 @@ static const char *describe_on_server(const struct app *a, const struct key_row 
 {
     const bool needs_rows = is_in(key, KEYS_TABLE) || is_in(key, KEYS_SEARCH);
     const bool is_public_record =
-        a->dash.focus == PANE_REQUESTS && a->moment.content->rs.from_outside;
+        a->dash.focus == PANE_REQUESTS && a->moment.content->rs.is_remote_view;
 
     if (needs_rows && (a->dash.focus == PANE_RATES || is_public_record))
         return NULL;
@@ -53,7 +53,7 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
     const struct app *a = arg;
     const enum key_context context = app_context(a);
     const enum key_action action = key->action;
-    const bool runs_commands = a->cfg->kind == TUI_PEER && !a->moment.content->peer.from_outside;
+    const bool runs_commands = a->cfg->kind == TUI_PEER && !a->moment.content->peer.is_remote_view;
 
     if ((key->contexts & context) == 0)
         return NULL;

@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 
-static const char *const levels[] = {[SNAP_ERROR] = "E", [SNAP_WARN] = "W",    [SNAP_ANSWER] = "I",
+static const char *const levels[] = {[SNAP_ERROR] = "E", [SNAP_WARN] = "W",    [SNAP_RESULT] = "I",
                                      [SNAP_INFO] = "I",  [SNAP_MESSAGE] = "M", [SNAP_DEBUG] = "D"};
 
 static unsigned level_style(const void *row)
 {
     static const unsigned styles[] = {
-        [SNAP_ERROR] = STYLE_BAD, [SNAP_WARN] = STYLE_BUSY,   [SNAP_ANSWER] = STYLE_TEXT,
+        [SNAP_ERROR] = STYLE_BAD, [SNAP_WARN] = STYLE_BUSY,   [SNAP_RESULT] = STYLE_TEXT,
         [SNAP_INFO] = STYLE_TEXT, [SNAP_MESSAGE] = STYLE_DIM, [SNAP_DEBUG] = STYLE_DIM};
 
     return styles[((const struct snap_line *)row)->level];

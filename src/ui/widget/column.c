@@ -35,7 +35,7 @@ void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
 void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
 {
     /* In a public view, the hint is an explanation rather than advice. */
-    const char *separator = s->from_outside ? "; " : "; try: ";
+    const char *separator = s->is_remote_view ? "; " : "; try: ";
 
     snprintf(out, ROW_TEXT_SIZE, "%s%s%s", shared_text_str(s->rs_error),
              s->rs_hint != NULL ? separator : "", shared_text_str(s->rs_hint));

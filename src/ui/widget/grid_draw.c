@@ -144,7 +144,7 @@ static bool has_any_answered(const struct rows *peers)
     for (size_t i = 0; i < peers->count; i++) {
         const struct snap_peer *p = rows_at(peers, i);
 
-        if (p->asked && !p->failed)
+        if (p->was_queried && !p->has_failed)
             return true;
     }
     return false;
@@ -161,12 +161,12 @@ static void draw_empty(const struct grid *t, struct rect r, const struct draw_co
         hint = "nothing matches the filter";
     } else if (t->by.argument != 0) {
         hint = "none yet";
-    } else if (t->type->hint_outside != NULL && peer->from_outside) {
+    } else if (t->type->hint_outside != NULL && peer->is_remote_view) {
         hint = t->type->hint_outside;
     } else if (t->type->needs_rs && peer->rs_error != NULL) {
         format_server_error(error, peer);
         hint = error;
-    } else if (t->type->hint_joined != NULL && (peer->registered || peer->only_downloads)) {
+    } else if (t->type->hint_joined != NULL && (peer->is_registered || peer->is_download_only)) {
         hint = t->type->hint_joined;
     } else if (t->type->hint_answered != NULL && has_any_answered(&m->content->peers)) {
         hint = t->type->hint_answered;

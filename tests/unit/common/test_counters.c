@@ -56,7 +56,7 @@ TEST(the_peak_of_busy_workers_lasts_through_the_next_second)
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         now_us = steps[i].second * CLOCK_US_PER_S;
         if (steps[i].busy > 0)
-            stats_window_raise(&s.workers_busy, steps[i].busy);
+            stats_window_update_max(&s.workers_busy, steps[i].busy);
         assert_int_equal(stats_load(&s).workers_busy, steps[i].shown);
     }
 }

@@ -60,7 +60,8 @@ enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
     (void)why;
     sem_wait(&started);
     for (; p.elapsed_us < 8 * CLOCK_US_PER_S; p.elapsed_us += 50 * CLOCK_US_PER_MS) {
-        p.peer[0].sent = (uint64_t)(p.elapsed_us / BATCH_US * BATCH_US) * LIMIT / CLOCK_US_PER_S;
+        p.peer[0].sent_bytes =
+            (uint64_t)(p.elapsed_us / BATCH_US * BATCH_US) * LIMIT / CLOCK_US_PER_S;
         on_progress(progress_arg, &p);
 
         struct snapshot *s = cfg->snapshot(cfg->ctx);

@@ -28,11 +28,11 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
     uint64_t us = 0;
 
     for (size_t i = 0; i < run.rounds; i++) {
-        if (run.busiest[i].bytes > 0)
-            us += run.busiest[i].bytes * 1000000 / run.busiest[i].bps;
+        if (run.bottlenecks[i].bytes > 0)
+            us += run.bottlenecks[i].bytes * 1000000 / run.bottlenecks[i].bps;
     }
-    assert_in_range(run.bound_us, us, us + run.rounds);
-    return run.bound_us / 1000;
+    assert_in_range(run.lower_bound_us, us, us + run.rounds);
+    return run.lower_bound_us / 1000;
 }
 
 TEST(each_task_is_bound_by_its_busiest_links)

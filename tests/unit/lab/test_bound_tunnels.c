@@ -21,13 +21,13 @@ static void expect_bound(enum experiment_task task, uint64_t up_bps, uint64_t do
         for (uint32_t from = 0; from < PEERS; from++)
             if (from != i)
                 files[i][run.peer[i].count++] = (struct experiment_file){
-                    .holder = from, .bytes = MB, .wire_bytes = MB, .is_carried = i > 0 && from > 0};
+                    .holder = from, .bytes = MB, .wire_bytes = MB, .is_relayed = i > 0 && from > 0};
     }
     e.computer[0].up_bps = up_bps;
     e.computer[0].down_bps = down_bps;
     bound_set(&e, &run, PEERS * MB);
-    assert_int_equal(run.bound_us / 1000, ms);
-    assert_int_equal(run.is_unfair, is_unfair);
+    assert_int_equal(run.lower_bound_us / 1000, ms);
+    assert_int_equal(run.is_tunnel_limited, is_unfair);
 }
 
 /* In each of three rounds the leader sends its own share, and carries two others. */

@@ -27,15 +27,15 @@ TEST(documents_shrink_only_if_that_keeps_the_repeat_within_three_minutes)
         docs.bytes += list[i].bytes;
     }
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct experiment_run unfair = {.is_unfair = true};
+        struct experiment_run unfair = {.is_tunnel_limited = true};
         struct experiment e = {.peers = PEERS, .computers = PEERS, .runs = {&unfair}};
 
         for (size_t c = 0; c < PEERS; c++)
             e.computer[c].up_bps = e.computer[c].down_bps = cases[i].link_bps;
         forecast_repeats(&cfg, &docs, cases[i].may_resize, &e);
-        assert_int_equal(e.fair.size_bytes != 0, cases[i].is_resized);
-        assert_int_equal(e.fair.least_us <= 180 * CLOCK_US_PER_S, cases[i].is_short);
-        assert_true(e.fair.least_us > 60 * CLOCK_US_PER_S);
+        assert_int_equal(e.fair_repeat.size_bytes != 0, cases[i].is_resized);
+        assert_int_equal(e.fair_repeat.min_duration_us <= 180 * CLOCK_US_PER_S, cases[i].is_short);
+        assert_true(e.fair_repeat.min_duration_us > 60 * CLOCK_US_PER_S);
     }
 }
 

@@ -99,12 +99,13 @@ TEST_HERE(every_task_gives_every_peer_what_it_lacks)
             assert_int_equal(p->count, i > 0 || distributed ? 6 : 0);
             for (size_t k = 0; k < p->count; k++) {
                 from[p->files[k].holder]++;
-                assert_true(p->files[k].at_us >= at);
-                assert_true(p->files[k].us > 0 && p->files[k].us <= p->files[k].at_us);
-                assert_true(p->files[k].published_us >= p->files[k].at_us);
+                assert_true(p->files[k].verified_us >= at);
+                assert_true(p->files[k].duration_us > 0 &&
+                            p->files[k].duration_us <= p->files[k].verified_us);
+                assert_true(p->files[k].published_us >= p->files[k].verified_us);
                 assert_true(p->elapsed_us >= p->files[k].published_us);
                 assert_true(p->files[k].bytes > 4000);
-                at = p->files[k].at_us;
+                at = p->files[k].verified_us;
             }
             assert_true(p->elapsed_us >= at);
             for (size_t holder = 0; holder < 4 && p->count > 0; holder++)
@@ -120,8 +121,8 @@ TEST_HERE(a_round_begins_when_all_peers_have_ended_the_one_before)
     for (size_t round = 1; round < 3; round++) {
         for (size_t i = 0; i < 4; i++) {
             for (size_t k = 0; k < 4; k++)
-                assert_true(result.runs[EXPERIMENT_BEST]->peer[i].files[2 * round].at_us >
-                            result.runs[EXPERIMENT_BEST]->peer[k].files[2 * round - 1].at_us);
+                assert_true(result.runs[EXPERIMENT_BEST]->peer[i].files[2 * round].verified_us >
+                            result.runs[EXPERIMENT_BEST]->peer[k].files[2 * round - 1].verified_us);
         }
     }
 }
@@ -193,7 +194,7 @@ TEST_HERE(an_interrupt_ends_it_at_once)
     setenv("FAKE_FAULT", "hangs", 1);
     assert_int_equal(write(ends[1], "x", 1), 1);
     assert_int_equal(experiment(), DI_CANCELLED);
-    assert_int_equal(experiment_runs(&result), 0);
+    assert_int_equal(experiment_completed_count(&result), 0);
     assert_null(result.interrupted); /* nothing was measured */
     close(ends[0]);
     close(ends[1]);
@@ -214,8 +215,8 @@ static void watch(void *arg, const struct experiment_progress *p)
     assert_int_equal(p->peers, 4);
     seen->last_run = (unsigned)p->run;
     for (size_t i = 0; i < p->peers; i++) {
-        assert_true(p->peer[i].done <= p->files);
-        seen->most = p->peer[i].done > seen->most ? p->peer[i].done : seen->most;
+        assert_true(p->peer[i].done_count <= p->files);
+        seen->most = p->peer[i].done_count > seen->most ? p->peer[i].done_count : seen->most;
     }
 }
 

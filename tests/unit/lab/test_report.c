@@ -127,7 +127,8 @@ TEST_HERE(plots_are_valid_xml_whatever_the_times)
             struct experiment_peer *p = &sample.runs[EXPERIMENT_BEST]->peer[i];
 
             for (size_t f = 0; f < 2; f++)
-                p->files[f].us = p->files[f].own_us = p->files[f].at_us = times[k];
+                p->files[f].duration_us = p->files[f].individual_us = p->files[f].verified_us =
+                    times[k];
             p->elapsed_us = times[k];
         }
         write_report(dir);
@@ -179,7 +180,7 @@ TEST_HERE(a_demo_that_is_left_early_reports_the_tasks_that_ended)
     make_small();
     experiment_run_free(sample.runs[EXPERIMENT_BEST]);
     sample.runs[EXPERIMENT_BEST] = NULL;
-    assert_int_equal(experiment_runs(&sample), 1);
+    assert_int_equal(experiment_completed_count(&sample), 1);
     report_demo(&out, &sample, "./p2pdi");
     assert_non_null(strstr(text(), "\nTask 1, centralised: 10.0 ms until"));
     assert_null(strstr(buf_bytes(&out), "Task 2"));
@@ -333,7 +334,7 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
 
     make_small();
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        sample.runs[EXPERIMENT_CENTRALISED]->bound_us = cases[i].bound_us;
+        sample.runs[EXPERIMENT_CENTRALISED]->lower_bound_us = cases[i].bound_us;
         assert_result_says(cases[i].words);
     }
 }
@@ -341,7 +342,7 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
 TEST_HERE(a_time_below_the_bound_is_explained_by_what_limited_the_run)
 {
     make_small();
-    sample.runs[EXPERIMENT_CENTRALISED]->bound_us = 10100;
+    sample.runs[EXPERIMENT_CENTRALISED]->lower_bound_us = 10100;
     sample.up_bps = 1000;
     assert_result_says("bottleneck. A run can beat this minimum because the rate limit lets a peer "
                        "send a short burst after each pause.");
@@ -396,10 +397,10 @@ TEST_HERE(progress_has_a_bar_for_each_downloading_peer)
                                     .files = 50,
                                     .elapsed_us = 1050000};
 
-    p.peer[1].downloads = p.peer[2].downloads = true;
-    p.peer[1].done = 25;
+    p.peer[1].is_downloader = p.peer[2].is_downloader = true;
+    p.peer[1].done_count = 25;
     p.peer[1].bytes = 1100000;
-    p.peer[2].done = 50;
+    p.peer[2].done_count = 50;
     report_progress(&out, &p, 42, 3);
     assert_string_equal(text(), "[2/3] Task 3, swarm: downloading 1.05s\n"
                                 "P1  [#########..........]   25/50   1.1 MB\n"

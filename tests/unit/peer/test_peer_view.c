@@ -73,8 +73,9 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     update(true);
     assert_int_equal(s->run_start_us, 1000);
     assert_int_equal(s->run_end_us, 5000);
-    assert_int_equal(s->sum_us, 500 + 500); /* without the wait, and the time for saving */
-    assert_int_equal(row(2)->took_us, 500);
+    assert_int_equal(s->individual_sum_us,
+                     500 + 500); /* without the wait, and the time for saving */
+    assert_int_equal(row(2)->elapsed_us, 500);
     assert_int_equal(s->done, 2);
 
     /* The next download begins another run. */
@@ -111,7 +112,7 @@ VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
     assert_int_equal(s->failed, 1);
     assert_int_equal(v->board.content.transfers.count, 3);
     const struct snap_transfer *failed = rows_at(&v->board.content.transfers, 1);
-    assert_string_equal(shared_text_str(failed->word), "cancelled");
+    assert_string_equal(shared_text_str(failed->failure_keyword), "cancelled");
 
     /* The user wants them again: one fails, the other one comes. */
     tell(PEER_EV_START, 2, 5000);
@@ -166,7 +167,7 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_request_to_the_last_sa
         assert_int_equal(s->run_end_us, at_us + 4000);
         assert_int_equal(s->run_done, 2);
         assert_int_equal(s->bytes, 2 * 1000);
-        assert_int_equal(s->sum_us, 2 * 500);
+        assert_int_equal(s->individual_sum_us, 2 * 500);
     }
 
     /* The get that began later ends later. */
@@ -212,7 +213,7 @@ VIEW_TEST(a_timer_runs_from_the_first_request_whichever_holder_brings_the_docume
     tell(PEER_EV_START, 2, 9000);
     assert_int_equal(row(2)->start_us, 9000);
     assert_int_equal(row(2)->end_us, 0);
-    assert_null(row(2)->why);
+    assert_null(row(2)->failure_text);
 }
 
 VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)

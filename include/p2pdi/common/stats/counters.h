@@ -1,5 +1,6 @@
 /*
- * Counters that any thread may increase and read. One table makes the struct and the /metrics text.
+ * Counters that any thread may update and read. One table generates both the struct and the
+ * /metrics text.
  */
 #ifndef P2PDI_STATS_COUNTERS_H
 #define P2PDI_STATS_COUNTERS_H
@@ -70,14 +71,14 @@
       "Bytes wasted because the same data was received from two holders")                          \
     X(mismatches_total, counter, "Documents received that did not match their SHA-256 hash")
 
-/* A sum or a maximum for each second of the clock. At the turn of a second it may be a little off. */
+/* A per-second sum or maximum. It may be slightly off at the boundary between seconds. */
 struct stats_window {
     _Atomic(int64_t) second;
     _Atomic(uint64_t) current, previous;
-    _Atomic(uint64_t) total; /* all that stats_window_add has added */
+    _Atomic(uint64_t) total; /* the sum of all stats_window_add calls */
 };
 void stats_window_add(struct stats_window *w, uint64_t n);
-void stats_window_raise(struct stats_window *w, uint64_t n);
+void stats_window_update_max(struct stats_window *w, uint64_t n);
 
 struct stats_counters {
 #define X(name, kind, help) _Atomic(int64_t) name;
@@ -86,10 +87,10 @@ struct stats_counters {
     struct stats_window workers_busy, sent, downloaded, tunnelled;
 };
 
-/* How busy a peer or RS is. Rates are bytes on the wire in the last whole second. */
+/* The load of a peer or RS. Rates are bytes on the wire in the last full second. */
 struct stats_load {
     uint64_t connections, workers;
-    uint64_t workers_busy; /* the most workers busy at once, since the last whole second began */
+    uint64_t workers_busy; /* peak number of busy workers since the last full second began */
     uint64_t downloaders, downloaders_busy, paused;
     uint64_t down_bps, up_bps;
     /* RS only; its up_limit_bps limits the tunnels. */
@@ -103,7 +104,9 @@ struct stats_load stats_load(const struct stats_counters *s);
 #define STATS_SET(stats, name, n) atomic_store_explicit(&(stats)->name, (n), memory_order_relaxed)
 #define STATS_GET(stats, name) atomic_load_explicit(&(stats)->name, memory_order_relaxed)
 
-/* Prometheus text exposition of all counters that role ("rs" or "peer") labels. Any thread. */
+/*
+ * Appends all counters in Prometheus text format, labelled with role ("rs" or "peer"). Any thread.
+ */
 void stats_format_prometheus(struct buf *out, const struct stats_counters *s, const char *role);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The results of an experiment, which the lab fills in and the reports show, and its progress while
- * it runs. Pure.
+ * The results of an experiment, which its runner fills in and the reports show, and its progress
+ * while it runs. Pure.
  */
 #ifndef P2PDI_STATS_EXPERIMENT_H
 #define P2PDI_STATS_EXPERIMENT_H
@@ -16,7 +16,9 @@
 #define EXPERIMENT_PEERS_MAX 64
 #define EXPERIMENT_COMPUTERS_MAX 61 /* the leader and its guests */
 #define EXPERIMENT_REPEAT_MAX 99
-/* Bytes of a generated document. Below the minimum, the heads of messages would set the pace. */
+/*
+ * Size limits for a generated document, in bytes. Below the minimum, message heads would dominate.
+ */
 #define EXPERIMENT_SIZE_MIN 2000
 #define EXPERIMENT_SIZE_MAX 10000000
 
@@ -41,9 +43,9 @@ enum experiment_task {
 const char *experiment_task_name(enum experiment_task task);
 /* Returns the task's title, such as "Task 1, centralised". */
 const char *experiment_task_title(enum experiment_task task);
-/* Returns a sentence that says which peers hold the documents, and which ask for them. */
-const char *experiment_task_line(enum experiment_task task);
-/* Parses --task (a number, a name, "all", or several with commas) into EXPERIMENT_BITs. */
+/* Returns a sentence that describes which peers hold the documents, and which download them. */
+const char *experiment_task_description(enum experiment_task task);
+/* Parses --task (a number, a name, "all", or a comma-separated list) into EXPERIMENT_BITs. */
 bool experiment_parse_tasks(struct slice s, unsigned *out);
 
 /* One document that a peer downloaded. */
@@ -51,11 +53,11 @@ struct experiment_file {
     uint32_t rfc;
     uint32_t holder; /* the peer that sent the document: 0 is P0 */
     uint64_t bytes, wire_bytes;
-    int64_t us;           /* from the request until the document had arrived and was verified */
-    int64_t at_us;        /* when the document was verified, since the run's start */
-    int64_t own_us;       /* the individual time: `us` without the wait behind other files */
-    int64_t published_us; /* when the document was safe on disk and offered to others */
-    bool is_carried;      /* the document passed through the leader, from one guest to another */
+    int64_t duration_us;   /* from the request until the document had arrived and was verified */
+    int64_t verified_us;   /* when the document was verified, since the run's start */
+    int64_t individual_us; /* the individual time: duration_us minus the wait behind other files */
+    int64_t published_us;  /* when the document was safe on disk and offered to others */
+    bool is_relayed;       /* relayed by the leader, from one guest to another */
 };
 
 struct experiment_peer {
@@ -68,31 +70,31 @@ struct experiment_peer {
 struct experiment_link {
     char name[40]; /* "from P0", "to P1's computer" */
     uint64_t bytes, bps;
-    int64_t us;
+    int64_t duration_us;
 };
 
 struct experiment_run {
     enum experiment_task task;
     struct experiment_peer peer[EXPERIMENT_PEERS_MAX]; /* the first experiment.peers are used */
-    int64_t interrupted_us; /* when the run was cut short, since its start; 0: it finished */
-    int64_t bound_us;       /* the least time that the links allowed; 0: none is known */
-    /* Each round's bottleneck; their times give bound_us. */
-    struct experiment_link busiest[EXPERIMENT_PEERS_MAX];
+    int64_t interrupted_us; /* when the run was interrupted, since its start; 0: it finished */
+    int64_t lower_bound_us; /* the minimum time that the links allowed; 0: unknown */
+    /* Each round's bottleneck; their times give lower_bound_us. */
+    struct experiment_link bottlenecks[EXPERIMENT_PEERS_MAX];
     size_t rounds;
-    int64_t skew_us; /* the computers got their start signals at most so far apart */
+    int64_t skew_us; /* the maximum difference between the computers' start signals */
     /* For each computer, a bit for each guest that it reaches through a tunnel. */
     uint64_t tunnelled[EXPERIMENT_COMPUTERS_MAX];
-    bool is_unfair; /* bound_us would be lower without tunnels */
+    bool is_tunnel_limited; /* lower_bound_us would be lower without tunnels */
 };
 
 struct experiment_computer {
     char name[128]; /* "anna (192.0.2.7)" */
     char machine[160];
     uint64_t up_bps, down_bps; /* the speeds of the computer's link, measured before the start */
-    bool is_carried;           /* some computers reach this guest only through the leader */
+    bool is_relayed;           /* some computers reach this guest only through the leader */
 };
 
-/* X(NAME, how the request begins, purpose): the exchanges that the report shows. */
+/* X(NAME, start of the request, purpose): the exchanges that the report shows. */
 #define EXPERIMENT_EXCHANGE_MAP(X)                                                                 \
     X(REGISTER, "REGISTER", "register with the server")                                            \
     X(PQUERY, "PQUERY", "ask the server for the active peers")                                     \
@@ -108,18 +110,18 @@ enum experiment_exchange_kind {
         EXPERIMENT_EXCHANGES
 };
 
-/* Lines of clean text and tabs, with cookies masked and a long body shortened. */
+/* Lines of sanitised text and tabs, with cookies masked and long bodies truncated. */
 struct experiment_exchange {
     struct buf request, response;
 };
 
-/* What an extra peer saw after the timed part of the first run. */
+/* The messages and indexes that an extra peer recorded after the timed part of the first run. */
 struct experiment_recording {
     enum experiment_task task;
-    char failure[DI_LONG_WHY_SIZE]; /* why the members below are not valid; "": they are */
-    /* Tables of clean text with tabs between the cells. The first row has the headings. */
+    char failure[DI_LONG_WHY_SIZE]; /* if not "", why the members below are invalid */
+    /* Tab-separated tables of sanitised text. The first row has the headings. */
     struct buf peer_index, rfc_index;
-    size_t entries, entries_shown; /* in the whole RFC index, and in rfc_index */
+    size_t entries, entries_shown; /* in the full RFC index, and in rfc_index */
     struct experiment_exchange exchange[EXPERIMENT_EXCHANGES];
 };
 
@@ -129,86 +131,85 @@ struct experiment {
     char documents[256]; /* "60 RFCs from DIR", "60 generated documents" */
     int64_t started_s;   /* wall clock */
     uint64_t seed;
-    uint64_t up_bps; /* each peer's upload limit in bytes a second; 0: none */
+    uint64_t up_bps; /* each peer's upload limit in bytes per second; 0: none */
     size_t peers;
     size_t files; /* documents that each downloading peer gets in a run */
-    struct experiment_run *runs[EXPERIMENT_TASKS]; /* by task; NULL: not run to its end; owned */
-    /* A run that was cut short, with its results so far; NULL: none; owned. */
+    struct experiment_run *runs[EXPERIMENT_TASKS]; /* by task; NULL if not completed; owned */
+    /* An interrupted run with its partial results, or NULL; owned. */
     struct experiment_run *interrupted;
     struct experiment_recording *recording; /* NULL: no recording was attempted; owned */
-    /* The times of all runs of a task, in their order. runs has the one with the median time. */
+    /* The times of all runs of a task, in order. `runs` holds the one with the median time. */
     int64_t repeat_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
     size_t repeats[EXPERIMENT_TASKS];
     size_t computers; /* 0: all peers ran on this machine; otherwise the first is the leader */
     struct experiment_computer computer[EXPERIMENT_COMPUTERS_MAX];
-    size_t lost;       /* the computer whose failure ended the experiment early; 0: none */
-    char failure[512]; /* why the experiment ended early; "": it is complete */
-    /* The least time of a repeat without the computer `lost`; 0: unknown. */
+    size_t lost_computer; /* the computer whose failure aborted the experiment; 0: none */
+    char failure[512];    /* why the experiment ended early; "": it is complete */
+    /* The minimum time of a repeat without lost_computer; 0: unknown. */
     int64_t without_lost_us;
     bool shares_channel; /* a shared channel, as on Wi-Fi, has probably slowed the peers */
     /* A forecast for repeating the experiment with the upload limit experiment_fair_up_bps. */
     struct {
-        int64_t least_us;    /* the least time that all runs of the repeat take; 0: unknown */
+        int64_t min_duration_us; /* the minimum total time of the repeat's runs; 0: unknown */
         uint64_t size_bytes; /* the size of each document in the repeat; 0: the same documents */
         /* The command that starts the repeat; "" if it uses the same documents. */
         char command[400];
-    } fair;
+    } fair_repeat;
 };
 
-/* Returns the computer that runs a peer. Peers are dealt out round-robin, so the leader has P0. */
-static inline size_t experiment_computer_of(const struct experiment *e, size_t peer)
+/* Returns the computer that runs a peer. Peers are assigned round-robin, so the leader has P0. */
+static inline size_t experiment_peer_computer(const struct experiment *e, size_t peer)
 {
     return e->computers == 0 ? 0 : peer % e->computers;
 }
 /* The time of the slowest peer. */
 int64_t experiment_run_us(const struct experiment_run *run);
-/* Bytes that passed through the leader, from one guest to another. NULL is fine. */
-uint64_t experiment_carried_bytes(const struct experiment_run *run);
-/* Have tunnels raised the least possible time of any run? */
-bool experiment_is_unfair(const struct experiment *e);
+/* Returns the bytes that the leader relayed between guests. Accepts NULL. */
+uint64_t experiment_relayed_bytes(const struct experiment_run *run);
+/* Have tunnels raised the minimum possible time of any run? */
+bool experiment_is_tunnel_limited(const struct experiment *e);
 /*
  * Returns a value for --up, in whole kB, at which neither tunnels nor a shared channel limit the
- * peers. 0: neither has limited them.
+ * peers. Returns 0 if neither has limited them.
  */
 uint64_t experiment_fair_up_bps(const struct experiment *e);
 /* Writes a duration, rounded down: "250 ms", "45 s", "2 min 53 s". Returns out. */
 #define EXPERIMENT_TIME_SIZE 40
 const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE]);
-/* How many tasks were run to their ends. */
-size_t experiment_runs(const struct experiment *e);
+/* Returns the number of completed tasks. */
+size_t experiment_completed_count(const struct experiment *e);
 /* Returns an empty recording, which experiment_fini frees, or NULL if out of memory. */
 struct experiment_recording *experiment_recording_new(enum experiment_task task);
-/* Frees a run. NULL is fine. */
+/* Accepts NULL. */
 void experiment_run_free(struct experiment_run *run);
 void experiment_fini(struct experiment *e);
 
-/* The phases of a run. */
 enum experiment_phase {
-    EXPERIMENT_PREPARING, /* documents are laid out, processes start and find each other */
+    EXPERIMENT_PREPARING, /* documents are distributed; processes start and find each other */
     EXPERIMENT_RUNNING,
-    EXPERIMENT_CHECKING, /* what arrived is compared with the source */
+    EXPERIMENT_CHECKING, /* the downloads are compared with the source */
     EXPERIMENT_MEASURING /* the links are measured before the first run; no other field is set */
 };
 
 struct experiment_progress {
     enum experiment_task task;
     enum experiment_phase phase;
-    size_t run, runs;   /* the number of this run, from 1, and the number of all runs */
-    size_t peers;       /* the number of peers, each of which gets a bar */
-    size_t registered;  /* peers that have registered with the RS */
-    size_t files;       /* documents that each downloading peer gets */
-    int64_t least_us;   /* the least time that all runs take together; 0: unknown */
-    int64_t elapsed_us; /* since the run's start */
-    uint64_t up_bps;    /* each peer's upload limit in bytes a second; 0: none */
+    size_t run, runs;        /* the number of this run, from 1, and the number of all runs */
+    size_t peers;            /* the number of peers, each of which gets a bar */
+    size_t registered;       /* peers that have registered with the RS */
+    size_t files;            /* documents that each downloading peer gets */
+    int64_t min_duration_us; /* the minimum total time of all runs; 0: unknown */
+    int64_t elapsed_us;      /* since the run's start */
+    uint64_t up_bps;         /* each peer's upload limit in bytes per second; 0: none */
     struct {
-        size_t done;    /* documents that this peer has got */
-        uint64_t bytes; /* bytes that this peer has received */
-        uint64_t sent;  /* bytes that the other peers have received from this peer */
+        size_t done_count;   /* documents that this peer has received */
+        uint64_t bytes;      /* bytes that this peer has received */
+        uint64_t sent_bytes; /* bytes that the other peers have received from this peer */
         /* The name of the peer's computer, valid during the call; NULL if all peers run locally. */
         const char *computer;
-        bool downloads; /* false: the peer only serves in this run */
-        /* Tunnels through the leader lead to this peer; known once the run begins. */
-        bool is_carried;
+        bool is_downloader; /* false: the peer only serves in this run */
+        /* This peer is reached by tunnels through the leader; known once the run begins. */
+        bool is_relayed;
     } peer[EXPERIMENT_PEERS_MAX];
 };
 

@@ -19,14 +19,14 @@
 
 /* ---- strings that rows share ----------------------------------------------------------------- */
 
-/* An immutable string with a count of references; already clean (text_clean). */
+/* An immutable, reference-counted string that is already sanitised (text_clean). */
 struct shared_text {
     _Atomic(uint32_t) refs;
     uint32_t len;
     char str[];
 };
 
-/* Copies s into a shared text with one reference, the caller's. NULL: no memory. */
+/* Copies s into a shared text, with one reference for the caller. Returns NULL if out of memory. */
 struct shared_text *shared_text_new(struct slice s);
 /* These three functions accept NULL. Any thread. */
 struct shared_text *shared_text_ref(struct shared_text *t);
@@ -41,19 +41,19 @@ const char *shared_text_str(const struct shared_text *t); /* "" for NULL */
 struct rows_type {
     size_t size;
     size_t text_count;
-    size_t text_at[4];
+    size_t text_offsets[4];
 };
 
-/* Text i of a row; NULL: it has none. */
+/* Returns text i of a row, or NULL if it has none. */
 struct shared_text *row_text(const struct rows_type *t, const void *row, size_t i);
 /* Sets text i of a row, without releasing the previous text. */
-void row_put_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text);
+void row_set_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text);
 
 struct rows_chunk;
 
 /*
- * A table, or a snapshot of one. Rows have no order. `first` counts rows that were dropped at the
- * front, so that first + i is a row's permanent number. `version` changes with every change.
+ * A table, or a snapshot of one. Rows are unordered. `first` counts the rows dropped from the
+ * front, so that first + i is a row's permanent number. `version` changes on every modification.
  */
 struct rows {
     const struct rows_type *type;
@@ -69,20 +69,23 @@ void rows_fini(struct rows *r);
 /* Row i (i < count); valid as long as the snapshot, or until the writer's next change. */
 const void *rows_at(const struct rows *r, size_t i);
 
-/* Returns row i for changing, under the writer's lock. NULL: no memory, and nothing has changed. */
+/*
+ * Returns row i for modification, under the writer's lock. Returns NULL, changing nothing, if out
+ * of memory.
+ */
 void *rows_edit(struct rows *r, size_t i);
 void *rows_append(struct rows *r); /* a zeroed row at the end */
-/* Removes row i: the last one takes its place. false: no memory. */
+/* Removes row i by moving the last row into its slot. Returns false if out of memory. */
 bool rows_remove(struct rows *r, size_t i);
 void rows_clear(struct rows *r);
-/* Drops whole chunks at the front until at most max rows (and up to a chunk more) are left. */
+/* Drops whole chunks from the front, leaving fewer than max + ROWS_PER_CHUNK rows. */
 void rows_drop_front(struct rows *r, size_t max);
-/* Shares all chunks with *out (uninitialised before). DI_NOMEM. */
+/* Initialises *out to share all chunks of r. May fail with DI_NOMEM. */
 enum di_err rows_share(const struct rows *r, struct rows *out) DI_MUST_CHECK;
 /*
- * Is it time to go through a table of so many rows again? The last pass was age_us ago, and took
- * cost_us. Small tables are always due; large ones get a small share of the time.
+ * Is another pass over a table of `count` rows due? The last pass was age_us ago, and took cost_us.
+ * Small tables are always due; large ones get only a small share of the time.
  */
-bool rows_are_due(size_t count, int64_t age_us, int64_t cost_us);
+bool rows_is_pass_due(size_t count, int64_t age_us, int64_t cost_us);
 
 #endif

@@ -108,10 +108,10 @@ bool classroom_wait(struct experiment_runner *lab, size_t machines, struct event
 void classroom_tell_carried(const struct experiment_progress *p, struct events *e)
 {
     for (size_t i = 0; i < p->peers; i++) {
-        bool is_new = p->peer[i].is_carried;
+        bool is_new = p->peer[i].is_relayed;
 
         for (size_t k = 0; k < i; k++)
-            if (p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer)
+            if (p->peer[k].is_relayed && p->peer[k].computer == p->peer[i].computer)
                 is_new = false;
         if (is_new)
             events_say(e, "%s cannot be reached directly, so the leader will relay its documents",
@@ -126,9 +126,9 @@ void classroom_word_command(const struct options *o, struct experiment *x)
     const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
     struct buf line;
 
-    if (x->fair.size_bytes == 0)
+    if (x->fair_repeat.size_bytes == 0)
         return;
-    buf_init(&line, sizeof(x->fair.command));
+    buf_init(&line, sizeof(x->fair_repeat.command));
     buf_append_str(&line, "p2pdi experiment");
     for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
         const struct setting *s = &o->set[kept[i]];
@@ -138,26 +138,28 @@ void classroom_word_command(const struct options *o, struct experiment *x)
                        shell_word(s->value, "VALUE").text);
     }
     buf_printf(&line, " --up %juk --size %juk --out up-%juk", up_kb,
-               (uintmax_t)x->fair.size_bytes / 1000, up_kb);
+               (uintmax_t)x->fair_repeat.size_bytes / 1000, up_kb);
     if (buf_status(&line) == DI_OK)
-        text_clean(x->fair.command, sizeof(x->fair.command), buf_slice(&line));
+        text_clean(x->fair_repeat.command, sizeof(x->fair_repeat.command), buf_slice(&line));
     buf_fini(&line);
 }
 
 static void offer_repeat(const struct experiment *x, struct events *e)
 {
-    const int64_t least_us = x->lost != 0 ? x->without_lost_us : x->fair.least_us;
+    const int64_t least_us =
+        x->lost_computer != 0 ? x->without_lost_us : x->fair_repeat.min_duration_us;
     const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
     char time[EXPERIMENT_TIME_SIZE];
 
     if (least_us > 0)
         events_say(e, "Repeating the experiment will take at least %s.",
                    experiment_time_text(least_us, time));
-    if (x->lost != 0)
-        events_say(e, "Repeat the experiment without %s? [Y/n]", x->computer[x->lost].name);
-    else if (x->fair.size_bytes != 0)
+    if (x->lost_computer != 0)
+        events_say(e, "Repeat the experiment without %s? [Y/n]",
+                   x->computer[x->lost_computer].name);
+    else if (x->fair_repeat.size_bytes != 0)
         events_say(e, "Repeat the experiment with --up %juk --size %juk? [Y/n]", up_kb,
-                   (uintmax_t)x->fair.size_bytes / 1000);
+                   (uintmax_t)x->fair_repeat.size_bytes / 1000);
     else
         events_say(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
 }
@@ -174,7 +176,7 @@ bool classroom_ask_to_repeat(struct experiment_runner *lab, size_t machines,
     if (e->level == EVENTS_QUIET)
         return false;
     for (size_t c = 1; c < x->computers; c++) {
-        if (c != x->lost)
+        if (c != x->lost_computer)
             roll.guest[roll.count++] = x->computer[c];
     }
     call_roll(lab, machines, &roll, e);
