@@ -37,7 +37,7 @@ static void exec_child(const char *program, const char *const argv[], const int 
 
     /* In a process group of its own, the child gets no Ctrl-C. The lab gets it, and ends its children. */
     setpgid(0, 0);
-    system_end_with(parent);
+    system_exit_with_parent(parent);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     signal(SIGPIPE, SIG_DFL);
@@ -70,11 +70,11 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
         fcntl(out[0], F_SETFL, O_NONBLOCK) != 0)
         goto failed;
 
-    system_hold_descriptors(true);
+    system_lock_fd_creation(true);
     c->pid = fork();
     if (c->pid == 0)
         exec_child(program, argv, (int[]){in[0], out[1], err_fd}, parent);
-    system_hold_descriptors(false);
+    system_lock_fd_creation(false);
     if (c->pid < 0) {
         c->pid = 0;
         goto failed;

@@ -96,8 +96,8 @@ enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **o
     l->rs = rs;
     l->interval_us = interval_us > 0 ? interval_us : INTERVAL_US;
     if (wake_fd_open(&l->wake_fd) != 0 || net_waker_new(&l->waker) != DI_OK ||
-        poller_watch(rs->registry->tethers.poller, l->wake_fd.fd, 0, POLLER_INPUT | POLLER_STEADY,
-                     &memo) != 0) {
+        poller_watch(rs->registry->tethers.poller, l->wake_fd.fd, 0,
+                     POLLER_READABLE | POLLER_LEVEL_TRIGGERED, &memo) != 0) {
         liveness_free(l);
         return DI_NOMEM;
     }

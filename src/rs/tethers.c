@@ -172,7 +172,7 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
     e->watched = 0;
     memcpy(&id, cookie, sizeof(id));
     /* If the socket cannot be watched, the server just never notices that this peer has died. */
-    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &e->watched);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched);
     return true;
 }
 
@@ -227,7 +227,7 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
     }
     e->rings = RINGS_READY;
     ring_if_ready(e);
-    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &e->watched);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched);
 }
 
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)

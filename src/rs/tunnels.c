@@ -149,9 +149,9 @@ static bool watch(struct tunnels *all, struct tunnel *t)
     for (int i = ASKER; i <= PEER; i++) {
         unsigned wants = 0;
         if (t->from[i] == SERVER_COPY_WANTS_READ)
-            wants |= POLLER_INPUT;
+            wants |= POLLER_READABLE;
         if (t->from[other_end(i)] == SERVER_COPY_WANTS_WRITE)
-            wants |= POLLER_ROOM;
+            wants |= POLLER_WRITABLE;
         if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->at), wants,
                                        &t->watched[i]) != 0)
             return false;
@@ -385,8 +385,8 @@ enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels
     lock_init(&all->lock);
     bucket_init(&all->bucket, rate, clock_mono_us());
     if (wake_fd_open(&all->wake_fd) != 0 || all->poller == NULL ||
-        poller_watch(all->poller, all->wake_fd.fd, WAKE_FD, POLLER_INPUT | POLLER_STEADY,
-                     &(uint32_t){0}) != 0) {
+        poller_watch(all->poller, all->wake_fd.fd, WAKE_FD,
+                     POLLER_READABLE | POLLER_LEVEL_TRIGGERED, &(uint32_t){0}) != 0) {
         tunnels_free(all);
         return DI_LIMIT;
     }

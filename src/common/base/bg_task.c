@@ -17,7 +17,7 @@ static void task_thread(void *arg)
 {
     struct bg_task *c = arg;
     unsigned postponed_s = 0;
-    host_lower_thread(NICE);
+    host_lower_thread_priority(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->stop)) {
         if (c->due_us == NEVER) {

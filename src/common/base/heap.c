@@ -29,7 +29,7 @@ static void trim_when_due(void *arg)
 
 void heap_enable_per_thread(void)
 {
-    if (!system_split_heap())
+    if (!system_enable_thread_heaps())
         return;
     cond_init(&became_due);
     has_trimmer = thread_start(&trimmer, "trim", trim_when_due, NULL) == DI_OK;

@@ -49,9 +49,9 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
         else
             posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
     }
-    system_hold_descriptors(true);
+    system_lock_fd_creation(true);
     const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
-    system_hold_descriptors(false);
+    system_lock_fd_creation(false);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
     return errnum;

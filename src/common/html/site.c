@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 /* The assembler copies the style sheet into the program. */
-__asm__(".pushsection " HOST_CONSTANTS "\n"
+__asm__(".pushsection " HOST_RODATA_SECTION "\n"
         ".globl site_style\n"
         "site_style: .incbin \"src/common/html/style.css\"\n"
         ".byte 0\n"

@@ -16,7 +16,7 @@
 /* Has no packet arrived for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
 static bool is_silent(int fd, bool *is_open)
 {
-    const struct tcp_status status = system_tcp_facts(fd);
+    const struct tcp_status status = system_tcp_status(fd);
 
     *is_open = status.is_open;
     return status.silent_ms >= IDLE_S * 1000;

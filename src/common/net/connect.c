@@ -74,7 +74,7 @@ static void bind_source(int fd)
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(&own_address, &sa);
 
-    system_socket_hint(fd, SOCKET_CONNECTS);
+    system_socket_hint(fd, SOCKET_WILL_CONNECT);
     (void)!bind(fd, (struct sockaddr *)&sa, len);
 }
 

@@ -36,7 +36,7 @@ static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x4
 
 /*
  * Extra sockets that only hold group memberships. They are used where a socket also receives for
- * the groups that other sockets have joined (system_shares_groups).
+ * the groups that other sockets have joined (system_shares_multicast_groups).
  */
 struct membership_sockets {
     int fds[2 * LINKS_MAX / LINKS_PER_SOCKET];
@@ -292,7 +292,7 @@ static void join_links(const struct net_multicast *g, bool ipv4, struct membersh
     const size_t count = find_links(g, ipv4, links);
 
     for (size_t i = 0; i < count; i++) {
-        if (system_shares_groups && i % LINKS_PER_SOCKET == 0) {
+        if (system_shares_multicast_groups && i % LINKS_PER_SOCKET == 0) {
             fd = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
             m->fds[m->count++] = fd;
         }

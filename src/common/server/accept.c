@@ -193,12 +193,14 @@ void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t 
     else
         a->pause_us = DI_MIN(2 * a->pause_us, PAUSE_MAX_US);
     a->resume_us = now_us + a->pause_us;
-    a->is_paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched_events) == 0;
+    a->is_paused =
+        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_LEVEL_TRIGGERED, &a->watched_events) == 0;
 }
 
 void server_acceptor_resume(struct server_acceptor *a, struct poller *p)
 {
     if (a->is_paused &&
-        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY | POLLER_INPUT, &a->watched_events) == 0)
+        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_LEVEL_TRIGGERED | POLLER_READABLE,
+                     &a->watched_events) == 0)
         a->is_paused = false;
 }

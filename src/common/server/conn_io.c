@@ -133,7 +133,7 @@ static enum step send_output(struct server_conn *c, struct turn_budget *w)
      * Let the last data packet carry the FIN. If the hint fails, that only costs one more packet.
      */
     if (is_last_send(c, max))
-        system_socket_hint(c->link.fd, SOCKET_ENDS_SOON);
+        system_socket_hint(c->link.fd, SOCKET_WILL_CLOSE);
 
     enum net_io result = server_output_send(&c->out, &c->link, max, &sent);
 

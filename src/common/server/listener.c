@@ -187,7 +187,7 @@ static void close_tunnels(struct event_loop *l)
     for (uint32_t i = 0; i < l->server->slots_used; i++) {
         struct server_conn *c = &l->server->conns[i];
 
-        if (c->is_tunnel && server_conn_claim(c, c->generation, POLLER_GONE, NULL))
+        if (c->is_tunnel && server_conn_claim(c, c->generation, POLLER_BROKEN, NULL))
             process_conn(l, c);
     }
 }
@@ -208,7 +208,7 @@ static void on_event(struct event_loop *l, const struct poller_event *ev)
 {
     struct server_conn *c = &l->server->conns[(uint32_t)ev->id];
 
-    if (server_conn_claim(c, (uint32_t)(ev->id >> 32), ev->news, NULL))
+    if (server_conn_claim(c, (uint32_t)(ev->id >> 32), ev->events, NULL))
         process_conn(l, c);
 }
 

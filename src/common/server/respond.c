@@ -35,7 +35,7 @@ const struct addr *server_conn_local(struct server_conn *c)
 
 int64_t server_conn_rtt_us(const struct server_conn *c)
 {
-    return system_tcp_facts(c->link.fd).rtt_us;
+    return system_tcp_status(c->link.fd).rtt_us;
 }
 
 void server_conn_send_buf(struct server_conn *c, struct buf *b)

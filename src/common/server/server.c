@@ -68,7 +68,7 @@ static void apply_defaults(struct server_config *cfg)
 
 static enum di_err open_poller(struct server *s)
 {
-    const unsigned wants = POLLER_STEADY | POLLER_INPUT;
+    const unsigned wants = POLLER_LEVEL_TRIGGERED | POLLER_READABLE;
 
     errno = ENOMEM;
     s->poller = poller_new();

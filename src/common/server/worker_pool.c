@@ -157,7 +157,7 @@ enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const cha
 {
     enum di_err err = DI_OK;
 
-    *p = (struct worker_pool){.concurrency = system_processors()};
+    *p = (struct worker_pool){.concurrency = system_cpu_count()};
     conn_queue_init(&p->jobs);
     lock_init(&p->lock);
     cond_init(&p->wake);

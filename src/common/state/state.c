@@ -233,7 +233,7 @@ bool state_is_locked(const char *dir, const char *name)
         return false;
     bool is_locked = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
     /* Where fcntl also sees flock locks, skip flock: it could lock out the file's owner. */
-    if (!is_locked && !HOST_LOCKS_MEET)
+    if (!is_locked && !HOST_FLOCK_IS_FCNTL)
         is_locked = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
     (void)close(fd);
     return is_locked;

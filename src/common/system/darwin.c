@@ -1,7 +1,4 @@
-/*
- * Implements the calls of host.h, which POSIX lacks, for macOS. No test runs this file, so keep it
- * small. Any thread.
- */
+/* The macOS implementation of host.h. No test runs this file, so keep it small. Any thread. */
 #include "p2pdi/common/system/host.h"
 
 #include <crt_externs.h>
@@ -44,7 +41,7 @@ enum disk_kind disk_kind(int fd, const char **name)
     return (fs.f_flags & MNT_LOCAL) != 0 ? DISK_FOREIGN : DISK_REMOTE;
 }
 
-/* By fcntl(2) this covers every file on the drive for which fsync has returned. */
+/* According to fcntl(2), this covers every file on the drive for which fsync has returned. */
 int host_flush_drive(int fd)
 {
     return fcntl(fd, F_FULLFSYNC) == -1 ? -1 : 0;
@@ -80,7 +77,7 @@ void host_name_thread(const char *name)
 /*
  * macOS has only this background state for a single thread. PRIO_PROCESS would lower all threads.
  */
-void host_lower_thread(int nice)
+void host_lower_thread_priority(int nice)
 {
     if (nice > 0)
         (void)setpriority(PRIO_DARWIN_THREAD, 0, PRIO_DARWIN_BG);
@@ -124,7 +121,7 @@ void host_mount_point(const char *path, char out[PATH_MAX])
     (void)strlcpy(out, path, PATH_MAX);
     for (char *slash; (slash = strrchr(out, '/')) != NULL; *slash = '\0') {
         if (statfs(out, &fs) == 0) {
-            /* The volume of the user's data is mounted elsewhere than its paths say. */
+            /* The user data volume is mounted somewhere other than its paths suggest. */
             const bool is_above = strncmp(path, fs.f_mntonname, strlen(fs.f_mntonname)) == 0;
 
             (void)strlcpy(out, is_above ? fs.f_mntonname : "/", PATH_MAX);

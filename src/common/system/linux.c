@@ -15,8 +15,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define HEAPS_MAX 4096 /* more than there are threads, since further threads would share heaps */
-#define READS_MAX 16   /* reads of inotify events in a row, before the thread does its other work */
+#define HEAPS_MAX 4096 /* more than the number of threads, so that none share a heap */
+#define READS_MAX 16   /* consecutive inotify reads before the thread does its other work */
 
 /* ---- the process ----------------------------------------------------------------------------- */
 
@@ -47,12 +47,12 @@ static bool is_memory_limited(void)
     return addresses.rlim_cur != RLIM_INFINITY || data.rlim_cur != RLIM_INFINITY;
 }
 
-bool system_split_heap(void)
+bool system_enable_thread_heaps(void)
 {
-    /* Each heap reserves 64 MB of addresses. */
+    /* Each heap reserves 64 MB of address space. */
     if (sizeof(void *) < 8 || is_memory_limited())
         return false;
-    /* Each heap keeps that much free memory at its end, where malloc_trim does not take it. */
+    /* Each heap retains this much free memory at its top, which malloc_trim does not release. */
     (void)mallopt(M_TOP_PAD, 64 << 10);
     (void)mallopt(M_TRIM_THRESHOLD, 256 << 10);
     /* Map large blocks separately: other threads could not reuse them within this thread's heap. */
@@ -65,19 +65,19 @@ void system_trim_heap(void)
     (void)malloc_trim(0);
 }
 
-unsigned system_processors(void)
+unsigned system_cpu_count(void)
 {
     cpu_set_t set;
 
     return sched_getaffinity(0, sizeof(set), &set) == 0 ? (unsigned)CPU_COUNT(&set) : 1;
 }
 
-void system_hold_descriptors(bool holds)
+void system_lock_fd_creation(bool should_lock)
 {
-    (void)holds; /* Linux creates each descriptor with FD_CLOEXEC, so no lock is needed */
+    (void)should_lock; /* Linux creates each descriptor with FD_CLOEXEC, so no lock is needed */
 }
 
-void system_end_with(pid_t parent)
+void system_exit_with_parent(pid_t parent)
 {
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent)
@@ -99,9 +99,9 @@ bool system_root_can_use_any_file(bool is_sticky)
 
 int system_poll(struct pollfd *fds, size_t count, int64_t wait_us)
 {
-    const struct timespec most = host_timespec(wait_us);
+    const struct timespec timeout = host_timespec(wait_us);
 
-    return ppoll(fds, count, wait_us < 0 ? NULL : &most, NULL);
+    return ppoll(fds, count, wait_us < 0 ? NULL : &timeout, NULL);
 }
 
 int system_pipe(int ends[2])
@@ -111,7 +111,7 @@ int system_pipe(int ends[2])
 
 int wake_fd_open(struct wake_fd *b)
 {
-    b->fd = b->ring_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    b->fd = b->write_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     return b->fd < 0 ? -1 : 0;
 }
 
@@ -134,7 +134,7 @@ int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
     return (int)syscall(__NR_openat2, dir_fd, path, &how, sizeof how);
 }
 
-/* The file is only located first (O_PATH), so nobody can exchange it before it is opened. */
+/* The file is first pinned with O_PATH, so that it cannot be swapped before it is opened. */
 int system_open_regular(int dir_fd, const char *path, int flags)
 {
     char located[32];
@@ -171,18 +171,19 @@ int system_sync_disk(int fd)
     return syncfs(fd);
 }
 
-int system_write_back(int fd, bool waits)
+int system_write_back(int fd, bool should_wait)
 {
-    return sync_file_range(fd, 0, 0, waits ? SYNC_FILE_RANGE_WAIT_BEFORE : SYNC_FILE_RANGE_WRITE);
+    return sync_file_range(fd, 0, 0,
+                           should_wait ? SYNC_FILE_RANGE_WAIT_BEFORE : SYNC_FILE_RANGE_WRITE);
 }
 
 const bool system_watches_files = true;
 
 /*
- * The kernel gives no read lease on a file that is open for writing. If somebody opens it while we
- * have the lease, the kernel sends a signal: SIGIO would end the process, SIGURG is ignored.
+ * The kernel grants no read lease on a file that is open for writing. If a process opens it while
+ * we hold the lease, the kernel sends a signal: SIGIO would kill us, whereas SIGURG is ignored.
  */
-int system_check_unwritten(int fd)
+int system_check_no_writers(int fd)
 {
     if (fcntl(fd, F_SETSIG, SIGURG) != 0 || fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
         return -1;
@@ -200,7 +201,7 @@ int system_watch_open(void)
     return inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 }
 
-static const uint32_t masks[] = {
+static const uint32_t inotify_masks[] = {
     [FILE_EVENTS_LOST] = IN_Q_OVERFLOW,
     [FILE_CREATED] = IN_CREATE,
     [FILE_WRITTEN] = IN_CLOSE_WRITE,
@@ -217,9 +218,9 @@ int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
     char full[PATH_MAX + 64];
     uint32_t mask = path[0] == '\0' ? IN_ONLYDIR : IN_ONLYDIR | IN_DONT_FOLLOW;
 
-    for (size_t i = 0; i < sizeof masks / sizeof masks[0]; i++)
-        mask |= masks[i] & IN_ALL_EVENTS;
-    /* Watch by descriptor, since the name may meanwhile stand for another directory. */
+    for (size_t i = 0; i < sizeof inotify_masks / sizeof inotify_masks[0]; i++)
+        mask |= inotify_masks[i] & IN_ALL_EVENTS;
+    /* Watch by descriptor, since the name may refer to another directory by this time. */
     (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", dir_fd, path[0] == '\0' ? "." : path);
     const int wd = inotify_add_watch(fd, full, mask);
     if (wd >= 0)
@@ -228,7 +229,7 @@ int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
     return inotify_add_watch(fd, full, mask);
 }
 
-void system_watch_read(int fd, file_event_fn *take, void *arg)
+void system_watch_read(int fd, file_event_fn *on_event, void *arg)
 {
     union {
         char bytes[16384];
@@ -244,11 +245,11 @@ void system_watch_read(int fd, file_event_fn *take, void *arg)
                                    .name = ev->len > 0 ? ev->name : NULL,
                                    .is_directory = (ev->mask & IN_ISDIR) != 0};
 
-            while (e.kind < DIRECTORY_UNWATCHED && (ev->mask & masks[e.kind]) == 0)
+            while (e.kind < DIRECTORY_UNWATCHED && (ev->mask & inotify_masks[e.kind]) == 0)
                 e.kind++;
             if (e.kind == DIRECTORY_MOVED)
                 (void)inotify_rm_watch(fd, ev->wd);
-            take(arg, &e);
+            on_event(arg, &e);
             at += sizeof *ev + ev->len;
         }
     }

@@ -1,7 +1,4 @@
-/*
- * Implements the calls of host.h, which POSIX lacks, for Linux. Both back ends use them there. Any
- * thread.
- */
+/* The Linux implementation of host.h, used with both back ends. Any thread. */
 #include "p2pdi/common/system/host.h"
 
 #include <errno.h> /* program_invocation_name */
@@ -46,8 +43,10 @@ static const struct {
     {0xaad7aaea, DISK_REMOTE, "PanFS"},
 };
 
-/* In a line of mountinfo, the device stands before the first path, and the type behind a dash (proc(5)). */
-static bool lists_as_9p(FILE *mounts, dev_t device)
+/*
+ * In a mountinfo line, the device precedes the first path, and the type follows a dash (proc(5)).
+ */
+static bool is_listed_as_9p(FILE *mounts, dev_t device)
 {
     char numbers[32], *line = NULL;
     size_t size = 0;
@@ -60,25 +59,25 @@ static bool lists_as_9p(FILE *mounts, dev_t device)
     return is_listed;
 }
 
-/* Is the file on a mount of 9p? Each thread keeps its last answer, since a peer asks for every file. */
+/* Is the file on a 9p mount? Each thread caches its last result, since a peer checks every file. */
 static bool is_on_9p(int fd)
 {
     static _Thread_local dev_t last_device;
-    static _Thread_local bool last_answer;
+    static _Thread_local bool last_result;
     struct stat st;
 
     if (fstat(fd, &st) != 0)
         return false;
     if (st.st_dev == last_device)
-        return last_answer;
+        return last_result;
     FILE *mounts = fopen("/proc/self/mountinfo", "re");
 
     if (mounts == NULL)
         return false;
     last_device = st.st_dev;
-    last_answer = lists_as_9p(mounts, st.st_dev);
+    last_result = is_listed_as_9p(mounts, st.st_dev);
     (void)fclose(mounts);
-    return last_answer;
+    return last_result;
 }
 
 enum disk_kind disk_kind(int fd, const char **name)
@@ -93,7 +92,7 @@ enum disk_kind disk_kind(int fd, const char **name)
     for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
         if (disks[i].type != (uint32_t)fs.f_type) /* f_type is signed on some machines */
             continue;
-        /* QEMU's 9p passes on the type of the host's disk. */
+        /* QEMU's 9p reports the type of the host's file system. */
         if (disks[i].kind < DISK_FOREIGN && is_on_9p(fd)) {
             *name = "9p";
             return DISK_FOREIGN;
@@ -112,12 +111,12 @@ int host_flush_drive(int fd)
 
 bool host_socket_user(int fd, uid_t *out)
 {
-    struct ucred who;
-    socklen_t len = sizeof(who);
+    struct ucred credentials;
+    socklen_t len = sizeof(credentials);
 
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) != 0)
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &len) != 0)
         return false;
-    *out = who.uid;
+    *out = credentials.uid;
     return true;
 }
 
@@ -141,7 +140,7 @@ bool host_is_wireless(const char *root, const char *interface)
 
     if (uevent == NULL)
         return false;
-    /* Each interface of cfg80211 has this type. Not each has `wireless` or `phy80211`. */
+    /* Every cfg80211 interface has this type, but not all have `wireless` or `phy80211`. */
     while (!is_found && fgets(line, sizeof(line), uevent) != NULL)
         is_found = strcmp(line, "DEVTYPE=wlan\n") == 0;
     (void)fclose(uevent);
@@ -153,7 +152,7 @@ void host_name_thread(const char *name)
     (void)pthread_setname_np(pthread_self(), name);
 }
 
-void host_lower_thread(int nice)
+void host_lower_thread_priority(int nice)
 {
     /* On Linux this affects only the calling thread, and lowers its I/O priority, too. */
     if (getpriority(PRIO_PROCESS, 0) < nice)
@@ -194,14 +193,14 @@ const char *host_program_path(void)
 
 void host_mount_point(const char *path, char out[PATH_MAX])
 {
-    FILE *all = setmntent("/proc/self/mounts", "r");
+    FILE *mounts = setmntent("/proc/self/mounts", "r");
     char line[2 * PATH_MAX];
     struct mntent m;
 
     out[0] = '\0';
-    if (all == NULL)
+    if (mounts == NULL)
         return;
-    while (getmntent_r(all, &m, line, sizeof line) != NULL) {
+    while (getmntent_r(mounts, &m, line, sizeof line) != NULL) {
         const size_t n = strlen(m.mnt_dir);
 
         if (n >= PATH_MAX)
@@ -211,5 +210,5 @@ void host_mount_point(const char *path, char out[PATH_MAX])
             (n == 1 || path[n] == '/' || path[n] == '\0') && strcmp(m.mnt_type, "autofs") != 0)
             memcpy(out, m.mnt_dir, n + 1);
     }
-    (void)endmntent(all);
+    (void)endmntent(mounts);
 }

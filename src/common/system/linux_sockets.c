@@ -14,7 +14,7 @@
 #define SETTLE_MS 1000 /* the wait for further netlink messages about one change of routes */
 
 const int system_send_more = MSG_MORE;
-const bool system_shares_groups = true;
+const bool system_shares_multicast_groups = true;
 
 int system_socket(int family, int type)
 {
@@ -28,13 +28,13 @@ int system_accept(int fd, struct sockaddr *from, socklen_t *len)
 
 void system_socket_hint(int fd, enum socket_hint hint)
 {
-    if (hint == SOCKET_ENDS_SOON)
+    if (hint == SOCKET_WILL_CLOSE)
         (void)setsockopt(fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
     else
         (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
 }
 
-struct tcp_status system_tcp_facts(int fd)
+struct tcp_status system_tcp_status(int fd)
 {
     struct tcp_info i = {0}; /* an older kernel fills only the first fields */
     socklen_t len = sizeof(i);
@@ -48,7 +48,7 @@ struct tcp_status system_tcp_facts(int fd)
     };
 }
 
-/* ---- many sockets ---------------------------------------------------------------------------- */
+/* ---- poller ---------------------------------------------------------------------------------- */
 
 struct poller {
     int fd;
@@ -71,20 +71,20 @@ void poller_free(struct poller *p)
     free(p);
 }
 
-/* Connections are edge-triggered, so most calls have nothing to tell the kernel. */
-int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo)
+/* Connections are edge-triggered, so most calls need no system call. */
+int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *watch_state)
 {
     struct epoll_event ev = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.u64 = id};
 
-    if (wants & POLLER_STEADY)
-        ev.events = wants & POLLER_INPUT ? EPOLLIN : EPOLLERR;
+    if (wants & POLLER_LEVEL_TRIGGERED)
+        ev.events = wants & POLLER_READABLE ? EPOLLIN : EPOLLERR;
     /* Ask for EPOLLOUT only after a send has blocked, or each new connection would report it. */
-    if (wants & POLLER_ROOM || *memo & EPOLLOUT)
+    if (wants & POLLER_WRITABLE || *watch_state & EPOLLOUT)
         ev.events |= EPOLLOUT;
-    if (ev.events != *memo &&
-        epoll_ctl(p->fd, *memo == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, fd, &ev) != 0)
+    if (ev.events != *watch_state &&
+        epoll_ctl(p->fd, *watch_state == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, fd, &ev) != 0)
         return -1;
-    *memo = ev.events;
+    *watch_state = ev.events;
     return 0;
 }
 
@@ -103,13 +103,13 @@ static unsigned translate_events(uint32_t epoll_events)
     unsigned events = 0;
 
     if (epoll_events & EPOLLIN)
-        events |= POLLER_INPUT;
+        events |= POLLER_READABLE;
     if (epoll_events & EPOLLOUT)
-        events |= POLLER_ROOM;
+        events |= POLLER_WRITABLE;
     if (epoll_events & EPOLLRDHUP)
-        events |= POLLER_END;
+        events |= POLLER_EOF;
     if (epoll_events & (EPOLLERR | EPOLLHUP))
-        events |= POLLER_GONE;
+        events |= POLLER_BROKEN;
     return events;
 }
 
@@ -120,14 +120,14 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
 
     for (int i = 0; i < n; i++) {
         out[i].id = events[i].data.u64;
-        out[i].news = translate_events(events[i].events);
+        out[i].events = translate_events(events[i].events);
     }
     return n;
 }
 
-/* ---- the machine ----------------------------------------------------------------------------- */
+/* ---- address changes and system sleep -------------------------------------------------------- */
 
-/* A timer that never runs out, but is cancelled when the clock is set or the machine wakes up. */
+/* Arms a timer that never expires, but is cancelled when the clock is set or the machine wakes. */
 static void arm_clock(struct machine_watch *w)
 {
     const struct itimerspec never = {.it_value.tv_sec = INT_MAX};
@@ -140,8 +140,8 @@ static void arm_clock(struct machine_watch *w)
 }
 
 /*
- * Watches only routes: each address has a route, so that covers addresses, too. Address events
- * would also come every few minutes, when a router renews an address.
+ * Watches only routes: each address has a route, so this covers addresses too. Address events would
+ * also arrive every few minutes, whenever a router renews an address.
  */
 int machine_watch_start(struct machine_watch *w)
 {

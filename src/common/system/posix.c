@@ -10,11 +10,11 @@
 #include <sys/select.h>
 #include <sys/stat.h>
 
-#define DESCRIPTORS_MAX 10240 /* OPEN_MAX of macOS: its setrlimit and poll refuse more */
-#define PARENT_LOOK_MS 100
+#define DESCRIPTORS_MAX 10240 /* OPEN_MAX on macOS, whose setrlimit and poll reject more */
+#define PARENT_POLL_MS 100
 #define WAIT_MAX_US ((int64_t)INT_MAX * 1000)
 
-static int lacking(void)
+static int not_supported(void)
 {
     errno = ENOSYS;
     return -1;
@@ -32,7 +32,7 @@ void system_prepare(void)
     }
 }
 
-bool system_split_heap(void)
+bool system_enable_thread_heaps(void)
 {
     return false;
 }
@@ -41,26 +41,26 @@ void system_trim_heap(void)
 {
 }
 
-unsigned system_processors(void)
+unsigned system_cpu_count(void)
 {
     const long count = sysconf(_SC_NPROCESSORS_ONLN);
 
     return count > 0 ? (unsigned)count : 1;
 }
 
-/* A thread that makes a descriptor holds this lock, too, until the descriptor has FD_CLOEXEC. */
-void system_hold_descriptors(bool holds)
+/* A thread that creates a descriptor also holds this lock, until it has set FD_CLOEXEC. */
+void system_lock_fd_creation(bool should_lock)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-    if (holds)
+    if (should_lock)
         (void)pthread_mutex_lock(&lock);
     else
         (void)pthread_mutex_unlock(&lock);
 }
 
-/* Forks a watchdog, which kills this process when the parent ends, and ends with this process. */
-void system_end_with(pid_t parent)
+/* Forks a watchdog that kills this process when the parent exits, and exits with this process. */
+void system_exit_with_parent(pid_t parent)
 {
     const pid_t child = getpid();
 
@@ -71,7 +71,7 @@ void system_end_with(pid_t parent)
     while (getppid() == child) {
         if (kill(parent, 0) != 0)
             (void)kill(child, SIGKILL);
-        (void)poll(NULL, 0, PARENT_LOOK_MS);
+        (void)poll(NULL, 0, PARENT_POLL_MS);
     }
     _exit(0);
 }
@@ -84,24 +84,24 @@ bool system_root_can_use_any_file(bool is_sticky)
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
-/* The poll of macOS does not support devices. So select waits for input wherever it can. */
+/* poll on macOS does not support devices, so use select for input wherever possible. */
 int system_poll(struct pollfd *fds, size_t count, int64_t wait_us)
 {
-    const int64_t most_us = wait_us < WAIT_MAX_US ? wait_us : WAIT_MAX_US;
-    const struct timespec most = host_timespec(most_us);
+    const int64_t timeout_us = wait_us < WAIT_MAX_US ? wait_us : WAIT_MAX_US;
+    const struct timespec timeout = host_timespec(timeout_us);
     fd_set input;
     int last = -1;
 
     FD_ZERO(&input);
     for (size_t i = 0; i < count; i++) {
         if (fds[i].fd >= FD_SETSIZE || fds[i].events != POLLIN)
-            return poll(fds, (nfds_t)count, most_us < 0 ? -1 : (int)((most_us + 999) / 1000));
+            return poll(fds, (nfds_t)count, timeout_us < 0 ? -1 : (int)((timeout_us + 999) / 1000));
         if (fds[i].fd >= 0)
             FD_SET(fds[i].fd, &input);
         if (fds[i].fd > last)
             last = fds[i].fd;
     }
-    const int ready = pselect(last + 1, &input, NULL, NULL, most_us < 0 ? NULL : &most, NULL);
+    const int ready = pselect(last + 1, &input, NULL, NULL, timeout_us < 0 ? NULL : &timeout, NULL);
     for (size_t i = 0; i < count; i++)
         fds[i].revents = ready > 0 && fds[i].fd >= 0 && FD_ISSET(fds[i].fd, &input) ? POLLIN : 0;
     return ready;
@@ -109,11 +109,11 @@ int system_poll(struct pollfd *fds, size_t count, int64_t wait_us)
 
 int system_pipe(int ends[2])
 {
-    system_hold_descriptors(true);
+    system_lock_fd_creation(true);
     const int rc = pipe(ends);
     for (int i = 0; i < 2 && rc == 0; i++)
         (void)fcntl(ends[i], F_SETFD, FD_CLOEXEC);
-    system_hold_descriptors(false);
+    system_lock_fd_creation(false);
     return rc;
 }
 
@@ -142,7 +142,7 @@ int system_replace_fd(int fd, int replaced_fd)
 int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
 {
     (void)dir_fd, (void)path, (void)flags, (void)mode;
-    return lacking();
+    return not_supported();
 }
 
 /* The file may be replaced between fstatat and openat, so the caller checks the opened file. */
@@ -176,40 +176,40 @@ FILE *system_scratch_file(void)
 int system_sync_disk(int fd)
 {
     (void)fd;
-    return lacking();
+    return not_supported();
 }
 
-int system_write_back(int fd, bool waits)
+int system_write_back(int fd, bool should_wait)
 {
-    (void)fd, (void)waits;
-    return lacking();
+    (void)fd, (void)should_wait;
+    return not_supported();
 }
 
 const bool system_watches_files = false;
 
-int system_check_unwritten(int fd)
+int system_check_no_writers(int fd)
 {
     (void)fd;
-    return lacking();
+    return not_supported();
 }
 
 int system_watch_mounts(void)
 {
-    return lacking();
+    return not_supported();
 }
 
 int system_watch_open(void)
 {
-    return lacking();
+    return not_supported();
 }
 
 int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
 {
     (void)fd, (void)dir_fd, (void)dir, (void)path;
-    return lacking();
+    return not_supported();
 }
 
-void system_watch_read(int fd, file_event_fn *take, void *arg)
+void system_watch_read(int fd, file_event_fn *on_event, void *arg)
 {
-    (void)fd, (void)take, (void)arg;
+    (void)fd, (void)on_event, (void)arg;
 }

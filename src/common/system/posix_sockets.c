@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MACHINE_LOOK_MS 2000
+#define MACHINE_POLL_MS 2000
 #define CLOCK_JUMP_US 1000000 /* a smaller step is only an adjustment of the clock */
 
 const int system_send_more = 0;
-const bool system_shares_groups = false;
+const bool system_shares_multicast_groups = false;
 
 /* Makes a new socket non-blocking and close-on-exec. On failure closes it, and returns -1. */
-static int adopt(int fd)
+static int configure_socket(int fd)
 {
     if (fd < 0 || (fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0))
         return fd;
@@ -23,18 +23,18 @@ static int adopt(int fd)
 
 int system_socket(int family, int type)
 {
-    system_hold_descriptors(true);
-    const int fd = adopt(socket(family, type, 0));
-    system_hold_descriptors(false);
+    system_lock_fd_creation(true);
+    const int fd = configure_socket(socket(family, type, 0));
+    system_lock_fd_creation(false);
     return fd;
 }
 
 int system_accept(int fd, struct sockaddr *from, socklen_t *len)
 {
-    system_hold_descriptors(true);
-    const int taken = adopt(accept(fd, from, len));
-    system_hold_descriptors(false);
-    return taken;
+    system_lock_fd_creation(true);
+    const int accepted = configure_socket(accept(fd, from, len));
+    system_lock_fd_creation(false);
+    return accepted;
 }
 
 void system_socket_hint(int fd, enum socket_hint hint)
@@ -42,43 +42,45 @@ void system_socket_hint(int fd, enum socket_hint hint)
     (void)fd, (void)hint;
 }
 
-/* Tells what a read would find: POLLER_INPUT, POLLER_END, POLLER_GONE, or 0 for nothing yet. */
-static unsigned peek(int fd)
+/*
+ * Returns what a read would find: POLLER_READABLE, POLLER_EOF, POLLER_BROKEN, or 0 for nothing yet.
+ */
+static unsigned peek_socket(int fd)
 {
     char byte;
     const ssize_t n = recv(fd, &byte, 1, MSG_PEEK);
 
     if (n < 0)
-        return errno == EAGAIN || errno == EINTR ? 0 : POLLER_GONE;
-    return n > 0 ? POLLER_INPUT : POLLER_END;
+        return errno == EAGAIN || errno == EINTR ? 0 : POLLER_BROKEN;
+    return n > 0 ? POLLER_READABLE : POLLER_EOF;
 }
 
-struct tcp_status system_tcp_facts(int fd)
+struct tcp_status system_tcp_status(int fd)
 {
-    return (struct tcp_status){.is_open = (peek(fd) & (POLLER_END | POLLER_GONE)) == 0};
+    return (struct tcp_status){.is_open = (peek_socket(fd) & (POLLER_EOF | POLLER_BROKEN)) == 0};
 }
 
-/* ---- many sockets ---------------------------------------------------------------------------- */
+/* ---- poller ---------------------------------------------------------------------------------- */
 
 /*
- * A watched descriptor. An event disarms it, since poll would report a connection again and again
+ * A watched descriptor. An event disarms it; otherwise poll would report a connection repeatedly
  * while a worker serves it.
  */
 struct poller_entry {
     uint64_t id;
     short events;
-    bool is_armed, is_steady;
+    bool is_armed, is_level_triggered;
     bool is_polled; /* the running poll() includes this entry, which has not changed since */
 };
 
 struct poller {
     struct wake_fd wake_fd; /* interrupts the running poll() */
     struct pollfd *fds;     /* the array for poll(); only the waiting thread uses it */
-    size_t first;           /* the descriptor to begin with, so that each gets its turn */
+    size_t start_fd;        /* the descriptor to start with, for round-robin fairness */
     pthread_mutex_t lock;
     struct poller_entry *entries; /* by descriptor */
     size_t count;
-    bool sleeps;
+    bool is_polling;
 };
 
 struct poller *poller_new(void)
@@ -116,9 +118,9 @@ static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
         p->count = count;
     }
     const bool fits = fd < p->count;
-    /* Interrupt the running poll() also for a removed socket, which it might keep open. */
-    if (fits && p->sleeps && (entry.is_armed || p->entries[fd].is_polled)) {
-        p->sleeps = false;
+    /* Interrupt the running poll() even for a removed socket, which it might keep open. */
+    if (fits && p->is_polling && (entry.is_armed || p->entries[fd].is_polled)) {
+        p->is_polling = false;
         wake_fd_signal(p->wake_fd);
     }
     if (fits)
@@ -127,15 +129,16 @@ static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
     return fits ? 0 : -1;
 }
 
-int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo)
+int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *watch_state)
 {
-    struct poller_entry e = {.id = id, .is_armed = true, .is_steady = (wants & POLLER_STEADY) != 0};
+    struct poller_entry e = {
+        .id = id, .is_armed = true, .is_level_triggered = (wants & POLLER_LEVEL_TRIGGERED) != 0};
 
-    if (wants & POLLER_INPUT || (wants & POLLER_END && peek(fd) != POLLER_INPUT))
+    if (wants & POLLER_READABLE || (wants & POLLER_EOF && peek_socket(fd) != POLLER_READABLE))
         e.events |= POLLIN;
-    if (wants & POLLER_ROOM)
+    if (wants & POLLER_WRITABLE)
         e.events |= POLLOUT;
-    *memo = wants;
+    *watch_state = wants;
     return set_entry(p, (size_t)fd, e);
 }
 
@@ -149,8 +152,8 @@ void poller_remove(struct poller *p, int fd)
     poller_forget(p, fd);
 }
 
-/* Fills fds, the wake_fd first. Returns how many they are; 0: no memory. */
-static nfds_t gather_locked(struct poller *p)
+/* Fills p->fds, starting with the wake_fd. Returns the count, or 0 if out of memory. */
+static nfds_t fill_pollfds_locked(struct poller *p)
 {
     struct pollfd *fds = realloc(p->fds, (p->count + 1) * sizeof(*fds));
     nfds_t n = 0;
@@ -160,7 +163,7 @@ static nfds_t gather_locked(struct poller *p)
     p->fds = fds;
     fds[n++] = (struct pollfd){.fd = p->wake_fd.fd, .events = POLLIN};
     for (size_t i = 0; i < p->count; i++) {
-        const size_t fd = (p->first + i) % p->count;
+        const size_t fd = (p->start_fd + i) % p->count;
 
         p->entries[fd].is_polled = p->entries[fd].is_armed;
         if (p->entries[fd].is_armed)
@@ -175,13 +178,13 @@ static nfds_t gather_locked(struct poller *p)
  */
 static unsigned translate_events(const struct pollfd *f)
 {
-    const unsigned room = f->revents & POLLOUT ? POLLER_ROOM : 0;
+    const unsigned writable = f->revents & POLLOUT ? POLLER_WRITABLE : 0;
 
     if (f->revents & (POLLERR | POLLNVAL) || (f->revents & POLLHUP && !(f->events & POLLIN)))
-        return POLLER_GONE;
+        return POLLER_BROKEN;
     if (f->revents & (POLLIN | POLLHUP))
-        return room | POLLER_INPUT | peek(f->fd);
-    return room;
+        return writable | POLLER_READABLE | peek_socket(f->fd);
+    return writable;
 }
 
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
@@ -189,14 +192,14 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
     int n = 0;
 
     (void)pthread_mutex_lock(&p->lock);
-    const nfds_t count = gather_locked(p);
-    p->sleeps = true;
+    const nfds_t count = fill_pollfds_locked(p);
+    p->is_polling = true;
     (void)pthread_mutex_unlock(&p->lock);
     if (count == 0 || poll(p->fds, count, timeout_ms) < 0)
         return -1;
-    /* Keeps other threads from closing a socket before peek(). */
+    /* The lock prevents other threads from closing a socket before peek_socket(). */
     (void)pthread_mutex_lock(&p->lock);
-    p->sleeps = false;
+    p->is_polling = false;
     if (p->fds[0].revents != 0)
         wake_fd_clear(p->wake_fd);
     for (const struct pollfd *f = p->fds + 1; f < p->fds + count && n < POLLER_EVENTS; f++) {
@@ -204,24 +207,25 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
 
         if (f->revents == 0 || !e->is_polled)
             continue;
-        out[n++] = (struct poller_event){e->id, e->is_steady ? POLLER_INPUT : translate_events(f)};
-        e->is_armed = e->is_steady;
-        p->first = (size_t)f->fd + 1;
+        out[n++] = (struct poller_event){e->id, e->is_level_triggered ? POLLER_READABLE
+                                                                      : translate_events(f)};
+        e->is_armed = e->is_level_triggered;
+        p->start_fd = (size_t)f->fd + 1;
     }
     (void)pthread_mutex_unlock(&p->lock);
     return n;
 }
 
-/* ---- the machine ----------------------------------------------------------------------------- */
+/* ---- address changes and system sleep -------------------------------------------------------- */
 
-static void look_at_machine(struct machine_watch *w)
+static void read_machine_state(struct machine_watch *w)
 {
     struct ifaddrs *all = NULL;
 
-    w->ahead_us = host_clock_us(CLOCK_REALTIME) - host_clock_us(HOST_CLOCK_AWAKE);
+    w->wall_offset_us = host_clock_us(CLOCK_REALTIME) - host_clock_us(HOST_CLOCK_AWAKE);
     if (getifaddrs(&all) != 0)
         return;
-    w->addresses = 0;
+    w->address_hash = 0;
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
         if (family != AF_INET && family != AF_INET6)
@@ -230,7 +234,8 @@ static void look_at_machine(struct machine_watch *w)
             family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
 
         for (size_t at = 0; at < len; at++)
-            w->addresses = w->addresses * 257 + ((const uint8_t *)i->ifa_addr)[at] + i->ifa_flags;
+            w->address_hash =
+                w->address_hash * 257 + ((const uint8_t *)i->ifa_addr)[at] + i->ifa_flags;
     }
     freeifaddrs(all);
 }
@@ -238,7 +243,7 @@ static void look_at_machine(struct machine_watch *w)
 int machine_watch_start(struct machine_watch *w)
 {
     *w = (struct machine_watch){.routes_fd = -1, .clock_fd = -1};
-    look_at_machine(w);
+    read_machine_state(w);
     return 0;
 }
 
@@ -247,13 +252,13 @@ bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
     for (;;) {
         const struct machine_watch before = *w;
         const int ready =
-            poll(&(struct pollfd){.fd = end_fd, .events = POLLIN}, 1, MACHINE_LOOK_MS);
+            poll(&(struct pollfd){.fd = end_fd, .events = POLLIN}, 1, MACHINE_POLL_MS);
 
         if (ready > 0 || (ready < 0 && errno != EINTR))
             return false;
-        look_at_machine(w);
-        *woke = llabs(w->ahead_us - before.ahead_us) > CLOCK_JUMP_US;
-        if (*woke || w->addresses != before.addresses)
+        read_machine_state(w);
+        *woke = llabs(w->wall_offset_us - before.wall_offset_us) > CLOCK_JUMP_US;
+        if (*woke || w->address_hash != before.address_hash)
             return true;
     }
 }

@@ -80,7 +80,7 @@ bool file_mark_changed(int dir_fd, const char *path, const struct file_id *old)
 
 enum file_writers file_find_writers(int fd)
 {
-    if (system_check_unwritten(fd) == 0)
+    if (system_check_no_writers(fd) == 0)
         return FILE_NO_WRITER;
     return errno == EAGAIN && disk_kind(fd, NULL) != DISK_REMOTE ? FILE_HAS_WRITER
                                                                  : FILE_WRITERS_UNKNOWN;

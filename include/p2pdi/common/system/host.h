@@ -1,4 +1,7 @@
-/* Calls and constants that POSIX lacks. linux_host.c and darwin.c implement them. Any thread. */
+/*
+ * Calls and constants that POSIX does not provide. linux_host.c and darwin.c implement them. Any
+ * thread.
+ */
 #ifndef P2PDI_SYSTEM_HOST_H
 #define P2PDI_SYSTEM_HOST_H
 
@@ -11,12 +14,12 @@
 #include <unistd.h>
 
 #ifdef __APPLE__
-#define HOST_CLOCK_AWAKE CLOCK_UPTIME_RAW /* stands still while the machine sleeps */
+#define HOST_CLOCK_AWAKE CLOCK_UPTIME_RAW /* stops while the machine sleeps */
 #define HOST_CLOCK_BOOT CLOCK_MONOTONIC   /* keeps running while the machine sleeps */
 #define HOST_O_SEARCH O_SEARCH            /* opens a directory that we may not be allowed to list */
-#define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets have one port */
-#define HOST_CONSTANTS "__TEXT,__const"   /* the assembler's section for read-only data */
-#define HOST_LOCKS_MEET true              /* flock and the locks of fcntl see each other */
+#define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets share a port */
+#define HOST_RODATA_SECTION "__TEXT,__const" /* the assembler's section for read-only data */
+#define HOST_FLOCK_IS_FCNTL true             /* flock and fcntl locks conflict with each other */
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
 #define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
@@ -32,8 +35,8 @@ extern char **environ;
 #define HOST_CLOCK_BOOT CLOCK_BOOTTIME
 #define HOST_O_SEARCH (O_PATH | O_DIRECTORY)
 #define HOST_SO_SHARE_PORT SO_REUSEADDR
-#define HOST_CONSTANTS ".rodata"
-#define HOST_LOCKS_MEET false
+#define HOST_RODATA_SECTION ".rodata"
+#define HOST_FLOCK_IS_FCNTL false
 #define HOST_OPENER "xdg-open"
 #define HOST_INSTALLER "sudo apt install"
 #define HOST_PORT_LISTER "ss -ltnp"
@@ -42,11 +45,11 @@ extern char **environ;
 
 enum disk_kind {
     DISK_LOCAL,
-    DISK_MEMORY, /* gone when the machine restarts (tmpfs) */
+    DISK_MEMORY, /* lost when the machine restarts (tmpfs) */
     DISK_SIMPLE, /* has no owners, modes or stable inode numbers (vfat, exFAT) */
     /*
-     * Another program or machine has the files (FUSE, 9p). If it changes them, inotify does not
-     * tell. syncfs may do nothing. Disks that we do not know count as such.
+     * Another program or machine manages the files (FUSE, 9p). inotify does not report its changes,
+     * and syncfs may do nothing. Unknown file systems also count as foreign.
      */
     DISK_FOREIGN,
     DISK_REMOTE, /* like DISK_FOREIGN, and only the file server grants leases (NFS, SMB) */
@@ -60,26 +63,26 @@ enum disk_kind disk_kind(int fd, const char **name);
 /* Flushes the drive's cache on systems whose fsync does not. Returns 0, or -1 with errno. */
 int host_flush_drive(int fd);
 
-/* Finds the user at the other end of a local socket. */
+/* Gets the user id of the process at the other end of a local socket. */
 bool host_socket_user(int fd, uid_t *out);
-/* Counts the bytes of a connection that the other machine has not taken yet. 0: none, or unknown. */
+/* Returns the number of bytes that the remote side has not yet acknowledged, or 0 if unknown. */
 uint64_t host_socket_queued(int fd);
 
 /* Names the calling thread. */
 void host_name_thread(const char *name);
-/* Lowers the calling thread's priority for the processor and the disk. nice is as in nice(1). */
-void host_lower_thread(int nice);
-/* As pthread_cond_init and pthread_cond_timedwait, but by HOST_CLOCK_AWAKE. */
+/* Lowers the calling thread's CPU and I/O priority. nice is as in nice(1). */
+void host_lower_thread_priority(int nice);
+/* Like pthread_cond_init and pthread_cond_timedwait, but using HOST_CLOCK_AWAKE. */
 int host_cond_init(pthread_cond_t *cond);
 int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us);
 
 /* Returns this program's name as the user typed it. */
 const char *host_program_name(void);
-/* Finds the mount point of a real path, which need not exist yet. "": unknown. */
+/* Finds the mount point of a real path, which need not exist yet. Writes "" if it is unknown. */
 void host_mount_point(const char *path, char out[PATH_MAX]);
 /* Returns a path by which this program can be started again. */
 const char *host_program_path(void);
-/* Does the system call this network interface Wi-Fi? `root` is put before the system's paths. */
+/* Is this network interface Wi-Fi, according to the system? `root` is prefixed to system paths. */
 bool host_is_wireless(const char *root, const char *interface);
 
 static inline struct timespec host_timespec(int64_t us)

@@ -1,8 +1,8 @@
 /*
- * The calls for processes and files that Linux does better than POSIX. linux.c and posix.c both
- * implement all of them, and the linker takes one. Any thread. A function that returns int fails
- * with -1 and errno; ENOSYS means that this system cannot do it. No program that we start inherits
- * a descriptor.
+ * Process and file operations for which Linux has better calls than POSIX. linux.c and posix.c each
+ * implement all of them, and the build links one of the two. Any thread. Functions that return int
+ * fail with -1 and errno; ENOSYS means that the system does not support the operation. No child
+ * program inherits a descriptor.
  */
 #ifndef P2PDI_SYSTEM_SYSTEM_H
 #define P2PDI_SYSTEM_SYSTEM_H
@@ -25,38 +25,38 @@ static inline void close_if_open(int fd)
 
 /* ---- the process ----------------------------------------------------------------------------- */
 
-/* Raises the limit of descriptors, and tunes the heap. Call it before any thread starts. */
+/* Raises the descriptor limit, and tunes the heap. Call it before any thread starts. */
 void system_prepare(void);
-/* Asks for a heap for each thread, before any thread starts. false: nothing has changed. */
-bool system_split_heap(void);
+/* Enables per-thread heaps; call it before any thread starts. Returns false if nothing changed. */
+bool system_enable_thread_heaps(void);
 /*
  * Returns free memory to the system. That may block on a background task's heap, so prefer
  * heap_trim.
  */
 void system_trim_heap(void);
-unsigned system_processors(void);
+unsigned system_cpu_count(void);
 /*
- * Keeps a new program from inheriting descriptors that other threads are just making. Call it with
+ * Prevents a new program from inheriting descriptors that other threads are creating. Call it with
  * true before starting a program, and with false afterwards.
  */
-void system_hold_descriptors(bool holds);
-/* Has this process killed when its parent ends. For a child, between fork and exec. */
-void system_end_with(pid_t parent);
+void system_lock_fd_creation(bool should_lock);
+/* Arranges for this process to be killed when its parent exits. Call it between fork and exec. */
+void system_exit_with_parent(pid_t parent);
 /*
- * Can this process, which root runs, open, rename and delete the files of other users? is_sticky: their
- * directory has the sticky bit.
+ * Can this process, running as root, open, rename and delete other users' files? Set is_sticky if
+ * their directory has the sticky bit.
  */
 bool system_root_can_use_any_file(bool is_sticky);
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
-/* As poll, but it also works for terminals. wait_us below 0: no limit. */
+/* Like poll, but also works for terminals. A negative wait_us means no timeout. */
 int system_poll(struct pollfd *fds, size_t count, int64_t wait_us);
 int system_pipe(int ends[2]);
 
 /* Wakes a thread that polls: fd is readable from wake_fd_signal until wake_fd_clear. It may be copied. */
 struct wake_fd {
-    int fd, ring_fd;
+    int fd, write_fd;
 };
 
 /* Opens a wake_fd. After a failure both descriptors are -1, and wake_fd_close is harmless. */
@@ -65,59 +65,61 @@ int wake_fd_open(struct wake_fd *b);
 static inline void wake_fd_close(struct wake_fd b)
 {
     close_if_open(b.fd);
-    if (b.ring_fd != b.fd)
-        close_if_open(b.ring_fd);
+    if (b.write_fd != b.fd)
+        close_if_open(b.write_fd);
 }
 
 /*
- * Wakes the polling thread. Is safe in a signal handler. The write fails only if fd is readable
- * anyway.
+ * Wakes the polling thread. Async-signal-safe. The write can fail only if fd is already readable.
  */
 static inline void wake_fd_signal(struct wake_fd b)
 {
     const int errnum = errno;
 
-    (void)!write(b.ring_fd, &(uint64_t){1}, sizeof(uint64_t));
+    (void)!write(b.write_fd, &(uint64_t){1}, sizeof(uint64_t));
     errno = errnum;
 }
 
 static inline void wake_fd_clear(struct wake_fd b)
 {
-    uint64_t rings[64];
+    uint64_t signals[64];
 
-    while (read(b.fd, rings, sizeof(rings)) == (ssize_t)sizeof(rings))
+    while (read(b.fd, signals, sizeof(signals)) == (ssize_t)sizeof(signals))
         continue;
 }
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
-/* As dup2. Is safe in a signal handler. */
+/* Like dup2. Async-signal-safe. */
 int system_replace_fd(int fd, int replaced_fd);
-/* As openat, but no part of the path may be a link or lead out of the directory. */
+/* Like openat, but no component of the path may be a symlink or escape the directory. */
 int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode);
 /*
- * Works like openat, but never opens a device, since that can have side effects. ENXIO: no regular
- * file.
+ * Like openat, but never opens a device, since that can have side effects. Fails with ENXIO if it
+ * is not a regular file.
  */
 int system_open_regular(int dir_fd, const char *path, int flags);
-/* Makes a file without a name, on the disk of that directory. */
+/* Creates an unnamed file on the directory's file system. */
 int system_open_unnamed(int dir_fd);
-/* Makes a temporary file without a name, anywhere. NULL: it failed. */
+/* Creates an unnamed temporary file, in any location. Returns NULL on failure. */
 FILE *system_scratch_file(void);
 
 /* Syncs all files on the disk that holds fd. */
 int system_sync_disk(int fd);
-/* Starts a file's write-back. With `waits` it waits for a started one, and reports a lost write. */
-int system_write_back(int fd, bool waits);
+/*
+ * Starts a file's write-back. With should_wait, waits for one already started, and reports a failed
+ * write.
+ */
+int system_write_back(int fd, bool should_wait);
 
 /*
- * Can the system report changes of files, and open writers? If not, the functions below fail with
+ * Can the system report file changes and open writers? If not, the functions below fail with
  * ENOSYS.
  */
 extern const bool system_watches_files;
-/* Fails with EAGAIN if somebody has the file open for writing, or mapped. */
-int system_check_unwritten(int fd);
-/* Returns a descriptor that has POLLPRI once after each mount or unmount. */
+/* Fails with EAGAIN if any process has the file open for writing, or mapped. */
+int system_check_no_writers(int fd);
+/* Returns a descriptor that signals POLLPRI once after each mount or unmount. */
 int system_watch_mounts(void);
 
 enum file_event_kind {
@@ -145,11 +147,11 @@ typedef void file_event_fn(void *arg, const struct file_event *e);
 /* Returns a descriptor that is readable while there are events. */
 int system_watch_open(void);
 /*
- * Watches the directory at path ("": itself) below dir_fd, whose name is dir. Returns a number, which
- * is the same for the same directory.
+ * Watches the directory at `path` below dir_fd ("" for dir_fd itself); `dir` is the name of dir_fd.
+ * Returns a watch number, which is always the same for the same directory.
  */
 int system_watch_add(int fd, int dir_fd, const char *dir, const char *path);
-/* Passes on a limited number of events, and does not wait. */
-void system_watch_read(int fd, file_event_fn *take, void *arg);
+/* Delivers a bounded number of events, without blocking. */
+void system_watch_read(int fd, file_event_fn *on_event, void *arg);
 
 #endif
