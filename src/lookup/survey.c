@@ -242,7 +242,7 @@ static void ask_peer(struct survey_peer *p)
                                         .visit = on_row,
                                         .end = on_index,
                                         .write_base =
-                                            wire_may_send_have(p->row->version) ? load_base : NULL,
+                                            wire_can_send_have(p->row->version) ? load_base : NULL,
                                         .arg = p};
     enum di_err err = DI_OK;
     if (s->few_count > 0)

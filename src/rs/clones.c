@@ -26,7 +26,7 @@ static bool ask_number(const struct addr *at, int64_t deadline_us,
                        char number[CHANGES_VERSION_SIZE])
 {
     const struct wire_request request = {
-        .method = WIRE_GET_INDEX, .scope_own = true, .close = true};
+        .method = WIRE_GET_INDEX, .is_scope_own = true, .should_close = true};
     struct client_env sink = {0};
     struct client *c = NULL;
     struct wire_response answer;

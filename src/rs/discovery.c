@@ -52,7 +52,7 @@ static bool was_answered(const struct discovery *f, uint64_t nonce)
  */
 static bool is_for_us(struct slice question)
 {
-    struct slice name = wire_find_key(question);
+    struct slice name = wire_find_key_name(question);
 
     if (net_keys_are_used())
         return net_keys_have(name);
@@ -64,9 +64,9 @@ static void answer(struct discovery *f, struct slice message, const struct addr 
     char text[WIRE_FIND_SIZE];
     uint64_t nonce = 0;
 
-    if (!wire_find_is_asked(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
+    if (!wire_find_parse_request(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
         return;
-    size_t len = wire_find_answer(nonce, f->port, text);
+    size_t len = wire_find_format_response(nonce, f->port, text);
     if (!bucket_take(&f->bucket, ANSWER_BYTES, clock_mono_us()) ||
         !net_multicast_reply(f->group, from, text, len))
         return;

@@ -120,7 +120,7 @@ static void write_json(const struct records *all, struct buf *b)
         json_u64(b, "port", r->addr.port);
         json_u64(b, "registrations", r->registrations);
         json_text(b, "last_registered", when);
-        json_text(b, "reachable", wire_reachable_word(reachable_of(r)));
+        json_text(b, "reachable", wire_reachable_name(reachable_of(r)));
         json_text(b, "name", r->name);
         json_text(b, "os", r->os);
         json_text(b, "version", r->version);

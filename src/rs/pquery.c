@@ -206,7 +206,7 @@ void rs_on_pquery(struct service_request *q)
 {
     const struct wire_request *w = q->wire;
     struct question k = {
-        .close = w->close,
+        .close = w->should_close,
         .limit = w->limit,
         .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
         .port = w->has_port ? w->port : 0,

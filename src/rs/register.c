@@ -77,7 +77,7 @@ static void settle(struct pending_answer *o)
     if (o->stored != DI_OK) {
         answer_failure(o);
     } else if (o->is_probed) {
-        wire_head_field(&o->answer, "Reachable", wire_reachable_word(o->reachable));
+        wire_head_field(&o->answer, "Reachable", wire_reachable_name(o->reachable));
         answer_end(&o->answer, o->close);
     }
     service_respond(&o->rs->service, o->token, &o->remote, &o->answer, NULL);
@@ -104,7 +104,7 @@ void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(server_conn_local(q->conn), host);
-    wire_line_answer(answer, q->wire->method, cookie, host);
+    wire_line_format_response(answer, q->wire->method, cookie, host);
 }
 
 static void format_answer(struct buf *answer, const struct service_request *q, uint64_t cookie,
@@ -124,7 +124,7 @@ static void format_answer(struct buf *answer, const struct service_request *q, u
         buf_printf(answer, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
         return; /* settle() ends the header after the probe */
     }
-    answer_end(answer, q->wire->close);
+    answer_end(answer, q->wire->should_close);
 }
 
 /*
@@ -173,7 +173,7 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
                                  .form = q->wire->form,
                                  .is_probed = is_probed,
                                  .waits = 1,
-                                 .close = q->wire->close};
+                                 .close = q->wire->should_close};
     buf_init(&o->answer, HEAD_MAX);
     lock_acquire(&g->lock);
     const enum di_err err = apply_locked(q, must_exist, r);
@@ -247,7 +247,7 @@ void rs_on_register(struct service_request *q)
         return;
     (void)text_clean(r.name, sizeof(r.name), w->host);
     (void)text_clean(r.os, sizeof(r.os), w->os);
-    wire_version(w->agent, r.version);
+    wire_parse_version(w->user_agent, r.version);
     if (w->form == WIRE_LINE) {
         /* Mark a peer of the one-line protocol in `os` too, since `version` is not stored. */
         memcpy(r.os, WIRE_LINE_VERSION, sizeof(WIRE_LINE_VERSION));
@@ -295,7 +295,7 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     struct registry *g = rs_of(q)->registry;
     char nonce[NONCE_SIZE];
     lock_acquire(&g->lock);
-    const bool is_kept = q->wire->nonce.n > 0 && !q->wire->close &&
+    const bool is_kept = q->wire->nonce.n > 0 && !q->wire->should_close &&
                          tethers_add(&g->tethers, &r->cookie, run_of(q), &r->addr, q->conn);
     const uint64_t tag = is_kept ? rs_tunnel_tag(q) : 0;
     rs_note_consent_locked(q, r, tag);
@@ -349,9 +349,9 @@ void rs_on_keep_alive(struct service_request *q)
         wire_head_begin(&answer, q->wire->form, 200);
         wire_head_field_u64(&answer, "TTL", r.ttl_s);
         if (r.reachable) /* the peer's port may have been opened after it registered */
-            wire_head_field(&answer, "Reachable", wire_reachable_word(WIRE_REACHABLE_YES));
+            wire_head_field(&answer, "Reachable", wire_reachable_name(WIRE_REACHABLE_YES));
         offer_tether(q, &r, &answer);
-        answer_end(&answer, q->wire->close);
+        answer_end(&answer, q->wire->should_close);
     }
     STATS_ADD(q->service->stats, keepalive_total, 1);
     service_send(q, &answer, NULL);

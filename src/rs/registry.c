@@ -457,7 +457,7 @@ static enum di_err restart_ttl_locked(struct registry *g, const struct wire_requ
         return DI_CLOSED;
     if (from != NULL && has_moved(from, &r->addr))
         return DI_CLOSED;
-    const bool uses_tunnels = w->tunnel && g->makes_tunnels;
+    const bool uses_tunnels = w->has_tunnel_field && g->makes_tunnels;
     if (from != NULL && !uses_tunnels && registry_is_shadowed_locked(g, r, from)) {
         r->ttl_s = PEER_TTL_S;
         return DI_OK;
@@ -483,7 +483,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     }
     /* The peer's version is not stored, so a restarted server learns it from renewals. */
     char version[PEER_VERSION_SIZE];
-    wire_version(w->agent, version);
+    wire_parse_version(w->user_agent, version);
     note_version_locked(g, version, r);
     if (g->changed != NULL)
         g->changed(g->changed_arg, r);

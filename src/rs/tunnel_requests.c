@@ -10,7 +10,7 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
 {
     const struct wire_request *w = q->wire;
 
-    if (!w->tunnel || w->nonce.n == 0 || rs_of(q)->tunnels == NULL)
+    if (!w->has_tunnel_field || w->nonce.n == 0 || rs_of(q)->tunnels == NULL)
         return 0;
     return wire_tunnel_tag(w->nonce);
 }

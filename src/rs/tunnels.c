@@ -77,7 +77,7 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
     struct buf answer;
 
     buf_init(&answer, WIRE_HEAD_MAX);
-    service_error_format(&answer, &(struct wire_request){.close = true}, fault);
+    service_error_format(&answer, &(struct wire_request){.should_close = true}, fault);
     if (fault->status == 503)
         STATS_ADD(&rs->stats, tunnels_refused_total, 1);
     send_answer(rs, fd, to, &answer);

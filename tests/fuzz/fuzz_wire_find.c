@@ -19,12 +19,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint64_t nonce = 0;
     uint16_t port = 0;
 
-    if (wire_find_is_asked(all, &nonce))
-        must_begin_with(all, text, wire_find_ask(nonce, text));
-    if (wire_find_is_answered(all, &nonce, &port)) {
+    if (wire_find_parse_request(all, &nonce))
+        must_begin_with(all, text, wire_find_format_request(nonce, text));
+    if (wire_find_parse_response(all, &nonce, &port)) {
         if (port == 0)
             abort();
-        must_begin_with(all, text, wire_find_answer(nonce, port, text));
+        must_begin_with(all, text, wire_find_format_response(nonce, port, text));
     }
     return 0;
 }

@@ -21,12 +21,12 @@ static void check_request(const char *data, size_t size)
     struct wire_frame frame = {0};
     struct wire_fault fault;
     struct buf out;
-    enum wire_verdict v = wire_any_frame(&frame, data, size);
+    enum wire_parse_status v = wire_frame_any_form(&frame, data, size);
 
-    must(v != WIRE_WHOLE || (frame.head_len > 0 && frame.head_len <= size));
+    must(v != WIRE_COMPLETE || (frame.head_len > 0 && frame.head_len <= size));
     if (frame.form != WIRE_LINE)
         return;
-    int status = wire_any_parse(data, v == WIRE_WHOLE ? frame.head_len : size, &r, &fault);
+    int status = wire_parse_any_form(data, v == WIRE_COMPLETE ? frame.head_len : size, &r, &fault);
     must(r.form == WIRE_LINE && (status == 0) == (fault.status == 0));
     if (status != 0)
         return;
@@ -34,7 +34,7 @@ static void check_request(const char *data, size_t size)
     r.host = SLICE("192.0.2.1");
     buf_init(&out, WIRE_HEAD_MAX);
     wire_line_format(&out, &r);
-    must(wire_any_parse(buf_bytes(&out), out.len, &again, &fault) == 0);
+    must(wire_parse_any_form(buf_bytes(&out), out.len, &again, &fault) == 0);
     must(again.form == WIRE_LINE && again.method == r.method && again.rfc == r.rfc);
     must(r.method != WIRE_REGISTER || (again.port == r.port && again.cookie == r.cookie));
     buf_fini(&out);
@@ -63,12 +63,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     check_request((const char *)data, size);
     for (enum wire_method m = 0; m <= WIRE_PQUERY; m++)
-        if (wire_line_answer_parse(s.all, m, &cookie, &end) == WIRE_WHOLE)
+        if (wire_line_parse_response(s.all, m, &cookie, &end) == WIRE_COMPLETE)
             must(end <= size && cookie <= INT64_MAX);
     /* How it ends does not depend on who looks, and a part of it never ends otherwise. */
-    enum wire_verdict verdict = wire_pickle_read(s.all, check_value, &s);
+    enum wire_parse_status verdict = wire_pickle_read(s.all, check_value, &s);
     must(verdict == wire_pickle_read(s.all, NULL, NULL));
-    if (size > 0 && verdict == WIRE_MORE)
-        must(wire_pickle_read((struct slice){s.all.p, size - 1}, NULL, NULL) == WIRE_MORE);
+    if (size > 0 && verdict == WIRE_INCOMPLETE)
+        must(wire_pickle_read((struct slice){s.all.p, size - 1}, NULL, NULL) == WIRE_INCOMPLETE);
     return 0;
 }

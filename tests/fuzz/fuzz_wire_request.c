@@ -22,13 +22,13 @@ static bool same_bytes(struct slice a, struct slice b)
 
 static void must_say_the_same(const struct wire_request *a, const struct wire_request *b)
 {
-    must(a->method == b->method && a->rfc == b->rfc && a->close == b->close);
+    must(a->method == b->method && a->rfc == b->rfc && a->should_close == b->should_close);
     must(slice_equal(a->host, b->host) && slice_equal(a->os, b->os));
     must(a->has_port == b->has_port && a->port == b->port);
     must(a->has_cookie == b->has_cookie && a->cookie == b->cookie);
     must(same_bytes(a->since, b->since) && a->wait_s == b->wait_s && a->limit == b->limit);
-    must(a->scope_own == b->scope_own && a->accept == b->accept);
-    must(a->takes_numbers == b->takes_numbers);
+    must(a->is_scope_own == b->is_scope_own && a->accepted_encodings == b->accepted_encodings);
+    must(a->accepts_numbers_delta == b->accepts_numbers_delta);
     must(a->has_dictionary == b->has_dictionary &&
          (!a->has_dictionary || sha256_equal(&a->dictionary, &b->dictionary)));
     must(a->range.kind == b->range.kind && a->range.first == b->range.first &&
@@ -37,7 +37,7 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(a->if_none_match_any == b->if_none_match_any && a->if_match_any == b->if_match_any);
     must(slice_equal(a->if_none_match, b->if_none_match) && slice_equal(a->if_match, b->if_match));
     must(same_bytes(a->nonce, b->nonce));
-    must(a->tunnel == b->tunnel && a->peer == b->peer);
+    must(a->has_tunnel_field == b->has_tunnel_field && a->peer == b->peer);
 }
 
 /* Inside the bytes parsed, or one of the parser's own constants. */
@@ -71,7 +71,7 @@ static void parse(const char *head, size_t len)
     const struct wire_validators now = {&(struct sha256){{0}}, 1, 2};
     const int answer = wire_check_conditions(&r, &now);
     must(answer == 200 || answer == 304 || answer == (r.form == WIRE_HTTP ? 412 : 409));
-    (void)wire_wanted_range(&r, &now);
+    (void)wire_requested_range(&r, &now);
     if (r.form == WIRE_HTTP) {
         must(r.target.n > 0 && r.target.p[0] == '/');
         return;
@@ -84,7 +84,7 @@ static void parse(const char *head, size_t len)
     must_say_the_same(&r, &back);
     /* What we write is what we would take; it is longer than what was read by a few blanks at most. */
     if (out.len <= WIRE_HEAD_MAX) {
-        must(wire_request_frame(&f, buf_bytes(&out), out.len) == WIRE_WHOLE);
+        must(wire_request_frame(&f, buf_bytes(&out), out.len) == WIRE_COMPLETE);
         must(f.head_len == out.len);
     }
     buf_fini(&out);
@@ -94,12 +94,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *bytes = (const char *)data;
     struct wire_frame whole = {0}, pieces = {0};
-    enum wire_verdict v = wire_request_frame(&whole, bytes, size);
-    enum wire_verdict w = WIRE_MORE;
+    enum wire_parse_status v = wire_request_frame(&whole, bytes, size);
+    enum wire_parse_status w = WIRE_INCOMPLETE;
     /* The sizes of the pieces come from the bytes, too. */
     size_t step = size > 0 ? 1 + data[size - 1] % (size / 4 + 1) : 1;
 
-    for (size_t n = 0; n <= size && w == WIRE_MORE;
+    for (size_t n = 0; n <= size && w == WIRE_INCOMPLETE;
          n = n < size && n + step > size ? size : n + step) {
         pieces = (struct wire_frame){.scanned = pieces.scanned};
         w = wire_request_frame(&pieces, bytes, n);
@@ -108,10 +108,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(whole.head_len == pieces.head_len && whole.body_len == pieces.body_len);
     must(whole.fault.status == pieces.fault.status);
     must(strcmp(whole.fault.text, pieces.fault.text) == 0);
-    must((v == WIRE_BAD) == (whole.fault.status != 0));
+    must((v == WIRE_MALFORMED) == (whole.fault.status != 0));
     const size_t head_max = whole.form == WIRE_HTTP ? WIRE_HTTP_HEAD_MAX : WIRE_HEAD_MAX;
-    must(v != WIRE_MORE || size < head_max);
-    if (v == WIRE_WHOLE) {
+    must(v != WIRE_INCOMPLETE || size < head_max);
+    if (v == WIRE_COMPLETE) {
         must(whole.head_len <= size && whole.head_len <= head_max);
         must(whole.body_len <= WIRE_REQUEST_BODY_MAX);
         parse(bytes, whole.head_len);

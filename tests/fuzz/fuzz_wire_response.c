@@ -19,14 +19,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *bytes = (const char *)data;
     struct wire_frame whole = {0}, pieces = {0};
-    enum wire_verdict v = wire_response_frame(&whole, bytes, size);
-    enum wire_verdict w = WIRE_MORE;
+    enum wire_parse_status v = wire_response_frame(&whole, bytes, size);
+    enum wire_parse_status w = WIRE_INCOMPLETE;
     size_t step = size > 0 ? 1 + data[size - 1] % (size / 4 + 1) : 1;
     struct wire_response r;
     struct wire_fault fault;
     enum di_err err;
 
-    for (size_t n = 0; n <= size && w == WIRE_MORE;
+    for (size_t n = 0; n <= size && w == WIRE_INCOMPLETE;
          n = n < size && n + step > size ? size : n + step) {
         pieces = (struct wire_frame){.scanned = pieces.scanned};
         w = wire_response_frame(&pieces, bytes, n);
@@ -34,9 +34,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(v == w && whole.scanned == pieces.scanned);
     must(whole.head_len == pieces.head_len && whole.body_len == pieces.body_len);
     must(strcmp(whole.fault.text, pieces.fault.text) == 0);
-    must((v == WIRE_BAD) == (whole.fault.status != 0));
+    must((v == WIRE_MALFORMED) == (whole.fault.status != 0));
 
-    err = wire_response_parse(bytes, v == WIRE_WHOLE ? whole.head_len : size, &r, &fault);
+    err = wire_response_parse(bytes, v == WIRE_COMPLETE ? whole.head_len : size, &r, &fault);
     must((err == DI_OK) == (fault.status == 0) && (err == DI_OK || err == DI_PROTOCOL));
     if (err != DI_OK)
         return 0;
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(!r.has_cookie || r.cookie <= INT64_MAX);
     must(r.status != 206 || r.has_content_range);
     must(!r.has_content_range || (r.range_first <= r.range_last && r.range_last < r.range_total));
-    if (v == WIRE_WHOLE) {
+    if (v == WIRE_COMPLETE) {
         must(r.content_length == whole.body_len && whole.body_len <= INT64_MAX);
         must((r.status != 204 && r.status != 304) || r.content_length == 0);
     }

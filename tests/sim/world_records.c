@@ -234,11 +234,12 @@ void records_on_received(struct sock *s, const void *bytes, size_t len)
     buf_append(&t->in, bytes, len);
     while (!t->is_over) {
         struct wire_frame f = {0};
-        enum wire_verdict v = wire_request_frame(&f, buf_bytes(&t->in), t->in.len);
+        enum wire_parse_status v = wire_request_frame(&f, buf_bytes(&t->in), t->in.len);
 
-        if (v == WIRE_MORE)
+        if (v == WIRE_INCOMPLETE)
             return;
-        if (v == WIRE_BAD || wire_request_parse(buf_bytes(&t->in), f.head_len, &q, &fault) != 0) {
+        if (v == WIRE_MALFORMED ||
+            wire_request_parse(buf_bytes(&t->in), f.head_len, &q, &fault) != 0) {
             t->is_over = true;
             return;
         }
@@ -370,7 +371,7 @@ static void on_answer(const struct request *q, const struct wire_response *a, st
         break;
     case WIRE_PQUERY:
         if (a->status == 200 || a->status == 204)
-            check_rows(q, body, q->is_part && a->delta);
+            check_rows(q, body, q->is_part && a->is_delta);
         /* It revives nothing that ran out, nor renews what another run registered. */
         if (a->status < 400 && x != NULL && must_be_active(x, q->came_us) && is_where(x, q))
             renewed(x, q->came_us);
@@ -392,7 +393,7 @@ void records_on_sent(struct sock *s, const void *bytes, size_t len)
         struct wire_response a;
         struct wire_fault fault;
 
-        if (wire_response_frame(&f, buf_bytes(&t->out), t->out.len) != WIRE_WHOLE)
+        if (wire_response_frame(&f, buf_bytes(&t->out), t->out.len) != WIRE_COMPLETE)
             return;
 
         enum di_err err = wire_response_parse(buf_bytes(&t->out), f.head_len, &a, &fault);

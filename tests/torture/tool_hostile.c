@@ -91,7 +91,7 @@ static void *serve(void *arg)
         struct wire_fault fault;
         ssize_t n = 1;
 
-        while (n > 0 && wire_request_frame(&frame, bytes, len) == WIRE_MORE) {
+        while (n > 0 && wire_request_frame(&frame, bytes, len) == WIRE_INCOMPLETE) {
             n = recv(c->fd, bytes + len, sizeof(bytes) - len, 0);
             len += n > 0 ? (size_t)n : 0;
         }

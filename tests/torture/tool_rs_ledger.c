@@ -81,7 +81,7 @@ static enum di_err call(struct client *c, enum wire_method method, const struct 
     if (err == DI_OK)
         err = client_read(c, out->content_length, NULL, deadline_us);
     if (err == DI_TIMEOUT || err == DI_PROTOCOL)
-        die(wire_method_words(method), di_err_text(err));
+        die(wire_method_name(method), di_err_text(err));
     return err;
 }
 
@@ -96,7 +96,7 @@ static void expect(int status, const struct wire_response *r, enum wire_method m
     char why[40];
     (void)snprintf(why, sizeof(why), "answered with %d", r->status);
     if (r->status != status)
-        die(wire_method_words(method), why);
+        die(wire_method_name(method), why);
 }
 
 /* ---- load ------------------------------------------------------------------------------------ */

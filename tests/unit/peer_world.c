@@ -345,8 +345,8 @@ static void fake_document(struct fake *f, struct server_conn *c, const struct wi
 {
     char range[100] = "";
     uint64_t first = 0, len = f->size;
-    f->zstd_asked += (q->accept & WIRE_ZSTD) != 0;
-    if (q->accept & WIRE_ZSTD && f->manner >= FAKE_ZSTD && q->rfc == f->rfc) {
+    f->zstd_asked += (q->accepted_encodings & WIRE_ZSTD) != 0;
+    if (q->accepted_encodings & WIRE_ZSTD && f->manner >= FAKE_ZSTD && q->rfc == f->rfc) {
         fake_compressed(f, c);
         return;
     }

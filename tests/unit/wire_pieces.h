@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-typedef enum wire_verdict wire_frame_fn(struct wire_frame *f, const char *data, size_t len);
+typedef enum wire_parse_status wire_frame_fn(struct wire_frame *f, const char *data, size_t len);
 
-static inline enum wire_verdict wire_feed(wire_frame_fn *frame, struct wire_frame *f,
-                                          const char *data, size_t len)
+static inline enum wire_parse_status wire_feed(wire_frame_fn *frame, struct wire_frame *f,
+                                               const char *data, size_t len)
 {
     char *exact = malloc(len > 0 ? len : 1);
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     if (exact == NULL)
         abort();
@@ -33,22 +33,22 @@ static inline enum wire_verdict wire_feed(wire_frame_fn *frame, struct wire_fram
  * false: the verdicts differ.
  */
 static inline bool wire_feed_all_ways(wire_frame_fn *frame, struct wire_frame *f, const char *data,
-                                      size_t len, enum wire_verdict *verdict)
+                                      size_t len, enum wire_parse_status *verdict)
 {
     struct wire_frame g;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     *f = (struct wire_frame){0};
     *verdict = wire_feed(frame, f, data, len);
     for (size_t cut = 0; cut <= len + 1; cut += len < 1024 || cut + 128 > len ? 1 : 61) {
         g = (struct wire_frame){0};
-        v = WIRE_MORE;
+        v = WIRE_INCOMPLETE;
         if (cut <= len) {
             v = wire_feed(frame, &g, data, cut);
-            if (v == WIRE_MORE)
+            if (v == WIRE_INCOMPLETE)
                 v = wire_feed(frame, &g, data, len);
         } else {
-            for (size_t n = 1; n <= len && v == WIRE_MORE; n++)
+            for (size_t n = 1; n <= len && v == WIRE_INCOMPLETE; n++)
                 v = wire_feed(frame, &g, data, n);
         }
         if (v != *verdict || g.scanned != f->scanned || g.head_len != f->head_len ||

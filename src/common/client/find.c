@@ -64,7 +64,7 @@ static enum di_err collect_replies(struct net_multicast *g, struct net_waker *ca
             net_multicast_receive(g, cancel, deadline_us, text, sizeof(text), &got, &from);
         if (err != DI_OK)
             return err;
-        if (!wire_find_is_answered((struct slice){text, got}, &nonce, &from.port) ||
+        if (!wire_find_parse_response((struct slice){text, got}, &nonce, &from.port) ||
             nonce - first >= TRIES || !shares_key(&from, cancel))
             continue;
         if (out->count == 0)
@@ -77,7 +77,7 @@ static enum di_err collect_replies(struct net_multicast *g, struct net_waker *ca
 static bool send_query(struct net_multicast *g, uint64_t nonce)
 {
     char text[WIRE_FIND_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
-    size_t count = net_keys_names(names), len = wire_find_ask(nonce, text);
+    size_t count = net_keys_names(names), len = wire_find_format_request(nonce, text);
     bool is_sent = count == 0 && net_multicast_send(g, WIRE_FIND_PORT, text, len);
 
     for (size_t i = 0; i < count; i++)

@@ -109,7 +109,7 @@ static enum di_err send_request(struct oneshot *a, const struct addr *to,
     char host[ADDR_HOST_SIZE];
     addr_format_host(to, host);
     request->host = slice_of(host);
-    request->close = !request->keep_alive;
+    request->should_close = !request->keep_alive;
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
     enum di_err err = client_call(&a->env, to, request, &limits, NULL, reply);
     if (err != DI_OK)
@@ -144,7 +144,7 @@ static enum di_err request_list(struct oneshot *a, const struct addr *to,
     }
     request->keep_alive = seen != NULL && seen->kept != NULL;
     enum di_err err = send_request(a, to, request, deadline_us, reply);
-    if (err == DI_OK && reply->head.delta) { /* got a delta, so request the full list */
+    if (err == DI_OK && reply->head.is_delta) { /* got a delta, so request the full list */
         reply_fini(reply);
         request->since = (struct slice){0};
         request->wait_s = 0;
@@ -238,13 +238,13 @@ enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
                                bool (*visit)(void *arg, const struct wire_index_row *row),
                                void *arg)
 {
-    struct wire_request request = {.method = WIRE_GET_INDEX, .scope_own = seen == NULL};
+    struct wire_request request = {.method = WIRE_GET_INDEX, .is_scope_own = seen == NULL};
     struct reply reply;
 
     enum di_err err = request_list(a, peer, &request, seen, deadline_us, &reply);
     if (err != DI_OK)
         return err;
-    err = visit_rows(&reply, peer, request.scope_own ? peer : NULL, visit, arg);
+    err = visit_rows(&reply, peer, request.is_scope_own ? peer : NULL, visit, arg);
     reply_fini(&reply);
     return err == DI_CANCELLED ? DI_OK : err;
 }
@@ -313,9 +313,9 @@ enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64
     char host[ADDR_HOST_SIZE];
     addr_format_host(peer, host);
     struct wire_request request = {
-        .method = WIRE_GET_INDEX, .host = slice_of(host), .scope_own = true};
+        .method = WIRE_GET_INDEX, .host = slice_of(host), .is_scope_own = true};
     if (a->env.tracer.trace == NULL) /* a trace can only show uncompressed rows */
-        request.accept = WIRE_ZSTD;
+        request.accepted_encodings = WIRE_ZSTD;
     const struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
     struct index_query q = {a, peer, reader};
     const struct index_call call = {.env = &a->env,
@@ -341,9 +341,9 @@ enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
     addr_format_host(peer, host);
     struct wire_request request = {.method = WIRE_GET_INDEX,
                                    .host = slice_of(host),
-                                   .scope_own = true,
+                                   .is_scope_own = true,
                                    .limit = 1,
-                                   .close = true};
+                                   .should_close = true};
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
     if (originals_has(a->env.originals, peer))
         return DI_OK;

@@ -87,21 +87,21 @@ static enum di_err receive_more(struct original_link *l, struct net_stream *s, s
  */
 static enum di_err receive_pickle(struct original_link *l, struct net_stream *s, struct buf *in)
 {
-    enum wire_verdict verdict = WIRE_MORE;
+    enum wire_parse_status verdict = WIRE_INCOMPLETE;
     enum di_err err = DI_OK;
     size_t read = 0, len = 0;
-    while (err == DI_OK && verdict == WIRE_MORE && read <= PICKLE_READ_MAX) {
+    while (err == DI_OK && verdict == WIRE_INCOMPLETE && read <= PICKLE_READ_MAX) {
         /* A pickle ends with a dot, and so does a second response to a repeated request. */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
             verdict = wire_pickle_check(buf_slice(in), &len);
         }
-        if (verdict == WIRE_MORE)
+        if (verdict == WIRE_INCOMPLETE)
             err = receive_more(l, s, in, timeout_scaled(WAIT_CALL));
     }
-    if (verdict == WIRE_WHOLE)
+    if (verdict == WIRE_COMPLETE)
         in->len = len;
-    return err == DI_OK && verdict != WIRE_WHOLE ? DI_PROTOCOL : err;
+    return err == DI_OK && verdict != WIRE_COMPLETE ? DI_PROTOCOL : err;
 }
 
 /* ---- framed responses ------------------------------------------------------------------------ */
@@ -216,18 +216,18 @@ static enum di_err exchange(struct original_link *l, struct net_stream *s,
                             const struct wire_request *q, int64_t rtt_us, struct rs_response *a)
 {
     const struct slice version = SLICE("P2P-DI/");
-    const size_t host_at = wire_line_ok(q->method).n;
-    enum wire_verdict verdict = WIRE_MORE;
+    const size_t host_at = wire_line_ok_prefix(q->method).n;
+    enum wire_parse_status verdict = WIRE_INCOMPLETE;
     struct buf *in = &a->pickle;
     size_t line_len = 0;
     buf_clear(in);
     enum di_err err = send_with_retries(l, s, q, rtt_us, in);
-    while (err == DI_OK && verdict == WIRE_MORE) {
-        verdict = wire_line_answer_parse(buf_slice(in), q->method, &a->cookie, &line_len);
-        if (verdict == WIRE_MORE)
+    while (err == DI_OK && verdict == WIRE_INCOMPLETE) {
+        verdict = wire_line_parse_response(buf_slice(in), q->method, &a->cookie, &line_len);
+        if (verdict == WIRE_INCOMPLETE)
             err = receive_more(l, s, in, timeout_scaled(WAIT_CALL));
     }
-    if (err == DI_OK && verdict == WIRE_BAD) {
+    if (err == DI_OK && verdict == WIRE_MALFORMED) {
         const bool is_refusal = in->len > version.n && slice_starts_with(buf_slice(in), version);
         return is_refusal ? DI_ACCESS : DI_PROTOCOL;
     }
@@ -508,7 +508,7 @@ static enum di_err handle_next_request(struct original_link *l, int64_t deadline
     const char *head = buf_bytes(&l->requests);
     if (l->requests.len == 0)
         return DI_CLOSED;
-    if (wire_request_frame(&frame, head, l->requests.len) != WIRE_WHOLE ||
+    if (wire_request_frame(&frame, head, l->requests.len) != WIRE_COMPLETE ||
         wire_request_parse(head, frame.head_len, &q, &fault) != 0)
         return DI_PROTOCOL;
     buf_init(&l->response, RESPONSE_MAX);

@@ -99,17 +99,17 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
     wire_head_begin(head, r->form, status);
     if (r->form == WIRE_HTTP)
         append_date(head);
-    if (r->close || wire_status_closes(status))
+    if (r->should_close || wire_status_closes(status))
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
-    if (r->varies) /* list both in one Vary, since some clients ignore a second */
+    if (r->varies_by_accept) /* list both in one Vary, since some clients ignore a second */
         wire_head_field(head, "Vary", "Accept, Accept-Encoding");
 }
 
 bool service_is_browser(struct service_request *q)
 {
-    q->wire->varies = true;
+    q->wire->varies_by_accept = true;
     return q->wire->accepts_html;
 }
 
@@ -122,15 +122,16 @@ void service_head_end(struct buf *head, bool close)
 
 void service_close_if_requested(struct server_conn *c, const struct wire_request *r)
 {
-    if (r->close)
+    if (r->should_close)
         server_conn_close_after(c);
 }
 
 enum coding service_choose_coding(const struct wire_request *r)
 {
-    if (r->accept & WIRE_ZSTD)
+    if (r->accepted_encodings & WIRE_ZSTD)
         return CODING_ZSTD;
-    return r->form == WIRE_HTTP && r->accept & WIRE_GZIP ? CODING_GZIP : CODING_IDENTITY;
+    return r->form == WIRE_HTTP && r->accepted_encodings & WIRE_GZIP ? CODING_GZIP
+                                                                     : CODING_IDENTITY;
 }
 
 void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
@@ -225,7 +226,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&out), out.len,
                   NULL, 0);
     server_conn_send_buf(q->conn, &out);
-    if (q->wire->close || wire_status_closes(status))
+    if (q->wire->should_close || wire_status_closes(status))
         server_conn_close_after(q->conn);
 }
 

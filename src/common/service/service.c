@@ -16,16 +16,16 @@ enum frame_status service_frame(void *ctx, struct server_frame *f, const char *d
 {
     (void)ctx;
     struct wire_frame frame = {.scanned = f->scanned};
-    enum wire_verdict result = wire_any_frame(&frame, data, len);
+    enum wire_parse_status result = wire_frame_any_form(&frame, data, len);
     *f = (struct server_frame){
         .scanned = frame.scanned,
-        .message_len = result == WIRE_WHOLE ? frame.head_len : 0,
+        .message_len = result == WIRE_COMPLETE ? frame.head_len : 0,
         .skip_len = frame.body_len,
-        .ends_by_pause = result == WIRE_MORE && frame.form == WIRE_LINE,
+        .ends_by_pause = result == WIRE_INCOMPLETE && frame.form == WIRE_LINE,
     };
-    if (result == WIRE_WHOLE)
+    if (result == WIRE_COMPLETE)
         return FRAME_COMPLETE;
-    return result == WIRE_MORE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
+    return result == WIRE_INCOMPLETE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
 }
 
 void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
@@ -41,13 +41,13 @@ void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t
     (void)ctx;
     /* Frame the same bytes again, to determine the form of the response and what was wrong. */
     struct wire_frame frame = {0};
-    enum wire_verdict result = wire_any_frame(&frame, data, len);
-    if (why != SERVER_REFUSE_BAD || result != WIRE_BAD)
+    enum wire_parse_status result = wire_frame_any_form(&frame, data, len);
+    if (why != SERVER_REFUSE_BAD || result != WIRE_MALFORMED)
         frame.fault = faults[why];
     const struct wire_request request = {
         .form = frame.form,
         .method = frame.is_head ? WIRE_HTTP_HEAD : WIRE_HTTP_GET,
-        .close = true,
+        .should_close = true,
     };
     service_error_format(out, &request, &frame.fault);
 }
@@ -91,14 +91,14 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
                                 .status = 200};
 
     service_trace(s->tracer, true, server_conn_remote(c), message, len, NULL, 0);
-    int status = wire_any_parse(message, len, &wire, &fault);
+    int status = wire_parse_any_form(message, len, &wire, &fault);
     /* The one-line form's CLOSE CONNECTION. */
     if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
         server_conn_close_after(c);
         return;
     }
     if (s->is_compression_off)
-        wire.accept = 0;
+        wire.accepted_encodings = 0;
     const char *refusal = gate_refusal(c, &wire);
     if (refusal != NULL) {
         STATS_ADD(s->stats, outsiders_refused_total, 1);

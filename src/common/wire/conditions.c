@@ -1,6 +1,6 @@
 /*
- * The conditions of a request: what If-Match and the other fields of RFC 9110, section 13 mean for
- * the answer. Pure, any thread.
+ * Evaluates conditional requests: If-Match and the other fields of RFC 9110, section 13. Pure, any
+ * thread.
  */
 #include "head.h"
 
@@ -11,8 +11,8 @@
 
 #define YEAR_S INT64_C(31556952) /* the average length of a year */
 
-/* Takes the word at the front. Blanks, commas and hyphens separate words. */
-static struct slice take_word(struct slice *rest)
+/* Consumes the next word. Spaces, commas and hyphens separate words. */
+static struct slice next_word(struct slice *rest)
 {
     static const char separators[] = " ,-";
     struct slice word;
@@ -73,7 +73,7 @@ bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
     if (s.p == NULL)
         return false;
     for (size_t i = 0; i < 6; i++)
-        words[i] = take_word(&s);
+        words[i] = next_word(&s);
 
     const bool month_first = parse_month(words[1], &t.tm_mon);
     const struct slice day = words[month_first ? 2 : 1];
@@ -92,7 +92,7 @@ bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
     if (year_word.n == 2) {
         const int this_year = (int)(1970 + now_s / YEAR_S);
         t.tm_year += this_year - this_year % 100;
-        /* More than 50 years ahead: the century before is meant. */
+        /* A date more than 50 years ahead belongs to the previous century. */
         if (timegm(&t) > now_s + 50 * YEAR_S)
             t.tm_year -= 100;
     }
@@ -100,13 +100,15 @@ bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
     const int day_of_month = t.tm_mday;
 
     *out_s = timegm(&t);
-    return t.tm_mday == day_of_month; /* timegm() takes 31 February for 3 March */
+    return t.tm_mday == day_of_month; /* timegm() turns 31 February into 3 March */
 }
 
 /* ---- entity tags ----------------------------------------------------------------------------- */
 
-/* Does a list of tags name this digest? A strong comparison ignores those that begin with W/. */
-static bool list_names(struct slice tags, const char *hex, bool is_strong)
+/*
+ * Does a list of ETags contain this digest? A strong comparison ignores those that begin with W/.
+ */
+static bool etag_list_contains(struct slice tags, const char *hex, bool is_strong)
 {
     while (tags.p != NULL) {
         struct slice before = slice_split(tags, '"', &tags), rest = {0};
@@ -120,11 +122,11 @@ static bool list_names(struct slice tags, const char *hex, bool is_strong)
 }
 
 /*
- * Does the field's list of ETags name this digest? `value` may span several fields of that name,
+ * Does the field's list of ETags contain this digest? `value` may span several fields of that name,
  * with other fields between them.
  */
-static bool names_digest(const struct wire_request *r, enum head_field field, struct slice value,
-                         const struct sha256 *digest)
+static bool field_matches_digest(const struct wire_request *r, enum head_field field,
+                                 struct slice value, const struct sha256 *digest)
 {
     const bool is_strong = r->form == WIRE_HTTP && field != HEAD_IF_NONE_MATCH;
     char hex[SHA256_HEX_SIZE];
@@ -138,7 +140,7 @@ static bool names_digest(const struct wire_request *r, enum head_field field, st
             if (!slice_equal_nocase(name, slice_of(head_field_name(field))))
                 continue;
         }
-        if (list_names(tags, hex, is_strong))
+        if (etag_list_contains(tags, hex, is_strong))
             return true;
     }
     return false;
@@ -153,16 +155,16 @@ int wire_check_conditions(const struct wire_request *r, const struct wire_valida
 
     if (r->has_if_match) {
         if (!r->if_match_any &&
-            (now == NULL || !names_digest(r, HEAD_IF_MATCH, r->if_match, now->sha256)))
+            (now == NULL || !field_matches_digest(r, HEAD_IF_MATCH, r->if_match, now->sha256)))
             return is_http ? 412 : 409;
     } else if (now != NULL && head_parse_date(r->if_unmodified_since, now->now_s, &date_s) &&
                now->modified_s > date_s) {
         return 412;
     }
     if (r->has_if_none_match) {
-        const bool is_known =
-            r->if_none_match_any ||
-            (now != NULL && names_digest(r, HEAD_IF_NONE_MATCH, r->if_none_match, now->sha256));
+        const bool is_known = r->if_none_match_any ||
+                              (now != NULL && field_matches_digest(r, HEAD_IF_NONE_MATCH,
+                                                                   r->if_none_match, now->sha256));
         return is_known ? 304 : 200;
     }
     if (now != NULL && head_parse_date(r->if_modified_since, now->now_s, &date_s) &&
@@ -171,11 +173,12 @@ int wire_check_conditions(const struct wire_request *r, const struct wire_valida
     return 200;
 }
 
-struct wire_range wire_wanted_range(const struct wire_request *r, const struct wire_validators *now)
+struct wire_range wire_requested_range(const struct wire_request *r,
+                                       const struct wire_validators *now)
 {
     int64_t date_s;
 
-    if (r->if_range.p == NULL || names_digest(r, HEAD_IF_RANGE, r->if_range, now->sha256) ||
+    if (r->if_range.p == NULL || field_matches_digest(r, HEAD_IF_RANGE, r->if_range, now->sha256) ||
         (head_parse_date(r->if_range, now->now_s, &date_s) && date_s == now->modified_s))
         return r->range;
     return (struct wire_range){0};

@@ -6,28 +6,29 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK "DISCOVER "
-#define ANSWER "RS "
-#define KEY "Key: "
+#define REQUEST_PREFIX "DISCOVER "
+#define RESPONSE_PREFIX "RS "
+#define KEY_PREFIX "Key: "
 #define NONCE_DIGITS 16
 
-size_t wire_find_ask(uint64_t nonce, char out[WIRE_FIND_SIZE])
+size_t wire_find_format_request(uint64_t nonce, char out[WIRE_FIND_SIZE])
 {
-    return (size_t)snprintf(out, WIRE_FIND_SIZE, ASK "%016" PRIx64 " P2P-DI/1.0\r\n", nonce);
+    return (size_t)snprintf(out, WIRE_FIND_SIZE, REQUEST_PREFIX "%016" PRIx64 " P2P-DI/1.0\r\n",
+                            nonce);
 }
 
-size_t wire_find_answer(uint64_t nonce, uint16_t port, char out[WIRE_FIND_SIZE])
+size_t wire_find_format_response(uint64_t nonce, uint16_t port, char out[WIRE_FIND_SIZE])
 {
-    return (size_t)snprintf(out, WIRE_FIND_SIZE, ANSWER "%016" PRIx64 " %u P2P-DI/1.0\r\n", nonce,
-                            (unsigned)port);
+    return (size_t)snprintf(out, WIRE_FIND_SIZE, RESPONSE_PREFIX "%016" PRIx64 " %u P2P-DI/1.0\r\n",
+                            nonce, (unsigned)port);
 }
 
 size_t wire_find_add_key(const char *name, size_t len, char out[WIRE_FIND_SIZE])
 {
-    return len + (size_t)snprintf(out + len, WIRE_FIND_SIZE - len, KEY "%.8s\r\n", name);
+    return len + (size_t)snprintf(out + len, WIRE_FIND_SIZE - len, KEY_PREFIX "%.8s\r\n", name);
 }
 
-/* Reads the nonce behind the first word. The caller checks the message by formatting it again. */
+/* Reads the nonce after the first word. The caller validates the message by formatting it again. */
 static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
 {
     char digits[NONCE_DIGITS + 1] = "";
@@ -40,41 +41,42 @@ static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
     return true;
 }
 
-struct slice wire_find_key(struct slice question)
+struct slice wire_find_key_name(struct slice request)
 {
     struct slice rest;
 
-    (void)slice_split(question, '\n', &rest);
-    if (!slice_starts_with(rest, SLICE(KEY)))
+    (void)slice_split(request, '\n', &rest);
+    if (!slice_starts_with(rest, SLICE(KEY_PREFIX)))
         return SLICE("");
-    return slice_split((struct slice){rest.p + strlen(KEY), rest.n - strlen(KEY)}, '\r', &rest);
+    return slice_split((struct slice){rest.p + strlen(KEY_PREFIX), rest.n - strlen(KEY_PREFIX)},
+                       '\r', &rest);
 }
 
-bool wire_find_is_asked(struct slice message, uint64_t *nonce)
+bool wire_find_parse_request(struct slice message, uint64_t *nonce)
 {
-    char same[WIRE_FIND_SIZE];
+    char expected[WIRE_FIND_SIZE];
 
-    if (!read_nonce(message, ASK, nonce))
+    if (!read_nonce(message, REQUEST_PREFIX, nonce))
         return false;
 
-    size_t n = wire_find_ask(*nonce, same);
+    size_t n = wire_find_format_request(*nonce, expected);
 
-    return slice_starts_with(message, (struct slice){same, n});
+    return slice_starts_with(message, (struct slice){expected, n});
 }
 
-bool wire_find_is_answered(struct slice message, uint64_t *nonce, uint16_t *port)
+bool wire_find_parse_response(struct slice message, uint64_t *nonce, uint16_t *port)
 {
-    char same[WIRE_FIND_SIZE];
+    char expected[WIRE_FIND_SIZE];
     struct slice rest = message;
     uint64_t n = 0;
 
-    if (!read_nonce(message, ANSWER, nonce))
+    if (!read_nonce(message, RESPONSE_PREFIX, nonce))
         return false;
     for (int word = 0; word < 2; word++) /* skips "RS" and the nonce */
         (void)slice_split(rest, ' ', &rest);
     if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest), UINT16_MAX, &n) || n == 0)
         return false;
     *port = (uint16_t)n;
-    const size_t len = wire_find_answer(*nonce, *port, same);
-    return slice_starts_with(message, (struct slice){same, len});
+    const size_t len = wire_find_format_response(*nonce, *port, expected);
+    return slice_starts_with(message, (struct slice){expected, len});
 }

@@ -1,9 +1,9 @@
 /*
  * Finds where a message ends (PROTOCOL.md, "Framed messages"). Pure; the listener thread calls it
- * on the bytes that have come so far.
+ * on the bytes received so far.
  *
- * It looks at each byte once and never ahead, so the verdict falls at the same byte however the
- * bytes arrive. Only f->scanned is kept between calls.
+ * It examines each byte once and never looks ahead, so it decides at the same byte however the
+ * input is split. Only f->scanned is preserved between calls.
  */
 #include "head.h"
 
@@ -40,22 +40,22 @@ static bool check_byte(struct wire_frame *f, const char *data, size_t at)
     return f->fault.status == 0;
 }
 
-static bool check_first(struct wire_frame *f, struct slice line, bool is_request)
+static bool check_first_line(struct wire_frame *f, struct slice line, bool is_request)
 {
-    struct head_first first;
+    struct head_request_line first;
     int status;
 
-    return is_request ? head_parse_first(line, &first, &f->fault) == 0
+    return is_request ? head_parse_request_line(line, &first, &f->fault) == 0
                       : head_parse_status(line, &status, &f->fault);
 }
 
 /*
- * Returns the limit for a head's length. It is higher if a request's first line ends within the
- * usual limit and says HTTP.
+ * Returns the limit for a head's length. It is higher if the request line ends within the usual
+ * limit and is HTTP.
  */
 static size_t head_max(const char *data, size_t len, bool is_request)
 {
-    struct head_first first;
+    struct head_request_line first;
     struct wire_fault fault;
 
     if (!is_request || len < WIRE_HEAD_MAX)
@@ -63,11 +63,12 @@ static size_t head_max(const char *data, size_t len, bool is_request)
 
     struct slice rest = head_skip_empty_lines((struct slice){data, WIRE_HEAD_MAX});
 
-    (void)head_parse_first(head_take_line(&rest), &first, &fault);
+    (void)head_parse_request_line(head_next_line(&rest), &first, &fault);
     return first.form == WIRE_HTTP && rest.p[-1] == '\n' ? WIRE_HTTP_HEAD_MAX : WIRE_HEAD_MAX;
 }
 
-static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len, bool is_request)
+static enum wire_parse_status scan_head(struct wire_frame *f, const char *data, size_t len,
+                                        bool is_request)
 {
     const size_t max = head_max(data, len, is_request), end = len < max ? len : max;
 
@@ -76,19 +77,19 @@ static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len
         struct head_line field;
 
         if (!check_byte(f, data, at))
-            return WIRE_BAD;
+            return WIRE_MALFORMED;
         if (data[at] == '\n') {
             const struct slice line = line_before(data, at);
             const char *first =
                 is_request ? head_skip_empty_lines((struct slice){data, at + 1}).p : data;
             if (line.p == first) {
-                if (!check_first(f, line, is_request))
-                    return WIRE_BAD;
+                if (!check_first_line(f, line, is_request))
+                    return WIRE_MALFORMED;
             } else if (line.p > first && line.n == 0) {
                 f->head_len = at + 1;
-                return WIRE_WHOLE;
+                return WIRE_COMPLETE;
             } else if (line.p > first && !head_parse_field(line, 0, &field, &f->fault)) {
-                return WIRE_BAD;
+                return WIRE_MALFORMED;
             }
         } else if (data[at] != '\r') {
             while (f->scanned < end && is_text((unsigned char)data[f->scanned]))
@@ -96,9 +97,9 @@ static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len
         }
     }
     if (end < max)
-        return WIRE_MORE;
+        return WIRE_INCOMPLETE;
     wire_fault_set(&f->fault, 431, "the header is longer than %zu bytes", max);
-    return WIRE_BAD;
+    return WIRE_MALFORMED;
 }
 
 /* ---- bodies ---------------------------------------------------------------------------------- */
@@ -107,7 +108,7 @@ static const uint64_t body_fields =
     HEAD_BIT(HEAD_CONTENT_LENGTH) | HEAD_BIT(HEAD_TRANSFER_ENCODING);
 
 /* Reads Content-Length into f->body_len. */
-static bool read_length(struct wire_frame *f, struct slice value, uint64_t max)
+static bool parse_content_length(struct wire_frame *f, struct slice value, uint64_t max)
 {
     if (!text_parse_u64(value, UINT64_MAX, &f->body_len))
         wire_fault_set(&f->fault, 400, "Content-Length is not a valid number");
@@ -118,11 +119,12 @@ static bool read_length(struct wire_frame *f, struct slice value, uint64_t max)
 }
 
 /*
- * Checks Transfer-Encoding (RFC 9112, section 6). The end of a chunked body is not looked for: the
- * connection closes after the answer (wire_request_parse). Until then the server reads up to
- * WIRE_REQUEST_BODY_MAX bytes, so that the client can send and gets the answer.
+ * Checks Transfer-Encoding (RFC 9112, section 6). The end of a chunked body is not located; the
+ * connection closes after the response instead (wire_request_parse). Until then the server reads up
+ * to WIRE_REQUEST_BODY_MAX bytes, so that the client can finish sending and receive the response.
  */
-static bool read_coding(struct wire_frame *f, struct slice value, const struct head_first *first)
+static bool check_transfer_encoding(struct wire_frame *f, struct slice value,
+                                    const struct head_request_line *first)
 {
     const char *comma = value.n > 0 ? text_find_last(value.p, ',', value.n) : NULL;
     struct slice last = value;
@@ -140,7 +142,8 @@ static bool read_coding(struct wire_frame *f, struct slice value, const struct h
     return f->fault.status == 0;
 }
 
-static bool measure_request(struct wire_frame *f, const char *data, const struct head_first *first)
+static bool read_request_body_len(struct wire_frame *f, const char *data,
+                                  const struct head_request_line *first)
 {
     struct head_walk walk = {
         .rest = head_skip_empty_lines((struct slice){data, f->head_len}),
@@ -148,11 +151,12 @@ static bool measure_request(struct wire_frame *f, const char *data, const struct
     };
     struct head_line field;
 
-    (void)head_take_line(&walk.rest);
+    (void)head_next_line(&walk.rest);
     while (head_walk_next(&walk, body_fields, &field, &f->fault)) {
-        if (field.id == HEAD_CONTENT_LENGTH && !read_length(f, field.value, WIRE_REQUEST_BODY_MAX))
+        if (field.id == HEAD_CONTENT_LENGTH &&
+            !parse_content_length(f, field.value, WIRE_REQUEST_BODY_MAX))
             return false;
-        if (field.id == HEAD_TRANSFER_ENCODING && !read_coding(f, field.value, first))
+        if (field.id == HEAD_TRANSFER_ENCODING && !check_transfer_encoding(f, field.value, first))
             return false;
     }
     if ((walk.seen & body_fields) == body_fields && f->fault.status == 0)
@@ -161,16 +165,16 @@ static bool measure_request(struct wire_frame *f, const char *data, const struct
     return f->fault.status == 0;
 }
 
-static bool measure_response(struct wire_frame *f, const char *data)
+static bool read_response_body_len(struct wire_frame *f, const char *data)
 {
     struct head_walk walk = {.rest = {data, f->head_len}};
     struct head_line field;
     int status = 0;
 
     (void)head_parse_status(walk.rest, &status, &f->fault);
-    (void)head_take_line(&walk.rest);
+    (void)head_next_line(&walk.rest);
     while (head_walk_next(&walk, body_fields, &field, &f->fault)) {
-        if (field.id == HEAD_CONTENT_LENGTH && !read_length(f, field.value, INT64_MAX))
+        if (field.id == HEAD_CONTENT_LENGTH && !parse_content_length(f, field.value, INT64_MAX))
             return false;
         if (field.id == HEAD_TRANSFER_ENCODING) {
             wire_fault_set(&f->fault, 400,
@@ -189,7 +193,7 @@ static bool measure_response(struct wire_frame *f, const char *data)
 /* ---- forms ----------------------------------------------------------------------------------- */
 
 /*
- * Guesses the protocol of a first line without a known version: only HTTP has paths and URLs behind
+ * Guesses the protocol of a first line without a known version: only HTTP has a path or URL after
  * the method.
  */
 static enum wire_form guess_form(struct slice line)
@@ -206,36 +210,36 @@ static enum wire_form guess_form(struct slice line)
 }
 
 /* Parses the first line of a request of which len bytes were scanned. */
-static struct head_first look_at_first(const char *data, size_t len)
+static struct head_request_line parse_scanned_first_line(const char *data, size_t len)
 {
     struct slice rest = head_skip_empty_lines((struct slice){data, len});
-    const struct slice line = head_take_line(&rest);
-    struct head_first first;
+    const struct slice line = head_next_line(&rest);
+    struct head_request_line first;
     struct wire_fault fault = {0};
 
-    if (head_parse_first(line, &first, &fault) == 400)
+    if (head_parse_request_line(line, &first, &fault) == 400)
         first.form = guess_form(line);
     return first;
 }
 
-enum wire_verdict wire_request_frame(struct wire_frame *f, const char *data, size_t len)
+enum wire_parse_status wire_request_frame(struct wire_frame *f, const char *data, size_t len)
 {
-    enum wire_verdict v = scan(f, data, len, true);
-    const struct head_first first = look_at_first(data, f->scanned);
+    enum wire_parse_status v = scan_head(f, data, len, true);
+    const struct head_request_line first = parse_scanned_first_line(data, f->scanned);
     struct slice rest;
 
     f->form = first.form;
-    f->is_head = slice_equal(slice_split(first.words, ' ', &rest), SLICE("HEAD"));
-    if (v == WIRE_WHOLE && !measure_request(f, data, &first))
-        return WIRE_BAD;
+    f->is_head = slice_equal(slice_split(first.method_and_target, ' ', &rest), SLICE("HEAD"));
+    if (v == WIRE_COMPLETE && !read_request_body_len(f, data, &first))
+        return WIRE_MALFORMED;
     if (f->fault.status == 431 && f->form == WIRE_HTTP && memchr(data, '\n', f->scanned) == NULL)
         wire_fault_set(&f->fault, 414, "the URL is longer than %d bytes", WIRE_HEAD_MAX);
     return v;
 }
 
-enum wire_verdict wire_response_frame(struct wire_frame *f, const char *data, size_t len)
+enum wire_parse_status wire_response_frame(struct wire_frame *f, const char *data, size_t len)
 {
-    enum wire_verdict v = scan(f, data, len, false);
+    enum wire_parse_status v = scan_head(f, data, len, false);
 
-    return v == WIRE_WHOLE && !measure_response(f, data) ? WIRE_BAD : v;
+    return v == WIRE_COMPLETE && !read_response_body_len(f, data) ? WIRE_MALFORMED : v;
 }

@@ -19,8 +19,8 @@ const char *head_field_name(enum head_field id)
 bool head_is_token(struct slice s)
 {
     /*
-     * A bitmap of the characters that a token may have: letters, digits and !#$%&'*+-.^_`|~ (RFC
-     * 9110, 5.6.2).
+     * A bitmap of the characters allowed in a token: letters, digits and !#$%&'*+-.^_`|~ (RFC 9110,
+     * 5.6.2).
      */
     static const uint64_t allowed[2] = {0x03ff6cfa00000000, 0x57ffffffc7fffffe};
 
@@ -32,7 +32,7 @@ bool head_is_token(struct slice s)
     return s.n > 0;
 }
 
-struct slice head_take_line(struct slice *rest)
+struct slice head_next_line(struct slice *rest)
 {
     const char *lf = rest->n > 0 ? memchr(rest->p, '\n', rest->n) : NULL;
     struct slice line = *rest;
@@ -68,16 +68,17 @@ static bool parse_version(struct slice s, unsigned *major, unsigned *minor)
     return true;
 }
 
-int head_parse_first(struct slice line, struct head_first *first, struct wire_fault *fault)
+int head_parse_request_line(struct slice line, struct head_request_line *first,
+                            struct wire_fault *fault)
 {
     const char *space = line.n > 0 ? text_find_last(line.p, ' ', line.n) : NULL;
     struct slice version = {0};
     unsigned major, minor;
 
-    *first = (struct head_first){.form = WIRE_FRAMED};
+    *first = (struct head_request_line){.form = WIRE_FRAMED};
     if (space != NULL) {
-        first->words = (struct slice){line.p, (size_t)(space - line.p)};
-        version = (struct slice){space + 1, line.n - first->words.n - 1};
+        first->method_and_target = (struct slice){line.p, (size_t)(space - line.p)};
+        version = (struct slice){space + 1, line.n - first->method_and_target.n - 1};
     }
 
     if (slice_starts_with(version, SLICE("P2P-DI/")) &&
@@ -164,7 +165,7 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
                                        HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE);
     const bool is_http = w->form == WIRE_HTTP;
     const unsigned max = is_http ? WIRE_HTTP_FIELDS_MAX : WIRE_FIELDS_MAX;
-    struct slice line = head_take_line(&w->rest);
+    struct slice line = head_next_line(&w->rest);
 
     if (line.n == 0)
         return false;
@@ -197,8 +198,8 @@ bool head_list_has(struct slice list, const char *token)
     return false;
 }
 
-/* Reads "q=0.5" as 500. Whatever else stands there counts as the full weight. */
-static unsigned weight_of(struct slice parameters)
+/* Parses "q=0.5" as 500. Anything else counts as the full weight. */
+static unsigned parse_weight(struct slice parameters)
 {
     struct slice q = slice_trim(parameters);
     uint64_t whole = 1, millionths = 0;
@@ -217,7 +218,7 @@ bool head_accepts_html(struct slice list)
         struct slice parameters;
         struct slice type = slice_split(slice_split(list, ',', &list), ';', &parameters);
         if (slice_equal_nocase(slice_trim(type), SLICE("text/html")))
-            return weight_of(parameters) > 0;
+            return parse_weight(parameters) > 0;
     }
     return false;
 }
@@ -231,12 +232,12 @@ unsigned head_parse_accept(struct slice list, enum wire_form form)
         struct slice coding =
             slice_trim(slice_split(slice_split(list, ',', &list), ';', &parameters));
         if (slice_equal_nocase(coding, SLICE("zstd")))
-            zstd = weight_of(parameters);
+            zstd = parse_weight(parameters);
         else if (slice_equal_nocase(coding, SLICE("gzip")) ||
                  slice_equal_nocase(coding, SLICE("x-gzip")))
-            gzip = weight_of(parameters);
+            gzip = parse_weight(parameters);
         else if (slice_equal_nocase(coding, SLICE("identity")))
-            plain = weight_of(parameters);
+            plain = parse_weight(parameters);
     }
 
     const unsigned best = DI_MAX(zstd, gzip);

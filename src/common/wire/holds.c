@@ -53,7 +53,7 @@ bool wire_holds_has(const struct wire_holds *h, uint32_t rfc)
     const char *digit = strchr(digits, h->bitmap.p[(rfc - h->bitmap_first) / DIGIT_BITS]);
     const unsigned bit = 1U << (rfc - h->bitmap_first) % DIGIT_BITS;
 
-    /* A character that is not a digit rules nothing out. */
+    /* An invalid digit excludes nothing. */
     return digit == NULL || ((unsigned)(digit - digits) & bit) != 0;
 }
 

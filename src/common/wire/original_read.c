@@ -11,49 +11,49 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096      /* the most bytes of one value in a pickle */
+#define TEXT_MAX 4096      /* size limit for one value in a pickle */
 #define MEMO_MAX (1 << 19) /* entries in a pickle's memo: enough for an index of 4 MiB */
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
 /*
- * Takes the first line off *rest, and returns whether it is a one-line request. Only that form has
- * fields behind the version. A path before the version means HTTP.
+ * Consumes the first line of *rest, and returns whether it is a one-line request. Only that form
+ * has fields after the version. A path before the version means HTTP.
  */
-static bool take_request(struct slice *rest, struct slice *words, struct slice *fields)
+static bool split_one_line_request(struct slice *rest, struct slice *words, struct slice *fields)
 {
     const struct slice version = SLICE(" P2P-DI/1.0 ");
     struct wire_fault fault;
-    struct head_first first;
+    struct head_request_line first;
 
     *rest = head_skip_empty_lines(*rest);
-    const struct slice line = head_take_line(rest);
+    const struct slice line = head_next_line(rest);
     const char *at = line.n > 0 ? memmem(line.p, line.n, version.p, version.n) : NULL;
     if (at == NULL)
         return false;
     *words = (struct slice){line.p, (size_t)(at - line.p)};
     *fields = slice_trim((struct slice){at + version.n, line.n - words->n - version.n});
     return fields->n > 0 && fields->p[0] != '\r' && memchr(words->p, '/', words->n) == NULL &&
-           head_parse_first(line, &first, &fault) == 400;
+           head_parse_request_line(line, &first, &fault) == 400;
 }
 
-enum wire_verdict wire_any_frame(struct wire_frame *f, const char *data, size_t len)
+enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *data, size_t len)
 {
-    const enum wire_verdict v = wire_request_frame(f, data, len);
+    const enum wire_parse_status v = wire_request_frame(f, data, len);
     struct slice rest = {data, len}, words, fields;
 
-    if (v == WIRE_WHOLE || !take_request(&rest, &words, &fields))
+    if (v == WIRE_COMPLETE || !split_one_line_request(&rest, &words, &fields))
         return v;
     f->form = WIRE_LINE;
     if (rest.p[-1] != '\n')
         return v;
     f->head_len = len - rest.n;
-    return WIRE_WHOLE;
+    return WIRE_COMPLETE;
 }
 
 /*
- * Writes the request as a framed one, whose parser then checks it. The port may stand without a
- * name, or as "Listening port 40001".
+ * Rewrites the request in the framed form, so that the framed parser can validate it. The port may
+ * appear without a name, or as "Listening port 40001".
  */
 static void write_framed(struct buf *out, struct slice words, struct slice fields)
 {
@@ -80,16 +80,16 @@ static void write_framed(struct buf *out, struct slice words, struct slice field
     buf_append_str(out, "\r\n");
 }
 
-int wire_any_parse(const char *request, size_t len, struct wire_request *out,
-                   struct wire_fault *fault)
+int wire_parse_any_form(const char *request, size_t len, struct wire_request *out,
+                        struct wire_fault *fault)
 {
     struct slice rest = {request, len}, words, fields;
     struct wire_frame frame = {0};
     struct buf framed;
 
-    if (!take_request(&rest, &words, &fields))
+    if (!split_one_line_request(&rest, &words, &fields))
         return wire_request_parse(request, len, out, fault);
-    *out = (struct wire_request){.method = WIRE_METHOD_COUNT, .close = true};
+    *out = (struct wire_request){.method = WIRE_METHOD_COUNT, .should_close = true};
     *fault = (struct wire_fault){0};
     buf_init(&framed, WIRE_HEAD_MAX);
     write_framed(&framed, words, fields);
@@ -98,7 +98,7 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
 
     if (buf_status(&framed) != DI_OK) {
         status = wire_fault_set(fault, 431, "the line has too many fields");
-    } else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_WHOLE) {
+    } else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_COMPLETE) {
         *fault = frame.fault;
         status = fault->status;
     } else if (!slice_equal_nocase(words, SLICE("CLOSE CONNECTION"))) {
@@ -107,76 +107,91 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
     buf_fini(&framed);
     out->form = WIRE_LINE;
     if (out->method == WIRE_GET_RFC)
-        out->close = true; /* closing marks the document's end */
+        out->should_close = true; /* closing marks the document's end */
     return status;
 }
 
-/* ---- answers --------------------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------------------- */
 
-enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, uint64_t *cookie,
-                                         size_t *end)
+enum wire_parse_status wire_line_parse_response(struct slice text, enum wire_method m,
+                                                uint64_t *cookie, size_t *end)
 {
-    const struct slice ok = wire_line_ok(m);
+    const struct slice ok = wire_line_ok_prefix(m);
     struct slice rest;
 
     *cookie = 0;
     *end = ok.n;
     if (memcmp(text.p, ok.p, text.n < ok.n ? text.n : ok.n) != 0)
-        return WIRE_BAD;
+        return WIRE_MALFORMED;
     if (text.n < ok.n)
-        return WIRE_MORE;
+        return WIRE_INCOMPLETE;
     if (m == WIRE_REGISTER) {
         const struct slice word =
             slice_split((struct slice){text.p + ok.n, text.n - ok.n}, ' ', &rest);
         if (rest.p == NULL)
-            return WIRE_MORE;
-        return text_parse_u64(word, INT64_MAX, cookie) ? WIRE_WHOLE : WIRE_BAD;
+            return WIRE_INCOMPLETE;
+        return text_parse_u64(word, INT64_MAX, cookie) ? WIRE_COMPLETE : WIRE_MALFORMED;
     }
     /* Skip the server's address. The pickle begins with a byte that no address contains. */
     while (*end < text.n && (unsigned char)text.p[*end] < 0x80 &&
            strchr("(}", text.p[*end]) == NULL)
         ++*end;
-    return m == WIRE_PQUERY && *end == text.n ? WIRE_MORE : WIRE_WHOLE;
+    return m == WIRE_PQUERY && *end == text.n ? WIRE_INCOMPLETE : WIRE_COMPLETE;
 }
 
 /* ---- pickles --------------------------------------------------------------------------------- */
 
 /*
- * A pickle is a program for a stack machine. This reader only reports its texts and numbers in
- * order. It builds nothing, so a short pickle cannot expand into much data. In the dicts that we
- * read, a number is a key of the outer dict, and another text is a name, which a value follows.
+ * A pickle is a program for a stack machine. This reader only reports its strings and numbers in
+ * order. It builds nothing, so a short pickle cannot expand into a large amount of data. In the
+ * dicts that we read, a number is a key of the outer dict, and any other string is a name followed
+ * by its value.
  */
-struct reader {
+struct pickle_reader {
     struct slice rest;
-    struct slice last;  /* the item that was read last; p NULL if that was no text */
-    struct slice *memo; /* the pickle's memo: texts that later instructions refer to */
+    struct slice last_string; /* the last item read; p is NULL if it was not a string */
+    struct slice *memo;       /* the pickle's memo: strings that later instructions refer to */
     size_t count, cap;
     uint64_t key;
     struct slice name; /* the name whose value comes next; p NULL: none */
-    bool is_escaped;   /* texts have the escapes of pickle protocol 0 */
+    bool is_escaped;   /* strings use the escapes of pickle protocol 0 */
     struct buf decoded;
     wire_pickle_fn *visit;
     void *arg;
 };
 
-enum action { SKIP, TEXT, NUMBER, PUT, GET };
+enum pickle_action { ACTION_SKIP, ACTION_TEXT, ACTION_NUMBER, ACTION_MEMO_PUT, ACTION_MEMO_GET };
 /* Marks an argument that ends in LF; other values are the size of a little-endian argument. */
-#define A_LINE 16
+#define LINE_ARGUMENT 16
 
-/* The instructions that are known (Python's pickletools.py has their names), but for "0" and ".". */
+/*
+ * The supported instructions, apart from "0" and "." (see Python's pickletools.py for their names).
+ */
 static const struct instruction {
-    const char *ops;
-    size_t argument;
-    enum action action;
+    const char *opcodes;
+    size_t argument_size;
+    enum pickle_action action;
 } instructions[] = {
-    {"(}]dlsaue", 0, SKIP}, {"\x80", 1, SKIP}, {"\x95", 8, SKIP},     {"V", A_LINE, TEXT},
-    {"X", 4, TEXT},         {"\x8c", 1, TEXT}, {"I", A_LINE, NUMBER}, {"K", 1, NUMBER},
-    {"M", 2, NUMBER},       {"J", 4, NUMBER},  {"p", A_LINE, PUT},    {"q", 1, PUT},
-    {"r", 4, PUT},          {"\x94", 0, PUT},  {"g", A_LINE, GET},    {"h", 1, GET},
-    {"j", 4, GET},
+    {"(}]dlsaue", 0, ACTION_SKIP},
+    {"\x80", 1, ACTION_SKIP},
+    {"\x95", 8, ACTION_SKIP},
+    {"V", LINE_ARGUMENT, ACTION_TEXT},
+    {"X", 4, ACTION_TEXT},
+    {"\x8c", 1, ACTION_TEXT},
+    {"I", LINE_ARGUMENT, ACTION_NUMBER},
+    {"K", 1, ACTION_NUMBER},
+    {"M", 2, ACTION_NUMBER},
+    {"J", 4, ACTION_NUMBER},
+    {"p", LINE_ARGUMENT, ACTION_MEMO_PUT},
+    {"q", 1, ACTION_MEMO_PUT},
+    {"r", 4, ACTION_MEMO_PUT},
+    {"\x94", 0, ACTION_MEMO_PUT},
+    {"g", LINE_ARGUMENT, ACTION_MEMO_GET},
+    {"h", 1, ACTION_MEMO_GET},
+    {"j", 4, ACTION_MEMO_GET},
 };
 
-static bool take_bytes(struct reader *r, size_t n, struct slice *out)
+static bool read_bytes(struct pickle_reader *r, size_t n, struct slice *out)
 {
     *out = (struct slice){r->rest.p, n};
     if (r->rest.n < n)
@@ -185,32 +200,36 @@ static bool take_bytes(struct reader *r, size_t n, struct slice *out)
     return true;
 }
 
-/* Takes the argument as text and as a number. A negative number means nothing, and becomes 0. */
-static enum wire_verdict take_argument(struct reader *r, const struct instruction *i,
-                                       struct slice *text, uint64_t *n)
+/*
+ * Parses the argument both as text and as a number. A negative number is meaningless, and becomes
+ * 0.
+ */
+static enum wire_parse_status read_argument(struct pickle_reader *r, const struct instruction *i,
+                                            struct slice *text, uint64_t *n)
 {
     *n = 0;
-    if (i->argument == A_LINE) {
+    if (i->argument_size == LINE_ARGUMENT) {
         *text = slice_split(r->rest, '\n', &r->rest);
         if (r->rest.p == NULL)
-            return text->n > TEXT_MAX ? WIRE_BAD : WIRE_MORE;
-        if (i->action == TEXT || text_parse_u64(*text, INT64_MAX, n))
-            return WIRE_WHOLE;
-        return i->action == NUMBER && text->n > 1 && text->p[0] == '-' ? WIRE_WHOLE : WIRE_BAD;
+            return text->n > TEXT_MAX ? WIRE_MALFORMED : WIRE_INCOMPLETE;
+        if (i->action == ACTION_TEXT || text_parse_u64(*text, INT64_MAX, n))
+            return WIRE_COMPLETE;
+        return i->action == ACTION_NUMBER && text->n > 1 && text->p[0] == '-' ? WIRE_COMPLETE
+                                                                              : WIRE_MALFORMED;
     }
-    if (!take_bytes(r, i->argument, text))
-        return WIRE_MORE;
+    if (!read_bytes(r, i->argument_size, text))
+        return WIRE_INCOMPLETE;
     for (size_t at = 0; at < text->n; at++)
         *n |= (uint64_t)(unsigned char)text->p[at] << (8 * at);
-    if (i->action == TEXT && *n <= TEXT_MAX)
-        return take_bytes(r, (size_t)*n, text) ? WIRE_WHOLE : WIRE_MORE;
-    if (i->action == NUMBER && *n > INT32_MAX)
+    if (i->action == ACTION_TEXT && *n <= TEXT_MAX)
+        return read_bytes(r, (size_t)*n, text) ? WIRE_COMPLETE : WIRE_INCOMPLETE;
+    if (i->action == ACTION_NUMBER && *n > INT32_MAX)
         *n = 0;
-    return i->action == TEXT ? WIRE_BAD : WIRE_WHOLE;
+    return i->action == ACTION_TEXT ? WIRE_MALFORMED : WIRE_COMPLETE;
 }
 
-/* Takes an escape, \uXXXX or \UXXXXXXXX, off the front of *s. false: no valid one is there. */
-static bool take_escape(struct slice *s, uint32_t *c)
+/* Consumes a \uXXXX or \UXXXXXXXX escape from *s. Returns false if there is no valid one. */
+static bool parse_escape(struct slice *s, uint32_t *c)
 {
     if (s->n < 2 || s->p[0] != '\\' || text_lower(s->p[1]) != 'u')
         return false;
@@ -229,21 +248,21 @@ static bool take_escape(struct slice *s, uint32_t *c)
     return true;
 }
 
-/* Decodes a text of protocol 0: Latin-1, with \uXXXX and \UXXXXXXXX for other characters. */
+/* Decodes a protocol 0 string: Latin-1, with \uXXXX and \UXXXXXXXX for other characters. */
 static struct slice unescape(struct buf *out, struct slice s)
 {
     buf_clear(out);
     for (struct slice rest = s; rest.n > 0;) {
         uint32_t c = (unsigned char)rest.p[0];
 
-        if (!take_escape(&rest, &c))
+        if (!parse_escape(&rest, &c))
             rest = slice_after(rest, 1);
         text_append_utf8(out, c);
     }
     return buf_status(out) == DI_OK ? buf_slice(out) : s;
 }
 
-static void take_value(struct reader *r, struct slice value)
+static void handle_value(struct pickle_reader *r, struct slice value)
 {
     if (r->name.p != NULL) {
         if (r->visit != NULL)
@@ -254,70 +273,70 @@ static void take_value(struct reader *r, struct slice value)
     }
 }
 
-static enum wire_verdict run(struct reader *r, const struct instruction *i)
+static enum wire_parse_status run_instruction(struct pickle_reader *r, const struct instruction *i)
 {
     struct slice text;
     char digits[24];
     uint64_t n;
-    enum wire_verdict v = take_argument(r, i, &text, &n);
+    enum wire_parse_status v = read_argument(r, i, &text, &n);
 
-    if (v != WIRE_WHOLE)
+    if (v != WIRE_COMPLETE)
         return v;
     switch (i->action) {
-    case PUT:
-        if (i->argument == 0)
+    case ACTION_MEMO_PUT:
+        if (i->argument_size == 0)
             n = r->count;
         if (n > r->count || n >= MEMO_MAX || !ARRAY_ROOM(r->memo, r->count, r->cap))
-            return WIRE_BAD;
+            return WIRE_MALFORMED;
         if (n == r->count)
             r->count++;
-        r->memo[n] = r->last;
+        r->memo[n] = r->last_string;
         return v;
-    case GET:
+    case ACTION_MEMO_GET:
         if (r->memo == NULL || n >= r->count)
-            return WIRE_BAD;
+            return WIRE_MALFORMED;
         text = r->memo[n];
         break;
-    case NUMBER:
+    case ACTION_NUMBER:
         (void)snprintf(digits, sizeof(digits), "%ju", (uintmax_t)n);
-        take_value(r, slice_of(digits));
+        handle_value(r, slice_of(digits));
         text.p = NULL;
         break;
-    case SKIP:
+    case ACTION_SKIP:
         text.p = NULL;
         break;
-    case TEXT:
-        r->is_escaped = i->argument == A_LINE;
+    case ACTION_TEXT:
+        r->is_escaped = i->argument_size == LINE_ARGUMENT;
         break;
     }
-    r->last = text;
+    r->last_string = text;
     if (text.p != NULL)
-        take_value(r, text);
+        handle_value(r, text);
     return v;
 }
 
 /* Sets *len to the number of bytes that were read. */
-static enum wire_verdict read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
-                                     size_t *len)
+static enum wire_parse_status read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
+                                          size_t *len)
 {
     const struct instruction *end = instructions + sizeof(instructions) / sizeof(instructions[0]);
-    struct reader r = {.rest = data, .visit = visit, .arg = arg};
-    enum wire_verdict v = WIRE_WHOLE;
+    struct pickle_reader r = {.rest = data, .visit = visit, .arg = arg};
+    enum wire_parse_status v = WIRE_COMPLETE;
     struct slice op;
 
     buf_init(&r.decoded, (size_t)2 * TEXT_MAX);
-    while (v == WIRE_WHOLE) {
-        if (!take_bytes(&r, 1, &op)) {
-            v = WIRE_MORE;
+    while (v == WIRE_COMPLETE) {
+        if (!read_bytes(&r, 1, &op)) {
+            v = WIRE_INCOMPLETE;
         } else if (*op.p == '.') {
             break;
         } else if (*op.p == '0') { /* pickle's POP drops the last item */
             r.name.p = NULL;
         } else {
             const struct instruction *i = instructions;
-            while (i < end && (*op.p == '\0' || strchr(i->ops, *op.p) == NULL))
+            while (i < end && (*op.p == '\0' || strchr(i->opcodes, *op.p) == NULL))
                 i++;
-            v = i < end ? run(&r, i) : WIRE_BAD;
+            v = i < end ? run_instruction(&r, i) : WIRE_MALFORMED;
         }
     }
     buf_fini(&r.decoded);
@@ -326,14 +345,14 @@ static enum wire_verdict read_pickle(struct slice data, wire_pickle_fn *visit, v
     return v;
 }
 
-enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg)
+enum wire_parse_status wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg)
 {
     size_t len = 0;
 
     return read_pickle(data, visit, arg, &len);
 }
 
-enum wire_verdict wire_pickle_check(struct slice data, size_t *len)
+enum wire_parse_status wire_pickle_check(struct slice data, size_t *len)
 {
     return read_pickle(data, NULL, NULL, len);
 }

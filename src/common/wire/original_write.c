@@ -25,7 +25,7 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
     default:
         break;
     }
-    buf_printf(out, "%s P2P-DI/1.0 Host: %.*s", wire_method_words(r->method), host_len, r->host.p);
+    buf_printf(out, "%s P2P-DI/1.0 Host: %.*s", wire_method_name(r->method), host_len, r->host.p);
     /*
      * The original's RS finds fields by counting words. So even an unregistered client sends a
      * cookie and a port.
@@ -37,7 +37,7 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
     buf_printf(out, " %u ", r->has_port ? r->port : UINT16_MAX);
 }
 
-void wire_line_shield(struct buf *request)
+void wire_line_protect_register(struct buf *request)
 {
     static const char *const fields[] = {"\nHost: ", "\nOS: ", "\nUser-Agent: ", "\nNonce: "};
 
@@ -49,7 +49,7 @@ void wire_line_shield(struct buf *request)
     }
 }
 
-struct slice wire_line_ok(enum wire_method m)
+struct slice wire_line_ok_prefix(enum wire_method m)
 {
     switch (m) {
     case WIRE_LEAVE:
@@ -63,9 +63,10 @@ struct slice wire_line_ok(enum wire_method m)
     }
 }
 
-void wire_line_answer(struct buf *out, enum wire_method m, uint64_t cookie, const char *host)
+void wire_line_format_response(struct buf *out, enum wire_method m, uint64_t cookie,
+                               const char *host)
 {
-    const struct slice ok = wire_line_ok(m);
+    const struct slice ok = wire_line_ok_prefix(m);
 
     buf_append(out, ok.p, ok.n);
     if (m == WIRE_REGISTER)
@@ -74,7 +75,7 @@ void wire_line_answer(struct buf *out, enum wire_method m, uint64_t cookie, cons
         buf_append_str(out, host);
 }
 
-void wire_line_refuse(struct buf *out, int status)
+void wire_line_format_error(struct buf *out, int status)
 {
     buf_printf(out, "P2P-DI/1.0 %d ", status);
     for (const char *p = wire_status_phrase(status); *p != '\0'; p++)
@@ -88,23 +89,25 @@ void wire_line_refuse(struct buf *out, int status)
  * it. Each name is put into the memo (p) and popped (0) before the dict begins. The rows then refer
  * to the name by its number (g).
  */
-#define OURS "(Vp2pdi\n0"
+#define P2PDI_MARKER "(Vp2pdi\n0"
 #define PEER_NAMES                                                                                 \
     "Vhostname\np0\n0Vport\np1\n0VActive_flag\np2\n0VTTL\np3\n0VRecently_active\np4\n0"            \
     "VConnected_count\np5\n0d"
 #define PEER_ROW "I%u\n(dg0\nV%s\nsg1\nV%u\nsg2\nI%d\nsg3\nI%u\nsg4\nV%s\nsg5\nI%u\nss"
 #define INDEX_NAMES "VRFC Title\np0\n0Vpeer name\np1\n0VTTL\np2\n0d"
 #define INDEX_ROW "V%u\n(l(dg0\nV%.200s\nsg1\nV%s\nsg2\nI%u\nsas"
-/* In a long index all RFC numbers refer to one dummy entry, which saves room. */
+/* In a long index all RFC numbers refer to one dummy entry, to save space. */
 #define NUMBERS_NAMES "(l(dVRFC Title\nVRFC\nsVpeer name\nVp2pdi\nsVTTL\nI7200\nsap0\n0d"
 #define NUMBERS_ROW "V%u\ng0\ns"
 
-/* Appends the next row, unless it is of no use to the original. False: there are no more. */
+/*
+ * Appends the next row, unless the original cannot use it. Returns false if there are no more rows.
+ */
 typedef bool row_fn(struct buf *out, struct wire_rows *cursor, struct slice rows);
 
-/* Appends a pickle of as many rows as fit into max bytes. false: some rows were left out. */
-static bool pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
-                   size_t max)
+/* Appends a pickle of as many rows as fit in max bytes. Returns false if some rows were omitted. */
+static bool append_pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
+                          size_t max)
 {
     const size_t end = out->len + max;
     struct wire_rows cursor = {0};
@@ -127,7 +130,7 @@ static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice 
 
     if (!wire_peer_rows_next(cursor, rows, &peer))
         return false;
-    /* The original's peers crash at a peer that they cannot connect to. They know only IPv4. */
+    /* The original's peers crash on a peer that they cannot connect to, and support only IPv4. */
     if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO || peer.dead)
         return true;
 
@@ -155,7 +158,7 @@ static bool append_rfc(struct buf *out, struct wire_rows *cursor, struct slice r
     char host[ADDR_HOST_SIZE];
 
     addr_format_host(&rfc.holder, host);
-    /* The original's programs save a document as NUMBER_TITLE.txt, also on Windows. */
+    /* The original's programs save a document as NUMBER_TITLE.txt, even on Windows. */
     for (char *p = rfc.title; *p != '\0'; p++)
         if ((unsigned char)*p >= 0x7f || strchr("/\\:*?\"<>|_", *p) != NULL)
             *p = '-';
@@ -176,20 +179,20 @@ static bool append_number(struct buf *out, struct wire_rows *cursor, struct slic
 
 void wire_pickle_peers(struct buf *out, struct slice rows)
 {
-    (void)pickle(out, rows, OURS PEER_NAMES, append_peer, WIRE_LINE_PEERS_MAX);
+    (void)append_pickle(out, rows, P2PDI_MARKER PEER_NAMES, append_peer, WIRE_LINE_PEERS_MAX);
 }
 
 void wire_pickle_index(struct buf *out, struct slice rows)
 {
     const size_t start = out->len;
 
-    if (pickle(out, rows, OURS INDEX_NAMES, append_rfc, WIRE_LINE_INDEX_MAX))
+    if (append_pickle(out, rows, P2PDI_MARKER INDEX_NAMES, append_rfc, WIRE_LINE_INDEX_MAX))
         return;
     out->len = start;
-    (void)pickle(out, rows, OURS NUMBERS_NAMES, append_number, WIRE_LINE_INDEX_MAX);
+    (void)append_pickle(out, rows, P2PDI_MARKER NUMBERS_NAMES, append_number, WIRE_LINE_INDEX_MAX);
 }
 
 bool wire_pickle_is_ours(struct slice data)
 {
-    return slice_starts_with(data, SLICE(OURS));
+    return slice_starts_with(data, SLICE(P2PDI_MARKER));
 }

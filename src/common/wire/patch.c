@@ -1,4 +1,4 @@
-/* Makes and applies the patches of indexes. Pure. */
+/* Creates and applies index patches. Pure. */
 #include "p2pdi/common/wire/patch.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -7,19 +7,20 @@
 #define FINGERPRINT_DIGITS 16
 /* Libraries differ mostly in their newest RFCs, so the ranges shrink towards the end. */
 #define LONG_RANGES 40 /* with the short ones, a request for all RFCs still fits one packet */
-#define TAIL_SHARE 4   /* a range has at most this fraction of the remaining rows */
+#define TAIL_SHARE 4   /* a range has at most 1/TAIL_SHARE of the remaining rows */
 #define RANGE_ROWS_MIN ((size_t)16)
 
-struct line {
-    struct slice all;
-    struct slice before, after; /* the bytes around Hostname and Port; valid only for a text */
-    uint32_t rfc;               /* 0 in the header row */
+struct index_line {
+    struct slice raw;
+    struct slice before_holder,
+        after_holder; /* the bytes around Hostname and Port; valid only for a text */
+    uint32_t rfc;     /* 0 in the header row */
     bool
         is_text; /* rows of other formats are always sent, so that a PDF does not spoil its range */
 };
 
-/* Takes the first line of *rows, unless its number is above `last`. */
-static bool take_line(struct slice *rows, uint32_t last, struct line *out)
+/* Consumes the first line of *rows, unless its RFC number is above `last`. */
+static bool next_line(struct slice *rows, uint32_t last, struct index_line *out)
 {
     struct slice later, rest = slice_split(*rows, '\n', &later);
     const struct slice number = slice_split(rest, '\t', &rest);
@@ -31,27 +32,27 @@ static bool take_line(struct slice *rows, uint32_t last, struct line *out)
     const struct slice title = slice_split(rest, '\t', &rest);
     (void)slice_split(rest, '\t', &rest); /* Hostname */
     (void)slice_split(rest, '\t', &rest); /* Port */
-    out->all = (struct slice){rows->p, rows->n - later.n};
+    out->raw = (struct slice){rows->p, rows->n - later.n};
     out->is_text = out->rfc != 0 && slice_starts_with(rest, SLICE("7200\t"));
     if (out->is_text) {
-        out->before = (struct slice){rows->p, number.n + 1 + title.n + 1};
-        out->after = (struct slice){rest.p, out->all.n - (size_t)(rest.p - rows->p)};
+        out->before_holder = (struct slice){rows->p, number.n + 1 + title.n + 1};
+        out->after_holder = (struct slice){rest.p, out->raw.n - (size_t)(rest.p - rows->p)};
     }
     *rows = later;
     return true;
 }
 
-/* Takes the rows up to the number `last`, and returns their fingerprint, which lies in `hex`. */
-static struct slice take_fingerprint(struct slice *rows, uint32_t last, char hex[SHA256_HEX_SIZE])
+/* Consumes the rows up to RFC `last`, and returns their fingerprint, which points into `hex`. */
+static struct slice fingerprint_rows(struct slice *rows, uint32_t last, char hex[SHA256_HEX_SIZE])
 {
     struct sha256_stream texts;
     struct sha256 digest;
 
     sha256_start(&texts);
-    for (struct line l; take_line(rows, last, &l);) {
+    for (struct index_line l; next_line(rows, last, &l);) {
         if (l.is_text) {
-            sha256_add(&texts, l.before.p, l.before.n);
-            sha256_add(&texts, l.after.p, l.after.n);
+            sha256_add(&texts, l.before_holder.p, l.before_holder.n);
+            sha256_add(&texts, l.after_holder.p, l.after_holder.n);
         }
     }
     sha256_finish(&texts, &digest);
@@ -59,23 +60,23 @@ static struct slice take_fingerprint(struct slice *rows, uint32_t last, char hex
     return (struct slice){hex, FINGERPRINT_DIGITS};
 }
 
-/* Takes the rows up to the number `last`, and appends them, with or without the texts. */
+/* Consumes the rows up to RFC `last`, and appends them, with or without the rows for texts. */
 static void move_rows(struct buf *out, struct slice *rows, uint32_t last, bool with_texts)
 {
-    for (struct line l; take_line(rows, last, &l);)
+    for (struct index_line l; next_line(rows, last, &l);)
         if (with_texts || !l.is_text)
-            buf_append(out, l.all.p, l.all.n);
+            buf_append(out, l.raw.p, l.raw.n);
 }
 
-/* Takes the first item of a Have. false: there is none, or it is malformed. */
-static bool take_range(struct slice *have, uint32_t *last, struct slice *fingerprint)
+/* Consumes the first item of a Have value. Returns false if there is none, or it is malformed. */
+static bool next_range(struct slice *have, uint32_t *last, struct slice *fingerprint)
 {
     const struct slice item = slice_split(*have, ' ', have);
 
     return text_parse_u32(slice_split(item, ':', fingerprint), WIRE_RFC_MAX, last);
 }
 
-bool wire_may_send_have(const char *version)
+bool wire_can_send_have(const char *version)
 {
     return version[0] >= '1' && version[0] <= '9';
 }
@@ -83,17 +84,17 @@ bool wire_may_send_have(const char *version)
 void wire_have_format(struct buf *out, struct slice table)
 {
     size_t left = wire_rows_count(table) + 1;
-    const size_t most = left / LONG_RANGES;
+    const size_t max_rows = left / LONG_RANGES;
     char hex[SHA256_HEX_SIZE];
     struct slice ahead = table;
 
     for (unsigned i = 0; i < WIRE_RANGES_MAX && ahead.n > 0; i++) {
-        size_t count = DI_MAX(RANGE_ROWS_MIN, DI_MIN(most, left / TAIL_SHARE));
+        size_t count = DI_MAX(RANGE_ROWS_MIN, DI_MIN(max_rows, left / TAIL_SHARE));
         uint32_t last = 0;
 
-        for (struct line l; count > 0 && take_line(&ahead, WIRE_RFC_MAX, &l); count--, left--)
+        for (struct index_line l; count > 0 && next_line(&ahead, WIRE_RFC_MAX, &l); count--, left--)
             last = l.rfc;
-        const struct slice fingerprint = take_fingerprint(&table, last, hex);
+        const struct slice fingerprint = fingerprint_rows(&table, last, hex);
         buf_printf(out, "%s%u:%.*s", i > 0 ? " " : "", last, (int)fingerprint.n, fingerprint.p);
     }
 }
@@ -105,9 +106,9 @@ uint64_t wire_patch_make(struct buf *out, struct slice table, struct slice have)
     uint64_t same = 0;
     uint32_t last = 0;
 
-    for (unsigned i = 0; i < WIRE_RANGES_MAX && take_range(&have, &last, &fingerprint); i++) {
+    for (unsigned i = 0; i < WIRE_RANGES_MAX && next_range(&have, &last, &fingerprint); i++) {
         struct slice ahead = table;
-        const bool is_same = slice_equal(take_fingerprint(&ahead, last, hex), fingerprint);
+        const bool is_same = slice_equal(fingerprint_rows(&ahead, last, hex), fingerprint);
 
         if (is_same)
             same |= UINT64_C(1) << i;
@@ -124,17 +125,17 @@ void wire_patch_apply(struct buf *out, const struct wire_base *base, const struc
     char host[ADDR_HOST_SIZE];
 
     addr_format_host(holder, host);
-    for (uint32_t last = 0; take_range(&have, &last, &fingerprint); same >>= 1) {
-        for (struct line l; take_line(&table, last, &l);) {
+    for (uint32_t last = 0; next_range(&have, &last, &fingerprint); same >>= 1) {
+        for (struct index_line l; next_line(&table, last, &l);) {
             if ((same & 1) == 0 || !l.is_text)
                 continue;
             move_rows(out, &patch, l.rfc, true);
-            buf_append(out, l.before.p, l.before.n);
+            buf_append(out, l.before_holder.p, l.before_holder.n);
             buf_append_str(out, host);
             buf_append_char(out, '\t');
             buf_append_u64(out, holder->port);
             buf_append_char(out, '\t');
-            buf_append(out, l.after.p, l.after.n);
+            buf_append(out, l.after_holder.p, l.after_holder.n);
         }
     }
     move_rows(out, &patch, WIRE_RFC_MAX, true);

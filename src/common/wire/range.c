@@ -1,4 +1,4 @@
-/* Parses the field Range, and applies it to a body. Pure, any thread. */
+/* Parses the Range field, and applies it to a body. Pure, any thread. */
 #include "head.h"
 
 #include "p2pdi/common/base/minmax.h"

@@ -1,4 +1,6 @@
-/* The two tables that travel as bodies (PROTOCOL.md, "Peer rows", "Index rows"). Pure. */
+/*
+ * Formats and parses the two tables sent as bodies (PROTOCOL.md, "Peer rows", "Index rows"). Pure.
+ */
 #include "p2pdi/common/wire/rows.h"
 
 #include "p2pdi/common/base/json.h"
@@ -6,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The columns of PEER_HEADER_MORE are optional: a row, and the header row, may end before them. */
+/* The columns of PEER_HEADER_OPTIONAL are optional: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
-#define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds\tTunnel"
+#define PEER_HEADER_OPTIONAL "\tVersion\tName\tDead\tHolds\tTunnel"
 #define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_ATTRS_HEADER
 #define RTT_MAX_US 1000000
 #define PEER_COLUMNS 8
@@ -16,22 +18,22 @@
 
 static const char unknown_version[] = "unknown";
 
-static const char *const reachable_words[] = {
+static const char *const reachable_names[] = {
     [WIRE_REACHABLE_UNKNOWN] = "unknown",
     [WIRE_REACHABLE_YES] = "yes",
     [WIRE_REACHABLE_NO] = "no",
 };
 
-const char *wire_reachable_word(enum wire_reachable r)
+const char *wire_reachable_name(enum wire_reachable r)
 {
-    return reachable_words[r];
+    return reachable_names[r];
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
 void wire_peer_header_format(struct buf *out)
 {
-    buf_append_str(out, PEER_HEADER PEER_HEADER_MORE "\n");
+    buf_append_str(out, PEER_HEADER PEER_HEADER_OPTIONAL "\n");
 }
 
 void wire_index_header_format(struct buf *out)
@@ -67,7 +69,7 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     text_format_rfc3339(row->last_registered_s, when);
     buf_append_str(out, when);
     buf_append_char(out, '\t');
-    buf_append_str(out, wire_reachable_word(row->reachable));
+    buf_append_str(out, wire_reachable_name(row->reachable));
     buf_append_char(out, '\t');
     buf_append_str(out, row->version[0] != '\0' ? row->version : unknown_version);
     const bool has_more = row->holds != NULL || row->tunnel.tag != 0;
@@ -111,14 +113,14 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
 
 /* ---- parsing --------------------------------------------------------------------------------- */
 
-static bool fail(struct wire_rows *c, const char *what)
+static bool fail(struct wire_rows *c, const char *message)
 {
-    (void)snprintf(c->fault, sizeof(c->fault), "line %zu: %s", c->line, what);
+    (void)snprintf(c->fault, sizeof(c->fault), "line %zu: %s", c->line, message);
     return false;
 }
 
-/* Takes the next line, without its LF. false: there is none, or its LF is missing. */
-static bool take_line(struct wire_rows *c, struct slice body, struct slice *line)
+/* Consumes the next line, without its LF. Returns false if there is none, or its LF is missing. */
+static bool next_line(struct wire_rows *c, struct slice body, struct slice *line)
 {
     const char *start, *lf;
 
@@ -134,9 +136,11 @@ static bool take_line(struct wire_rows *c, struct slice body, struct slice *line
     return true;
 }
 
-/* Splits a line into count columns, and *more: what stands behind them (p NULL: nothing). */
-static bool take_columns(struct wire_rows *c, struct slice line, struct slice *columns,
-                         size_t count, struct slice *more)
+/*
+ * Splits a line into `count` columns. *more receives the remainder; its p is NULL if there is none.
+ */
+static bool split_columns(struct wire_rows *c, struct slice line, struct slice *columns,
+                          size_t count, struct slice *more)
 {
     struct slice rest = line;
 
@@ -150,26 +154,26 @@ static bool take_columns(struct wire_rows *c, struct slice line, struct slice *c
     return true;
 }
 
-/* Does the line begin with these names of columns? */
+/* Does the line begin with these column names? */
 static bool check_header(struct wire_rows *c, struct slice line, struct slice names)
 {
     const bool has_cr = line.n > 0 && line.p[line.n - 1] == '\r';
 
     for (unsigned column = 1; names.p != NULL; column++) {
         const struct slice name = slice_split(names, '\t', &names);
-        char what[96];
+        char message[96];
 
         if (line.p != NULL && slice_equal(slice_split(line, '\t', &line), name))
             continue;
-        (void)snprintf(what, sizeof(what),
+        (void)snprintf(message, sizeof(message),
                        "column %u of the header row must be %.*s (columns are tab-separated)",
                        column, (int)name.n, name.p);
-        return fail(c, has_cr ? "the line ends with CRLF instead of LF" : what);
+        return fail(c, has_cr ? "the line ends with CRLF instead of LF" : message);
     }
     return true;
 }
 
-static bool take_row(struct wire_rows *c, struct slice body, const char *header,
+static bool next_row(struct wire_rows *c, struct slice body, const char *header,
                      struct slice *columns, size_t count, struct slice *more)
 {
     struct slice line;
@@ -179,10 +183,10 @@ static bool take_row(struct wire_rows *c, struct slice body, const char *header,
             c->line = 1;
             return fail(c, "the header row is missing, or the response has no Content-Length");
         }
-        if (!take_line(c, body, &line) || !check_header(c, line, slice_of(header)))
+        if (!next_line(c, body, &line) || !check_header(c, line, slice_of(header)))
             return false;
     }
-    return take_line(c, body, &line) && take_columns(c, line, columns, count, more);
+    return next_line(c, body, &line) && split_columns(c, line, columns, count, more);
 }
 
 /* Parses an address to connect to, so neither 0.0.0.0 nor ::. */
@@ -200,8 +204,8 @@ static bool parse_holder(struct slice host, struct slice port, struct addr *out)
 
 static bool parse_reachable(struct slice s, enum wire_reachable *out)
 {
-    for (unsigned i = 0; i < sizeof(reachable_words) / sizeof(reachable_words[0]); i++) {
-        if (slice_equal(s, slice_of(reachable_words[i]))) {
+    for (unsigned i = 0; i < sizeof(reachable_names) / sizeof(reachable_names[0]); i++) {
+        if (slice_equal(s, slice_of(reachable_names[i]))) {
             *out = (enum wire_reachable)i;
             return true;
         }
@@ -210,8 +214,8 @@ static bool parse_reachable(struct slice s, enum wire_reachable *out)
 }
 
 /*
- * Parses the column Tunnel. A malformed value counts as empty, since another server may have a
- * column of its own here.
+ * Parses the Tunnel column. A malformed value counts as empty, since another server may have its
+ * own column in this position.
  */
 static void parse_tunnel(struct slice s, struct wire_peer_row *row)
 {
@@ -225,7 +229,7 @@ static void parse_tunnel(struct slice s, struct wire_peer_row *row)
     row->tunnel.rtt_us = us < RTT_MAX_US ? us : RTT_MAX_US;
 }
 
-/* Parses the columns of PEER_HEADER_MORE. A missing column counts as empty. */
+/* Parses the columns of PEER_HEADER_OPTIONAL. A missing column counts as empty. */
 static void parse_optional_columns(struct wire_rows *c, struct slice rest,
                                    struct wire_peer_row *row)
 {
@@ -251,7 +255,7 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
     struct slice col[PEER_COLUMNS], more;
     uint32_t active;
 
-    if (!take_row(c, body, PEER_HEADER, col, PEER_COLUMNS, &more))
+    if (!next_row(c, body, PEER_HEADER, col, PEER_COLUMNS, &more))
         return false;
     *row = (struct wire_peer_row){0};
     if (!parse_holder(col[0], col[4], &row->addr))
@@ -276,10 +280,10 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
 
 bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row)
 {
-    struct slice col[INDEX_COLUMNS], facts;
-    const char *wrong;
+    struct slice col[INDEX_COLUMNS], attrs;
+    const char *error;
 
-    if (!take_row(c, body, INDEX_HEADER, col, INDEX_COLUMNS, &facts))
+    if (!next_row(c, body, INDEX_HEADER, col, INDEX_COLUMNS, &attrs))
         return false;
     if (!text_parse_u32(col[0], WIRE_RFC_MAX, &row->rfc) || row->rfc == 0)
         return fail(c, "the RFC column must contain a valid RFC number (digits only)");
@@ -288,9 +292,9 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
                     "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
         return fail(c, "TTL must be a number no greater than 7200");
-    wrong = rfc_attrs_parse(facts, &row->attrs);
-    if (wrong != NULL)
-        return fail(c, wrong);
+    error = rfc_attrs_parse(attrs, &row->attrs);
+    if (error != NULL)
+        return fail(c, error);
     (void)text_clean(row->title, sizeof(row->title), col[1]);
     return true;
 }
@@ -347,11 +351,11 @@ bool wire_numbers_end(struct slice rest, struct sha256 *editions)
     return sha256_parse(slice_split(rest, '\n', &rest), editions) && rest.p != NULL && rest.n == 0;
 }
 
-void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *facts)
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *attrs)
 {
     uint8_t size[8];
     for (size_t i = 0; i < sizeof size; i++)
-        size[i] = (uint8_t)(facts->size_bytes >> 8 * (sizeof size - 1 - i));
+        size[i] = (uint8_t)(attrs->size_bytes >> 8 * (sizeof size - 1 - i));
     sha256_add(editions, size, sizeof size);
-    sha256_add(editions, &facts->sha256, sizeof facts->sha256);
+    sha256_add(editions, &attrs->sha256, sizeof attrs->sha256);
 }

@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-const char *wire_method_words(enum wire_method m)
+const char *wire_method_name(enum wire_method m)
 {
     static const char *const words[WIRE_METHOD_COUNT] = {
 #define X(name, word) [WIRE_##name] = (word),

@@ -34,7 +34,7 @@ static void begin_locked(struct neighbour *e, struct neighbour_request *out)
         out->connect_us = timeout_scaled(WAIT_GLANCE);
     else
         out->connect_us = timeout_for(NULL, URGENCY_NONE);
-    out->takes_have = e->listed && wire_may_send_have(e->row.version);
+    out->takes_have = e->listed && wire_can_send_have(e->row.version);
     out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
     /* A delta cannot bring back rows that have expired, or that expire before it comes. */

@@ -380,7 +380,7 @@ enum di_err responses_receive(struct session *s)
     }
     if (check_head(s, t, &head) != DI_OK)
         return receive_denial(s, t, &head, SCHED_PROTOCOL);
-    session_on_throttled(s, head.has_limit, head.is_throttled);
+    session_on_throttled(s, head.has_rate_limit, head.is_throttled);
     if (head.has_dictionary)
         dictionary_on_offer(s, &head.dictionary);
     if (t->is_range)

@@ -66,7 +66,7 @@ static int by_tag(const void *a, const void *b)
 /* A peer is no newcomer if one of its servers has listed it before. */
 static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
 {
-    kept->absent_us = DI_MIN(kept->absent_us, duplicate->absent_us);
+    kept->last_absent_us = DI_MIN(kept->last_absent_us, duplicate->last_absent_us);
 }
 
 /*

@@ -28,11 +28,11 @@ void registrar_note_newcomers_locked(struct roster *l, struct roster_rows *answe
         struct wire_peer_row *row = &answer->list[i];
         const struct wire_peer_row *old = find(&l->rows, row);
 
-        row->absent_us = 0;
+        row->last_absent_us = 0;
         if (old != NULL)
-            row->absent_us = old->absent_us;
+            row->last_absent_us = old->last_absent_us;
         else if (!l->is_sample && !has_left(l, row->peer))
-            row->absent_us = l->heard_us;
+            row->last_absent_us = l->heard_us;
     }
     for (size_t i = 0; i < l->rows.count; i++) {
         const struct wire_peer_row *row = find(answer, &l->rows.list[i]);

@@ -154,7 +154,7 @@ struct registrar {
 
 /* ---- newcomers.c ----------------------------------------------------------------------------- */
 
-/* Sets absent_us in the rows of an answer. Call this before the answer changes the roster. */
+/* Sets last_absent_us in the rows of an answer. Call this before the answer changes the roster. */
 void registrar_note_newcomers_locked(struct roster *l, struct roster_rows *answer, bool is_delta);
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */

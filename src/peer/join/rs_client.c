@@ -326,7 +326,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     request->form = WIRE_FRAMED;
     request->host = slice_of(c->host);
     request->os = slice_of(c->os);
-    request->agent = slice_of(c->agent);
+    request->user_agent = slice_of(c->agent);
     request->has_port = true;
     request->port = env_port(c->env);
     for (;;) {

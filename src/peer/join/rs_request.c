@@ -167,7 +167,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
         return warn_bad_response(from, "REGISTER: the TTL field is missing or 0");
     keep_cookie(m, head->cookie);
     enum wire_reachable reachable = reachable_of(head->reachable);
-    const bool serves_by_tunnel = q->tunnel && head->tunnel_tag != 0;
+    const bool serves_by_tunnel = q->has_tunnel_field && head->tunnel_tag != 0;
     bool silent = false;
     struct addr rs = rs_client_address(r->rs, m->server, &silent);
     lock_acquire(&r->lock);
@@ -182,14 +182,14 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     m->alias = m->tried_alias;
     if (m->server == 0)
         r->env->alias_port = m->alias;
-    wire_version(head->server, m->rs_version);
+    wire_parse_version(head->server, m->rs_version);
     m->registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
     m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
     membership_wake_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_told)
-        tell_unreachable(r, q->tunnel, serves_by_tunnel);
+        tell_unreachable(r, q->has_tunnel_field, serves_by_tunnel);
     if (has_new_id)
         r->events.numbered(r->events.arg);
     emit_or_keep(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
@@ -248,7 +248,7 @@ enum di_err rs_request_register(struct membership *m, int64_t deadline_us)
         if (err != DI_OK)
             return err;
         const bool is_unknown = reply.head.status == 401 && q.has_cookie;
-        const bool is_taken = reply.head.status == 409 && q.tunnel;
+        const bool is_taken = reply.head.status == 409 && q.has_tunnel_field;
         if (is_unknown)
             registrar_forget_cookie(m, q.cookie, &reply.body);
         else if (is_taken)
@@ -296,7 +296,7 @@ static void take_tether(struct membership *m, const struct wire_request *q, stru
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
         m->tether = reply_release(reply);
-    m->is_rung = m->tether != NULL && q->tunnel && reply->head.tunnel_tag != 0;
+    m->is_rung = m->tether != NULL && q->has_tunnel_field && reply->head.tunnel_tag != 0;
     lock_acquire(&m->registrar->lock);
     m->tether_due_us = INT64_MAX;
     m->serves_by_tunnel = m->is_rung;

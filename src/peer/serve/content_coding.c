@@ -177,7 +177,7 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
                                      enum coding c, struct buf *head)
 {
     char name[SHA256_HEX_SIZE] = "";
-    const bool accepts_dictionary = (q->wire->accept & WIRE_DICTIONARY) != 0;
+    const bool accepts_dictionary = (q->wire->accepted_encodings & WIRE_DICTIONARY) != 0;
     if (!accepts_dictionary || c == CODING_DICTIONARY || !content_coding_may_be(q, doc->format))
         return;
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {

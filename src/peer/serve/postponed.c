@@ -19,14 +19,15 @@ struct parked {
 
 static bool park(struct service_request *q, const struct postponed *until, int64_t wait_us)
 {
-    struct parked k = {.what = SERVE_WAIT_POSTPONED,
-                       .until = *until,
-                       .remote = *server_conn_remote(q->conn),
-                       .form = {.form = q->wire->form,
-                                .method = q->wire->method,
-                                .http_minor = q->wire->http_minor,
-                                .close = wire_status_closes(until->status) || q->wire->close},
-                       .len = q->message.n};
+    struct parked k = {
+        .what = SERVE_WAIT_POSTPONED,
+        .until = *until,
+        .remote = *server_conn_remote(q->conn),
+        .form = {.form = q->wire->form,
+                 .method = q->wire->method,
+                 .http_minor = q->wire->http_minor,
+                 .should_close = wire_status_closes(until->status) || q->wire->should_close},
+        .len = q->message.n};
     if (k.len > sizeof(k.message))
         return false;
     memcpy(k.message, q->message.p, k.len);

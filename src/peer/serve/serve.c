@@ -27,7 +27,7 @@ static void serve_probe(struct service_request *q)
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->wire, 200);
     wire_head_field(&head, "Nonce", nonce);
-    if (q->wire->tunnel)
+    if (q->wire->has_tunnel_field)
         wire_head_field_u64(&head, "Tunnel", serve_of(q)->env->tunnel_tag);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);

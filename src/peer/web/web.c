@@ -191,7 +191,7 @@ static struct job *new_job(const struct service_request *q, struct page_request 
     memcpy(job->message, q->message.p, q->message.n);
     if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
         assert(false); /* the same bytes were parsed before */
-    job->wire.accept = q->wire->accept;
+    job->wire.accepted_encodings = q->wire->accepted_encodings;
     if (v->route->needs & NEEDS_ORIGIN)
         route_read_origin(q->message, &job->visit);
     return job;

@@ -28,7 +28,7 @@ static int judge(const char *fields, bool is_page)
     const struct wire_validators now = {&digest, MODIFIED, NOW};
     const int status = wire_check_conditions(&r, is_page ? NULL : &now);
 
-    return status == 200 && wire_wanted_range(&r, &now).kind != WIRE_RANGE_NONE ? 206 : status;
+    return status == 200 && wire_requested_range(&r, &now).kind != WIRE_RANGE_NONE ? 206 : status;
 }
 
 static void check(const char *fields, int status)

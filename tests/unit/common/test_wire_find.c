@@ -14,15 +14,15 @@ TEST(a_message_is_read_as_it_was_written)
     uint16_t port = 0;
 
     for (size_t i = 0; i < 4; i++) {
-        size_t asked = wire_find_ask(nonces[i], text);
-        assert_true(wire_find_is_asked((struct slice){text, asked}, &nonce));
+        size_t asked = wire_find_format_request(nonces[i], text);
+        assert_true(wire_find_parse_request((struct slice){text, asked}, &nonce));
         assert_true(nonce == nonces[i]);
-        assert_false(wire_find_is_answered((struct slice){text, asked}, &nonce, &port));
+        assert_false(wire_find_parse_response((struct slice){text, asked}, &nonce, &port));
 
-        size_t answered = wire_find_answer(nonces[i], ports[i], text);
-        assert_true(wire_find_is_answered((struct slice){text, answered}, &nonce, &port));
+        size_t answered = wire_find_format_response(nonces[i], ports[i], text);
+        assert_true(wire_find_parse_response((struct slice){text, answered}, &nonce, &port));
         assert_true(nonce == nonces[i] && port == ports[i]);
-        assert_false(wire_find_is_asked((struct slice){text, answered}, &nonce));
+        assert_false(wire_find_parse_request((struct slice){text, answered}, &nonce));
         assert_true(answered <= asked); /* nobody can use a server to send more than he has */
     }
 }
@@ -32,11 +32,11 @@ TEST(a_later_version_may_add_lines)
     uint64_t nonce = 0;
     uint16_t port = 0;
 
-    assert_true(
-        wire_find_is_asked(SLICE("DISCOVER 00000000000000ff P2P-DI/1.0\r\nMore: x\r\n"), &nonce));
+    assert_true(wire_find_parse_request(
+        SLICE("DISCOVER 00000000000000ff P2P-DI/1.0\r\nMore: x\r\n"), &nonce));
     assert_true(nonce == 255);
-    assert_true(wire_find_is_answered(SLICE("RS 00000000000000ff 7000 P2P-DI/1.0\r\nMore: x\r\n"),
-                                      &nonce, &port));
+    assert_true(wire_find_parse_response(
+        SLICE("RS 00000000000000ff 7000 P2P-DI/1.0\r\nMore: x\r\n"), &nonce, &port));
     assert_int_equal(port, 7000);
 }
 
@@ -61,7 +61,7 @@ TEST(other_messages_are_ignored)
     uint16_t port = 0;
 
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        assert_false(wire_find_is_asked(slice_of(others[i]), &nonce));
-        assert_false(wire_find_is_answered(slice_of(others[i]), &nonce, &port));
+        assert_false(wire_find_parse_request(slice_of(others[i]), &nonce));
+        assert_false(wire_find_parse_response(slice_of(others[i]), &nonce, &port));
     }
 }

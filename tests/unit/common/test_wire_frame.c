@@ -14,7 +14,7 @@
 struct request_case {
     const char *bytes;
     size_t len;
-    enum wire_verdict verdict;
+    enum wire_parse_status verdict;
     int status;
     enum wire_form form;
     size_t falls_after; /* bytes after which the verdict falls; ALL: all of them */
@@ -24,119 +24,122 @@ struct request_case {
 
 static const struct request_case requests[] = {
     /* whole */
-    {BYTES("LEAVE " F "\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 20, 0},
-    {BYTES("GET RFC 8609 " F "Host: h\r\nOS:\r\n\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 41, 0},
-    {BYTES("LEAVE " F "\r\nLEAVE " F "\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, 20, 20, 0},
-    {BYTES("LEAVE " F "Content-Length: 5\r\n\r\nabcde"), WIRE_WHOLE, 0, WIRE_FRAMED, 39, 39, 5},
-    {BYTES("LEAVE " F "content-LENGTH:0007 \t\r\n\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 43, 7},
-    {BYTES("LEAVE " F "Content-Length: 1048576\r\n\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 45,
+    {BYTES("LEAVE " F "\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 20, 0},
+    {BYTES("GET RFC 8609 " F "Host: h\r\nOS:\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 41, 0},
+    {BYTES("LEAVE " F "\r\nLEAVE " F "\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, 20, 20, 0},
+    {BYTES("LEAVE " F "Content-Length: 5\r\n\r\nabcde"), WIRE_COMPLETE, 0, WIRE_FRAMED, 39, 39, 5},
+    {BYTES("LEAVE " F "content-LENGTH:0007 \t\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 43, 7},
+    {BYTES("LEAVE " F "Content-Length: 1048576\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 45,
      1048576},
-    {BYTES("LEAVE " F "X: \t\x80\xff \xc3\xa9\r\n\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 31, 0},
-    {BYTES("GET / " H "\r\n"), WIRE_WHOLE, 0, WIRE_HTTP, ALL, 18, 0},
-    {BYTES("GET / HTTP/1.0\r\n\r\n"), WIRE_WHOLE, 0, WIRE_HTTP, ALL, 18, 0},
-    {BYTES("GET / HTTP/1.9\r\n\r\n"), WIRE_WHOLE, 0, WIRE_HTTP, ALL, 18, 0},
-    {BYTES("POST /x " H "Content-Length: 3\r\n\r\nabc"), WIRE_WHOLE, 0, WIRE_HTTP, 39, 39, 3},
-    {BYTES("NONE-OF-OURS " F "\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 27, 0},
-    {BYTES("POST /x " H "Transfer-Encoding: Chunked\r\n\r\n"), WIRE_WHOLE, 0, WIRE_HTTP, ALL, 48,
+    {BYTES("LEAVE " F "X: \t\x80\xff \xc3\xa9\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 31, 0},
+    {BYTES("GET / " H "\r\n"), WIRE_COMPLETE, 0, WIRE_HTTP, ALL, 18, 0},
+    {BYTES("GET / HTTP/1.0\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_HTTP, ALL, 18, 0},
+    {BYTES("GET / HTTP/1.9\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_HTTP, ALL, 18, 0},
+    {BYTES("POST /x " H "Content-Length: 3\r\n\r\nabc"), WIRE_COMPLETE, 0, WIRE_HTTP, 39, 39, 3},
+    {BYTES("NONE-OF-OURS " F "\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 27, 0},
+    {BYTES("POST /x " H "Transfer-Encoding: Chunked\r\n\r\n"), WIRE_COMPLETE, 0, WIRE_HTTP, ALL, 48,
      WIRE_REQUEST_BODY_MAX},
     /* empty lines before the request */
-    {BYTES("\r\nLEAVE " F "\r\n"), WIRE_WHOLE, 0, WIRE_FRAMED, ALL, 22, 0},
-    {BYTES("\r\n\r\n\r\nGET / " H "Content-Length: 1\r\n\r\nx"), WIRE_WHOLE, 0, WIRE_HTTP, 43, 43,
-     1},
+    {BYTES("\r\nLEAVE " F "\r\n"), WIRE_COMPLETE, 0, WIRE_FRAMED, ALL, 22, 0},
+    {BYTES("\r\n\r\n\r\nGET / " H "Content-Length: 1\r\n\r\nx"), WIRE_COMPLETE, 0, WIRE_HTTP, 43,
+     43, 1},
     /* not yet */
-    {BYTES(""), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("\r\n"), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("\r\n\r\nGET /"), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
-    {BYTES("POST /"), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0"), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0\r"), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "\r"), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "no colon yet"), WIRE_MORE, 0, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("GET /rfc/1.txt"), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
-    {BYTES("HEAD /rfc/1.txt"), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
-    {BYTES("GET http://h/"), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
-    {BYTES("GET / " H), WIRE_MORE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES(""), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("\r\n"), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("\r\n\r\nGET /"), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("POST /"), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0"), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0\r"), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "\r"), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "no colon yet"), WIRE_INCOMPLETE, 0, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("GET /rfc/1.txt"), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("HEAD /rfc/1.txt"), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("GET http://h/"), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("GET / " H), WIRE_INCOMPLETE, 0, WIRE_HTTP, ALL, 0, 0},
     /* first lines */
-    {BYTES("\rLEAVE"), WIRE_BAD, 400, WIRE_FRAMED, 2, 0, 0},
-    {BYTES("hello\r\nworld"), WIRE_BAD, 400, WIRE_FRAMED, 7, 0, 0},
-    {BYTES(F "\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 12, 0, 0},
-    {BYTES("GET /\r\n\r\n"), WIRE_BAD, 400, WIRE_HTTP, 7, 0, 0},
-    {BYTES("GET / http/1.1\r\n\r\n"), WIRE_BAD, 400, WIRE_HTTP, 16, 0, 0},
-    {BYTES("\r\nGET RFC 1\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 13, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0 \r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 19, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0 Host: h Cookie: 76 40001 \r\n"), WIRE_BAD, 400, WIRE_FRAMED, 44, 0, 0},
-    {BYTES("LEAVE p2p-di/1.0\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/10\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 17, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.00\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 19, 0, 0},
-    {BYTES("LEAVE P2P-DI/x.0\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/:.0\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/1./\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/1x0\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.x\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("GET / HTTP/11\r\n\r\n"), WIRE_BAD, 400, WIRE_HTTP, 15, 0, 0},
-    {BYTES("P2P-DI/1.0 200 OK\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 19, 0, 0},
-    {BYTES("LEAVE P2P-DI/2.0\r\n\r\n"), WIRE_BAD, 505, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.1\r\n\r\n"), WIRE_BAD, 505, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/0.9\r\n\r\n"), WIRE_BAD, 505, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), WIRE_BAD, 505, WIRE_HTTP, 16, 0, 0},
-    {BYTES("GET / HTTP/0.9\r\n\r\n"), WIRE_BAD, 505, WIRE_HTTP, 16, 0, 0},
+    {BYTES("\rLEAVE"), WIRE_MALFORMED, 400, WIRE_FRAMED, 2, 0, 0},
+    {BYTES("hello\r\nworld"), WIRE_MALFORMED, 400, WIRE_FRAMED, 7, 0, 0},
+    {BYTES(F "\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 12, 0, 0},
+    {BYTES("GET /\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP, 7, 0, 0},
+    {BYTES("GET / http/1.1\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP, 16, 0, 0},
+    {BYTES("\r\nGET RFC 1\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 13, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0 \r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 19, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0 Host: h Cookie: 76 40001 \r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 44,
+     0, 0},
+    {BYTES("LEAVE p2p-di/1.0\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/10\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 17, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.00\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 19, 0, 0},
+    {BYTES("LEAVE P2P-DI/x.0\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/:.0\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/1./\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/1x0\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.x\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("GET / HTTP/11\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP, 15, 0, 0},
+    {BYTES("P2P-DI/1.0 200 OK\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 19, 0, 0},
+    {BYTES("LEAVE P2P-DI/2.0\r\n\r\n"), WIRE_MALFORMED, 505, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.1\r\n\r\n"), WIRE_MALFORMED, 505, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/0.9\r\n\r\n"), WIRE_MALFORMED, 505, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), WIRE_MALFORMED, 505, WIRE_HTTP, 16, 0, 0},
+    {BYTES("GET / HTTP/0.9\r\n\r\n"), WIRE_MALFORMED, 505, WIRE_HTTP, 16, 0, 0},
     /* bytes */
-    {BYTES("\x16\x03\x01\x02\x00\x01"), WIRE_BAD, 400, WIRE_FRAMED, 1, 0, 0},
-    {BYTES("LEAVE\0 " F "\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 6, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0\n\n"), WIRE_BAD, 400, WIRE_FRAMED, 17, 0, 0},
-    {BYTES("\nLEAVE " F "\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 1, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0\rX"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE P2P-DI/1.0\r\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 18, 0, 0},
-    {BYTES("LEAVE " F "\r\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 20, 0, 0},
-    {BYTES("LEAVE " F "Host: a\rb\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 27, 0, 0},
-    {BYTES("LEAVE " F "Host: a\nb\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 26, 0, 0},
-    {BYTES("LEAVE " F "Host: a\0\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 26, 0, 0},
-    {BYTES("LEAVE " F "Host: \x7f\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 25, 0, 0},
-    {BYTES("GET / HTTP/1.1\n\n"), WIRE_BAD, 400, WIRE_HTTP, 15, 0, 0},
-    {BYTES("GET /\x01"), WIRE_BAD, 400, WIRE_HTTP, 6, 0, 0},
-    {BYTES("GET / " H "A: \x1b[2J\r\n"), WIRE_BAD, 400, WIRE_HTTP, 20, 0, 0},
+    {BYTES("\x16\x03\x01\x02\x00\x01"), WIRE_MALFORMED, 400, WIRE_FRAMED, 1, 0, 0},
+    {BYTES("LEAVE\0 " F "\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 6, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0\n\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 17, 0, 0},
+    {BYTES("\nLEAVE " F "\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 1, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0\rX"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE P2P-DI/1.0\r\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 18, 0, 0},
+    {BYTES("LEAVE " F "\r\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 20, 0, 0},
+    {BYTES("LEAVE " F "Host: a\rb\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 27, 0, 0},
+    {BYTES("LEAVE " F "Host: a\nb\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 26, 0, 0},
+    {BYTES("LEAVE " F "Host: a\0\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 26, 0, 0},
+    {BYTES("LEAVE " F "Host: \x7f\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 25, 0, 0},
+    {BYTES("GET / HTTP/1.1\n\n"), WIRE_MALFORMED, 400, WIRE_HTTP, 15, 0, 0},
+    {BYTES("GET /\x01"), WIRE_MALFORMED, 400, WIRE_HTTP, 6, 0, 0},
+    {BYTES("GET / " H "A: \x1b[2J\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP, 20, 0, 0},
     /* fields */
-    {BYTES("LEAVE " F "no colon\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F " Host: h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F "\tHost: h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F "Host: h\r\n folded\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 36, 0, 0},
-    {BYTES("LEAVE " F ": h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 23, 0, 0},
-    {BYTES("LEAVE " F "Host : h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F "Ho st: h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F "H\xc3\xb6st: h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 28, 0, 0},
-    {BYTES("LEAVE " F "H(st: h\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, 27, 0, 0},
-    {BYTES("GET / " H "no colon\r\n"), WIRE_BAD, 400, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("LEAVE " F "no colon\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F " Host: h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F "\tHost: h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F "Host: h\r\n folded\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 36, 0, 0},
+    {BYTES("LEAVE " F ": h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 23, 0, 0},
+    {BYTES("LEAVE " F "Host : h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F "Ho st: h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F "H\xc3\xb6st: h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 28, 0, 0},
+    {BYTES("LEAVE " F "H(st: h\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, 27, 0, 0},
+    {BYTES("GET / " H "no colon\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP, ALL, 0, 0},
     /* lengths */
-    {BYTES("LEAVE " F "Content-Length: 1\r\nContent-Length: 1\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED,
-     ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length:\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: -1\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: +1\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 1, 1\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 0x1\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 1048577\r\n\r\n"), WIRE_BAD, 413, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 18446744073709551615\r\n\r\n"), WIRE_BAD, 413, WIRE_FRAMED,
-     ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 18446744073709551616\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED,
-     ALL, 0, 0},
-    {BYTES("LEAVE " F "Content-Length: 99999999999999999999999\r\n\r\n"), WIRE_BAD, 400,
+    {BYTES("LEAVE " F "Content-Length: 1\r\nContent-Length: 1\r\n\r\n"), WIRE_MALFORMED, 400,
      WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("LEAVE " F "Transfer-Encoding: chunked\r\n\r\n"), WIRE_BAD, 400, WIRE_FRAMED, ALL, 0, 0},
-    {BYTES("POST / " H "transfer-encoding: chunked\r\nContent-Length: 1\r\n\r\n"), WIRE_BAD, 400,
-     WIRE_HTTP, ALL, 0, 0},
-    {BYTES("POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"), WIRE_BAD, 400, WIRE_HTTP, ALL,
+    {BYTES("LEAVE " F "Content-Length:\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: -1\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: +1\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: 1, 1\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: 0x1\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: 1048577\r\n\r\n"), WIRE_MALFORMED, 413, WIRE_FRAMED, ALL, 0,
+     0},
+    {BYTES("LEAVE " F "Content-Length: 18446744073709551615\r\n\r\n"), WIRE_MALFORMED, 413,
+     WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: 18446744073709551616\r\n\r\n"), WIRE_MALFORMED, 400,
+     WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Content-Length: 99999999999999999999999\r\n\r\n"), WIRE_MALFORMED, 400,
+     WIRE_FRAMED, ALL, 0, 0},
+    {BYTES("LEAVE " F "Transfer-Encoding: chunked\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_FRAMED, ALL,
      0, 0},
-    {BYTES("POST / " H "Transfer-Encoding: chunked, gzip\r\n\r\n"), WIRE_BAD, 400, WIRE_HTTP, ALL,
-     0, 0},
-    {BYTES("POST / " H "Transfer-Encoding: gzip, chunked\r\n\r\n"), WIRE_BAD, 501, WIRE_HTTP, ALL,
-     0, 0},
+    {BYTES("POST / " H "transfer-encoding: chunked\r\nContent-Length: 1\r\n\r\n"), WIRE_MALFORMED,
+     400, WIRE_HTTP, ALL, 0, 0},
+    {BYTES("POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP,
+     ALL, 0, 0},
+    {BYTES("POST / " H "Transfer-Encoding: chunked, gzip\r\n\r\n"), WIRE_MALFORMED, 400, WIRE_HTTP,
+     ALL, 0, 0},
+    {BYTES("POST / " H "Transfer-Encoding: gzip, chunked\r\n\r\n"), WIRE_MALFORMED, 501, WIRE_HTTP,
+     ALL, 0, 0},
 };
 
 static void check_request(const struct request_case *c)
 {
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
     bool same = wire_feed_all_ways(wire_request_frame, &f, c->bytes, c->len, &v);
 
     if (!same)
@@ -148,7 +151,7 @@ static void check_request(const struct request_case *c)
         fail_msg("\"%s\": form %d", c->bytes, (int)f.form);
     if (f.scanned != (c->falls_after == ALL ? c->len : c->falls_after))
         fail_msg("\"%s\": the verdict falls after %zu bytes", c->bytes, f.scanned);
-    if (v == WIRE_WHOLE && (f.head_len != c->head_len || f.body_len != c->body_len))
+    if (v == WIRE_COMPLETE && (f.head_len != c->head_len || f.body_len != c->body_len))
         fail_msg("\"%s\": head %zu, body %llu", c->bytes, f.head_len,
                  (unsigned long long)f.body_len);
     if ((c->status != 0) != (f.fault.text[0] != '\0') || strchr(f.fault.text, '\n') != NULL)
@@ -164,27 +167,28 @@ TEST(requests_end_where_they_should)
 /* ---- limits ---------------------------------------------------------------------------------- */
 
 /* That first line, and one field that fills the head up to size bytes. */
-static void check_head(const char *first, size_t size, enum wire_verdict wanted, size_t scanned)
+static void check_head(const char *first, size_t size, enum wire_parse_status wanted,
+                       size_t scanned)
 {
     static char head[WIRE_HTTP_HEAD_MAX + 1];
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
     const int front = snprintf(head, sizeof(head), "%sX: ", first);
 
     memset(head + front, 'x', size - (size_t)front);
     memcpy(head + size - 4, "\r\n\r\n", 4);
     assert_true(wire_feed_all_ways(wire_request_frame, &f, head, size, &v));
     assert_int_equal(v, wanted);
-    assert_int_equal(f.fault.status, v == WIRE_BAD ? 431 : 0);
+    assert_int_equal(f.fault.status, v == WIRE_MALFORMED ? 431 : 0);
     assert_int_equal(f.scanned, scanned);
 }
 
 TEST(only_an_http_head_may_be_longer_than_8192_bytes)
 {
-    check_head("LEAVE " F, WIRE_HEAD_MAX, WIRE_WHOLE, WIRE_HEAD_MAX);
-    check_head("LEAVE " F, WIRE_HEAD_MAX + 1, WIRE_BAD, WIRE_HEAD_MAX);
-    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX, WIRE_WHOLE, WIRE_HTTP_HEAD_MAX);
-    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX + 1, WIRE_BAD, WIRE_HTTP_HEAD_MAX);
+    check_head("LEAVE " F, WIRE_HEAD_MAX, WIRE_COMPLETE, WIRE_HEAD_MAX);
+    check_head("LEAVE " F, WIRE_HEAD_MAX + 1, WIRE_MALFORMED, WIRE_HEAD_MAX);
+    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX, WIRE_COMPLETE, WIRE_HTTP_HEAD_MAX);
+    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX + 1, WIRE_MALFORMED, WIRE_HTTP_HEAD_MAX);
 }
 
 TEST(endless_first_lines_are_refused_in_the_likely_form)
@@ -196,20 +200,20 @@ TEST(endless_first_lines_are_refused_in_the_likely_form)
                  {"HEAD http://", WIRE_HTTP}, {"GET RFC ", WIRE_FRAMED}, {"", WIRE_FRAMED}};
     static char line[WIRE_HEAD_MAX * 4];
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         memset(line, 'a', sizeof(line));
         memcpy(line, cases[i].front, strlen(cases[i].front));
         assert_true(wire_feed_all_ways(wire_request_frame, &f, line, WIRE_HEAD_MAX + 2, &v));
-        assert_int_equal(v, WIRE_BAD);
+        assert_int_equal(v, WIRE_MALFORMED);
         assert_int_equal(f.fault.status, cases[i].form == WIRE_HTTP ? 414 : 431);
         assert_int_equal(f.form, cases[i].form);
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, line, sizeof(line)), WIRE_BAD);
+        assert_int_equal(wire_request_frame(&f, line, sizeof(line)), WIRE_MALFORMED);
         assert_int_equal(f.scanned, WIRE_HEAD_MAX);
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, line, WIRE_HEAD_MAX - 1), WIRE_MORE);
+        assert_int_equal(wire_request_frame(&f, line, WIRE_HEAD_MAX - 1), WIRE_INCOMPLETE);
     }
 }
 
@@ -217,7 +221,7 @@ static void check_fields(const char *first, int max)
 {
     char head[2048];
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     for (int fields = max - 1; fields <= max + 2; fields++) {
         int n = snprintf(head, sizeof(head), "%s", first);
@@ -225,7 +229,7 @@ static void check_fields(const char *first, int max)
             n += snprintf(head + n, sizeof(head) - (size_t)n, "X%d: y\r\n", i);
         n += snprintf(head + n, sizeof(head) - (size_t)n, "\r\n");
         assert_true(wire_feed_all_ways(wire_request_frame, &f, head, (size_t)n, &v));
-        assert_int_equal(v, fields <= max ? WIRE_WHOLE : WIRE_BAD);
+        assert_int_equal(v, fields <= max ? WIRE_COMPLETE : WIRE_MALFORMED);
         assert_int_equal(f.fault.status, fields <= max ? 0 : 431);
     }
 }
@@ -254,7 +258,7 @@ static bool may_stand_in_value(int c)
 TEST(each_byte_is_judged_by_its_place)
 {
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     for (int c = 0; c < 256; c++) {
         char name[] = "LEAVE " F "Na?me: value\r\n\r\n";
@@ -266,11 +270,11 @@ TEST(each_byte_is_judged_by_its_place)
         *strchr(first, '?') = (char)c;
         assert_true(wire_feed_all_ways(wire_request_frame, &f, name, sizeof(name) - 1, &v));
         /* A colon ends the name early, and that is fine. */
-        assert_int_equal(v, may_stand_in_name(c) || c == ':' ? WIRE_WHOLE : WIRE_BAD);
+        assert_int_equal(v, may_stand_in_name(c) || c == ':' ? WIRE_COMPLETE : WIRE_MALFORMED);
         assert_true(wire_feed_all_ways(wire_request_frame, &f, value, sizeof(value) - 1, &v));
-        assert_int_equal(v, may_stand_in_value(c) ? WIRE_WHOLE : WIRE_BAD);
+        assert_int_equal(v, may_stand_in_value(c) ? WIRE_COMPLETE : WIRE_MALFORMED);
         assert_true(wire_feed_all_ways(wire_request_frame, &f, first, sizeof(first) - 1, &v));
-        assert_int_equal(v, may_stand_in_value(c) ? WIRE_WHOLE : WIRE_BAD);
+        assert_int_equal(v, may_stand_in_value(c) ? WIRE_COMPLETE : WIRE_MALFORMED);
     }
 }
 
@@ -283,7 +287,7 @@ TEST(random_bytes_get_one_verdict)
                                         "\n",         "\0",       "/",    "LEAVE "};
     struct prng p;
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
     size_t seen[3] = {0};
 
     prng_seed(&p, 20260801);
@@ -307,7 +311,8 @@ TEST(random_bytes_get_one_verdict)
         seen[wire_request_frame(&f, text, n)]++;
     }
     /* Otherwise the test has tried nothing. */
-    assert_true(seen[WIRE_MORE] > 100 && seen[WIRE_WHOLE] > 100 && seen[WIRE_BAD] > 100);
+    assert_true(seen[WIRE_INCOMPLETE] > 100 && seen[WIRE_COMPLETE] > 100 &&
+                seen[WIRE_MALFORMED] > 100);
 }
 
 TEST(a_refusal_names_the_first_thing_that_is_wrong)
@@ -329,7 +334,8 @@ TEST(a_refusal_names_the_first_thing_that_is_wrong)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct wire_frame f = {0};
 
-        assert_int_equal(wire_request_frame(&f, cases[i].bytes, strlen(cases[i].bytes)), WIRE_BAD);
+        assert_int_equal(wire_request_frame(&f, cases[i].bytes, strlen(cases[i].bytes)),
+                         WIRE_MALFORMED);
         assert_string_equal(f.fault.text, cases[i].says);
         assert_int_equal(f.fault.status, cases[i].status);
     }
@@ -350,12 +356,12 @@ TEST(pipelined_requests_are_taken_one_by_one)
 
     for (size_t i = 0; i < sizeof(begin) / sizeof(begin[0]); i++) {
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_WHOLE);
+        assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_COMPLETE);
         assert_memory_equal(bytes + at, begin[i], strlen(begin[i]));
         at += f.head_len + f.body_len;
     }
     f = (struct wire_frame){0};
-    assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_MORE);
+    assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_INCOMPLETE);
     assert_string_equal(bytes + at, "KEEP");
 }
 
@@ -363,47 +369,48 @@ TEST(pipelined_requests_are_taken_one_by_one)
 
 static const struct {
     const char *bytes;
-    enum wire_verdict verdict;
+    enum wire_parse_status verdict;
     uint64_t body_len;
 } responses[] = {
-    {"P2P-DI/1.0 200 OK\r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 200 OK\r\nContent-Length: 9223372036854775807\r\n\r\n", WIRE_WHOLE, INT64_MAX},
-    {"P2P-DI/1.0 200 \r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 599 Odd but allowed\r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 100 Odd\r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 204 No Active Peers\r\nActive-Peers: 0\r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 304 Not Modified\r\n\r\n", WIRE_WHOLE, 0},
-    {"P2P-DI/1.0 200 OK\r\n", WIRE_MORE, 0},
-    {"P2P-DI/1.0 204 No Active Peers\r\nContent-Length: 1\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 304 Not Modified\r\nContent-Length: 1\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 200 OK\r\nContent-Length: 9223372036854775808\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 200\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 2000 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 20 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 2x0 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 099 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 600 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0  200 OK\r\n\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.1 200 OK\r\n\r\n", WIRE_BAD, 0},
-    {"HTTP/1.1 200 OK\r\n\r\n", WIRE_BAD, 0},
-    {"SSH-2.0-OpenSSH_9.2p1\r\n", WIRE_BAD, 0},
-    {"\r\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 200 OK\n\n", WIRE_BAD, 0},
-    {"P2P-DI/1.0 200 OK\r\nno colon\r\n\r\n", WIRE_BAD, 0},
+    {"P2P-DI/1.0 200 OK\r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 200 OK\r\nContent-Length: 9223372036854775807\r\n\r\n", WIRE_COMPLETE, INT64_MAX},
+    {"P2P-DI/1.0 200 \r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 599 Odd but allowed\r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 100 Odd\r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 204 No Active Peers\r\nActive-Peers: 0\r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 304 Not Modified\r\n\r\n", WIRE_COMPLETE, 0},
+    {"P2P-DI/1.0 200 OK\r\n", WIRE_INCOMPLETE, 0},
+    {"P2P-DI/1.0 204 No Active Peers\r\nContent-Length: 1\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 304 Not Modified\r\nContent-Length: 1\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 200 OK\r\nContent-Length: 9223372036854775808\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 200\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 2000 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 20 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 2x0 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 099 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 600 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0  200 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.1 200 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"HTTP/1.1 200 OK\r\n\r\n", WIRE_MALFORMED, 0},
+    {"SSH-2.0-OpenSSH_9.2p1\r\n", WIRE_MALFORMED, 0},
+    {"\r\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 200 OK\n\n", WIRE_MALFORMED, 0},
+    {"P2P-DI/1.0 200 OK\r\nno colon\r\n\r\n", WIRE_MALFORMED, 0},
 };
 
 TEST(responses_end_where_they_should)
 {
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     for (size_t i = 0; i < sizeof(responses) / sizeof(responses[0]); i++) {
         const char *bytes = responses[i].bytes;
         assert_true(wire_feed_all_ways(wire_response_frame, &f, bytes, strlen(bytes), &v));
-        if (v != responses[i].verdict || (v == WIRE_BAD) != (f.fault.status != 0))
+        if (v != responses[i].verdict || (v == WIRE_MALFORMED) != (f.fault.status != 0))
             fail_msg("\"%s\": verdict %d (%s)", bytes, (int)v, f.fault.text);
-        if (v == WIRE_WHOLE && (f.body_len != responses[i].body_len || f.head_len != strlen(bytes)))
+        if (v == WIRE_COMPLETE &&
+            (f.body_len != responses[i].body_len || f.head_len != strlen(bytes)))
             fail_msg("\"%s\": head %zu, body %llu", bytes, f.head_len,
                      (unsigned long long)f.body_len);
     }

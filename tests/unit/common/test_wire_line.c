@@ -12,7 +12,7 @@ static int parse(const char *text, struct wire_request *r)
 {
     struct wire_fault fault;
 
-    return wire_any_parse(text, strlen(text), r, &fault);
+    return wire_parse_any_form(text, strlen(text), r, &fault);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -49,7 +49,7 @@ TEST(the_original_requests_are_understood)
         assert_int_equal(r.port, rows[i].port);
         assert_int_equal(r.cookie, rows[i].cookie);
         assert_int_equal(r.host.n, 0); /* the server's, not the client's name */
-        assert_int_equal(r.close, r.method == WIRE_METHOD_COUNT || r.method == WIRE_GET_RFC);
+        assert_int_equal(r.should_close, r.method == WIRE_METHOD_COUNT || r.method == WIRE_GET_RFC);
     }
 }
 
@@ -95,10 +95,10 @@ TEST(a_line_with_too_many_fields_is_refused)
     assert_int_equal(parse(line, &r), 431);
 }
 
-static enum wire_verdict frame(const char *text, size_t len, struct wire_frame *f)
+static enum wire_parse_status frame(const char *text, size_t len, struct wire_frame *f)
 {
     *f = (struct wire_frame){0};
-    return wire_any_frame(f, text, len);
+    return wire_frame_any_form(f, text, len);
 }
 
 TEST(a_line_is_whole_at_its_end_or_after_a_pause)
@@ -106,12 +106,12 @@ TEST(a_line_is_whole_at_its_end_or_after_a_pause)
     static const char line[] = "GET RFC 8609" HOST "\r\nmore";
     struct wire_frame f;
 
-    assert_int_equal(frame(line, strlen(line), &f), WIRE_WHOLE);
+    assert_int_equal(frame(line, strlen(line), &f), WIRE_COMPLETE);
     assert_int_equal(f.head_len, strlen(line) - 4);
-    assert_int_equal(frame(line, f.head_len - 2, &f), WIRE_MORE);
+    assert_int_equal(frame(line, f.head_len - 2, &f), WIRE_INCOMPLETE);
     assert_int_equal(f.form, WIRE_LINE);
     /* So a client of this form gets its errors in this form. */
-    assert_int_equal(frame("GET RFC 8609" HOST "\x01", 43, &f), WIRE_BAD);
+    assert_int_equal(frame("GET RFC 8609" HOST "\x01", 43, &f), WIRE_MALFORMED);
     assert_int_equal(f.form, WIRE_LINE);
 }
 
@@ -120,7 +120,7 @@ TEST(an_empty_line_before_it_counts_towards_its_length)
     static const char line[] = "\r\nGET RFC 8609" HOST "\r\n";
     struct wire_frame f;
 
-    assert_int_equal(frame(line, strlen(line), &f), WIRE_WHOLE);
+    assert_int_equal(frame(line, strlen(line), &f), WIRE_COMPLETE);
     assert_int_equal(f.head_len, strlen(line));
 }
 
@@ -138,7 +138,7 @@ TEST(other_forms_are_not_taken_for_it)
 
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
         for (size_t len = 0; len <= strlen(others[i]); len++)
-            if (frame(others[i], len, &f) != WIRE_BAD && f.form == WIRE_LINE)
+            if (frame(others[i], len, &f) != WIRE_MALFORMED && f.form == WIRE_LINE)
                 fail_msg("taken after %zu bytes: %s", len, others[i]);
 }
 
@@ -193,7 +193,7 @@ TEST(a_shielded_register_has_at_most_five_words_and_says_the_same)
 
     buf_init(&out, 1000);
     wire_request_format(&out, &sent);
-    wire_line_shield(&out);
+    wire_line_protect_register(&out);
     for (size_t i = 0; i < out.len; i++)
         blanks += buf_bytes(&out)[i] == ' ';
     assert_in_range(blanks, 1, 4);
@@ -215,16 +215,16 @@ TEST(answers_are_read_with_what_came_behind_them)
 
     for (size_t len = 0; len < sizeof(registered); len++)
         assert_int_equal(
-            wire_line_answer_parse((struct slice){registered, len}, WIRE_REGISTER, &cookie, &end),
-            len == sizeof(registered) - 1 ? WIRE_WHOLE : WIRE_MORE);
+            wire_line_parse_response((struct slice){registered, len}, WIRE_REGISTER, &cookie, &end),
+            len == sizeof(registered) - 1 ? WIRE_COMPLETE : WIRE_INCOMPLETE);
     assert_int_equal(cookie, 76);
     for (size_t len = 0; len <= 36; len++)
         assert_int_equal(
-            wire_line_answer_parse((struct slice){listed, len}, WIRE_PQUERY, &cookie, &end),
-            len == 36 ? WIRE_WHOLE : WIRE_MORE);
+            wire_line_parse_response((struct slice){listed, len}, WIRE_PQUERY, &cookie, &end),
+            len == 36 ? WIRE_COMPLETE : WIRE_INCOMPLETE);
     assert_int_equal(end, 35);
-    assert_int_equal(wire_line_answer_parse(SLICE("P2P-DI/1.0 401 "), WIRE_PQUERY, &cookie, &end),
-                     WIRE_BAD);
+    assert_int_equal(wire_line_parse_response(SLICE("P2P-DI/1.0 401 "), WIRE_PQUERY, &cookie, &end),
+                     WIRE_MALFORMED);
 }
 
 /* ---- pickles --------------------------------------------------------------------------------- */
@@ -270,11 +270,11 @@ TEST(pickles_of_each_protocol_are_read)
     for (size_t i = 0; i < sizeof(by_python) / sizeof(by_python[0]); i++) {
         struct seen seen = {0};
 
-        assert_int_equal(wire_pickle_read(by_python[i], see, &seen), WIRE_WHOLE);
+        assert_int_equal(wire_pickle_read(by_python[i], see, &seen), WIRE_COMPLETE);
         assert_string_equal(seen.text, "8609:A 8609:7200 8610:A 8610:5 ");
         for (size_t len = 0; len < by_python[i].n; len++)
             assert_int_equal(wire_pickle_read((struct slice){by_python[i].p, len}, NULL, NULL),
-                             WIRE_MORE);
+                             WIRE_INCOMPLETE);
     }
 }
 
@@ -286,7 +286,7 @@ TEST(each_value_is_told_with_the_key_of_its_dict)
                                             "5\x94\x8c\x03TTL\x94K\x01uu.");
     struct seen seen = {0};
 
-    assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_WHOLE);
+    assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_COMPLETE);
     assert_string_equal(seen.text, "76:4 30:5 30:1 ");
 }
 
@@ -297,7 +297,7 @@ TEST(numbers_have_up_to_four_bytes_and_negative_ones_are_zero)
                                             "\x8c\x03TTLJ\xff\xff\xff\xffus.");
     struct seen seen = {0};
 
-    assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_WHOLE);
+    assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_COMPLETE);
     assert_string_equal(seen.text, "70000:65536 70000:0 ");
 }
 
@@ -317,7 +317,7 @@ TEST(texts_of_each_protocol_become_utf8)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct seen seen = {0};
 
-        assert_int_equal(wire_pickle_read(rows[i].pickle, see, &seen), WIRE_WHOLE);
+        assert_int_equal(wire_pickle_read(rows[i].pickle, see, &seen), WIRE_COMPLETE);
         assert_string_equal(seen.text, rows[i].text);
     }
 }
@@ -335,7 +335,7 @@ TEST(pickles_that_are_programs_are_refused)
     };
 
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-        if (wire_pickle_read(bad[i], NULL, NULL) != WIRE_BAD)
+        if (wire_pickle_read(bad[i], NULL, NULL) != WIRE_MALFORMED)
             fail_msg("not refused: %zu", i);
 }
 
@@ -356,7 +356,7 @@ TEST(lists_are_cut_where_their_readers_stop)
     assert_true(wire_pickle_is_ours((struct slice){buf_bytes(&out), out.len}));
     assert_in_range(out.len, 3900, 4096);
     assert_int_equal(wire_pickle_read((struct slice){buf_bytes(&out), out.len}, see, &seen),
-                     WIRE_WHOLE);
+                     WIRE_COMPLETE);
     assert_in_range(seen.values, 6 * 30, 6 * 60);
 
     buf_clear(&rows);
@@ -369,7 +369,7 @@ TEST(lists_are_cut_where_their_readers_stop)
     }
     wire_pickle_index(&out, (struct slice){buf_bytes(&rows), rows.len});
     assert_int_equal(wire_pickle_read((struct slice){buf_bytes(&out), out.len}, see, &seen),
-                     WIRE_WHOLE);
+                     WIRE_COMPLETE);
     assert_int_equal(seen.values, 3 * 99);
     assert_memory_equal(seen.text, "1:Caf-- - S-MIME- Why- 1:7200 3:", 32);
 
@@ -379,7 +379,7 @@ TEST(lists_are_cut_where_their_readers_stop)
     wire_pickle_index(&out, (struct slice){buf_bytes(&rows), rows.len});
     assert_in_range(out.len, WIRE_LINE_INDEX_MAX - 20, WIRE_LINE_INDEX_MAX);
     assert_int_equal(wire_pickle_read((struct slice){buf_bytes(&out), out.len}, NULL, NULL),
-                     WIRE_WHOLE);
+                     WIRE_COMPLETE);
     assert_non_null(memmem(buf_bytes(&out), out.len, "V3000\n", 6));
     buf_fini(&rows);
     buf_fini(&out);

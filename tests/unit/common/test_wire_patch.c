@@ -117,7 +117,7 @@ TEST(a_new_rfc_costs_only_its_row)
 
 TEST(only_p2pdi_is_sent_fingerprints)
 {
-    assert_true(wire_may_send_have("1.7.0") && wire_may_send_have("10.0.0"));
-    assert_false(wire_may_send_have("") || wire_may_send_have("original"));
-    assert_false(wire_may_send_have("0.3.0"));
+    assert_true(wire_can_send_have("1.7.0") && wire_can_send_have("10.0.0"));
+    assert_false(wire_can_send_have("") || wire_can_send_have("original"));
+    assert_false(wire_can_send_have("0.3.0"));
 }

@@ -13,8 +13,7 @@
 /* Everything that a request says, in words, so that a table can hold it. */
 static void describe(struct buf *out, const struct wire_request *r)
 {
-    buf_printf(out, "%s %s", r->form == WIRE_HTTP ? "http" : "framed",
-               wire_method_words(r->method));
+    buf_printf(out, "%s %s", r->form == WIRE_HTTP ? "http" : "framed", wire_method_name(r->method));
     if (r->form == WIRE_HTTP)
         buf_printf(out, " 1.%u %.*s", r->http_minor, (int)r->target.n, r->target.p);
     if (r->query.n > 0)
@@ -35,13 +34,13 @@ static void describe(struct buf *out, const struct wire_request *r)
         buf_printf(out, " wait=%u", r->wait_s);
     if (r->limit > 0)
         buf_printf(out, " limit=%llu", (unsigned long long)r->limit);
-    if (r->scope_own)
+    if (r->is_scope_own)
         buf_append_str(out, " own");
-    if (r->accept & WIRE_ZSTD)
+    if (r->accepted_encodings & WIRE_ZSTD)
         buf_append_str(out, " zstd");
-    if (r->accept & WIRE_GZIP)
+    if (r->accepted_encodings & WIRE_GZIP)
         buf_append_str(out, " gzip");
-    if (r->accept & WIRE_DICTIONARY)
+    if (r->accepted_encodings & WIRE_DICTIONARY)
         buf_printf(out, " dictionary=%d", r->has_dictionary ? r->dictionary.byte[0] : -1);
     if (r->range.kind == WIRE_RANGE_FROM_TO)
         buf_printf(out, " range=%llu..%llu", (unsigned long long)r->range.first,
@@ -58,7 +57,7 @@ static void describe(struct buf *out, const struct wire_request *r)
                    r->if_match.p);
     if (r->nonce.p != NULL)
         buf_printf(out, " nonce=%.*s", (int)r->nonce.n, r->nonce.p);
-    if (r->close)
+    if (r->should_close)
         buf_append_str(out, " close");
     buf_append_char(out, '\0');
 }
@@ -262,13 +261,13 @@ static const struct request_case cases[] = {
 static int judge(const char *bytes, struct wire_request *r, struct wire_fault *fault)
 {
     struct wire_frame f;
-    enum wire_verdict v;
+    enum wire_parse_status v;
 
     if (!wire_feed_all_ways(wire_request_frame, &f, bytes, strlen(bytes), &v))
         fail_msg("\"%s\": the verdict depends on the cut", bytes);
-    if (v == WIRE_MORE)
+    if (v == WIRE_INCOMPLETE)
         fail_msg("\"%s\": has no end", bytes);
-    if (v == WIRE_BAD) {
+    if (v == WIRE_MALFORMED) {
         *r = (struct wire_request){.form = f.form};
         *fault = f.fault;
         return f.fault.status;
@@ -292,7 +291,7 @@ TEST(requests_are_parsed)
         if (r.form != (strstr(c->bytes, "HTTP/") != NULL ? WIRE_HTTP : WIRE_FRAMED))
             fail_msg("\"%s\": form %d", c->bytes, (int)r.form);
         if (status != 0) {
-            assert_int_equal(r.close, strcmp(c->says, "close") == 0);
+            assert_int_equal(r.should_close, strcmp(c->says, "close") == 0);
             continue;
         }
         buf_init(&text, 10000);
@@ -449,7 +448,7 @@ TEST(formatted_requests_parse_to_the_same)
         r.port = (uint16_t)random_number(&p, 65535);
         r.has_cookie = coin(&p);
         r.cookie = random_number(&p, INT64_MAX);
-        r.tunnel = coin(&p);
+        r.has_tunnel_field = coin(&p);
         if (r.method == WIRE_TUNNEL && !r.has_cookie) {
             r.has_port = true;
             r.peer = (uint32_t)random_number(&p, UINT32_MAX);
@@ -459,9 +458,9 @@ TEST(formatted_requests_parse_to_the_same)
         r.wait_s = (unsigned)prng_below(&p, WIRE_WAIT_MAX_S + 1);
         if (r.since.p == NULL && r.wait_s == 0)
             r.limit = random_number(&p, UINT64_MAX);
-        r.scope_own = coin(&p);
-        r.accept = (unsigned)prng_below(&p, 8);
-        r.has_dictionary = (r.accept & WIRE_DICTIONARY) && coin(&p);
+        r.is_scope_own = coin(&p);
+        r.accepted_encodings = (unsigned)prng_below(&p, 8);
+        r.has_dictionary = (r.accepted_encodings & WIRE_DICTIONARY) && coin(&p);
         r.dictionary.byte[0] = (uint8_t)prng_next(&p);
         if (coin(&p)) {
             r.range.kind = WIRE_RANGE_FROM_TO;
@@ -480,7 +479,7 @@ TEST(formatted_requests_parse_to_the_same)
             r.if_none_match_any = true;
         if (r.method == WIRE_PROBE || coin(&p))
             r.nonce = random_text(&p, room[5], 64);
-        r.close = coin(&p);
+        r.should_close = coin(&p);
 
         buf_init(&out, 8192);
         buf_init(&want, 8192);
@@ -489,7 +488,7 @@ TEST(formatted_requests_parse_to_the_same)
         assert_int_equal(buf_status(&out), DI_OK);
         if (wire_request_parse(buf_bytes(&out), out.len, &back, &fault) != 0)
             fail_msg("round %d: %s: %.*s", round, fault.text, (int)out.len, buf_bytes(&out));
-        assert_true(back.tunnel == r.tunnel && back.peer == r.peer);
+        assert_true(back.has_tunnel_field == r.has_tunnel_field && back.peer == r.peer);
         describe(&want, &r);
         describe(&got, &back);
         assert_string_equal(buf_bytes(&got), buf_bytes(&want));
@@ -540,7 +539,7 @@ TEST(a_version_follows_the_name_of_the_program)
     char version[WIRE_VERSION_SIZE];
 
     for (size_t i = 0; i < sizeof(agents) / sizeof(agents[0]); i++) {
-        wire_version(slice_of(agents[i].field), version);
+        wire_parse_version(slice_of(agents[i].field), version);
         assert_string_equal(version, agents[i].version);
     }
 }

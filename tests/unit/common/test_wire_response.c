@@ -30,7 +30,7 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " active=%llu", (unsigned long long)r->active_peers);
     if (r->index_version.n > 0)
         buf_printf(out, " version=%.*s", (int)r->index_version.n, r->index_version.p);
-    if (r->delta)
+    if (r->is_delta)
         buf_append_str(out, " delta");
     if (r->has_sha256) {
         sha256_format(&r->sha256, hex);
@@ -46,7 +46,7 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " offers=%s", hex);
     }
     if (r->relayed_len > 0) {
-        sha256_format(&r->relayed, hex);
+        sha256_format(&r->relayed_sha256, hex);
         buf_printf(out, " relay=%s/%zu", hex, r->relayed_len);
     }
     if (r->modified_s != 0)
@@ -61,11 +61,11 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " retry=%u", r->retry_after_s);
     if (r->nonce.n > 0)
         buf_printf(out, " nonce=%.*s", (int)r->nonce.n, r->nonce.p);
-    if (r->has_limit)
+    if (r->has_rate_limit)
         buf_append_str(out, r->is_throttled ? " throttled" : " limited");
     if (r->wireless != WIRE_WIRELESS_NO)
         buf_append_str(out, r->wireless == WIRE_WIRELESS_YES ? " wireless" : " stated");
-    if (r->close)
+    if (r->should_close)
         buf_append_str(out, " close");
     buf_append_char(out, '\0');
 }
@@ -153,7 +153,7 @@ TEST(answers_are_parsed)
         struct wire_response r;
         struct wire_fault fault;
         struct wire_frame f;
-        enum wire_verdict v;
+        enum wire_parse_status v;
         char bytes[512];
         size_t n = (size_t)snprintf(bytes, sizeof(bytes), "P2P-DI/1.0 %s", cases[i].bytes);
         enum di_err err = wire_response_parse(bytes, n, &r, &fault);
@@ -167,7 +167,7 @@ TEST(answers_are_parsed)
         }
         if (err != DI_OK || fault.status != 0)
             fail_msg("\"%s\": %s", cases[i].bytes, fault.text);
-        assert_int_equal(v, WIRE_WHOLE);
+        assert_int_equal(v, WIRE_COMPLETE);
         assert_int_equal(f.head_len, n);
         assert_int_equal(f.body_len, r.content_length);
         buf_init(&text, 10000);
@@ -309,11 +309,11 @@ TEST(our_error_answers_can_be_parsed)
         wire_fault_set(&fault, statuses[i], "what was wrong with what");
         buf_init(&out, 4096);
         wire_error_format(&out, WIRE_FRAMED, &fault);
-        assert_int_equal(wire_response_frame(&f, buf_bytes(&out), out.len), WIRE_WHOLE);
+        assert_int_equal(wire_response_frame(&f, buf_bytes(&out), out.len), WIRE_COMPLETE);
         assert_int_equal(f.head_len + f.body_len, out.len);
         assert_int_equal(wire_response_parse(buf_bytes(&out), f.head_len, &r, &wrong), DI_OK);
         assert_int_equal(r.status, statuses[i]);
-        assert_int_equal(r.close, wire_status_closes(statuses[i]));
+        assert_int_equal(r.should_close, wire_status_closes(statuses[i]));
         buf_fini(&out);
     }
 }

@@ -116,8 +116,8 @@ static struct wire_response take_head(struct client *c)
 static struct client *request_index(const struct node *holder, uint16_t port)
 {
     return send_request(holder, (struct wire_request){.method = WIRE_GET_INDEX,
-                                                      .scope_own = true,
-                                                      .accept = WIRE_ZSTD,
+                                                      .is_scope_own = true,
+                                                      .accepted_encodings = WIRE_ZSTD,
                                                       .has_port = port != 0,
                                                       .port = port});
 }
@@ -157,13 +157,13 @@ TEST_WITH(a_peer_passes_on_the_index_that_it_gets, world_setup, world_teardown)
     assert_int_equal(first.relayed_len, ask_for_index(&holder, 0).content_length);
     assert_null(first.location.p);
 
-    assert_int_equal(take_head(ask_for_range(&a, &first.relayed, 0, 0)).status, 404);
-    struct client *early = ask_for_range(&a, &first.relayed, 0, WIRE_WAIT_MAX_S);
+    assert_int_equal(take_head(ask_for_range(&a, &first.relayed_sha256, 0, 0)).status, 404);
+    struct client *early = ask_for_range(&a, &first.relayed_sha256, 0, WIRE_WAIT_MAX_S);
     WAIT_UNTIL(has_traced(&a, "Wait: 60"));
     get_index(&a);
     assert_int_equal(take_head(early).range_total, first.relayed_len);
-    assert_int_equal(take_head(ask_for_range(&a, &first.relayed, first.relayed_len, 0)).status,
-                     416);
+    assert_int_equal(
+        take_head(ask_for_range(&a, &first.relayed_sha256, first.relayed_len, 0)).status, 416);
     node_fini(&a);
     node_fini(&holder);
 }
@@ -192,11 +192,11 @@ TEST_WITH(a_holder_does_not_relay_what_another_peer_has_put_under_that_name, wor
     start_holder(&holder, DOCUMENTS);
     struct compressed_cache *cache = holder.peer->compressed;
     const struct wire_response first = ask_for_index(&holder, 4000);
-    struct compressed *body = compressed_get(cache, &first.relayed, CODING_IDENTITY);
+    struct compressed *body = compressed_get(cache, &first.relayed_sha256, CODING_IDENTITY);
     compressed_drop(cache, body);
     compressed_unref(body);
 
-    body = compressed_begin(cache, &first.relayed, first.relayed_len, SLICE(""));
+    body = compressed_begin(cache, &first.relayed_sha256, first.relayed_len, SLICE(""));
     assert_int_equal(ask_for_index(&holder, 4001).content_length, first.relayed_len);
     while (compressed_filled(body) < first.relayed_len)
         compressed_fill(body, SLICE("x"));
@@ -282,7 +282,7 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         bool is_listed = rows[i].is_listed;
         struct relay relay = {&sink, NULL, may_ask, on_arrived, &is_listed};
         struct previous previous = {0};
-        const struct relayed_body body = {.name = head.relayed,
+        const struct relayed_body body = {.name = head.relayed_sha256,
                                           .len = head.relayed_len,
                                           .holder = *peer_addr(holder.peer),
                                           .previous = listen_on_loopback(&previous.fd),

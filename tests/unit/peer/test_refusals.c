@@ -164,7 +164,7 @@ TEST(http_has_no_dictionaries)
     struct wire_fault fault;
 
     assert_int_equal(wire_request_parse(head.p, head.n, &request, &fault), 0);
-    assert_int_equal(request.accept, 0);
+    assert_int_equal(request.accepted_encodings, 0);
 }
 
 TEST(a_second_peer_at_one_address_gets_a_port_of_61000_or_more)

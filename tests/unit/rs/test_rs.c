@@ -352,9 +352,9 @@ TEST_RS(a_delta_or_a_sample_has_at_most_1024_rows)
     assert_int_equal(ask(&c, "REGISTER", cookie, "Port: 40002\r\n"), 200);
     crowd(&count, 1024);
     assert_int_equal(ask(&c, "PQUERY", cookie, fields), 200); /* its own row does not count */
-    assert_true(c.r.delta && rows(&c, &row) == 1024);
+    assert_true(c.r.is_delta && rows(&c, &row) == 1024);
     assert_int_equal(ask(&c, "PQUERY", 0, fields), 200);
-    assert_true(!c.r.delta && rows(&c, &row) == 1025);
+    assert_true(!c.r.is_delta && rows(&c, &row) == 1025);
 
     static const struct {
         const char *limit;
@@ -362,7 +362,7 @@ TEST_RS(a_delta_or_a_sample_has_at_most_1024_rows)
     } samples[] = {{"Limit: 1000\r\n", 1000}, {"Limit: 1029\r\n", 1024}, {"Limit: 1030\r\n", 1030}};
     crowd(&count, 5);
     assert_int_equal(ask(&c, "PQUERY", cookie, fields), 200); /* too many changes for a delta */
-    assert_true(!c.r.delta && rows(&c, &row) >= 1024);
+    assert_true(!c.r.is_delta && rows(&c, &row) >= 1024);
     for (size_t i = 0; i < 3; i++) {
         int64_t until_us = SOON;
         do /* the whole list may be a second old */
@@ -395,7 +395,7 @@ TEST_RS(all_clients_that_wait_hear_of_a_change_but_not_of_themselves)
     assert_int_equal(ask(&other, "REGISTER", cookie[0], "Port: 40001\r\n"), 200);
     for (unsigned i = 1; i < WAITING; i++) {
         assert_int_equal(caller_wait(&c[i]), 200);
-        assert_true(c[i].r.delta && rows(&c[i], &row) == 1 && row.addr.port == 40001);
+        assert_true(c[i].r.is_delta && rows(&c[i], &row) == 1 && row.addr.port == 40001);
         assert_int_equal(caller_wait(&c[i]), 401); /* the request behind it was not lost */
     }
     enter(&other, 50000);

@@ -1,6 +1,6 @@
 /*
- * The one-line form of the original experiment's programs (docs/ORIGINAL.md). A message is one line
- * of fields with blanks between them, usually without a line end. Lists are Python pickles. Pure.
+ * The one-line form used by the original experiment's programs (docs/ORIGINAL.md). A message is one
+ * line of space-separated fields, usually without a line ending. Lists are Python pickles. Pure.
  */
 #ifndef P2PDI_WIRE_LINE_H
 #define P2PDI_WIRE_LINE_H
@@ -8,11 +8,11 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 
-/* The most bytes of a pickled list of peers that the original reads. */
+/* The largest pickled peer list that the original reads, in bytes. */
 #define WIRE_LINE_PEERS_MAX 4096
 /*
- * The most bytes of a pickled index. The original reads only what has arrived, and loopback
- * delivers 32 KiB at once.
+ * The size limit for a pickled index, in bytes. The original reads only what has already arrived,
+ * and loopback delivers 32 KiB at once.
  */
 #define WIRE_LINE_INDEX_MAX 32000
 /* The Version in the row of a peer that speaks only the one-line form. */
@@ -21,47 +21,53 @@
 /* ---- messages -------------------------------------------------------------------------------- */
 
 /*
- * Works like wire_request_frame, for all forms. A one-line request has f->form WIRE_LINE. It is
- * whole at a line end, but may also be complete with WIRE_MORE, since the line end is optional.
+ * Like wire_request_frame, but for all forms. A one-line request has f->form WIRE_LINE. It is
+ * complete at a line ending, but may also be complete with WIRE_INCOMPLETE, since the line ending
+ * is optional.
  */
-enum wire_verdict wire_any_frame(struct wire_frame *f, const char *data, size_t len);
+enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *data, size_t len);
 /*
- * Like wire_request_parse, for requests of all forms. Of the fields in a line, only Port and Cookie
- * count. The connection closes after GET RFC and CLOSE CONNECTION; the latter is not among the
- * methods, and has WIRE_METHOD_COUNT.
+ * Like wire_request_parse, but for all forms. Of the fields in a one-line request, only Port and
+ * Cookie are used. The connection closes after GET RFC and CLOSE CONNECTION; the latter is not in
+ * enum wire_method, and is represented by WIRE_METHOD_COUNT.
  */
-int wire_any_parse(const char *request, size_t len, struct wire_request *out,
-                   struct wire_fault *fault) DI_MUST_CHECK;
+int wire_parse_any_form(const char *request, size_t len, struct wire_request *out,
+                        struct wire_fault *fault) DI_MUST_CHECK;
 /*
  * Appends a one-line request. r->host names the server. WIRE_METHOD_COUNT means CLOSE CONNECTION.
  */
 void wire_line_format(struct buf *out, const struct wire_request *r);
 /*
- * Replaces blanks behind colons with tabs, so that a framed REGISTER has at most four blanks. The
- * original's RS would list its sixth word as a port, and the original's peers crash at such a
- * record.
+ * Replaces the spaces after colons with tabs, so that a framed REGISTER contains at most four
+ * spaces. Otherwise the original's RS would list its sixth word as a port, and the original's peers
+ * crash on such a record.
  */
-void wire_line_shield(struct buf *request);
+void wire_line_protect_register(struct buf *request);
 
-/* Returns the prefix of a successful answer to REGISTER, LEAVE, KEEP-ALIVE or PQUERY. */
-struct slice wire_line_ok(enum wire_method m);
-/* Appends a successful answer: with the cookie for REGISTER, else with the server's host. */
-void wire_line_answer(struct buf *out, enum wire_method m, uint64_t cookie, const char *host);
-/* Appends an error of only three words, since the original would take a fifth word for a cookie. */
-void wire_line_refuse(struct buf *out, int status);
+/* Returns the prefix of a successful response to REGISTER, LEAVE, KEEP-ALIVE or PQUERY. */
+struct slice wire_line_ok_prefix(enum wire_method m);
+/* Appends a successful response, with the cookie for REGISTER and otherwise the server's host. */
+void wire_line_format_response(struct buf *out, enum wire_method m, uint64_t cookie,
+                               const char *host);
+/* Appends an error of only three words, since the original would read a fifth word as a cookie. */
+void wire_line_format_error(struct buf *out, int status);
 /*
- * Parses what has arrived of the answer to method m. WIRE_BAD: it is no successful answer. *cookie:
- * the cookie in an answer to REGISTER. *end: where the pickle behind the answer to PQUERY begins.
+ * Parses the bytes received so far of the response to method m. Returns WIRE_MALFORMED unless it is
+ * a success. For REGISTER, sets *cookie. For PQUERY, sets *end to the offset of the pickle that
+ * follows.
  */
-enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, uint64_t *cookie,
-                                         size_t *end);
+enum wire_parse_status wire_line_parse_response(struct slice text, enum wire_method m,
+                                                uint64_t *cookie, size_t *end);
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-/* Appends the pickle of a body of peer rows or index rows (rows.h): as many as fit. A long index has no titles. */
+/*
+ * Append a body of peer rows or index rows (rows.h) as a pickle, with as many rows as fit. A long
+ * index has no titles.
+ */
 void wire_pickle_peers(struct buf *out, struct slice rows);
 void wire_pickle_index(struct buf *out, struct slice rows);
-/* Did p2pdi write this pickle? Then its sender speaks the framed form, too. */
+/* Did p2pdi write this pickle? If so, its sender also speaks the framed form. */
 bool wire_pickle_is_ours(struct slice data);
 
 /*
@@ -70,12 +76,12 @@ bool wire_pickle_is_ours(struct slice data);
  */
 typedef void wire_pickle_fn(void *arg, uint64_t key, struct slice name, struct slice value);
 /*
- * Reads a pickle as data: dicts, lists, texts and numbers. Anything else in it is WIRE_BAD. Calls
- * visit (may be NULL) for each value, even if a later part is bad. So call wire_pickle_check
- * first.
+ * Reads a pickle as plain data: dicts, lists, strings and numbers. Anything else yields
+ * WIRE_MALFORMED. Calls visit (may be NULL) for each value, even if a later part is invalid, so
+ * call wire_pickle_check first.
  */
-enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg);
-/* Checks the pickle at the start of `data`. If it is whole, *len is its length. */
-enum wire_verdict wire_pickle_check(struct slice data, size_t *len);
+enum wire_parse_status wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg);
+/* Checks the pickle at the start of `data`. If it is complete, sets *len to its length. */
+enum wire_parse_status wire_pickle_check(struct slice data, size_t *len);
 
 #endif

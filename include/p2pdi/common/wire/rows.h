@@ -1,7 +1,7 @@
 /*
  * The two tables that are sent as bodies: peer rows (PQUERY) and index rows (GET RFC-Index); see
- * PROTOCOL.md, "Peer rows" and "Index rows". Pure. Text is cleaned while parsing. One wrong row
- * makes the whole body wrong.
+ * PROTOCOL.md, "Peer rows" and "Index rows". Pure. Text is sanitised while parsing. One invalid row
+ * invalidates the whole body.
  */
 #ifndef P2PDI_WIRE_ROWS_H
 #define P2PDI_WIRE_ROWS_H
@@ -15,14 +15,14 @@
 #define WIRE_NAME_SIZE 64
 
 enum wire_reachable { WIRE_REACHABLE_UNKNOWN, WIRE_REACHABLE_YES, WIRE_REACHABLE_NO };
-const char *wire_reachable_word(enum wire_reachable r);
+const char *wire_reachable_name(enum wire_reachable r);
 
 /* Where a listed peer runs, as the reader of the list sees it. */
 enum wire_place {
-    WIRE_PLACE_UNLISTED,  /* the row was remembered, or made for a peer that the user has named */
+    WIRE_PLACE_UNLISTED,  /* the row is cached, or was created for a peer that the user named */
     WIRE_PLACE_HERE,      /* the peer and the server both run on this machine */
     WIRE_PLACE_AT_SERVER, /* the peer runs on the server's machine, which is not this machine */
-    /* The peer runs beside a server that we reach by a forwarded local port. */
+    /* The peer runs on the machine of a server that we reach through a forwarded local port. */
     WIRE_PLACE_FORWARDED,
     WIRE_PLACE_ELSEWHERE
 };
@@ -31,9 +31,9 @@ struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
     bool active;
-    bool dead;          /* still registered, but the peer has ended without LEAVE */
+    bool dead;          /* still registered, but the peer exited without LEAVE */
     bool is_firewalled; /* the server cannot reach the peer, and lists what the peer holds */
-    char *holds;        /* the column Holds, or NULL; the parser sets wire_rows.holds instead */
+    char *holds;        /* the Holds column, or NULL; the parser sets wire_rows.holds instead */
     struct {
         uint64_t tag;    /* see wire_tunnel_tag; 0: this server has no tunnels to the peer */
         uint32_t rtt_us; /* the round trip between the peer and the server; 0: unknown */
@@ -42,8 +42,11 @@ struct wire_peer_row {
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
-    /* Not from the wire: when the server's whole list last lacked this new peer; 0: not known. */
-    int64_t absent_us;
+    /*
+     * Not from the wire: when this new peer was last absent from the server's full list; 0:
+     * unknown.
+     */
+    int64_t last_absent_us;
     enum wire_reachable reachable;
     enum wire_place place;           /* not from the wire: net_route_locate sets it */
     char version[WIRE_VERSION_SIZE]; /* the peer's program version; empty: unknown */
@@ -67,34 +70,37 @@ void wire_index_row_format(struct buf *out, const struct wire_index_row *row);
 void wire_index_row_json(struct buf *out, const struct wire_index_row *row);
 
 /*
- * Parses the next row of a whole body. Start with a zeroed cursor. false: the end, or cursor.fault
- * says which line is wrong, and why.
+ * Parses the next row of a complete body. Start with a zeroed cursor. Returns false at the end, or
+ * on an error, in which case cursor.fault gives the line and the reason.
  *
- * The header row must be right; further columns at the end of a row are ignored. TTLs are at most
- * 7200, ports 1..65535, hosts numeric and neither 0.0.0.0 nor ::. A body that was cut off is wrong.
+ * The header row must match; extra columns at the end of a row are ignored. TTLs are at most 7200,
+ * ports 1..65535, and hosts numeric and neither 0.0.0.0 nor ::. A truncated body is invalid.
  */
 struct wire_rows {
     size_t offset;
     size_t line;
-    struct slice holds; /* the column Holds of the peer row that was parsed last */
-    char fault[120];    /* what is wrong with the body; empty: nothing */
+    struct slice holds; /* the Holds column of the last peer row parsed */
+    char fault[120];    /* the error message; empty if there is none */
 };
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row);
 bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row);
 
-/* Counts a body's lines, less one: a table's header row, or the digest in a delta of numbers. */
+/* Counts a body's lines, excluding a table's header row or the digest in a numbers-only delta. */
 size_t wire_rows_count(struct slice body);
-/* Is an index of so many rows worth a round trip for its digest? */
+/* Is an index with this many rows worth a round trip for its digest? */
 bool wire_index_is_long(size_t rows);
 /*
  * Hashes the rows of an index without the holder's host and port, so that peers with the same
  * documents have the same digest (PROTOCOL.md, "Equal indexes").
  */
 void wire_index_digest(struct slice table, struct sha256 *out);
-/* These read a delta that has only numbers (PROTOCOL.md, "Compact deltas"). false: it is wrong. */
+/*
+ * These parse a numbers-only delta (PROTOCOL.md, "Compact deltas"), and return false if it is
+ * invalid.
+ */
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
-/* Adds an RFC's size and SHA-256 to the digest that ends a delta of numbers. */
-void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *facts);
+/* Adds an RFC's size and SHA-256 to the digest that ends a numbers-only delta. */
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *attrs);
 
 #endif
