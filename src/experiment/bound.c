@@ -1,7 +1,7 @@
 /*
- * Computes the least time that the links allow for a run. --up limits each peer. A computer's link
- * limits its peers together, but not what they send to each other. What guests send each other through
- * tunnels also crosses the leader's link, in both directions. Pure.
+ * Computes the minimum time that the links allow for a run. --up limits each peer. A computer's
+ * link limits the total traffic of its peers, except traffic between them. Tunnelled traffic
+ * between guests also crosses the leader's link, in both directions. Pure.
  */
 #include "bound.h"
 
@@ -13,18 +13,18 @@
 #include <stdlib.h>
 
 /* How many bytes each peer sends, and how many leave and enter each computer. */
-struct load {
+struct link_load {
     double peer_up[EXPERIMENT_PEERS_MAX];
     double up[EXPERIMENT_COMPUTERS_MAX], down[EXPERIMENT_COMPUTERS_MAX];
 };
 
 /*
- * Stores this link in *busiest if it needs longer for its bytes. bps 0: its rate is unknown or
- * unlimited.
+ * Replaces *busiest if this link needs more time for its bytes. `bps` is 0 if the rate is unknown
+ * or unlimited.
  */
 DI_PRINTF(4, 5)
-static void keep_busiest(struct experiment_link *busiest, double bytes, uint64_t bps,
-                         const char *name, ...)
+static void update_busiest(struct experiment_link *busiest, double bytes, uint64_t bps,
+                           const char *name, ...)
 {
     int64_t us = bps == 0 ? 0 : llround(1e6 * bytes / (double)bps);
     va_list ap;
@@ -38,25 +38,25 @@ static void keep_busiest(struct experiment_link *busiest, double bytes, uint64_t
     va_end(ap);
 }
 
-static struct experiment_link busiest_of(const struct experiment *e, const struct load *l)
+static struct experiment_link find_busiest(const struct experiment *e, const struct link_load *l)
 {
     struct experiment_link busiest = {.name = "none"};
 
     for (size_t i = 0; i < e->peers; i++)
-        keep_busiest(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
+        update_busiest(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
     /* Computer c is named after its first peer, which also has the number c. */
     for (size_t c = 0; c < e->computers; c++) {
-        keep_busiest(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
-        keep_busiest(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
+        update_busiest(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
+        update_busiest(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
     }
     return busiest;
 }
 
 /*
- * Returns the bytes on the wire that a peer got from that holder, or with TASK_PLAN_ANYONE from all
- * holders.
+ * Returns the wire bytes that a peer received from `holder`, or from all holders for
+ * TASK_PLAN_ANYONE.
  */
-static double received(const struct experiment_peer *p, size_t holder)
+static double received_bytes(const struct experiment_peer *p, size_t holder)
 {
     double bytes = 0;
 
@@ -67,7 +67,7 @@ static double received(const struct experiment_peer *p, size_t holder)
     return bytes;
 }
 
-static double carried(const struct experiment_peer *p, size_t holder)
+static double tunnelled_bytes(const struct experiment_peer *p, size_t holder)
 {
     double bytes = 0;
 
@@ -83,36 +83,36 @@ static struct experiment_link busiest_in_round(const struct experiment *e,
                                                const struct experiment_run *run, size_t round,
                                                bool with_tunnels)
 {
-    struct load l = {0};
-    struct task_plan_get get;
+    struct link_load l = {0};
+    struct task_plan_download get;
 
     for (size_t i = 0; i < e->peers; i++) {
         if (!task_plan_get(run->task, round, i, e->peers, &get))
             continue;
 
-        double bytes = received(&run->peer[i], get.from);
-        double through = with_tunnels ? carried(&run->peer[i], get.from) : 0;
-        size_t from = experiment_peer_computer(e, get.from), to = experiment_peer_computer(e, i);
+        double bytes = received_bytes(&run->peer[i], get.holder);
+        double tunnelled = with_tunnels ? tunnelled_bytes(&run->peer[i], get.holder) : 0;
+        size_t from = experiment_peer_computer(e, get.holder), to = experiment_peer_computer(e, i);
 
-        l.peer_up[get.from] += bytes;
-        l.up[from] += from == to ? through : bytes;
-        l.down[to] += from == to ? through : bytes;
-        l.up[0] += through;
-        l.down[0] += through;
+        l.peer_up[get.holder] += bytes;
+        l.up[from] += from == to ? tunnelled : bytes;
+        l.down[to] += from == to ? tunnelled : bytes;
+        l.up[0] += tunnelled;
+        l.down[0] += tunnelled;
     }
-    return busiest_of(e, &l);
+    return find_busiest(e, &l);
 }
 
 /*
- * The bytes that a group of peers needs, with each document counted once. Each peer leaves out a
- * different share of the documents, so two or more peers need all documents.
+ * The bytes that a group of peers needs, with each document counted once. Each peer skips a
+ * different share of the documents, so two or more peers together need all of them.
  */
-struct need {
+struct group_demand {
     size_t peers;
     double bytes;
 };
 
-static void add_need(struct need *n, double peer_bytes, double all_bytes)
+static void add_demand(struct group_demand *n, double peer_bytes, double all_bytes)
 {
     n->peers++;
     n->bytes = n->peers == 1 ? peer_bytes : all_bytes;
@@ -136,13 +136,13 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
                                                const struct experiment_run *run, uint64_t all_bytes,
                                                bool with_tunnels)
 {
-    struct need all = {0}, elsewhere = {0}, here[EXPERIMENT_COMPUTERS_MAX] = {0};
-    struct load l = {0};
-    double wire = 0, plain = 0, crossing = 0, through = 0;
+    struct group_demand all = {0}, on_guests = {0}, per_computer[EXPERIMENT_COMPUTERS_MAX] = {0};
+    struct link_load l = {0};
+    double wire = 0, plain = 0, crossing = 0, tunnelled = 0;
     uint64_t uplinks_bps = 0;
 
     for (size_t i = 1; i < e->peers; i++) {
-        wire += received(&run->peer[i], TASK_PLAN_ANYONE);
+        wire += received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
         for (size_t k = 0; k < run->peer[i].count; k++)
             plain += (double)run->peer[i].files[k].bytes;
     }
@@ -150,34 +150,34 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
     double all_wire = (double)all_bytes * wire / fmax(plain, 1);
 
     for (size_t i = 1; i < e->peers; i++) {
-        double bytes = received(&run->peer[i], TASK_PLAN_ANYONE);
+        double bytes = received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
         size_t c = experiment_peer_computer(e, i);
 
-        add_need(&all, bytes, all_wire);
+        add_demand(&all, bytes, all_wire);
         if (c != 0) {
-            add_need(&elsewhere, bytes, all_wire);
-            add_need(&here[c], bytes, all_wire);
+            add_demand(&on_guests, bytes, all_wire);
+            add_demand(&per_computer[c], bytes, all_wire);
         }
     }
     l.peer_up[0] = all.bytes;
     for (size_t c = 0; c < e->computers; c++) {
-        l.down[c] = here[c].bytes;
-        crossing += here[c].bytes;
+        l.down[c] = per_computer[c].bytes;
+        crossing += per_computer[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
         if (with_tunnels && !reaches_a_guest(e, run, c))
-            through += here[c].bytes;
+            tunnelled += per_computer[c].bytes;
     }
-    l.up[0] = fmax(elsewhere.bytes, through);
+    l.up[0] = fmax(on_guests.bytes, tunnelled);
 
-    struct experiment_link busiest = busiest_of(e, &l);
+    struct experiment_link busiest = find_busiest(e, &l);
 
-    keep_busiest(&busiest, wire, e->up_bps * e->peers, "from all peers");
-    keep_busiest(&busiest, crossing, uplinks_bps, "from all computers");
+    update_busiest(&busiest, wire, e->up_bps * e->peers, "from all peers");
+    update_busiest(&busiest, crossing, uplinks_bps, "from all computers");
     return busiest;
 }
 
-static int64_t add_rounds(const struct experiment *e, struct experiment_run *run,
-                          uint64_t all_bytes, bool with_tunnels)
+static int64_t sum_round_bounds(const struct experiment *e, struct experiment_run *run,
+                                uint64_t all_bytes, bool with_tunnels)
 {
     int64_t us = 0;
 
@@ -195,14 +195,16 @@ void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t 
 {
     run->rounds = task_plan_rounds(run->task, e->peers);
 
-    const int64_t direct_us = add_rounds(e, run, all_bytes, false);
+    const int64_t direct_us = sum_round_bounds(e, run, all_bytes, false);
 
-    run->lower_bound_us = add_rounds(e, run, all_bytes, true);
+    run->lower_bound_us = sum_round_bounds(e, run, all_bytes, true);
     /* The run is unfair if tunnels raise its bound by more than 2%. */
     run->is_tunnel_limited = run->lower_bound_us > direct_us + direct_us / 50;
 }
 
-/* Computes the bound of an imaginary run, in which each peer's share of the documents is one file. */
+/*
+ * Computes the bound of a synthetic run, in which each peer's share of the documents is one file.
+ */
 int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes)
 {
@@ -227,25 +229,25 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
     }
     run.rounds = task_plan_rounds(task, e->peers);
 
-    const int64_t us = add_rounds(e, &run, all_bytes, false);
+    const int64_t us = sum_round_bounds(e, &run, all_bytes, false);
 
     free(files);
     return us;
 }
 
-static bool is_held_up_by_channel(const struct experiment *e, const struct experiment_run *run)
+static bool is_limited_by_channel(const struct experiment *e, const struct experiment_run *run)
 {
     double bytes = 0;
 
     if (run == NULL)
         return false;
     for (size_t i = 0; i < e->peers; i++)
-        bytes += received(&run->peer[i], TASK_PLAN_ANYONE);
+        bytes += received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
 
     const double us = (double)experiment_run_us(run);
     const double central_us = (double)experiment_run_us(e->runs[EXPERIMENT_CENTRALISED]);
     const bool is_slow = us > 0.9 * central_us && us > 1.5 * (double)run->lower_bound_us;
-    /* What guests send each other crosses the channel twice. */
+    /* Traffic between guests crosses the channel twice. */
     const double channel_us = 2e6 * bytes / (double)e->computer[0].up_bps;
 
     return is_slow && us < 3 * channel_us;
@@ -258,6 +260,6 @@ bool bound_suggests_channel(const struct experiment *e)
     if (e->computers < 3 || central == NULL ||
         experiment_run_us(central) > 2 * central->lower_bound_us)
         return false;
-    return is_held_up_by_channel(e, e->runs[EXPERIMENT_BEST]) ||
-           is_held_up_by_channel(e, e->runs[EXPERIMENT_SWARM]);
+    return is_limited_by_channel(e, e->runs[EXPERIMENT_BEST]) ||
+           is_limited_by_channel(e, e->runs[EXPERIMENT_SWARM]);
 }

@@ -1,25 +1,24 @@
-/* Computes the bound of a run: its least time if only the rates of the links limited it. Pure. */
+/* Computes a run's lower bound: its duration if only the link rates limited it. Pure. */
 #ifndef P2PDI_EXPERIMENT_BOUND_H
 #define P2PDI_EXPERIMENT_BOUND_H
 
 #include "p2pdi/common/stats/experiment.h"
 
 /*
- * Sets the bound and the busiest links of a finished run, by e->up_bps and the links of
- * e->computer. The bound is 0 if nothing is known to limit it. all_bytes is the size of all
- * documents.
+ * Sets the bound and the busiest links of a finished run, from e->up_bps and the link rates in
+ * e->computer. The bound is 0 if no limit is known. all_bytes is the total size of the documents.
  */
 void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);
 /*
- * Returns the bound that a run of the task will have if no tunnel limits it. share_bytes has the size of
- * each peer's share. 0: nothing is known to limit the run, or memory is lacking.
+ * Predicts the bound of a run of the task, ignoring tunnels. share_bytes holds the size of each
+ * peer's share. Returns 0 if no limit is known, or if out of memory.
  */
 int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes);
 /*
- * Could a channel that all computers share, as on Wi-Fi, explain the times? Then the links set the
- * pace of the centralised run, while the best case or the swarm was hardly faster, and far from its
- * own bound.
+ * Could a channel shared by all computers, as on Wi-Fi, explain the times? That is suspected if the
+ * centralised run was limited by the links, while the best case or the swarm was hardly faster and
+ * far from its own bound.
  */
 bool bound_suggests_channel(const struct experiment *e);
 

@@ -1,4 +1,6 @@
-/* Starts child processes and serves their pipes without blocking. The lab's thread. */
+/*
+ * Starts child processes and does non-blocking I/O on their pipes. Runs on the experiment thread.
+ */
 #include "child.h"
 
 #include "p2pdi/common/base/program.h"
@@ -17,9 +19,9 @@
 
 void child_init(struct child *c)
 {
-    *c = (struct child){.in = -1, .out = -1};
-    buf_init(&c->to, LINE_BYTES_MAX);
-    buf_init(&c->from, LINE_BYTES_MAX);
+    *c = (struct child){.stdin_fd = -1, .stdout_fd = -1};
+    buf_init(&c->input, LINE_BYTES_MAX);
+    buf_init(&c->output, LINE_BYTES_MAX);
 }
 
 /*
@@ -30,12 +32,15 @@ static void exec_child(const char *program, const char *const argv[], const int 
                        pid_t parent)
 {
     union {
-        const char *const *given;
-        char *const *wanted; /* execvp does not write to argv, but its type lacks the const */
+        const char *const *as_const;
+        char *const *as_mutable; /* execvp does not modify argv, but its parameter is not const */
     } args = {argv};
     sigset_t none;
 
-    /* In a process group of its own, the child gets no Ctrl-C. The lab gets it, and ends its children. */
+    /*
+     * A separate process group shields the child from Ctrl-C; the parent handles it and stops its
+     * children.
+     */
     setpgid(0, 0);
     system_exit_with_parent(parent);
     sigemptyset(&none);
@@ -45,7 +50,7 @@ static void exec_child(const char *program, const char *const argv[], const int 
         if (dup2(fds[i], i) < 0)
             _exit(127);
     }
-    execvp(program, args.wanted);
+    execvp(program, args.as_mutable);
     _exit(127);
 }
 
@@ -62,7 +67,7 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
     enum di_err err = DI_OK;
     pid_t parent = getpid();
 
-    snprintf(c->log, sizeof(c->log), "%s", log);
+    snprintf(c->log_path, sizeof(c->log_path), "%s", log);
     if (system_pipe(in) != 0 || system_pipe(out) != 0)
         goto failed;
     err_fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
@@ -79,8 +84,8 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
         c->pid = 0;
         goto failed;
     }
-    c->in = in[1];
-    c->out = out[0];
+    c->stdin_fd = in[1];
+    c->stdout_fd = out[0];
     in[1] = out[0] = -1;
     goto done;
 failed:
@@ -96,89 +101,89 @@ done:
 
 void child_fini(struct child *c)
 {
-    close_fd(&c->in);
-    close_fd(&c->out);
+    close_fd(&c->stdin_fd);
+    close_fd(&c->stdout_fd);
     if (c->pid > 0) {
         kill(c->pid, SIGKILL);
         program_reap(c->pid, &c->status);
         c->pid = 0;
     }
-    buf_fini(&c->to);
-    buf_fini(&c->from);
+    buf_fini(&c->input);
+    buf_fini(&c->output);
 }
 
 void child_close_input(struct child *c)
 {
-    c->closing = true;
-    if (c->to.len == 0)
-        close_fd(&c->in);
+    c->should_close_input = true;
+    if (c->input.len == 0)
+        close_fd(&c->stdin_fd);
 }
 
-void child_poll(const struct child *c, struct pollfd fds[2])
+void child_fill_pollfds(const struct child *c, struct pollfd fds[2])
 {
-    fds[0] = (struct pollfd){.fd = c->to.len > 0 ? c->in : -1, .events = POLLOUT};
-    fds[1] = (struct pollfd){.fd = c->out, .events = POLLIN};
+    fds[0] = (struct pollfd){.fd = c->input.len > 0 ? c->stdin_fd : -1, .events = POLLOUT};
+    fds[1] = (struct pollfd){.fd = c->stdout_fd, .events = POLLIN};
 }
 
 /*
- * Writes queued input to the child. SIGPIPE is ignored (experiment.h), and so is EPIPE: a child that has
- * closed its input ends soon and says why. Other errors are returned, since the child would wait for
- * ever for the rest of its commands.
+ * Writes queued input to the child. SIGPIPE is ignored (experiment.h), and so is EPIPE: a child
+ * that has closed its input will soon exit and report why. Other errors are returned, since the
+ * child would otherwise wait forever for the rest of its commands.
  */
 static enum di_err write_some(struct child *c)
 {
-    ssize_t n = write(c->in, buf_bytes(&c->to), c->to.len);
+    ssize_t n = write(c->stdin_fd, buf_bytes(&c->input), c->input.len);
 
     if (n > 0)
-        buf_consume(&c->to, (size_t)n);
+        buf_consume(&c->input, (size_t)n);
     else if (n < 0 && errno == EPIPE)
-        buf_clear(&c->to);
+        buf_clear(&c->input);
     else if (n < 0 && errno != EAGAIN && errno != EINTR)
         return di_err_from_errno(errno);
-    if (c->to.len == 0 && c->closing)
-        close_fd(&c->in);
+    if (c->input.len == 0 && c->should_close_input)
+        close_fd(&c->stdin_fd);
     return DI_OK;
 }
 
 static enum di_err read_some(struct child *c)
 {
-    char *room = buf_reserve(&c->from, 65536);
+    char *room = buf_reserve(&c->output, 65536);
     ssize_t n;
 
     if (room == NULL)
-        return buf_status(&c->from);
-    n = read(c->out, room, 65536);
+        return buf_status(&c->output);
+    n = read(c->stdout_fd, room, 65536);
     if (n > 0)
-        buf_commit(&c->from, (size_t)n);
+        buf_commit(&c->output, (size_t)n);
     else if (n == 0)
-        close_fd(&c->out);
+        close_fd(&c->stdout_fd);
     else if (errno != EAGAIN && errno != EINTR)
         return di_err_from_errno(errno);
     return DI_OK;
 }
 
-enum di_err child_handle(struct child *c, const struct pollfd fds[2])
+enum di_err child_handle_io(struct child *c, const struct pollfd fds[2])
 {
-    if (buf_status(&c->to) != DI_OK)
-        return buf_status(&c->to);
-    enum di_err err = c->in >= 0 && fds[0].revents != 0 ? write_some(c) : DI_OK;
+    if (buf_status(&c->input) != DI_OK)
+        return buf_status(&c->input);
+    enum di_err err = c->stdin_fd >= 0 && fds[0].revents != 0 ? write_some(c) : DI_OK;
     if (err != DI_OK)
         return err;
-    return c->out >= 0 && fds[1].revents != 0 ? read_some(c) : DI_OK;
+    return c->stdout_fd >= 0 && fds[1].revents != 0 ? read_some(c) : DI_OK;
 }
 
 bool child_reap(struct child *c)
 {
-    if (c->pid <= 0 || c->out >= 0 || waitpid(c->pid, &c->status, WNOHANG) != c->pid)
+    if (c->pid <= 0 || c->stdout_fd >= 0 || waitpid(c->pid, &c->status, WNOHANG) != c->pid)
         return false;
     c->pid = 0;
-    close_fd(&c->in);
+    close_fd(&c->stdin_fd);
     return true;
 }
 
-void child_last_words(const struct child *c, char out[200])
+void child_last_error_line(const struct child *c, char out[200])
 {
-    FILE *f = fopen(c->log, "re");
+    FILE *f = fopen(c->log_path, "re");
     char line[1024];
 
     out[0] = '\0';

@@ -1,6 +1,6 @@
 /*
- * A child process with a pipe to its standard input and one from its standard output; its standard
- * error goes to a file. It dies with the thread that started it.
+ * A child process with pipes to its standard input and from its standard output; its standard error
+ * goes to a file. It is killed when the thread that started it exits.
  */
 #ifndef P2PDI_EXPERIMENT_CHILD_H
 #define P2PDI_EXPERIMENT_CHILD_H
@@ -12,15 +12,15 @@
 #include <sys/types.h>
 
 struct child {
-    pid_t pid;   /* 0: not running (never started, or reaped) */
-    int in, out; /* pipes to the child's input and from its output; non-blocking; -1: closed */
-    struct buf to, from; /* lines queued for the child's input, and read from its output */
-    bool closing;        /* close the pipe `in` as soon as the buffer `to` is empty */
-    int status;          /* the status from waitpid; valid once the child is reaped */
-    char log[4200];      /* path of the file that gets the child's standard error */
+    pid_t pid;                /* 0: not running (never started, or reaped) */
+    int stdin_fd, stdout_fd;  /* our non-blocking ends of the pipes; -1: closed */
+    struct buf input, output; /* lines queued for the child, and read from it */
+    bool should_close_input;  /* close `stdin_fd` once `input` is empty */
+    int status;               /* the status from waitpid; valid once the child is reaped */
+    char log_path[4200];      /* file that receives the child's standard error */
 };
 
-/* Starts the program with argv. Call child_fini afterwards, also after a failure. */
+/* Starts the program with argv. Call child_fini afterwards, even on failure. */
 enum di_err child_start(struct child *c, const char *program, const char *const argv[],
                         const char *log) DI_MUST_CHECK;
 /* Initialises the struct, so that child_fini is safe even if the child is never started. */
@@ -31,19 +31,19 @@ void child_fini(struct child *c);
 /* Closes the child's standard input once all queued bytes are written. */
 void child_close_input(struct child *c);
 
-/* Fills in the poll entries for the child's input and output. Pass them to child_handle after poll. */
-void child_poll(const struct child *c, struct pollfd fds[2]);
+/* Fills in the poll entries for the child's input and output. Pass them to child_handle_io after poll. */
+void child_fill_pollfds(const struct child *c, struct pollfd fds[2]);
 /*
- * Writes and reads without blocking. Fails with DI_NOMEM, DI_LIMIT (an endless line) or a system
+ * Writes and reads without blocking. Fails with DI_NOMEM, DI_LIMIT (line too long) or a system
  * error.
  */
-enum di_err child_handle(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
+enum di_err child_handle_io(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
 /*
- * Reaps the child if it and its output have ended; only that call returns true. Sets c->status. Never
- * waits.
+ * Reaps the child if it has exited and its output is closed, and sets c->status. Returns true only
+ * from the call that reaps it. Never blocks.
  */
 bool child_reap(struct child *c);
 /* Copies the last line of the child's standard error, after text_clean; "" if there is none. */
-void child_last_words(const struct child *c, char out[200]);
+void child_last_error_line(const struct child *c, char out[200]);
 
 #endif

@@ -1,4 +1,7 @@
-/* Makes, copies and checks the files of an experiment's documents. The lab's thread. */
+/*
+ * Creates, copies and verifies the files of an experiment's documents. Runs on the experiment
+ * thread.
+ */
 #include "documents.h"
 
 #include "p2pdi/common/base/array.h"
@@ -13,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DIR_SHOWN 60 /* the report shows only the last so many bytes of a directory's name */
+#define DIR_SHOWN_MAX 60 /* the report shows only this many trailing bytes of a directory's name */
 
-/* Reads a whole file. The caller frees out in any case. */
+/* Reads a whole file. The caller must free `out`, even on failure. */
 static enum di_err read_file(const char *path, struct buf *out)
 {
     FILE *f = fopen(path, "re");
@@ -60,7 +63,7 @@ static enum di_err copy_file(const char *from, const char *to)
     return err;
 }
 
-static void path_of(char path[4200], const char *dir, uint32_t number)
+static void document_path(char path[4200], const char *dir, uint32_t number)
 {
     snprintf(path, 4200, "%s/rfc%u.txt", dir, number);
 }
@@ -78,7 +81,7 @@ static enum di_err hash_document(const char *path, struct experiment_document *d
     return err;
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_by_number(const void *a, const void *b)
 {
     const struct experiment_document *x = a, *y = b;
 
@@ -88,7 +91,7 @@ static int by_number(const void *a, const void *b)
 }
 
 /* Moves d->count random documents to the front of the list, and sorts each peer's group by number. */
-static void choose(struct documents *d, size_t available, uint64_t seed)
+static void choose_documents(struct documents *d, size_t available, uint64_t seed)
 {
     struct prng p;
 
@@ -101,26 +104,26 @@ static void choose(struct documents *d, size_t available, uint64_t seed)
         d->list[k] = swap;
     }
     for (size_t i = 0; i < d->count; i += d->group_size)
-        qsort(d->list + i, d->group_size, sizeof(*d->list), by_number);
+        qsort(d->list + i, d->group_size, sizeof(*d->list), compare_by_number);
 }
 
 /* ---- a user's directory ---------------------------------------------------------------------- */
 
 struct directory_scan {
-    struct documents *d;
-    const char *from;
+    struct documents *docs;
+    const char *source_dir;
     size_t count, capacity; /* used and allocated entries of d->list */
     enum di_err err;
     char *why;
 };
 
-static void list_text(void *arg, uint32_t rfc, const char *name)
+static void add_to_list(void *arg, uint32_t rfc, const char *name)
 {
     struct directory_scan *t = arg;
 
     (void)name;
-    if (ARRAY_ROOM(t->d->list, t->count, t->capacity))
-        t->d->list[t->count++] = (struct experiment_document){.number = rfc};
+    if (ARRAY_ROOM(t->docs->list, t->count, t->capacity))
+        t->docs->list[t->count++] = (struct experiment_document){.number = rfc};
     else
         t->err = DI_NOMEM;
 }
@@ -130,24 +133,27 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
     struct directory_scan *t = arg;
     char from[PATH_MAX], to[4200];
 
-    if (t->err != DI_OK || documents_find(t->d, rfc) == NULL)
+    if (t->err != DI_OK || documents_find(t->docs, rfc) == NULL)
         return;
-    snprintf(from, sizeof(from), "%s/%s", t->from, name);
-    path_of(to, t->d->dir, rfc);
+    snprintf(from, sizeof(from), "%s/%s", t->source_dir, name);
+    document_path(to, t->docs->dir, rfc);
     t->err = copy_file(from, to);
     if (t->err != DI_OK)
         snprintf(t->why, DI_LONG_WHY_SIZE, "cannot copy %.300s: %s", from, di_err_text(t->err));
 }
 
-/* Copies documents from cfg->rfcs. Uses library_texts, so that it takes only files that a peer offers. */
-static enum di_err take_from_directory(struct documents *d, const struct experiment_config *cfg,
+/*
+ * Copies documents from cfg->rfc_dir. Uses library_texts, to select only files that a peer would
+ * share.
+ */
+static enum di_err copy_from_directory(struct documents *d, const struct experiment_config *cfg,
                                        char why[DI_LONG_WHY_SIZE])
 {
-    struct directory_scan t = {.d = d, .from = cfg->rfcs, .why = why};
-    enum di_err err = library_texts(cfg->rfcs, list_text, NULL, &t);
+    struct directory_scan t = {.docs = d, .source_dir = cfg->rfc_dir, .why = why};
+    enum di_err err = library_texts(cfg->rfc_dir, add_to_list, NULL, &t);
 
     if (err != DI_OK) {
-        snprintf(why, DI_LONG_WHY_SIZE, "cannot read the directory %.300s: %s", cfg->rfcs,
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot read the directory %.300s: %s", cfg->rfc_dir,
                  di_err_text(err));
         return err;
     }
@@ -157,11 +163,11 @@ static enum di_err take_from_directory(struct documents *d, const struct experim
         snprintf(why, DI_LONG_WHY_SIZE,
                  "%.300s contains %zu shareable text documents, but %zu are needed; reduce --peers "
                  "or --files, or omit --rfcs to use generated documents",
-                 cfg->rfcs, t.count, d->count);
+                 cfg->rfc_dir, t.count, d->count);
         return DI_NOT_FOUND;
     }
-    choose(d, t.count, cfg->seed);
-    err = library_texts(cfg->rfcs, copy_if_chosen, NULL, &t);
+    choose_documents(d, t.count, cfg->seed);
+    err = library_texts(cfg->rfc_dir, copy_if_chosen, NULL, &t);
     return err != DI_OK ? err : t.err;
 }
 
@@ -190,12 +196,12 @@ static enum di_err list_generated(struct documents *d, uint64_t seed)
         return DI_NOMEM;
     for (size_t i = 0; i < d->count; i++)
         d->list[i].number = EXPERIMENT_RFC_FIRST + (uint32_t)i;
-    choose(d, d->count, seed);
+    choose_documents(d, d->count, seed);
     return DI_OK;
 }
 
-static enum di_err generate(const struct documents *d, const struct experiment_config *cfg,
-                            char why[DI_LONG_WHY_SIZE])
+static enum di_err generate_files(const struct documents *d, const struct experiment_config *cfg,
+                                  char why[DI_LONG_WHY_SIZE])
 {
     struct buf b;
     enum di_err err = DI_OK;
@@ -208,7 +214,7 @@ static enum di_err generate(const struct documents *d, const struct experiment_c
             experiment_generate_rfc(cfg->seed, d->list[i].number, &b);
         else
             experiment_generate_sized(cfg->seed, d->list[i].number, (size_t)cfg->size_bytes, &b);
-        path_of(path, d->dir, d->list[i].number);
+        document_path(path, d->dir, d->list[i].number);
         err = buf_status(&b);
         if (err == DI_OK)
             err = write_file(path, buf_bytes(&b), b.len);
@@ -228,7 +234,10 @@ enum di_err documents_init(struct documents *d, size_t peers, size_t files, cons
     return mkdir(d->dir, 0700) == 0 ? DI_OK : di_err_from_errno(errno);
 }
 
-/* Returns a directory's own name. A report is handed to others, and a path may name its author. */
+/*
+ * Returns a directory's base name. Reports are handed to others, and a full path may reveal the
+ * author.
+ */
 static struct slice last_component(const char *path)
 {
     size_t end = strlen(path);
@@ -241,18 +250,21 @@ static struct slice last_component(const char *path)
     return start < end ? (struct slice){path + start, end - start} : (struct slice){path, end};
 }
 
-/* Generates the listed documents unless they were copied. Sets their sizes and hashes, and d->text. */
-static enum di_err fill(struct documents *d, const struct experiment_config *cfg,
-                        char why[DI_LONG_WHY_SIZE])
+/*
+ * Generates the listed documents unless they were copied, and sets their sizes, their hashes and
+ * d->description.
+ */
+static enum di_err generate_and_hash(struct documents *d, const struct experiment_config *cfg,
+                                     char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = DI_OK;
     char path[4200], human[TEXT_HUMAN_SIZE];
 
-    if (cfg->rfcs == NULL)
-        err = generate(d, cfg, why);
+    if (cfg->rfc_dir == NULL)
+        err = generate_files(d, cfg, why);
     d->bytes = 0;
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
-        path_of(path, d->dir, d->list[i].number);
+        document_path(path, d->dir, d->list[i].number);
         err = hash_document(path, &d->list[i]);
         d->bytes += d->list[i].bytes;
         if (err != DI_OK)
@@ -261,18 +273,19 @@ static enum di_err fill(struct documents *d, const struct experiment_config *cfg
     if (err != DI_OK)
         return err;
     text_human_bytes(d->bytes, human);
-    if (cfg->rfcs == NULL) {
-        snprintf(d->text, sizeof(d->text), "%zu generated documents, %s", d->count, human);
+    if (cfg->rfc_dir == NULL) {
+        snprintf(d->description, sizeof(d->description), "%zu generated documents, %s", d->count,
+                 human);
     } else {
-        struct slice dir = last_component(cfg->rfcs);
-        char shown[DIR_SHOWN + 1];
-        bool cut = dir.n > DIR_SHOWN;
+        struct slice dir = last_component(cfg->rfc_dir);
+        char shown[DIR_SHOWN_MAX + 1];
+        bool is_truncated = dir.n > DIR_SHOWN_MAX;
 
-        if (cut)
-            dir = (struct slice){dir.p + dir.n - DIR_SHOWN, DIR_SHOWN};
+        if (is_truncated)
+            dir = (struct slice){dir.p + dir.n - DIR_SHOWN_MAX, DIR_SHOWN_MAX};
         text_clean(shown, sizeof(shown), dir);
-        snprintf(d->text, sizeof(d->text), "%zu RFCs from %s%s, %s", d->count, cut ? "..." : "",
-                 shown, human);
+        snprintf(d->description, sizeof(d->description), "%zu RFCs from %s%s, %s", d->count,
+                 is_truncated ? "..." : "", shown, human);
     }
     return DI_OK;
 }
@@ -284,12 +297,12 @@ enum di_err documents_open(struct documents *d, const struct experiment_config *
 
     if (err != DI_OK)
         return err;
-    if (cfg->rfcs != NULL)
-        err = take_from_directory(d, cfg, why);
+    if (cfg->rfc_dir != NULL)
+        err = copy_from_directory(d, cfg, why);
     else
         err = list_generated(d, cfg->seed);
     if (err == DI_OK)
-        err = fill(d, cfg, why);
+        err = generate_and_hash(d, cfg, why);
     if (err != DI_OK)
         documents_close(d);
     return err;
@@ -300,7 +313,7 @@ void documents_remove(const struct documents *d)
     char path[4200];
 
     for (size_t i = 0; i < d->count; i++) {
-        path_of(path, d->dir, d->list[i].number);
+        document_path(path, d->dir, d->list[i].number);
         (void)unlink(path); /* a guest has only some of the files */
     }
 }
@@ -309,7 +322,7 @@ enum di_err documents_regenerate(struct documents *d, const struct experiment_co
                                  char why[DI_LONG_WHY_SIZE])
 {
     documents_remove(d);
-    return fill(d, cfg, why);
+    return generate_and_hash(d, cfg, why);
 }
 
 void documents_close(struct documents *d)
@@ -323,7 +336,7 @@ enum di_err documents_read(const struct documents *d, size_t index, struct buf *
 {
     char path[4200];
 
-    path_of(path, d->dir, d->list[index].number);
+    document_path(path, d->dir, d->list[index].number);
     return read_file(path, out);
 }
 
@@ -331,7 +344,7 @@ bool documents_has(const struct documents *d, size_t index)
 {
     char path[4200];
 
-    path_of(path, d->dir, d->list[index].number);
+    document_path(path, d->dir, d->list[index].number);
     return access(path, F_OK) == 0;
 }
 
@@ -341,7 +354,7 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
     struct sha256 sha256;
     char path[4200];
 
-    path_of(path, d->dir, d->list[index].number);
+    document_path(path, d->dir, d->list[index].number);
     sha256_of(buf_bytes(text), text->len, &sha256);
 
     enum di_err err = DI_MISMATCH;
@@ -353,15 +366,15 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
     return err;
 }
 
-enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
+enum di_err documents_install(const struct documents *d, size_t first, size_t count,
                               const char *dir, char why[DI_LONG_WHY_SIZE])
 {
     for (size_t i = first; i < first + count; i++) {
         char from[4200], to[4200];
         enum di_err err = DI_OK;
 
-        path_of(from, d->dir, d->list[i].number);
-        path_of(to, dir, d->list[i].number);
+        document_path(from, d->dir, d->list[i].number);
+        document_path(to, dir, d->list[i].number);
         /* Not every file system has hard links. */
         if (link(from, to) != 0)
             err = copy_file(from, to);
@@ -376,19 +389,19 @@ enum di_err documents_lay_out(const struct documents *d, size_t first, size_t co
 enum di_err documents_check(const struct experiment_document *doc, const char *dir,
                             char why[DI_LONG_WHY_SIZE])
 {
-    struct experiment_document there = {.number = doc->number};
+    struct experiment_document copy = {.number = doc->number};
     char path[4200];
     enum di_err err;
 
-    path_of(path, dir, doc->number);
-    err = hash_document(path, &there);
+    document_path(path, dir, doc->number);
+    err = hash_document(path, &copy);
     if (err != DI_OK)
         snprintf(why, DI_LONG_WHY_SIZE, "%.300s was reported as downloaded but cannot be read: %s",
                  path, di_err_text(err));
-    else if (there.bytes != doc->bytes || !sha256_equal(&there.sha256, &doc->sha256))
+    else if (copy.bytes != doc->bytes || !sha256_equal(&copy.sha256, &doc->sha256))
         snprintf(why, DI_LONG_WHY_SIZE,
                  "%.300s differs from the original (copy: %llu bytes, original: %llu bytes)", path,
-                 (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
+                 (unsigned long long)copy.bytes, (unsigned long long)doc->bytes);
     else
         return DI_OK;
     return DI_MISMATCH;

@@ -14,32 +14,35 @@ struct experiment_document {
 };
 
 /*
- * The documents of an experiment. The list has a group of group_size documents for each peer, sorted
- * by number within the group. The files are dir/rfcN.txt.
+ * The documents of an experiment. The list has a group of group_size documents for each peer,
+ * sorted by number within the group. The files are named dir/rfcN.txt.
  */
 struct documents {
     char dir[4096]; /* temporary directory with the original files */
     struct experiment_document *list;
     size_t count, group_size;
-    uint64_t bytes; /* total size of the documents */
-    char text[256]; /* describes the documents for the report */
+    uint64_t bytes;        /* total size of the documents */
+    char description[256]; /* shown in the report */
 };
 
 /*
- * Copies documents from cfg->rfcs, chosen by cfg->seed, or generates them. Stores them below tempdir.
- * DI_NOT_FOUND: cfg->rfcs has too few documents.
+ * Copies documents from cfg->rfc_dir, selected by cfg->seed, or generates them. Stores them below
+ * tempdir. Returns DI_NOT_FOUND if cfg->rfc_dir has too few documents.
  */
 enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
                            const char *tempdir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* Returns how many documents a user's directory offers; 0 if it cannot be read. */
+/* Returns the number of shareable documents in `dir`, or 0 if it cannot be read. */
 size_t documents_count(const char *dir);
-/* Only sets the counts, and makes the empty directory. The caller makes the list. */
+/* Sets the counts and creates the empty directory. The caller must build the list. */
 enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
     DI_MUST_CHECK;
 void documents_close(struct documents *d);
-/* Removes the files, and keeps the list. */
+/* Removes the files, but keeps the list. */
 void documents_remove(const struct documents *d);
-/* Generates the documents anew. Their numbers stay, so other threads may call documents_read meanwhile. */
+/*
+ * Generates the documents again. Their numbers do not change, so other threads may call
+ * documents_read concurrently.
+ */
 enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
                                  char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
@@ -51,9 +54,9 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* Puts `count` documents from index `first` into dir as rfcN.txt: hard links if possible, else copies. */
-enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
+enum di_err documents_install(const struct documents *d, size_t first, size_t count,
                               const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* DI_MISMATCH unless dir holds doc under its name with exactly the source's bytes. */
+/* Returns DI_MISMATCH unless `dir` contains an exact copy of the document under its name. */
 enum di_err documents_check(const struct experiment_document *doc, const char *dir,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns the document with that RFC number, or NULL if the list has none. */

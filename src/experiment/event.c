@@ -1,4 +1,7 @@
-/* Parses the JSON events of child processes, which p2pdi-events(7) describes. The lab's thread. */
+/*
+ * Parses the JSON events of child processes, described in p2pdi-events(7). Runs on the experiment
+ * thread.
+ */
 #include "event.h"
 
 #include "p2pdi/common/base/buf.h"
@@ -11,7 +14,7 @@
 /* 46 days; the sum of a million such times does not overflow. */
 #define TIME_MAX_US INT64_C(4000000000000)
 
-static const char *const names[] = {
+static const char *const event_names[] = {
     [EXPERIMENT_EV_OTHER] = "",
     [EXPERIMENT_EV_LISTENING] = "listening",
     [EXPERIMENT_EV_REGISTERED] = "registered",
@@ -24,10 +27,10 @@ static const char *const names[] = {
     [EXPERIMENT_EV_ERROR] = "error",
 };
 
-static enum experiment_event_kind kind_of(const char *name)
+static enum experiment_event_kind parse_kind(const char *name)
 {
     for (enum experiment_event_kind kind = EXPERIMENT_EV_ERROR; kind > EXPERIMENT_EV_OTHER; kind--)
-        if (strcmp(name, names[kind]) == 0)
+        if (strcmp(name, event_names[kind]) == 0)
             return kind;
     return EXPERIMENT_EV_OTHER;
 }
@@ -56,7 +59,7 @@ static void describe_failure(json_t *tried, struct experiment_event *ev)
     buf_fini(&b);
 }
 
-static uint32_t id_of(const json_t *o)
+static uint32_t read_peer_id(const json_t *o)
 {
     return (uint32_t)json_integer_value(json_object_get(o, "peer"));
 }
@@ -70,7 +73,7 @@ static void read_peers(const json_t *rows, struct experiment_event *ev)
 
         if (host != NULL && addr_parse_host(slice_of(host), &at))
             ev->peers[i] = (struct experiment_neighbour){
-                id_of(row), at, json_is_true(json_object_get(row, "tunnel"))};
+                read_peer_id(row), at, json_is_true(json_object_get(row, "tunnel"))};
     }
 }
 
@@ -84,15 +87,15 @@ static void read_unanswered(const json_t *rows, struct experiment_event *ev)
     }
 }
 
-/* The members of an event as jansson gives them, before they are checked. */
-struct members {
+/* The members of an event as unpacked by jansson, before validation. */
+struct event_members {
     json_int_t port, count, files, rfc, us, bytes, wire_bytes;
     const char *host, *from, *sha256, *what, *why;
     json_t *tried;
 };
 
 /* Reads the members that an event of that kind must have. Returns false if one is missing or mistyped. */
-static bool unpack_members(json_t *o, enum experiment_event_kind kind, struct members *m)
+static bool unpack_members(json_t *o, enum experiment_event_kind kind, struct event_members *m)
 {
     switch (kind) {
     case EXPERIMENT_EV_LISTENING:
@@ -119,21 +122,21 @@ static bool unpack_members(json_t *o, enum experiment_event_kind kind, struct me
     }
 }
 
-static bool is_up_to(json_int_t number, json_int_t most)
+static bool is_in_range(json_int_t number, json_int_t max)
 {
-    return number >= 0 && number <= most;
+    return number >= 0 && number <= max;
 }
 
-static bool are_numbers_in_range(const struct members *m)
+static bool are_numbers_in_range(const struct event_members *m)
 {
     if (m->files < 0 || m->bytes < 0 || m->wire_bytes < 0)
         return false;
-    return is_up_to(m->port, UINT16_MAX) && is_up_to(m->count, UINT32_MAX) &&
-           is_up_to(m->rfc, UINT32_MAX) && is_up_to(m->us, TIME_MAX_US);
+    return is_in_range(m->port, UINT16_MAX) && is_in_range(m->count, UINT32_MAX) &&
+           is_in_range(m->rfc, UINT32_MAX) && is_in_range(m->us, TIME_MAX_US);
 }
 
 /* Checks the members, and stores them in the event. Returns false if one is invalid. */
-static bool store_members(const struct members *m, struct experiment_event *ev)
+static bool store_members(const struct event_members *m, struct experiment_event *ev)
 {
     if (!are_numbers_in_range(m))
         return false;
@@ -149,7 +152,7 @@ static bool store_members(const struct members *m, struct experiment_event *ev)
         ev->addr.port = (uint16_t)m->port;
     ev->count = (uint64_t)m->count;
     ev->rfc = (uint32_t)m->rfc;
-    ev->us = m->us;
+    ev->duration_us = m->us;
     ev->bytes = (uint64_t)m->bytes;
     ev->wire_bytes = (uint64_t)m->wire_bytes;
     if (m->tried != NULL)
@@ -165,22 +168,24 @@ static bool store_members(const struct members *m, struct experiment_event *ev)
 
 static bool read_event(json_t *o, struct experiment_event *ev)
 {
-    struct members members = {.count = 1};
+    struct event_members members = {.count = 1};
     const char *name;
     double t;
 
     if (json_unpack(o, "{s:s, s:F}", "event", &name, "t", &t) != 0 || fabs(t) > TIME_MAX_US / 1e6)
         return false;
-    ev->kind = kind_of(name);
-    ev->t_us = llround(t * 1e6);
+    ev->kind = parse_kind(name);
+    ev->time_us = llround(t * 1e6);
     if (!unpack_members(o, ev->kind, &members) || !store_members(&members, ev))
         return false;
-    ev->id = id_of(o);
-    ev->tunnel = json_is_true(json_object_get(o, "tunnel"));
+    ev->id = read_peer_id(o);
+    ev->has_tunnel = json_is_true(json_object_get(o, "tunnel"));
     read_peers(json_object_get(o, "peers"), ev);
     read_unanswered(json_object_get(o, "unanswered"), ev);
     const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
-    ev->own_us = own_us > 0 && own_us < ev->us ? own_us : ev->us; /* older peers send no own_us */
+    ev->own_us = own_us > 0 && own_us < ev->duration_us
+                     ? own_us
+                     : ev->duration_us; /* older peers send no own_us */
     return true;
 }
 

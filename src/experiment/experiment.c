@@ -1,4 +1,7 @@
-/* The experiment as a whole: checks the configuration, runs task after task, cleans up. */
+/*
+ * Top level of the experiment: validates the configuration, runs the tasks, and cleans up. Runs on
+ * the caller's thread.
+ */
 #include "p2pdi/experiment/experiment.h"
 
 #include "bound.h"
@@ -17,10 +20,11 @@
 #include <string.h>
 
 #define PEERS_DEFAULT 6
-#define FILES_EACH 10 /* by default, each peer downloads this many files from each other peer */
-#define DEMO_FILES_EACH 20
+#define FILES_PER_HOLDER                                                                           \
+    10 /* by default, each peer downloads this many files from each other peer */
+#define DEMO_FILES_PER_HOLDER 20
 #define DEMO_CENTRALISED_S 8
-#define BY_HAND_S 25 /* in `demo --try`, a peer needs this long to send its documents */
+#define INTERACTIVE_UPLOAD_S 25 /* `demo --try`: time for a peer to upload its documents */
 
 void experiment_config_init(struct experiment_config *cfg)
 {
@@ -32,22 +36,24 @@ void experiment_config_init_demo(struct experiment_config *cfg)
     experiment_config_init(cfg);
     cfg->tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_BEST) |
                  EXPERIMENT_BIT(EXPERIMENT_SWARM);
-    cfg->files = (size_t)DEMO_FILES_EACH * (PEERS_DEFAULT - 1);
+    cfg->files = (size_t)DEMO_FILES_PER_HOLDER * (PEERS_DEFAULT - 1);
     cfg->may_reduce_files = true;
     cfg->centralised_s = DEMO_CENTRALISED_S;
 }
 
-/* Returns the most files, up to cfg->files, for which the documents make equal shares. */
+/*
+ * Returns the largest file count, up to cfg->files, that divides the documents into equal shares.
+ */
 static size_t reduced_files(const struct experiment_config *cfg)
 {
     size_t share = cfg->files / (cfg->peers - 1);
 
-    if (cfg->rfcs != NULL)
-        share = DI_MIN(share, documents_count(cfg->rfcs) / cfg->peers);
+    if (cfg->rfc_dir != NULL)
+        share = DI_MIN(share, documents_count(cfg->rfc_dir) / cfg->peers);
     return DI_MAX(share, (size_t)1) * (cfg->peers - 1);
 }
 
-/* Fills in defaults, and refuses impossible settings. */
+/* Fills in defaults, and rejects invalid settings. */
 static enum di_err complete_config(const struct experiment_config *given,
                                    struct experiment_config *cfg, char why[DI_LONG_WHY_SIZE])
 {
@@ -62,7 +68,7 @@ static enum di_err complete_config(const struct experiment_config *given,
         cfg->program = host_program_path();
     if ((cfg->tasks & EXPERIMENT_ALL) == 0)
         return experiment_fail(why, DI_INVALID, "no tasks to run");
-    if (cfg->rfcs != NULL && cfg->size_bytes != 0)
+    if (cfg->rfc_dir != NULL && cfg->size_bytes != 0)
         return experiment_fail(
             why, DI_INVALID,
             "--size applies only to generated documents and cannot be combined with --rfcs");
@@ -85,54 +91,57 @@ static enum di_err complete_config(const struct experiment_config *given,
 
     if (cfg->may_reduce_files)
         cfg->files = reduced_files(cfg);
-    /* A large class uses about as many documents in all as six peers do, or a run would take minutes. */
+    /*
+     * With many computers, use about as many documents in total as for six peers; otherwise a run
+     * would take minutes.
+     */
     if (cfg->files == 0 && cfg->machines > PEERS_DEFAULT)
-        cfg->files = ((size_t)FILES_EACH * PEERS_DEFAULT + others) / cfg->peers * others;
+        cfg->files = ((size_t)FILES_PER_HOLDER * PEERS_DEFAULT + others) / cfg->peers * others;
     if (cfg->files == 0)
-        cfg->files = FILES_EACH * others;
+        cfg->files = FILES_PER_HOLDER * others;
     if (cfg->files % others != 0 || cfg->files > EXPERIMENT_FILES_MAX)
         return experiment_fail(
             why, DI_INVALID,
             "%zu files cannot be split evenly among %zu other peers: use a multiple of "
             "%zu, such as %zu",
-            cfg->files, others, others, FILES_EACH * others);
+            cfg->files, others, others, FILES_PER_HOLDER * others);
     return DI_OK;
 }
 
 /*
- * Returns each peer's upload limit: cfg.up_bps, or the rate at which P0 serves all in
- * cfg.centralised_s.
+ * Returns each peer's upload limit: cfg.up_bps, or the rate at which P0 can serve all other peers
+ * in cfg.centralised_s.
  */
-static uint64_t up_limit(const struct experiment_runner *lab)
+static uint64_t up_limit(const struct experiment_runner *runner)
 {
-    uint64_t others = lab->cfg.peers - 1;
+    uint64_t others = runner->cfg.peers - 1;
 
-    if (lab->cfg.up_bps != 0 || lab->cfg.centralised_s <= 0)
-        return lab->cfg.up_bps;
+    if (runner->cfg.up_bps != 0 || runner->cfg.centralised_s <= 0)
+        return runner->cfg.up_bps;
     /* Each peer other than P0 downloads all shares of the documents but one. */
-    return 1 +
-           lab->docs.bytes * others / lab->cfg.peers * others / (uint64_t)lab->cfg.centralised_s;
+    return 1 + runner->docs.bytes * others / runner->cfg.peers * others /
+                   (uint64_t)runner->cfg.centralised_s;
 }
 
 /*
- * Returns twice the time that limited links need for the slowest task, in which one holder after the
- * other sends its share to all others. It is added to the time limit, so that a low rate is no reason
- * to give up.
+ * Returns twice the time that rate-limited links need for the slowest task, in which each holder in
+ * turn sends its share to all others. This is added to the time limit, so that a low rate does not
+ * cause a timeout.
  */
-static int64_t links_s(const struct experiment_runner *lab)
+static int64_t link_allowance_s(const struct experiment_runner *runner)
 {
-    uint64_t slowest = lab->up_bps;
+    uint64_t slowest = runner->up_bps;
 
-    for (size_t c = 0; c < lab->out->computers; c++) {
-        uint64_t bps = lab->out->computer[c].up_bps;
+    for (size_t c = 0; c < runner->result->computers; c++) {
+        uint64_t bps = runner->result->computer[c].up_bps;
 
         if (slowest == 0 || bps < slowest)
             slowest = bps;
     }
-    return slowest == 0 ? 0 : (int64_t)(2 * lab->docs.bytes * (lab->cfg.peers - 1) / slowest);
+    return slowest == 0 ? 0 : (int64_t)(2 * runner->docs.bytes * (runner->cfg.peers - 1) / slowest);
 }
 
-static int by_time(const void *a, const void *b)
+static int compare_by_time(const void *a, const void *b)
 {
     int64_t x = experiment_run_us(*(struct experiment_run *const *)a);
     int64_t y = experiment_run_us(*(struct experiment_run *const *)b);
@@ -147,7 +156,7 @@ static struct experiment_run *take_median(struct experiment_run **runs, size_t c
 {
     if (count == 0)
         return NULL;
-    qsort(runs, count, sizeof(struct experiment_run *), by_time);
+    qsort(runs, count, sizeof(struct experiment_run *), compare_by_time);
     for (size_t i = 0; i < count; i++) {
         if (i != (count - 1) / 2)
             experiment_run_free(runs[i]);
@@ -156,21 +165,21 @@ static struct experiment_run *take_median(struct experiment_run **runs, size_t c
 }
 
 /* Runs a task, and adds it to runs if its files were downloaded and checked. */
-static enum di_err run_once(struct experiment_runner *lab, enum experiment_task t,
+static enum di_err run_once(struct experiment_runner *runner, enum experiment_task t,
                             struct experiment_run **runs, char why[DI_LONG_WHY_SIZE])
 {
-    struct experiment *e = lab->out;
+    struct experiment *e = runner->result;
     struct experiment_run *run = calloc(1, sizeof(*run));
 
     if (run == NULL)
         return DI_NOMEM;
-    lab->run++;
-    lab->is_run_checked = false;
+    runner->run++;
+    runner->is_run_checked = false;
 
-    enum di_err err = run_task(lab, t, run, why);
+    enum di_err err = run_task(runner, t, run, why);
 
-    if (lab->is_run_checked) {
-        bound_set(e, run, lab->docs.bytes);
+    if (runner->is_run_checked) {
+        bound_set(e, run, runner->docs.bytes);
         e->repeat_us[t][e->repeats[t]] = experiment_run_us(run);
         runs[e->repeats[t]++] = run;
     } else if (run->interrupted_us > 0) {
@@ -182,107 +191,107 @@ static enum di_err run_once(struct experiment_runner *lab, enum experiment_task 
 }
 
 /*
- * Runs all repeats. The tasks take turns, so that a busy minute of the network does not hit just one
- * task.
+ * Runs all repeats. The tasks are interleaved, so that temporary network congestion does not affect
+ * just one task.
  */
-static enum di_err run_all(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE])
+static enum di_err run_all(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_run *runs[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
     enum di_err err = DI_OK;
 
-    lab->timeout_s = lab->cfg.timeout_s + links_s(lab);
-    lab->run = lab->runs = 0;
-    lab->least_us = 0;
-    if (lab->out->computers > 0)
-        lab->least_us = forecast_us(&lab->cfg, &lab->docs, lab->out);
+    runner->timeout_s = runner->cfg.timeout_s + link_allowance_s(runner);
+    runner->run = runner->runs = 0;
+    runner->min_total_us = 0;
+    if (runner->result->computers > 0)
+        runner->min_total_us = forecast_us(&runner->cfg, &runner->docs, runner->result);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        if ((lab->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
-            lab->runs += lab->cfg.repeat;
-    for (size_t i = 0; i < lab->cfg.repeat; i++) {
+        if ((runner->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
+            runner->runs += runner->cfg.repeat;
+    for (size_t i = 0; i < runner->cfg.repeat; i++) {
         for (enum experiment_task t = 0; t < EXPERIMENT_TASKS && err == DI_OK; t++) {
-            if ((lab->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
-                err = run_once(lab, t, runs[t], why);
+            if ((runner->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
+                err = run_once(runner, t, runs[t], why);
         }
     }
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        lab->out->runs[t] = take_median(runs[t], lab->out->repeats[t]);
+        runner->result->runs[t] = take_median(runs[t], runner->result->repeats[t]);
     return err;
 }
 
 /* Records the computers that take part: this one, and the connected guests. */
-static void seat_computers(struct experiment_runner *lab)
+static void assign_computers(struct experiment_runner *runner)
 {
-    struct experiment *e = lab->out;
-    struct local_peers *s = &lab->station;
+    struct experiment *e = runner->result;
+    struct local_peers *s = &runner->local_peers;
 
     workspace_describe(&e->computer[0]);
     snprintf(e->machine, sizeof(e->machine), "%s", e->computer[0].machine);
-    s->own = addr_ipv4(127, 0, 0, 1, 0);
+    s->own_addr = addr_ipv4(127, 0, 0, 1, 0);
 
     size_t guests = 0;
 
-    if (lab->leader_server != NULL)
-        guests = leader_server_begin(lab->leader_server, &e->computer[1], &s->own);
-    s->leader = s->own;
+    if (runner->leader_server != NULL)
+        guests = leader_server_begin(runner->leader_server, &e->computer[1], &s->own_addr);
+    s->leader_addr = s->own_addr;
     /* Behind a port forwarder on this computer, even distant guests connect to a loopback address. */
-    if (guests > 0 && addr_is_loopback(&s->own) && !addr_is_loopback(&lab->cfg.listen))
-        s->own = (struct addr){0};
-    s->is_spread = guests > 0;
+    if (guests > 0 && addr_is_loopback(&s->own_addr) && !addr_is_loopback(&runner->cfg.listen))
+        s->own_addr = (struct addr){0};
+    s->is_multi_host = guests > 0;
     e->computers = guests == 0 ? 0 : 1 + guests;
 }
 
-/* Are the documents generated, and do all guests take a new list of them? */
-static bool may_resize(const struct experiment_runner *lab)
+/* Are the documents generated, and can all guests accept a new document list? */
+static bool can_resize(const struct experiment_runner *runner)
 {
-    for (size_t c = 1; c < lab->out->computers; c++) {
-        if (!leader_server_repeats(lab->leader_server, c))
+    for (size_t c = 1; c < runner->result->computers; c++) {
+        if (!leader_server_can_retry(runner->leader_server, c))
             return false;
     }
-    return lab->cfg.rfcs == NULL;
+    return runner->cfg.rfc_dir == NULL;
 }
 
-enum di_err experiment_execute(struct experiment_runner *lab, struct experiment *out,
+enum di_err experiment_execute(struct experiment_runner *runner, struct experiment *out,
                                char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = DI_OK;
 
-    *out = (struct experiment){.up_bps = lab->up_bps,
-                               .peers = lab->cfg.peers,
-                               .files = lab->cfg.files,
-                               .seed = lab->cfg.seed,
+    *out = (struct experiment){.up_bps = runner->up_bps,
+                               .peers = runner->cfg.peers,
+                               .files = runner->cfg.files,
+                               .seed = runner->cfg.seed,
                                .started_s = clock_wall_s()};
     snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
-    snprintf(out->documents, sizeof(out->documents), "%s", lab->docs.text);
+    snprintf(out->documents, sizeof(out->documents), "%s", runner->docs.description);
     why[0] = '\0';
-    lab->out = out;
-    lab->culprit = 0;
-    seat_computers(lab);
+    runner->result = out;
+    runner->culprit = 0;
+    assign_computers(runner);
     if (out->computers > 0) {
         struct experiment_progress measuring = {.phase = EXPERIMENT_MEASURING};
 
-        if (lab->cfg.on_progress != NULL)
-            lab->cfg.on_progress(lab->cfg.arg, &measuring);
-        err = links_measure(lab, why);
-        leader_server_order_all(lab->leader_server,
+        if (runner->cfg.on_progress != NULL)
+            runner->cfg.on_progress(runner->cfg.arg, &measuring);
+        err = links_measure(runner, why);
+        leader_server_order_all(runner->leader_server,
                                 &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
     }
     if (err == DI_OK)
-        err = run_all(lab, why);
-    out->lost_computer = lab->culprit;
+        err = run_all(runner, why);
+    out->lost_computer = runner->culprit;
     if (err == DI_CANCELLED)
         snprintf(out->failure, sizeof(out->failure), "it was interrupted by the user");
     else if (err != DI_OK)
         snprintf(out->failure, sizeof(out->failure), "%s", why[0] != '\0' ? why : di_err_text(err));
-    if (lab->leader_server == NULL)
+    if (runner->leader_server == NULL)
         return err;
     if (err == DI_OK && bound_suggests_channel(out))
-        out->shares_channel = links_share_channel(lab);
-    forecast_repeats(&lab->cfg, &lab->docs, may_resize(lab), out);
-    leader_server_end(lab->leader_server, out->lost_computer, why);
+        out->shares_channel = links_share_channel(runner);
+    forecast_repeats(&runner->cfg, &runner->docs, can_resize(runner), out);
+    leader_server_end(runner->leader_server, out->lost_computer, why);
     return err;
 }
 
-enum di_err experiment_hand_over(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE])
+enum di_err experiment_run_interactive(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment alone = {0};
     struct experiment_run *run = calloc(1, sizeof(*run));
@@ -290,16 +299,16 @@ enum di_err experiment_hand_over(struct experiment_runner *lab, char why[DI_LONG
     if (run == NULL)
         return DI_NOMEM;
     why[0] = '\0';
-    lab->out = &alone;
-    lab->is_by_hand = true;
-    lab->up_bps = 1000 + lab->docs.bytes / lab->cfg.peers / BY_HAND_S;
-    lab->timeout_s = lab->cfg.timeout_s;
-    lab->cfg.peers--;
-    seat_computers(lab);
+    runner->result = &alone;
+    runner->is_interactive = true;
+    runner->up_bps = 1000 + runner->docs.bytes / runner->cfg.peers / INTERACTIVE_UPLOAD_S;
+    runner->timeout_s = runner->cfg.timeout_s;
+    runner->cfg.peers--;
+    assign_computers(runner);
 
-    enum di_err err = run_task(lab, EXPERIMENT_BEST, run, why);
+    enum di_err err = run_task(runner, EXPERIMENT_BEST, run, why);
 
-    lab->out = NULL;
+    runner->result = NULL;
     experiment_run_free(run);
     return err;
 }
@@ -307,84 +316,84 @@ enum di_err experiment_hand_over(struct experiment_runner *lab, char why[DI_LONG
 enum di_err experiment_open(const struct experiment_config *cfg, struct experiment_runner **out,
                             bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE])
 {
-    struct experiment_runner *lab = calloc(1, sizeof(*lab));
+    struct experiment_runner *runner = calloc(1, sizeof(*runner));
 
     *out = NULL;
     *tmpdir_failed = false;
     why[0] = '\0';
-    if (lab == NULL)
+    if (runner == NULL)
         return DI_NOMEM;
 
-    enum di_err err = complete_config(cfg, &lab->cfg, why);
+    enum di_err err = complete_config(cfg, &runner->cfg, why);
 
     if (err == DI_OK) {
-        err = workspace_make(lab->dir, why);
+        err = workspace_make(runner->dir, why);
         *tmpdir_failed = err != DI_OK;
     }
     if (err == DI_OK)
-        err = documents_open(&lab->docs, &lab->cfg, lab->dir, why);
-    if (err == DI_OK && lab->cfg.machines > 1)
-        err = leader_server_open(&lab->cfg, &lab->docs, &lab->leader_server, why);
+        err = documents_open(&runner->docs, &runner->cfg, runner->dir, why);
+    if (err == DI_OK && runner->cfg.machines > 1)
+        err = leader_server_open(&runner->cfg, &runner->docs, &runner->leader_server, why);
     if (err != DI_OK) {
-        experiment_close(lab, "");
+        experiment_close(runner, "");
         return err;
     }
-    lab->up_bps = up_limit(lab);
-    local_peers_init(&lab->station);
-    lab->station.program = lab->cfg.program;
-    lab->station.dir = lab->dir;
-    lab->station.docs = &lab->docs;
-    lab->station.peers = lab->cfg.peers;
-    *out = lab;
+    runner->up_bps = up_limit(runner);
+    local_peers_init(&runner->local_peers);
+    runner->local_peers.program = runner->cfg.program;
+    runner->local_peers.dir = runner->dir;
+    runner->local_peers.docs = &runner->docs;
+    runner->local_peers.peers = runner->cfg.peers;
+    *out = runner;
     return DI_OK;
 }
 
-void experiment_close(struct experiment_runner *lab, const char *trouble)
+void experiment_close(struct experiment_runner *runner, const char *error)
 {
-    if (lab == NULL)
+    if (runner == NULL)
         return;
-    leader_server_close(lab->leader_server, trouble);
-    documents_close(&lab->docs);
-    if (lab->dir[0] != '\0')
-        workspace_remove(lab->dir);
-    free(lab);
+    leader_server_close(runner->leader_server, error);
+    documents_close(&runner->docs);
+    if (runner->dir[0] != '\0')
+        workspace_remove(runner->dir);
+    free(runner);
 }
 
-void experiment_observe(struct experiment_runner *lab, int interrupt_fd,
-                        experiment_progress_fn *on_progress, void *arg)
+void experiment_set_observer(struct experiment_runner *runner, int interrupt_fd,
+                             experiment_progress_fn *on_progress, void *arg)
 {
-    lab->cfg.interrupt_fd = interrupt_fd;
-    lab->cfg.on_progress = on_progress;
-    lab->cfg.arg = arg;
+    runner->cfg.interrupt_fd = interrupt_fd;
+    runner->cfg.on_progress = on_progress;
+    runner->cfg.arg = arg;
 }
 
-enum di_err experiment_make_fair(struct experiment_runner *lab, const struct experiment *e,
+enum di_err experiment_make_fair(struct experiment_runner *runner, const struct experiment *e,
                                  char why[DI_LONG_WHY_SIZE])
 {
-    lab->up_bps = experiment_fair_up_bps(e);
+    runner->up_bps = experiment_fair_up_bps(e);
     if (e->fair_repeat.size_bytes == 0)
         return DI_OK;
-    lab->cfg.size_bytes = e->fair_repeat.size_bytes;
-    return documents_regenerate(&lab->docs, &lab->cfg, why);
+    runner->cfg.size_bytes = e->fair_repeat.size_bytes;
+    return documents_regenerate(&runner->docs, &runner->cfg, why);
 }
 
-const char *experiment_invitation(const struct experiment_runner *lab)
+const char *experiment_invitation(const struct experiment_runner *runner)
 {
-    return leader_server_invitation(lab->leader_server);
+    return leader_server_invitation(runner->leader_server);
 }
 
-size_t experiment_guests(struct experiment_runner *lab, struct experiment_computer *out)
+size_t experiment_guests(struct experiment_runner *runner, struct experiment_computer *out)
 {
-    return leader_server_guests(lab->leader_server, out);
+    return leader_server_guests(runner->leader_server, out);
 }
 
-void experiment_announce(struct experiment_runner *lab, struct slice text)
+void experiment_announce(struct experiment_runner *runner, struct slice text)
 {
     char line[512];
 
     while (text.p != NULL && text.n > 0) {
         text_clean(line, sizeof(line), slice_split(text, '\n', &text));
-        leader_server_order_all(lab->leader_server,
+        leader_server_order_all(runner->leader_server,
                                 &(struct experiment_message){EXPERIMENT_MSG_RESULT, .text = line});
     }
 }

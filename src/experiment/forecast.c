@@ -1,4 +1,4 @@
-/* Predicts the least time of runs that have not begun. Pure. */
+/* Predicts the minimum duration of future runs. Pure. */
 #include "forecast.h"
 
 #include "bound.h"
@@ -7,13 +7,15 @@
 #include "p2pdi/common/base/minmax.h"
 
 /*
- * The time that a fair repeat of the experiment should need at most: three minutes, less a margin for
+ * The target duration of a fair repeat of the experiment: at most three minutes, less a margin for
  * bytes that are downloaded twice.
  */
-#define FAIR_MOST_US (176 * CLOCK_US_PER_S)
+#define FAIR_REPEAT_MAX_US (176 * CLOCK_US_PER_S)
 
-/* Adds up the least times of all runs, if each document has size_bytes; 0 means their present sizes. */
-static int64_t add_bounds(const struct experiment_config *cfg, const struct documents *docs,
+/*
+ * Sums the bounds of all runs, assuming that each document has size_bytes (0: their actual sizes).
+ */
+static int64_t sum_bounds(const struct experiment_config *cfg, const struct documents *docs,
                           const struct experiment *e, uint64_t size_bytes)
 {
     uint64_t share_bytes[EXPERIMENT_PEERS_MAX] = {0};
@@ -31,23 +33,26 @@ static int64_t add_bounds(const struct experiment_config *cfg, const struct docu
 int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
                     const struct experiment *e)
 {
-    return add_bounds(cfg, docs, e, 0);
+    return sum_bounds(cfg, docs, e, 0);
 }
 
-/* Returns the largest document size in whole kB that keeps the runs short enough; 0: there is none. */
+/*
+ * Returns the largest document size in whole kB that keeps the runs short enough, or 0 if there is
+ * none.
+ */
 static uint64_t fitting_size(const struct experiment_config *cfg, const struct documents *docs,
                              const struct experiment *e)
 {
-    const int64_t us_per_kb = add_bounds(cfg, docs, e, 1000) + 1;
+    const int64_t us_per_kb = sum_bounds(cfg, docs, e, 1000) + 1;
     /* The guests have agreed to the present total size, so the new documents must be smaller. */
-    const uint64_t most_kb = (docs->bytes - 1) / docs->count / 1000;
-    const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_MOST_US / us_per_kb), most_kb);
+    const uint64_t max_kb = (docs->bytes - 1) / docs->count / 1000;
+    const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_REPEAT_MAX_US / us_per_kb), max_kb);
 
     return bytes >= EXPERIMENT_SIZE_MIN ? bytes : 0;
 }
 
 void forecast_repeats(const struct experiment_config *cfg, const struct documents *docs,
-                      bool may_resize, struct experiment *e)
+                      bool can_resize, struct experiment *e)
 {
     struct experiment next = *e;
 
@@ -62,7 +67,7 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
     next.up_bps = experiment_fair_up_bps(e);
     if (next.up_bps == 0)
         return;
-    if (may_resize && forecast_us(cfg, docs, &next) > FAIR_MOST_US)
+    if (can_resize && forecast_us(cfg, docs, &next) > FAIR_REPEAT_MAX_US)
         e->fair_repeat.size_bytes = fitting_size(cfg, docs, &next);
-    e->fair_repeat.min_duration_us = add_bounds(cfg, docs, &next, e->fair_repeat.size_bytes);
+    e->fair_repeat.min_duration_us = sum_bounds(cfg, docs, &next, e->fair_repeat.size_bytes);
 }

@@ -1,6 +1,7 @@
 /*
- * Generates documents that look like RFCs from a seed: a header, sections, paragraphs of random words,
- * pages of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
+ * Generates documents that look like RFCs from a seed: a header, sections, paragraphs of random
+ * words, pages of 58 lines. Uses only integer arithmetic, so that the output is identical on every
+ * machine. Pure.
  */
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
@@ -11,10 +12,10 @@
 #include <string.h>
 
 #define TEXT_WIDTH 72
-#define PAGE_BODY 52  /* lines of a page's body; header and footer add three each, making 58 */
-#define HEAD_LINES 12 /* lines that the document's header takes of the first page's body */
+#define PAGE_BODY_LINES 52 /* lines of a page's body; header and footer add three each, making 58 */
+#define HEAD_LINES 12      /* lines of the first page's body used by the document header */
 #define FOOTER_BYTES (2 + TEXT_WIDTH + 1)
-#define LINE_ROOM 360 /* bytes for a page break, a line, and the end of that new page */
+#define LINE_RESERVE_BYTES 360 /* bytes for a page break, a line, and the end of that new page */
 
 static const char *const title_adjectives[] = {
     "Simple",    "Extensible", "Distributed",   "Secure",   "Lightweight", "Reliable",
@@ -67,20 +68,20 @@ static const char *const words[] = {
  */
 #define PICK(p, list) (list)[prng_below((p), sizeof(list) / sizeof((list)[0]))]
 
-struct draft {
-    struct prng p;
+struct generator {
+    struct prng prng;
     struct buf *out;
     uint32_t number;
     char title[64], author[32], month[24];
-    size_t lines; /* lines written so far, without page headers and footers */
-    size_t end;   /* the length that out must not exceed */
+    size_t lines;   /* lines written so far, without page headers and footers */
+    size_t max_len; /* the length that out must not exceed */
 };
 
 /*
- * Sizes of real RFCs are about log-normal: median 45 KB, a tenth below 16, a tenth above 125.
- * Between these points sizes are spread evenly.
+ * Sizes of real RFCs are roughly log-normal: median 45 KB, 10% below 16 KB, 10% above 125 KB. Sizes
+ * are uniformly distributed between the points of the table.
  */
-static uint64_t draw_size(struct prng *p)
+static uint64_t random_size(struct prng *p)
 {
     static const struct {
         uint64_t permille, bytes;
@@ -98,56 +99,57 @@ static uint64_t draw_size(struct prng *p)
     return low + prng_below(p, high - low);
 }
 
-static void name_document(struct draft *d)
+static void choose_metadata(struct generator *d)
 {
-    const char *adjective = PICK(&d->p, title_adjectives);
-    const char *noun = PICK(&d->p, title_nouns);
-    const char *kind = PICK(&d->p, title_kinds);
-    char initial = (char)('A' + prng_below(&d->p, 26));
-    const char *surname = PICK(&d->p, surnames);
-    const char *month = PICK(&d->p, months);
-    unsigned year = (unsigned)(1981 + prng_below(&d->p, 45));
+    const char *adjective = PICK(&d->prng, title_adjectives);
+    const char *noun = PICK(&d->prng, title_nouns);
+    const char *kind = PICK(&d->prng, title_kinds);
+    char initial = (char)('A' + prng_below(&d->prng, 26));
+    const char *surname = PICK(&d->prng, surnames);
+    const char *month = PICK(&d->prng, months);
+    unsigned year = (unsigned)(1981 + prng_below(&d->prng, 45));
 
     snprintf(d->title, sizeof(d->title), "The %s %s %s", adjective, noun, kind);
     snprintf(d->author, sizeof(d->author), "%c. %s", initial, surname);
     snprintf(d->month, sizeof(d->month), "%s %u", month, year);
 }
 
-/* Writes a line with text at its left, in its middle and at its right. */
-static void put_spread(struct draft *d, const char *left, const char *middle, const char *right)
+/* Writes a line with left-aligned, centred and right-aligned text. */
+static void put_three_columns(struct generator *d, const char *left, const char *middle,
+                              const char *right)
 {
     int room = TEXT_WIDTH - (int)(strlen(left) + strlen(middle) + strlen(right));
 
     buf_printf(d->out, "%s%*s%s%*s%s\n", left, room / 2, "", middle, room - room / 2, "", right);
 }
 
-static void end_page(struct draft *d)
+static void end_page(struct generator *d)
 {
     char page[32];
 
-    for (; d->lines % PAGE_BODY != 0; d->lines++)
+    for (; d->lines % PAGE_BODY_LINES != 0; d->lines++)
         buf_append_char(d->out, '\n');
-    snprintf(page, sizeof(page), "[Page %zu]", d->lines / PAGE_BODY);
+    snprintf(page, sizeof(page), "[Page %zu]", d->lines / PAGE_BODY_LINES);
     buf_append_str(d->out, "\n\n");
-    put_spread(d, d->author, "Informational", page);
+    put_three_columns(d, d->author, "Informational", page);
 }
 
-static bool is_full(const struct draft *d)
+static bool is_full(const struct generator *d)
 {
-    return d->out->len + LINE_ROOM > d->end || buf_status(d->out) != DI_OK;
+    return d->out->len + LINE_RESERVE_BYTES > d->max_len || buf_status(d->out) != DI_OK;
 }
 
-static void put_line(struct draft *d, const char *text)
+static void put_line(struct generator *d, const char *text)
 {
     if (is_full(d))
         return;
-    if (d->lines > 0 && d->lines % PAGE_BODY == 0) {
+    if (d->lines > 0 && d->lines % PAGE_BODY_LINES == 0) {
         char rfc[24];
 
         end_page(d);
         buf_append_str(d->out, "\f\n");
         snprintf(rfc, sizeof(rfc), "RFC %u", d->number);
-        put_spread(d, rfc, d->title + strlen("The "), d->month);
+        put_three_columns(d, rfc, d->title + strlen("The "), d->month);
         buf_append_str(d->out, "\n\n");
     }
     buf_append_str(d->out, text);
@@ -155,8 +157,8 @@ static void put_line(struct draft *d, const char *text)
     d->lines++;
 }
 
-/* Writes the document's header. The first page has blank lines in place of a page header. */
-static void put_head(struct draft *d)
+/* Writes the document's header. The first page has empty lines instead of a page header. */
+static void put_header(struct generator *d)
 {
     buf_printf(d->out,
                "\n\n\n"
@@ -174,19 +176,19 @@ static void put_head(struct draft *d)
 }
 
 /* Writes a paragraph of random words, wrapped at TEXT_WIDTH. */
-static void put_paragraph(struct draft *d)
+static void put_paragraph(struct generator *d)
 {
     char line[TEXT_WIDTH + 1] = "  ";
     size_t used = 2, left = 0;
 
-    for (uint64_t count = 20 + prng_below(&d->p, 100); count > 0; count--) {
-        uint64_t a = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
-        uint64_t b = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
+    for (uint64_t count = 20 + prng_below(&d->prng, 100); count > 0; count--) {
+        uint64_t a = prng_below(&d->prng, sizeof(words) / sizeof(words[0]));
+        uint64_t b = prng_below(&d->prng, sizeof(words) / sizeof(words[0]));
         const char *word = words[DI_MIN(a, b)];
         bool begins = left == 0;
 
         if (begins)
-            left = 5 + (size_t)prng_below(&d->p, 15);
+            left = 5 + (size_t)prng_below(&d->prng, 15);
         left--;
         if (count == 1)
             left = 0;
@@ -205,31 +207,31 @@ static void put_paragraph(struct draft *d)
 }
 
 /* Writes the document without the end of its last page. If size is 0, draws a random size. */
-static void put_text(struct draft *d, uint64_t seed, uint64_t size)
+static void put_text(struct generator *d, uint64_t seed, uint64_t size)
 {
     const size_t before = d->out->len;
 
-    prng_seed(&d->p, seed ^ (uint64_t)d->number * UINT64_C(0x9e3779b97f4a7c15));
-    name_document(d);
+    prng_seed(&d->prng, seed ^ (uint64_t)d->number * UINT64_C(0x9e3779b97f4a7c15));
+    choose_metadata(d);
     if (size == 0)
-        size = draw_size(&d->p);
-    put_head(d);
+        size = random_size(&d->prng);
+    put_header(d);
     for (unsigned section = 1; d->out->len - before < size && !is_full(d); section++) {
         char heading[TEXT_WIDTH + 1];
-        const char *adjective = PICK(&d->p, title_adjectives);
-        const char *noun = PICK(&d->p, title_nouns);
+        const char *adjective = PICK(&d->prng, title_adjectives);
+        const char *noun = PICK(&d->prng, title_nouns);
 
         snprintf(heading, sizeof(heading), "%u.  %s %s", section, adjective, noun);
         put_line(d, heading);
         put_line(d, "");
-        for (uint64_t n = 2 + prng_below(&d->p, 8); n > 0 && d->out->len - before < size; n--)
+        for (uint64_t n = 2 + prng_below(&d->prng, 8); n > 0 && d->out->len - before < size; n--)
             put_paragraph(d);
     }
 }
 
 void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 {
-    struct draft d = {.out = out, .number = number, .end = SIZE_MAX};
+    struct generator d = {.out = out, .number = number, .max_len = SIZE_MAX};
 
     put_text(&d, seed, 0);
     end_page(&d);
@@ -237,12 +239,12 @@ void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 
 void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
 {
-    struct draft d = {.out = out, .number = number, .end = out->len + bytes};
+    struct generator d = {.out = out, .number = number, .max_len = out->len + bytes};
 
     put_text(&d, seed, bytes);
 
-    const size_t empty_lines = (PAGE_BODY - d.lines % PAGE_BODY) % PAGE_BODY;
+    const size_t empty_lines = (PAGE_BODY_LINES - d.lines % PAGE_BODY_LINES) % PAGE_BODY_LINES;
 
-    buf_printf(out, "%*s", (int)(d.end - out->len - empty_lines - FOOTER_BYTES), "");
+    buf_printf(out, "%*s", (int)(d.max_len - out->len - empty_lines - FOOTER_BYTES), "");
     end_page(&d);
 }

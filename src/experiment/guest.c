@@ -1,7 +1,7 @@
 /*
  * Runs a guest: a computer that has joined an experiment. It passes the leader's orders to its
- * station, which runs the peers, and the station's reports to the leader. It leaves when the leader or
- * its peers go beyond what was announced at the start. Main thread.
+ * local peers, and forwards their reports to the leader. It leaves if the leader or its peers
+ * exceed what was announced at the start. Runs on the main thread.
  */
 #include "p2pdi/experiment/experiment.h"
 
@@ -18,55 +18,58 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BLOCK_BYTES 4096 /* on disk a file takes at most this much more than its length */
+#define BLOCK_BYTES 4096                /* maximum disk overhead of a file */
 #define STATE_BYTES (UINT64_C(1) << 20) /* disk space for a peer's state directory and log */
-#define SHOW_US (100 * CLOCK_US_PER_MS)
+#define PROGRESS_INTERVAL_US (100 * CLOCK_US_PER_MS)
 
-struct visit {
+struct guest_session {
     const struct experiment_join_config *cfg;
     char *why;
     struct leader_conn leader_conn;
     char dir[512];
     struct documents docs;
-    size_t documents; /* how many documents the leader has announced */
-    uint64_t bytes;   /* total size of the announced documents */
-    struct local_peers station;
-    size_t started;  /* how many peers this guest has started in this run */
-    bool is_cut_off; /* this guest could not reach a peer, and waits for the end of the run */
-    bool is_waiting; /* this guest waits for the start of the experiment, or of a repeat */
-    bool is_over;
-    bool takes_new_list; /* between two runs: the next EXPERIMENT_MSG_DOCUMENT begins a new list */
+    size_t announced_count;   /* documents announced by the leader */
+    uint64_t announced_bytes; /* total size of the announced documents */
+    struct local_peers local_peers;
+    size_t peers_started; /* in the current run */
+    bool is_cut_off;      /* a peer was unreachable; waiting for the run to end */
+    bool is_waiting;      /* waiting for the experiment, or a repeat, to start */
+    bool is_finished;
+    bool expects_new_list; /* between runs: the next EXPERIMENT_MSG_DOCUMENT starts a new list */
     struct experiment_progress progress;
-    int64_t start_us, shown_us;
+    int64_t start_us, last_progress_us;
 };
 
 /*
- * Returns the most peers that a guest may have to run: half of all, rounded down, if it is the only
- * guest.
+ * Returns the maximum number of peers that a guest may have to run: half of the total, rounded
+ * down, which applies if it is the only guest.
  */
-static size_t peers_most(const struct visit *v)
+static size_t max_local_peers(const struct guest_session *v)
 {
-    return v->station.peers / 2;
+    return v->local_peers.peers / 2;
 }
 
-static void show(struct visit *v)
+static void report_progress_now(struct guest_session *v)
 {
-    v->shown_us = clock_mono_us();
-    v->progress.elapsed_us = v->shown_us - v->start_us;
+    v->last_progress_us = clock_mono_us();
+    v->progress.elapsed_us = v->last_progress_us - v->start_us;
     if (v->cfg->on_progress != NULL)
         v->cfg->on_progress(v->cfg->arg, &v->progress);
 }
 
-static void enter_phase(struct visit *v, enum experiment_phase phase)
+static void enter_phase(struct guest_session *v, enum experiment_phase phase)
 {
     v->progress.phase = phase;
-    show(v);
+    report_progress_now(v);
 }
 
 /* ---- reports --------------------------------------------------------------------------------- */
 
-/* Counts what a peer has got. Fails as soon as it begins to get more than was announced. */
-static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
+/*
+ * Counts a peer's downloads. Fails as soon as a download starts that does not match the announced
+ * list.
+ */
+static enum di_err check_event(struct guest_session *v, size_t peer, const char *line)
 {
     struct experiment_event ev;
 
@@ -88,14 +91,14 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
     return DI_OK;
 }
 
-static enum di_err pass_on(void *arg, size_t computer, const struct experiment_message *m)
+static enum di_err forward_report(void *arg, size_t computer, const struct experiment_message *m)
 {
-    struct visit *v = arg;
+    struct guest_session *v = arg;
     enum di_err err = DI_OK;
 
     (void)computer;
     if (m->kind == EXPERIMENT_MSG_EVENT)
-        err = look_at_event(v, (size_t)m->n[REPORT_PEER], m->text);
+        err = check_event(v, (size_t)m->n[REPORT_PEER], m->text);
     if (m->kind == EXPERIMENT_MSG_UNREACHED)
         v->is_cut_off = true;
     return err == DI_OK ? leader_conn_send(&v->leader_conn, *m) : err;
@@ -103,17 +106,17 @@ static enum di_err pass_on(void *arg, size_t computer, const struct experiment_m
 
 /* ---- orders ---------------------------------------------------------------------------------- */
 
-static enum di_err list_document(struct visit *v, const struct experiment_message *m)
+static enum di_err add_document(struct guest_session *v, const struct experiment_message *m)
 {
     struct experiment_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
 
-    if (v->takes_new_list) {
-        v->takes_new_list = false;
+    if (v->expects_new_list) {
+        v->expects_new_list = false;
         documents_remove(&v->docs);
         v->docs.count = 0;
         v->docs.bytes = 0;
     }
-    if (v->docs.count == v->documents || doc.bytes > v->bytes - v->docs.bytes ||
+    if (v->docs.count == v->announced_count || doc.bytes > v->announced_bytes - v->docs.bytes ||
         !sha256_parse(slice_of(m->text), &doc.sha256))
         return DI_PROTOCOL;
     v->docs.list[v->docs.count++] = doc;
@@ -121,13 +124,13 @@ static enum di_err list_document(struct visit *v, const struct experiment_messag
     return DI_OK;
 }
 
-/* Gets the documents that a peer holds from the start, as far as they are not here yet. */
-static enum di_err prepare_peer(struct visit *v, uint64_t peer)
+/* Fetches those of a peer's initial documents that are not yet stored locally. */
+static enum di_err prepare_peer(struct guest_session *v, uint64_t peer)
 {
-    const struct local_peers *s = &v->station;
+    const struct local_peers *s = &v->local_peers;
     enum di_err err = DI_OK;
 
-    if (peer >= s->peers || ++v->started > peers_most(v))
+    if (peer >= s->peers || ++v->peers_started > max_local_peers(v))
         return DI_PROTOCOL;
 
     struct task_plan_share share =
@@ -151,7 +154,7 @@ static enum di_err prepare_peer(struct visit *v, uint64_t peer)
     return err;
 }
 
-static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
+static enum di_err run_link_probe(struct guest_session *v, uint64_t push, uint64_t pull)
 {
     if (push > EXPERIMENT_MSG_PROBE_MAX || pull > EXPERIMENT_MSG_PROBE_MAX)
         return DI_PROTOCOL;
@@ -173,14 +176,14 @@ static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
 }
 
 /*
- * Checks an order for this computer's peers, and does the guest's own part before local_peers_obey runs
- * it.
+ * Validates an order for the local peers, and does the guest's own part of it before
+ * local_peers_execute executes it.
  */
-static enum di_err prepare(struct visit *v, const struct experiment_message *m)
+static enum di_err prepare_order(struct guest_session *v, const struct experiment_message *m)
 {
-    if (v->docs.count < v->documents)
+    if (v->docs.count < v->announced_count)
         return DI_PROTOCOL;
-    v->takes_new_list = m->kind == EXPERIMENT_MSG_RESET;
+    v->expects_new_list = m->kind == EXPERIMENT_MSG_RESET;
     switch (m->kind) {
     case EXPERIMENT_MSG_TASK:
         if (m->n[0] >= EXPERIMENT_TASKS)
@@ -188,7 +191,7 @@ static enum di_err prepare(struct visit *v, const struct experiment_message *m)
         v->progress = (struct experiment_progress){.task = (enum experiment_task)m->n[0],
                                                    .run = (size_t)m->n[2],
                                                    .runs = (size_t)m->n[3],
-                                                   .peers = v->station.peers,
+                                                   .peers = v->local_peers.peers,
                                                    .files = v->progress.files};
         enter_phase(v, EXPERIMENT_PREPARING);
         return DI_OK;
@@ -202,7 +205,7 @@ static enum di_err prepare(struct visit *v, const struct experiment_message *m)
         enter_phase(v, EXPERIMENT_CHECKING);
         return DI_OK;
     case EXPERIMENT_MSG_RESET:
-        v->started = 0;
+        v->peers_started = 0;
         v->is_cut_off = false;
         v->progress.phase = EXPERIMENT_PREPARING;
         return leader_conn_send(&v->leader_conn,
@@ -212,7 +215,7 @@ static enum di_err prepare(struct visit *v, const struct experiment_message *m)
     }
 }
 
-static enum di_err obey(struct visit *v, const struct experiment_message *m)
+static enum di_err handle_order(struct guest_session *v, const struct experiment_message *m)
 {
     char clean[512];
     enum di_err err;
@@ -221,16 +224,16 @@ static enum di_err obey(struct visit *v, const struct experiment_message *m)
         v->is_waiting = false;
     switch (m->kind) {
     case EXPERIMENT_MSG_DOCUMENT:
-        return list_document(v, m);
+        return add_document(v, m);
     case EXPERIMENT_MSG_PROBE:
-        return probe(v, m->n[0], m->n[1]);
+        return run_link_probe(v, m->n[0], m->n[1]);
     case EXPERIMENT_MSG_RESULT:
         v->is_waiting = true;
         text_clean(clean, sizeof(clean), slice_of(m->text));
         v->cfg->on_result(v->cfg->arg, clean);
         return DI_OK;
     case EXPERIMENT_MSG_BYE:
-        v->is_over = true;
+        v->is_finished = true;
         return text_clean(v->why, DI_LONG_WHY_SIZE, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
     case EXPERIMENT_MSG_OVER:
         return leader_conn_send(&v->leader_conn,
@@ -238,20 +241,20 @@ static enum di_err obey(struct visit *v, const struct experiment_message *m)
     default:
         if (v->is_cut_off && m->kind != EXPERIMENT_MSG_RESET)
             return DI_OK;
-        err = prepare(v, m);
-        return err == DI_OK ? local_peers_obey(&v->station, m, v->why) : err;
+        err = prepare_order(v, m);
+        return err == DI_OK ? local_peers_execute(&v->local_peers, m, v->why) : err;
     }
 }
 
 /* ---- joining and leaving --------------------------------------------------------------------- */
 
 /*
- * Sets up the guest by the leader's `welcome` message, and tells the user how much disk space it
- * needs.
+ * Sets up the guest from the leader's `welcome` message, and reports the required disk space to the
+ * user.
  */
-static enum di_err settle_in(struct visit *v, const struct experiment_message *welcome)
+static enum di_err apply_welcome(struct guest_session *v, const struct experiment_message *welcome)
 {
-    struct local_peers *s = &v->station;
+    struct local_peers *s = &v->local_peers;
     uint64_t peers = welcome->n[1], files = welcome->n[2];
 
     if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 ||
@@ -261,80 +264,81 @@ static enum di_err settle_in(struct visit *v, const struct experiment_message *w
     s->dir = v->dir;
     s->docs = &v->docs;
     s->peers = (size_t)peers;
-    s->leader = v->leader_conn.leader;
-    s->is_spread = true;
-    s->report = pass_on;
+    s->leader_addr = v->leader_conn.leader;
+    s->is_multi_host = true;
+    s->report = forward_report;
     s->arg = v;
-    if (!net_source_address(&s->leader, &s->own))
+    if (!net_source_address(&s->leader_addr, &s->own_addr))
         return DI_UNREACHABLE;
-    s->own.port = 0;
+    s->own_addr.port = 0;
     v->progress.files = (size_t)files;
-    v->bytes = welcome->n[3];
+    v->announced_bytes = welcome->n[3];
 
     enum di_err err = documents_init(&v->docs, s->peers, (size_t)files, v->dir);
 
-    v->documents = v->docs.count;
+    v->announced_count = v->docs.count;
     v->docs.count = 0;
-    v->docs.list = calloc(v->documents, sizeof(*v->docs.list));
+    v->docs.list = calloc(v->announced_count, sizeof(*v->docs.list));
     if (err != DI_OK)
         return err;
     if (v->docs.list == NULL)
         return DI_NOMEM;
 
     /* Each peer's library may end up with all documents, and so may the directory of originals. */
-    uint64_t library = v->bytes + v->documents * BLOCK_BYTES;
+    uint64_t library = v->announced_bytes + v->announced_count * BLOCK_BYTES;
 
     v->is_waiting = true;
-    v->cfg->on_joined(v->cfg->arg, v->dir, library + peers_most(v) * (library + STATE_BYTES));
+    v->cfg->on_joined(v->cfg->arg, v->dir, library + max_local_peers(v) * (library + STATE_BYTES));
     return DI_OK;
 }
 
-static enum di_err take_part(struct visit *v)
+static enum di_err run_order_loop(struct guest_session *v)
 {
     enum di_err err = DI_OK;
 
-    while (err == DI_OK && !v->is_over) {
+    while (err == DI_OK && !v->is_finished) {
         struct pollfd others[2] = {{.fd = v->leader_conn.pipe[0], .events = POLLIN}, {.fd = -1}};
-        const char *line = experiment_take_line(&v->leader_conn.orders);
+        const char *line = experiment_next_line(&v->leader_conn.orders);
         struct experiment_message order;
 
         if (line != NULL) {
             err = experiment_message_parse(line, &order);
             if (err == DI_OK)
-                err = obey(v, &order);
+                err = handle_order(v, &order);
             continue;
         }
-        err = local_peers_listen(&v->station, others);
+        err = local_peers_poll(&v->local_peers, others);
         if (err == DI_OK && others[0].revents != 0)
             err = leader_conn_read_orders(&v->leader_conn);
-        if (v->progress.phase == EXPERIMENT_RUNNING && clock_mono_us() - v->shown_us >= SHOW_US)
-            show(v);
+        if (v->progress.phase == EXPERIMENT_RUNNING &&
+            clock_mono_us() - v->last_progress_us >= PROGRESS_INTERVAL_US)
+            report_progress_now(v);
     }
     return err;
 }
 
 /*
- * Reads the result and the `bye` that may still be in flight after the leader has closed a connection.
- * A leader that is done does not wait for a slow guest.
+ * Reads the result and the `bye` that may still be in flight after the leader has closed a
+ * connection. A leader that has finished does not wait for a slow guest.
  */
-static enum di_err hear_last_words(struct visit *v)
+static enum di_err read_final_orders(struct guest_session *v)
 {
     const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
     enum di_err err = DI_CLOSED;
     struct experiment_message m;
 
     do {
-        for (const char *line; (line = experiment_take_line(&v->leader_conn.orders)) != NULL;) {
+        for (const char *line; (line = experiment_next_line(&v->leader_conn.orders)) != NULL;) {
             if (experiment_message_parse(line, &m) == DI_OK &&
                 (m.kind == EXPERIMENT_MSG_RESULT || m.kind == EXPERIMENT_MSG_BYE))
-                err = obey(v, &m);
+                err = handle_order(v, &m);
         }
     } while (leader_conn_await_orders(&v->leader_conn, until_us) &&
              leader_conn_read_orders(&v->leader_conn) == DI_OK);
-    return v->is_over ? err : DI_CLOSED;
+    return v->is_finished ? err : DI_CLOSED;
 }
 
-static const char *why_of(enum di_err err)
+static const char *error_text(enum di_err err)
 {
     switch (err) {
     case DI_CANCELLED:
@@ -353,7 +357,7 @@ static const char *why_of(enum di_err err)
 enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_dropped,
                             bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE])
 {
-    struct visit *v = calloc(1, sizeof(*v));
+    struct guest_session *v = calloc(1, sizeof(*v));
     struct experiment_message welcome;
 
     why[0] = '\0';
@@ -362,7 +366,7 @@ enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_
         return DI_NOMEM;
     v->cfg = cfg;
     v->why = why;
-    local_peers_init(&v->station);
+    local_peers_init(&v->local_peers);
 
     enum di_err err = workspace_make(v->dir, why);
 
@@ -371,16 +375,16 @@ enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_
         goto out;
     err = leader_conn_open(&v->leader_conn, cfg->invitation, cfg->cancel, &welcome, why);
     if (err == DI_OK)
-        err = settle_in(v, &welcome);
+        err = apply_welcome(v, &welcome);
     if (err == DI_OK)
-        err = take_part(v);
+        err = run_order_loop(v);
     if (err == DI_CLOSED)
-        err = hear_last_words(v);
+        err = read_final_orders(v);
     if (err != DI_OK && why[0] == '\0')
-        snprintf(why, DI_LONG_WHY_SIZE, "%s", why_of(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "%s", error_text(err));
     *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
-    leader_conn_close(&v->leader_conn, v->is_over || err == DI_TIMEOUT ? NULL : why);
-    local_peers_reset(&v->station);
+    leader_conn_close(&v->leader_conn, v->is_finished || err == DI_TIMEOUT ? NULL : why);
+    local_peers_reset(&v->local_peers);
     documents_close(&v->docs);
     workspace_remove(v->dir);
 out:

@@ -1,4 +1,6 @@
-/* Keeps a guest's connections to the leader. The main thread, and the thread "orders". */
+/*
+ * Manages a guest's connections to the leader. Runs on the main thread and the leader-poll thread.
+ */
 #include "leader_conn.h"
 
 #include "workspace.h"
@@ -17,12 +19,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PIECE ((size_t)16 << 10)
+#define CHUNK_BYTES ((size_t)16 << 10)
 #define ADDRESSES_MAX 8
 #define RETRY_PAUSE_MS 250
-#define JOIN_TRIES 10 /* attempts to join, a second apart, while the leader answers `wait` */
+#define JOIN_TRIES 10 /* attempts, one second apart, while the leader responds with `wait` */
 
-static int64_t silence_ends_us(void)
+static int64_t io_deadline_us(void)
 {
     return clock_mono_us() + timeout_scaled(WAIT_LAB_SILENCE);
 }
@@ -37,7 +39,7 @@ static enum di_err send_message(struct net_stream *s, const struct experiment_me
     enum di_err err = buf_status(&line);
 
     if (err == DI_OK)
-        err = net_stream_send(s, buf_bytes(&line), line.len, silence_ends_us());
+        err = net_stream_send(s, buf_bytes(&line), line.len, io_deadline_us());
     buf_fini(&line);
     return err;
 }
@@ -47,7 +49,7 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
 {
     enum di_err err = DI_OK;
 
-    while (err == DI_OK && (*line = experiment_take_line(in)) == NULL) {
+    while (err == DI_OK && (*line = experiment_next_line(in)) == NULL) {
         const size_t left = EXPERIMENT_MSG_LINE_MAX - in->len;
 
         if (left == 0)
@@ -58,13 +60,13 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
 
         if (room == NULL)
             return buf_status(in);
-        err = net_stream_recv(s, room, left, &got, silence_ends_us());
+        err = net_stream_recv(s, room, left, &got, io_deadline_us());
         buf_commit(in, got);
     }
     return err;
 }
 
-/* ---- the thread "orders" --------------------------------------------------------------------- */
+/* ---- the leader-poll thread ------------------------------------------------------------------ */
 
 static void poll_for_orders(void *arg)
 {
@@ -78,16 +80,16 @@ static void poll_for_orders(void *arg)
     buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
     while (err == DI_OK && order.kind != EXPERIMENT_MSG_BYE) {
         if (order.kind == EXPERIMENT_MSG_OVER)
-            err = send_message(t->polls, &next);
+            err = send_message(t->poll_stream, &next);
         if (err == DI_OK)
-            err = receive_line(t->polls, &in, &line);
+            err = receive_line(t->poll_stream, &in, &line);
         if (err == DI_OK)
             err = experiment_message_parse(line, &order);
         if (err == DI_OK && dprintf(t->pipe[1], "%s\n", line) < 0)
             err = DI_CANCELLED;
     }
     buf_fini(&in);
-    t->end = err == DI_OK ? DI_CLOSED : err;
+    t->poll_error = err == DI_OK ? DI_CLOSED : err;
     close(t->pipe[1]);
 }
 
@@ -102,13 +104,13 @@ bool experiment_split_invitation(const char *invitation, struct slice *host, uin
 }
 
 /*
- * Connects to the leader, and retries during a network outage. Each attempt is short, since TCP's own
- * retransmission pauses double. A refusal of the first connection is final: the user has typed a wrong
- * port.
+ * Connects to the leader, retrying during a network outage. Each attempt is short, because TCP's
+ * own retransmissions back off exponentially. If the first connection is refused, the error is
+ * final: the user has mistyped the port.
  */
 static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **out)
 {
-    const int64_t until_us = silence_ends_us();
+    const int64_t until_us = io_deadline_us();
     struct pollfd cancel = {.fd = t->cancel == NULL ? -1 : net_waker_fd(t->cancel),
                             .events = POLLIN};
 
@@ -116,17 +118,17 @@ static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **
         const int64_t attempt_us = clock_mono_us() + timeout_scaled(WAIT_LAB_REACH);
         const enum di_err err =
             net_stream_open(&t->leader, DI_MIN(attempt_us, until_us), t->cancel, out);
-        const bool may_pass =
-            err == DI_TIMEOUT || err == DI_UNREACHABLE || (err == DI_REFUSED && t->polls != NULL);
+        const bool is_transient = err == DI_TIMEOUT || err == DI_UNREACHABLE ||
+                                  (err == DI_REFUSED && t->poll_stream != NULL);
 
-        if (!may_pass || clock_mono_us() >= until_us)
+        if (!is_transient || clock_mono_us() >= until_us)
             return err;
         if (err != DI_TIMEOUT && poll(&cancel, 1, RETRY_PAUSE_MS) > 0)
             return DI_CANCELLED;
     }
 }
 
-static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_t port)
+static enum di_err resolve_and_connect(struct leader_conn *t, struct slice host, uint16_t port)
 {
     struct addr list[ADDRESSES_MAX];
     size_t count = 0;
@@ -139,13 +141,13 @@ static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_
     if (err != DI_OK)
         return err;
     if (count > 1)
-        (void)net_prefer_reachable(list, count, silence_ends_us());
+        (void)net_prefer_reachable(list, count, io_deadline_us());
     t->leader = list[0];
-    return connect_to_leader(t, &t->polls);
+    return connect_to_leader(t, &t->poll_stream);
 }
 
-static enum di_err ask_to_join(struct leader_conn *t, struct slice code,
-                               struct experiment_message *answer, char why[DI_LONG_WHY_SIZE])
+static enum di_err request_join(struct leader_conn *t, struct slice code,
+                                struct experiment_message *response, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_computer self;
     char clean[32], text[512], *line = NULL;
@@ -156,25 +158,26 @@ static enum di_err ask_to_join(struct leader_conn *t, struct slice code,
     text_clean(clean, sizeof(clean), code);
     snprintf(text, sizeof(text), "%s\t%s\t%s", clean, self.name, self.machine);
     buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
-    answer->kind = EXPERIMENT_MSG_WAIT;
-    for (int i = 0; i < JOIN_TRIES && err == DI_OK && answer->kind == EXPERIMENT_MSG_WAIT; i++) {
+    response->kind = EXPERIMENT_MSG_WAIT;
+    for (int i = 0; i < JOIN_TRIES && err == DI_OK && response->kind == EXPERIMENT_MSG_WAIT; i++) {
         if (i > 0)
             sleep(1);
-        err = send_message(t->polls, &(struct experiment_message){
-                                         EXPERIMENT_MSG_JOIN, {EXPERIMENT_MSG_VERSION}, text});
+        err = send_message(
+            t->poll_stream,
+            &(struct experiment_message){EXPERIMENT_MSG_JOIN, {EXPERIMENT_MSG_VERSION}, text});
         if (err == DI_OK)
-            err = receive_line(t->polls, &in, &line);
+            err = receive_line(t->poll_stream, &in, &line);
         if (err == DI_OK)
-            err = experiment_message_parse(line, answer);
+            err = experiment_message_parse(line, response);
     }
-    if (err == DI_OK && answer->kind != EXPERIMENT_MSG_WELCOME) {
+    if (err == DI_OK && response->kind != EXPERIMENT_MSG_WELCOME) {
         text_clean(why, DI_LONG_WHY_SIZE,
-                   answer->kind == EXPERIMENT_MSG_WAIT
+                   response->kind == EXPERIMENT_MSG_WAIT
                        ? SLICE("too many attempts with an incorrect code")
-                       : slice_of(answer->text));
+                       : slice_of(response->text));
         err = DI_ACCESS;
     }
-    answer->text = NULL;
+    response->text = NULL;
     buf_fini(&in);
     return err;
 }
@@ -191,16 +194,16 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (!experiment_split_invitation(invitation, &host, &port, &code))
         return DI_INVALID;
 
-    enum di_err err = find_leader(t, host, port);
+    enum di_err err = resolve_and_connect(t, host, port);
 
     if (err == DI_OK)
-        err = ask_to_join(t, code, welcome, why);
+        err = request_join(t, code, welcome, why);
     if (err == DI_OK)
-        err = connect_to_leader(t, &t->requests);
+        err = connect_to_leader(t, &t->request_stream);
     if (err == DI_OK)
-        err = connect_to_leader(t, &t->stay);
+        err = connect_to_leader(t, &t->presence_stream);
     if (err == DI_OK)
-        err = send_message(t->stay,
+        err = send_message(t->presence_stream,
                            &(struct experiment_message){EXPERIMENT_MSG_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, DI_LONG_WHY_SIZE, "no response from the leader: %s", di_err_text(err));
@@ -217,17 +220,17 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
 
 void leader_conn_close(struct leader_conn *t, const char *why)
 {
-    if (why != NULL && t->requests != NULL) {
-        net_stream_set_waker(t->requests, NULL);
+    if (why != NULL && t->request_stream != NULL) {
+        net_stream_set_waker(t->request_stream, NULL);
         /* If the message is lost, the leader still notices that the connections close. */
         (void)!leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);
     close_if_open(t->pipe[0]);
     thread_join(&t->thread);
-    net_stream_close(t->stay);
-    net_stream_close(t->requests);
-    net_stream_close(t->polls);
+    net_stream_close(t->presence_stream);
+    net_stream_close(t->request_stream);
+    net_stream_close(t->poll_stream);
     buf_fini(&t->orders);
 }
 
@@ -235,7 +238,7 @@ bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us)
 {
     struct pollfd orders = {.fd = t->pipe[0], .events = POLLIN};
 
-    if (t->end != DI_OK)
+    if (t->poll_error != DI_OK)
         return true;
     return orders.fd >= 0 && clock_mono_us() < until_us &&
            poll_until(&orders, 1, until_us) == DI_OK;
@@ -243,34 +246,34 @@ bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us)
 
 enum di_err leader_conn_read_orders(struct leader_conn *t)
 {
-    char *room = buf_reserve(&t->orders, PIECE);
+    char *room = buf_reserve(&t->orders, CHUNK_BYTES);
 
     if (room == NULL)
         return buf_status(&t->orders);
 
-    ssize_t n = read(t->pipe[0], room, PIECE);
+    ssize_t n = read(t->pipe[0], room, CHUNK_BYTES);
 
     if (n < 0)
         return errno == EINTR ? DI_OK : di_err_from_errno(errno);
     buf_commit(&t->orders, (size_t)n);
-    return n == 0 ? t->end : DI_OK;
+    return n == 0 ? t->poll_error : DI_OK;
 }
 
 enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m)
 {
     m.n[REPORT_TOKEN] = t->token;
-    return send_message(t->requests, &m);
+    return send_message(t->request_stream, &m);
 }
 
 enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes)
 {
-    static const char zeros[PIECE];
+    static const char zeros[CHUNK_BYTES];
     enum di_err err = DI_OK;
 
     while (bytes > 0 && err == DI_OK) {
-        size_t n = (size_t)DI_MIN(bytes, PIECE);
+        size_t n = (size_t)DI_MIN(bytes, CHUNK_BYTES);
 
-        err = net_stream_send(t->requests, zeros, n, silence_ends_us());
+        err = net_stream_send(t->request_stream, zeros, n, io_deadline_us());
         bytes -= n;
     }
     return err;
@@ -281,11 +284,11 @@ enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct bu
     enum di_err err = DI_OK;
 
     while (bytes > 0 && err == DI_OK) {
-        char piece[PIECE];
+        char piece[CHUNK_BYTES];
         size_t got = 0;
 
-        err = net_stream_recv(t->requests, piece, (size_t)DI_MIN(bytes, PIECE), &got,
-                              silence_ends_us());
+        err = net_stream_recv(t->request_stream, piece, (size_t)DI_MIN(bytes, CHUNK_BYTES), &got,
+                              io_deadline_us());
         if (out != NULL)
             buf_append(out, piece, got);
         bytes -= got;

@@ -1,4 +1,7 @@
-/* Opens and closes the leader's server, gives its guests orders, and reads their reports. The lab's thread. */
+/*
+ * Opens and closes the leader's server, sends orders to its guests, and reads their reports. Runs
+ * on the experiment thread.
+ */
 #include "leader_server_impl.h"
 
 #include "p2pdi/common/base/random.h"
@@ -17,35 +20,32 @@ static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
     size_t silent = 0;
 
     for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (!is_there(g))
+        if (!is_guest_connected(g))
             continue;
-        if (clock_mono_us() - g->heard_us < us)
+        if (clock_mono_us() - g->last_seen_us < us)
             return false;
         silent++;
     }
     return silent > 1;
 }
 
-static void lose_silent_locked(struct leader_server *r)
+static void drop_silent_guests_locked(struct leader_server *r)
 {
     const int64_t silence_us = timeout_scaled(WAIT_LAB_SILENCE);
     const char *cause = "it may be asleep or offline";
-    char how[120];
+    char reason[120];
 
     if (are_all_silent_locked(r, silence_us / 2))
         cause = "no other guest is responding either, so the leader's own network may be down";
-    snprintf(how, sizeof(how), "has not responded for %d s: %s", (int)(silence_us / CLOCK_US_PER_S),
-             cause);
+    snprintf(reason, sizeof(reason), "has not responded for %d s: %s",
+             (int)(silence_us / CLOCK_US_PER_S), cause);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g) && clock_mono_us() - g->heard_us > silence_us)
-            leader_lose_guest_locked(r, g, how);
+        if (is_guest_connected(g) && clock_mono_us() - g->last_seen_us > silence_us)
+            leader_drop_guest_locked(r, g, reason);
     }
 }
 
-/*
- * Makes the invitation code from letters and digits that nobody mistakes for each other on a
- * blackboard.
- */
+/* Generates the invitation code from letters and digits that cannot be confused on a blackboard. */
 static void make_code(char code[CODE_LENGTH + 1])
 {
     static const char letters[] = "23456789abcdefghjkmnpqrstuvwxyz";
@@ -61,13 +61,13 @@ enum di_err leader_server_open(const struct experiment_config *cfg, const struct
         .listen = cfg->listen, .workers = 2, .message_max = EXPERIMENT_MSG_LINE_MAX, .name = "lab"};
     struct leader_server *r = calloc(1, sizeof(*r));
     struct addr own = cfg->listen;
-    char where[ADDR_TEXT_SIZE];
+    char addr_text[ADDR_TEXT_SIZE];
 
     if (r == NULL)
         return DI_NOMEM;
     r->cfg = cfg;
     r->docs = docs;
-    r->most_bytes = docs->bytes;
+    r->max_total_bytes = docs->bytes;
     make_code(r->code);
     lock_init(&r->lock);
     for (size_t i = 0; i < GUESTS_MAX; i++) {
@@ -90,8 +90,8 @@ enum di_err leader_server_open(const struct experiment_config *cfg, const struct
     if (addr_is_any(&own) && !net_own_address(&own))
         own = addr_ipv4(127, 0, 0, 1, 0);
     own.port = server_addr(r->server)->port;
-    addr_format(&own, where);
-    snprintf(r->invitation, sizeof(r->invitation), "%s/%s", where, r->code);
+    addr_format(&own, addr_text);
+    snprintf(r->invitation, sizeof(r->invitation), "%s/%s", addr_text, r->code);
     *out = r;
     return DI_OK;
 }
@@ -102,21 +102,20 @@ static bool has_orders(struct leader_server *r)
 
     lock_acquire(&r->lock);
     for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
-        if (is_there(g) && g->orders.len > 0)
+        if (is_guest_connected(g) && g->orders.len > 0)
             has = true;
     lock_release(&r->lock);
     return has;
 }
 
-void leader_server_close(struct leader_server *r, const char *trouble)
+void leader_server_close(struct leader_server *r, const char *error)
 {
     int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
 
     if (r == NULL)
         return;
     if (r->server != NULL) {
-        leader_server_order_all(r,
-                                &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = trouble});
+        leader_server_order_all(r, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = error});
         /* A guest that is between two long polls gets the `bye` with its next poll. */
         do {
             leader_server_flush(r);
@@ -141,11 +140,11 @@ const char *leader_server_invitation(const struct leader_server *r)
 
 static size_t number_guests_locked(struct leader_server *r, struct experiment_computer *out)
 {
-    lose_silent_locked(r);
+    drop_silent_guests_locked(r);
     r->computers = 1;
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g)) {
-            *out++ = g->about;
+        if (is_guest_connected(g)) {
+            *out++ = g->info;
             r->computer[r->computers++] = g;
         }
     }
@@ -167,12 +166,12 @@ size_t leader_server_begin(struct leader_server *r, struct experiment_computer *
     size_t guests = number_guests_locked(r, out);
     r->phase = LEADER_RUNNING;
     for (size_t i = 1; i <= guests; i++) {
-        r->computer[i]->takes_part = true;
+        r->computer[i]->is_participating = true;
         buf_clear(&r->computer[i]->reports);
-        leader_list_documents_locked(r, r->computer[i]);
+        leader_queue_documents_locked(r, r->computer[i]);
     }
     for (size_t i = 1; i <= guests && addr_is_loopback(own); i++)
-        *own = r->computer[i]->leader;
+        *own = r->computer[i]->local_addr;
     lock_release(&r->lock);
     own->port = 0;
     return guests;
@@ -207,11 +206,11 @@ void leader_server_stop_rs(struct leader_server *r)
         replace_rs(r, NULL);
 }
 
-static void order_locked(struct guest *g, const struct experiment_message *order)
+static void queue_order_locked(struct guest *g, const struct experiment_message *order)
 {
     experiment_message_format(&g->orders, order);
     if (order->kind == EXPERIMENT_MSG_RESET) {
-        g->resets++;
+        g->pending_resets++;
         buf_clear(&g->reports);
     }
 }
@@ -220,7 +219,7 @@ void leader_server_order(struct leader_server *r, size_t computer,
                          const struct experiment_message *order)
 {
     lock_acquire(&r->lock);
-    order_locked(r->computer[computer], order);
+    queue_order_locked(r->computer[computer], order);
     lock_release(&r->lock);
 }
 
@@ -230,8 +229,8 @@ void leader_server_order_all(struct leader_server *r, const struct experiment_me
         return;
     lock_acquire(&r->lock);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g) && (g->takes_part || order->kind != EXPERIMENT_MSG_RESET))
-            order_locked(g, order);
+        if (is_guest_connected(g) && (g->is_participating || order->kind != EXPERIMENT_MSG_RESET))
+            queue_order_locked(g, order);
     }
     lock_release(&r->lock);
 }
@@ -244,21 +243,21 @@ void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
         struct guest *g = r->computer[i];
 
         if (i == culprit) {
-            order_locked(g, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = why});
-            leader_lose_guest_locked(r, g, "was removed from the experiment");
-        } else if (!is_there(g)) {
+            queue_order_locked(g, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = why});
+            leader_drop_guest_locked(r, g, "was removed from the experiment");
+        } else if (!is_guest_connected(g)) {
             g->token = 0; /* if the guest wakes up, its next request ends the connection */
         }
-        g->takes_part = false;
+        g->is_participating = false;
     }
     lock_release(&r->lock);
     leader_server_flush(r);
 }
 
-bool leader_server_repeats(struct leader_server *r, size_t computer)
+bool leader_server_can_retry(struct leader_server *r, size_t computer)
 {
     lock_acquire(&r->lock);
-    const bool repeats = r->computer[computer]->repeats;
+    const bool repeats = r->computer[computer]->can_retry;
     lock_release(&r->lock);
     return repeats;
 }
@@ -268,43 +267,44 @@ int leader_server_fd(const struct leader_server *r)
     return r->wake.fd;
 }
 
-static enum di_err read_guest(struct leader_server *r, size_t computer, experiment_report_fn *take,
-                              void *arg)
+static enum di_err read_guest_reports(struct leader_server *r, size_t computer,
+                                      experiment_report_fn *on_report, void *arg)
 {
     struct guest *g = r->computer[computer];
-    char gone[sizeof(g->gone)];
+    char gone[sizeof(g->lost_reason)];
     const char *line;
 
     lock_acquire(&r->lock);
     struct buf reports = g->reports;
     buf_init(&g->reports, QUEUE_MAX);
-    memcpy(gone, g->gone, sizeof(gone));
+    memcpy(gone, g->lost_reason, sizeof(gone));
     lock_release(&r->lock);
 
     enum di_err err = buf_status(&reports);
 
-    while (err == DI_OK && (line = experiment_take_line(&reports)) != NULL) {
+    while (err == DI_OK && (line = experiment_next_line(&reports)) != NULL) {
         struct experiment_message m;
 
         err = experiment_message_parse(line, &m);
         if (err == DI_OK)
-            err = take(arg, computer, &m);
+            err = on_report(arg, computer, &m);
     }
     buf_fini(&reports);
     if (err == DI_OK && gone[0] != '\0')
-        err = take(arg, computer, &(struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = gone});
+        err = on_report(arg, computer,
+                        &(struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = gone});
     return err;
 }
 
-enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *take, void *arg)
+enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *on_report, void *arg)
 {
     enum di_err err = DI_OK;
 
     wake_fd_clear(r->wake);
     lock_acquire(&r->lock);
-    lose_silent_locked(r);
+    drop_silent_guests_locked(r);
     lock_release(&r->lock);
     for (size_t i = 1; i < r->computers && err == DI_OK; i++)
-        err = read_guest(r, i, take, arg);
+        err = read_guest_reports(r, i, on_report, arg);
     return err;
 }

@@ -1,7 +1,7 @@
 /*
- * The leader's server for the other computers of an experiment, its guests. It lets them join, brings
- * them orders and documents, and collects their reports. The leader is computer 0. One thread at a
- * time.
+ * The leader's server for the other computers of an experiment, its guests. It admits them, sends
+ * them orders and documents, and collects their reports. The leader is computer 0. Use from one
+ * thread at a time.
  */
 #ifndef P2PDI_EXPERIMENT_LEADER_SERVER_H
 #define P2PDI_EXPERIMENT_LEADER_SERVER_H
@@ -17,25 +17,25 @@ struct leader_server;
 enum di_err leader_server_open(const struct experiment_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
-/* Dismisses all guests with the text `trouble`, which is "" if all went well. r may be NULL. */
-void leader_server_close(struct leader_server *r, const char *trouble);
+/* Dismisses all guests with the message `error`, which is "" on success. r may be NULL. */
+void leader_server_close(struct leader_server *r, const char *error);
 /* Returns the invitation for guests, such as "192.0.2.7:40001/k7m2x9". */
 const char *leader_server_invitation(const struct leader_server *r);
 
 /* Describes the connected guests in `out`, and returns their number. */
 size_t leader_server_guests(struct leader_server *r, struct experiment_computer *out);
 /*
- * Begins the runs. Works like leader_server_guests, and makes these guests the computers 1, 2 and so
- * on. Guests that join later wait for the next call. *own is set to the address by which guests reach
- * the leader, if there are any.
+ * Starts the runs. Works like leader_server_guests, and numbers these guests as computers 1, 2 and
+ * so on. Guests that join later wait for the next call. If there are any guests, sets *own to the
+ * address at which they reach the leader.
  */
 size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
                            struct addr *own);
-/* Can that guest repeat a failed order (EXPERIMENT_MSG_REPEATS)? Programs before 1.6.0 cannot. */
-bool leader_server_repeats(struct leader_server *r, size_t computer);
+/* Can the guest retry a failed order (EXPERIMENT_MSG_REPEATS)? Versions before 1.6.0 cannot. */
+bool leader_server_can_retry(struct leader_server *r, size_t computer);
 /*
- * Ends the runs. Unless `culprit` is 0, dismisses that guest, which caused a failure, and tells it
- * why. Until the next leader_server_begin, the caller may make the documents smaller.
+ * Ends the runs. Unless `culprit` is 0, dismisses that guest, which caused a failure, and sends it
+ * `why`. Until the next leader_server_begin, the caller may make the documents smaller.
  */
 void leader_server_end(struct leader_server *r, size_t culprit, const char *why);
 
@@ -59,10 +59,10 @@ void leader_server_flush(struct leader_server *r);
 /* Returns a descriptor that is readable when leader_server_read has reports. */
 int leader_server_fd(const struct leader_server *r);
 /*
- * Calls `take` for each report that has come, until `take` fails. Each call reports a guest that is
- * gone as EXPERIMENT_MSG_LEAVE, with a text such as "has left: ..." to print after the guest's name.
+ * Calls `on_report` for each pending report, until it fails. Every call reports each lost guest as
+ * EXPERIMENT_MSG_LEAVE, with a text such as "has left: ..." to print after the guest's name.
  */
-enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *take, void *arg)
+enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *on_report, void *arg)
     DI_MUST_CHECK;
 
 #endif

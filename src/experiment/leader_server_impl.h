@@ -1,4 +1,7 @@
-/* What the lab's thread (leader_server.c) and the server's threads (leader_service.c) share. */
+/*
+ * State shared by the experiment thread (leader_server.c) and the server's threads
+ * (leader_service.c).
+ */
 #ifndef P2PDI_EXPERIMENT_LEADER_SERVER_IMPL_H
 #define P2PDI_EXPERIMENT_LEADER_SERVER_IMPL_H
 
@@ -10,69 +13,71 @@
 #include "p2pdi/rs/rs.h"
 
 /*
- * Twice the most guests: a lost guest keeps its record until the runs end, and a new one may join
- * meanwhile.
+ * Twice the maximum number of guests: a lost guest keeps its record until the runs end, and a new
+ * one may join meanwhile.
  */
 #define GUESTS_MAX ((size_t)2 * (EXPERIMENT_COMPUTERS_MAX - 1))
 #define QUEUE_MAX ((size_t)128 << 20)
 #define CODE_LENGTH 6
 /*
- * After a wrong invitation code, the leader checks no code from that address for this long. Addresses
- * are hashed into PENALTY_PLACES slots. So all addresses together can try 128 of 887 million codes in
- * a second.
+ * After a wrong invitation code, the leader checks no further codes from that address for this
+ * long. Addresses are hashed into PENALTY_SLOTS slots, so all addresses together can try at most
+ * 128 of the 887 million codes per second.
  */
 #define PENALTY_US (2 * CLOCK_US_PER_S)
-#define PENALTY_PLACES 256
+#define PENALTY_SLOTS 256
 
 struct guest {
     uint64_t token; /* identifies the guest in its requests; 0: this record is free */
-    struct experiment_computer about;
-    struct addr from, leader; /* the remote and the local address of the guest's connection */
+    struct experiment_computer info;
+    struct addr remote_addr, local_addr; /* endpoints of the guest's connection */
     struct buf orders, reports;
-    bool is_parked; /* the guest's long poll waits for an answer */
-    struct server_token poll;
-    bool is_staying; /* the guest's `stay` request is open; its end shows that the guest is gone */
-    struct server_token stay;
-    int64_t heard_us, parked_us;
-    bool takes_part; /* the guest takes part in the runs that are under way */
-    bool repeats;    /* the guest has sent EXPERIMENT_MSG_REPEATS */
-    /* Total size of the documents in the list that the guest has; 0: no list. */
+    bool is_parked; /* the guest's long poll is pending */
+    struct server_token poll_token;
+    bool has_stay_request; /* the `stay` request is open; if it closes, the guest is gone */
+    struct server_token stay_token;
+    int64_t last_seen_us, parked_us;
+    bool is_participating; /* participates in the current runs */
+    bool can_retry;        /* the guest has sent EXPERIMENT_MSG_REPEATS */
+    /* Total size of the documents in the list last sent to the guest; 0: none sent. */
     uint64_t listed_bytes;
-    unsigned resets; /* how many EXPERIMENT_MSG_RESET orders the guest has not confirmed yet */
-    char gone[300];  /* why the guest is gone; "" while it is connected */
+    unsigned pending_resets; /* EXPERIMENT_MSG_RESET orders not yet confirmed */
+    char lost_reason[300];   /* "" while the guest is connected */
 };
 
 struct leader_server {
     const struct experiment_config *cfg;
     const struct documents *docs;
-    /* The total size of the documents in the first experiment. A repeated one may use smaller documents. */
-    uint64_t most_bytes;
+    /*
+     * The total size of the documents in the first experiment. A repeat may use smaller documents.
+     */
+    uint64_t max_total_bytes;
     struct server *server;
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
     struct wake_fd wake;
-    /* The guests by their computer number, which starts at 1; only for the lab's thread. */
+    /* The guests by computer number, which starts at 1. Experiment thread only. */
     struct guest *computer[EXPERIMENT_COMPUTERS_MAX];
     size_t computers;
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct guest guest[GUESTS_MAX];
     enum { LEADER_GATHERING, LEADER_RUNNING, LEADER_AFTER_RUNS } phase;
     struct rs *rs; /* the registration server of the current run, or NULL */
-    int64_t barred_until_us[PENALTY_PLACES];
+    int64_t blocked_until_us[PENALTY_SLOTS];
 };
 
-static inline bool is_there(const struct guest *g)
+static inline bool is_guest_connected(const struct guest *g)
 {
-    return g->token != 0 && g->gone[0] == '\0';
+    return g->token != 0 && g->lost_reason[0] == '\0';
 }
 
 extern const struct server_callbacks leader_service;
 
-/* Marks the guest as gone. `how` is printed after the guest's name, such as "was dismissed". */
-void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how);
-/* Queues the list of documents for the guest, unless it has that list. */
-void leader_list_documents_locked(const struct leader_server *r, struct guest *g);
+/* Marks the guest as lost. `reason`, such as "was dismissed", is printed after the guest's name. */
+void leader_drop_guest_locked(struct leader_server *r, struct guest *g, const char *reason);
+/* Queues the document list for the guest, unless it already has the current list. */
+void leader_queue_documents_locked(const struct leader_server *r, struct guest *g);
 
 #endif

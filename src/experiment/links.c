@@ -1,6 +1,7 @@
 /*
- * Measures links by transfers between the leader and its guests: each guest alone, then all at
- * once for the leader's own link. The leader's clock times them. The lab's thread.
+ * Measures link rates with transfers between the leader and its guests: first each guest alone,
+ * then all at once for the leader's own link. The transfers are timed by the leader's clock. Runs
+ * on the experiment thread.
  */
 #include "links.h"
 
@@ -9,47 +10,47 @@
 
 #define FIRST_BYTES ((uint64_t)32 << 10)
 /*
- * A measurement takes at least this long; a shorter one shows mostly TCP's slow start and a shaper's
+ * Minimum duration of a measurement; a shorter one mostly reflects TCP slow start and a shaper's
  * burst.
  */
-#define ENOUGH_US (250 * CLOCK_US_PER_MS)
-#define AIM_US (350 * CLOCK_US_PER_MS)
+#define MEASURE_MIN_US (250 * CLOCK_US_PER_MS)
+#define MEASURE_TARGET_US (350 * CLOCK_US_PER_MS)
 #define GROWTH_MAX 8
-#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have met a network outage */
+#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have hit a network outage */
 #define TRANSFER_TRIALS 3
 #define CHANNEL_TRIALS 2
 
 enum direction { TO_LEADER, FROM_LEADER };
 
-struct probe {
-    struct experiment_runner *lab;
+struct link_probe {
+    struct experiment_runner *runner;
     char *why;
     size_t first, count; /* the range of computers that are being measured */
     struct experiment_message order[EXPERIMENT_COMPUTERS_MAX];
-    bool is_due[EXPERIMENT_COMPUTERS_MAX];
+    bool is_pending[EXPERIMENT_COMPUTERS_MAX];
 };
 
 static enum di_err on_report(void *arg, size_t computer, const struct experiment_message *m)
 {
-    struct probe *p = arg;
+    struct link_probe *p = arg;
 
     if (m->kind == EXPERIMENT_MSG_PROBED)
-        p->is_due[computer] = false;
-    return m->kind == EXPERIMENT_MSG_LEAVE ? experiment_blame(p->lab, computer, m->text, p->why)
+        p->is_pending[computer] = false;
+    return m->kind == EXPERIMENT_MSG_LEAVE ? experiment_blame(p->runner, computer, m->text, p->why)
                                            : DI_OK;
 }
 
-static enum di_err wait_for_answers(struct probe *p)
+static enum di_err wait_for_reports(struct link_probe *p)
 {
-    struct experiment_runner *lab = p->lab;
+    struct experiment_runner *runner = p->runner;
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
     for (size_t c = p->first; c < p->first + p->count; c++) {
-        while (p->is_due[c] && err == DI_OK) {
+        while (p->is_pending[c] && err == DI_OK) {
             if (clock_mono_us() >= deadline_us)
-                return experiment_blame(lab, c, "took too long to measure its link", p->why);
-            err = experiment_listen(lab, on_report, p);
+                return experiment_blame(runner, c, "took too long to measure its link", p->why);
+            err = experiment_poll(runner, on_report, p);
         }
     }
     return err;
@@ -63,26 +64,26 @@ static struct experiment_message probe_order(enum direction d, uint64_t bytes)
     return (struct experiment_message){EXPERIMENT_MSG_PROBE, .n = {0, bytes}};
 }
 
-static enum di_err time_once(struct probe *p, int64_t *us)
+static enum di_err time_once(struct link_probe *p, int64_t *us)
 {
     int64_t start_us = clock_mono_us();
 
     for (size_t c = p->first; c < p->first + p->count; c++) {
-        p->is_due[c] = true;
-        leader_server_order(p->lab->leader_server, c, &p->order[c]);
+        p->is_pending[c] = true;
+        leader_server_order(p->runner->leader_server, c, &p->order[c]);
     }
 
-    enum di_err err = wait_for_answers(p);
+    enum di_err err = wait_for_reports(p);
 
     *us = clock_mono_us() - start_us + 1;
     return err;
 }
 
 /*
- * Times the probe orders, which the computers carry out in parallel. Repeats a transfer while it takes
- * stalled_us or longer, and gives the shortest time.
+ * Times the probe orders, which the computers execute in parallel. Repeats the transfer while it
+ * takes stalled_us or longer, and stores the shortest time in *us.
  */
-static enum di_err time_orders(struct probe *p, int64_t stalled_us, int64_t *us)
+static enum di_err time_orders(struct link_probe *p, int64_t stalled_us, int64_t *us)
 {
     enum di_err err = time_once(p, us);
 
@@ -95,8 +96,8 @@ static enum di_err time_orders(struct probe *p, int64_t stalled_us, int64_t *us)
     return err;
 }
 
-/* Times one transfer of so many bytes with each of the computers. */
-static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t bytes,
+/* Times one transfer of `bytes` bytes with each of the computers. */
+static enum di_err time_transfer(struct link_probe *p, enum direction d, uint64_t bytes,
                                  int64_t stalled_us, int64_t *us)
 {
     for (size_t c = p->first; c < p->first + p->count; c++)
@@ -105,83 +106,84 @@ static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t byt
 }
 
 /*
- * Returns the time from which a transfer may have met a busy moment: it would end the measurement, at
- * less than half the rate of the fastest link so far.
+ * Returns the duration above which a transfer may have hit temporary congestion: it would end the
+ * measurement with less than half the rate of the fastest link so far.
  */
-static int64_t doubtful_us(const struct probe *p, uint64_t bytes)
+static int64_t retry_threshold_us(const struct link_probe *p, uint64_t bytes)
 {
-    const struct experiment_computer *leader = &p->lab->out->computer[0];
+    const struct experiment_computer *leader = &p->runner->result->computer[0];
     const uint64_t best_bps = DI_MAX(leader->up_bps, leader->down_bps);
 
     if (best_bps == 0)
-        return ENOUGH_US;
-    return DI_MAX((int64_t)(2 * bytes * p->count * CLOCK_US_PER_S / best_bps), ENOUGH_US);
+        return MEASURE_MIN_US;
+    return DI_MAX((int64_t)(2 * bytes * p->count * CLOCK_US_PER_S / best_bps), MEASURE_MIN_US);
 }
 
 /*
- * Makes the transfers larger until one takes long enough. Raises *bps to its rate, which is that of
- * all computers together.
+ * Increases the transfer size until a transfer takes long enough. Raises *bps to its rate, which is
+ * the total for all computers.
  */
-static enum di_err measure(struct probe *p, enum direction d, uint64_t *bps)
+static enum di_err measure_rate(struct link_probe *p, enum direction d, uint64_t *bps)
 {
     uint64_t bytes = FIRST_BYTES;
     int64_t trips_us = 0, us = 0;
     enum di_err err = time_transfer(p, d, 1, STALLED_US, &trips_us);
 
     while (err == DI_OK) {
-        err = time_transfer(p, d, bytes, doubtful_us(p, bytes), &us);
-        /* A busy moment may have made the round trips seem longer than they are. */
+        err = time_transfer(p, d, bytes, retry_threshold_us(p, bytes), &us);
+        /* Temporary congestion may have inflated the measured round-trip time. */
         us -= DI_MIN(trips_us, us / 4);
 
         uint64_t rate = bytes * p->count * CLOCK_US_PER_S / (uint64_t)us;
 
-        if (us >= ENOUGH_US || bytes == EXPERIMENT_MSG_PROBE_MAX) {
+        if (us >= MEASURE_MIN_US || bytes == EXPERIMENT_MSG_PROBE_MAX) {
             *bps = DI_MAX(*bps, rate);
             break;
         }
-        if (us * GROWTH_MAX < AIM_US)
+        if (us * GROWTH_MAX < MEASURE_TARGET_US)
             bytes *= GROWTH_MAX;
         else
-            bytes = bytes * AIM_US / (uint64_t)us;
+            bytes = bytes * MEASURE_TARGET_US / (uint64_t)us;
         bytes = DI_MIN(bytes, EXPERIMENT_MSG_PROBE_MAX);
     }
     return err;
 }
 
-enum di_err links_measure(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE])
+enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
 {
-    struct experiment *e = lab->out;
+    struct experiment *e = runner->result;
     struct experiment_computer *leader = &e->computer[0];
-    struct probe p = {.lab = lab, .why = why, .count = 1};
+    struct link_probe p = {.runner = runner, .why = why, .count = 1};
     enum di_err err = DI_OK;
 
     for (p.first = 1; p.first < e->computers && err == DI_OK; p.first++) {
         struct experiment_computer *guest = &e->computer[p.first];
 
-        err = measure(&p, TO_LEADER, &guest->up_bps);
+        err = measure_rate(&p, TO_LEADER, &guest->up_bps);
         if (err == DI_OK)
-            err = measure(&p, FROM_LEADER, &guest->down_bps);
+            err = measure_rate(&p, FROM_LEADER, &guest->down_bps);
         leader->down_bps = DI_MAX(leader->down_bps, guest->up_bps);
         leader->up_bps = DI_MAX(leader->up_bps, guest->down_bps);
     }
     p.first = 1;
     p.count = e->computers - 1;
     if (err == DI_OK && p.count > 1)
-        err = measure(&p, TO_LEADER, &leader->down_bps);
+        err = measure_rate(&p, TO_LEADER, &leader->down_bps);
     if (err == DI_OK && p.count > 1)
-        err = measure(&p, FROM_LEADER, &leader->up_bps);
+        err = measure_rate(&p, FROM_LEADER, &leader->up_bps);
     return err;
 }
 
 /*
- * One guest sends for half a second, then another one receives, and then both do so at once. On a
- * switch that takes as long as the slower one alone. On one channel the two times add up.
+ * One guest sends for half a second, then another receives, and then both do so at once. On a
+ * switch, that takes as long as the slower transfer alone. On a shared channel, the two times add
+ * up.
  */
-bool links_share_channel(struct experiment_runner *lab)
+bool links_share_channel(struct experiment_runner *runner)
 {
     char why[DI_LONG_WHY_SIZE];
-    const struct experiment *e = lab->out;
-    struct probe p = {.lab = lab, .why = why, .first = 1, .count = 1};
+    const struct experiment *e = runner->result;
+    struct link_probe p = {.runner = runner, .why = why, .first = 1, .count = 1};
     int64_t up_us = 0, down_us = 0, both_us = 0;
     enum di_err err =
         time_transfer(&p, TO_LEADER, DI_MIN(e->computer[1].up_bps / 2, EXPERIMENT_MSG_PROBE_MAX),

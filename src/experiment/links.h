@@ -1,15 +1,19 @@
-/* Measures how fast the links of the computers are. */
+/* Measures the link rates of the computers. */
 #ifndef P2PDI_EXPERIMENT_LINKS_H
 #define P2PDI_EXPERIMENT_LINKS_H
 
 #include "run_loop.h"
 
 /*
- * Sets up_bps and down_bps of all computers of lab->out. It takes about a second for each. Fails as
- * run_task does.
+ * Sets up_bps and down_bps of all computers in runner->result, which takes about a second each.
+ * Errors as for run_task.
  */
-enum di_err links_measure(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* Do the first two guests share one channel, as on Wi-Fi? It takes about three seconds. A failure means no. */
-bool links_share_channel(struct experiment_runner *lab);
+enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
+/*
+ * Do the first two guests share one channel, as on Wi-Fi? Takes about three seconds. Returns false
+ * on failure.
+ */
+bool links_share_channel(struct experiment_runner *runner);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Starts the peers of one computer, gives them commands, and reads their events. The lab's thread, or
- * main.
+ * Starts the peers of one computer, sends them commands, and reads their events. Runs on the
+ * experiment thread or the main thread.
  */
 #include "local_peers.h"
 
@@ -24,13 +24,13 @@
 void local_peers_init(struct local_peers *s)
 {
     *s = (struct local_peers){0};
-    for (size_t i = 0; i < CHILDREN; i++)
+    for (size_t i = 0; i < CHILDREN_MAX; i++)
         child_init(&s->child[i]);
 }
 
 void local_peers_reset(struct local_peers *s)
 {
-    for (size_t i = 0; i < CHILDREN; i++) {
+    for (size_t i = 0; i < CHILDREN_MAX; i++) {
         child_fini(&s->child[i]);
         child_init(&s->child[i]);
     }
@@ -39,8 +39,8 @@ void local_peers_reset(struct local_peers *s)
     s->run_dir[0] = '\0';
 }
 
-static enum di_err report(const struct local_peers *s, enum experiment_message_kind kind,
-                          size_t peer, int64_t value, const char *text)
+static enum di_err send_report(const struct local_peers *s, enum experiment_message_kind kind,
+                               size_t peer, int64_t value, const char *text)
 {
     return s->report(s->arg, 0,
                      &(struct experiment_message){kind, {0, peer, (uint64_t)value}, text});
@@ -60,7 +60,7 @@ static enum di_err make_dir(const char *path, char why[DI_LONG_WHY_SIZE])
     return err;
 }
 
-static void library_of(const struct local_peers *s, size_t peer, char path[PATH_SIZE])
+static void library_path(const struct local_peers *s, size_t peer, char path[PATH_SIZE])
 {
     snprintf(path, PATH_SIZE, "%s/p%zu", s->run_dir, peer);
 }
@@ -94,7 +94,7 @@ static enum di_err start_child(struct local_peers *s, size_t i, const char *cons
 enum di_err local_peers_start_rs(struct local_peers *s, char why[DI_LONG_WHY_SIZE])
 {
     char state[PATH_SIZE];
-    /* Programs that look for a server in this network must not find this one. */
+    /* Other programs on this network must not discover this server. */
     const char *argv[] = {"p2pdi", "rs",     "--listen",      "127.0.0.1:0", "--state",
                           state,   "--json", "--discover=no", "--key=none",  NULL};
 
@@ -102,51 +102,52 @@ enum di_err local_peers_start_rs(struct local_peers *s, char why[DI_LONG_WHY_SIZ
     return start_child(s, RS, argv, why);
 }
 
-void local_peers_end_rs(const struct local_peers *s)
+void local_peers_stop_rs(const struct local_peers *s)
 {
     if (s->child[RS].pid > 0)
         kill(s->child[RS].pid, SIGTERM);
 }
 
-/* Makes the peer's directory with the documents that it has from the start, and its process. */
+/* Creates the peer's directory with its initial documents, and starts its process. */
 static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
                               char why[DI_LONG_WHY_SIZE])
 {
     const bool is_extra = i == EXTRA_PEER;
     struct task_plan_share share = {0};
-    struct addr rs_addr = s->leader;
+    struct addr rs_addr = s->leader_addr;
     char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE], own[ADDR_TEXT_SIZE], up[24];
     /*
-     * Options are given even where they are the default: a file or the environment may set others,
-     * which the report would not mention. A peer would compress for some links and not for others, and
-     * then the tasks would not move the same bytes. By joining, the user has agreed to tunnels.
-     * Without --wifi=no, the swarm would turn into a central server on Wi-Fi and through tunnels.
+     * Pass options even where they are the default: a file or the environment could override them,
+     * which the report would not mention. A peer would compress on some links but not on others, so
+     * the tasks would not transfer the same bytes. By joining, the user has agreed to tunnels.
+     * Without --wifi=no, the swarm would degenerate into a central server on Wi-Fi and through
+     * tunnels.
      */
     /* clang-format off */
     const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--search=no", "--rs", rs, "--listen", own,
                           "--share", library, "--state", state, "--up", up, "--down", "0",
                           "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--precompress=no",
                           "--trust=none", "--wifi=no", is_extra ? "--trace" : "--tunnel",
-                          s->is_spread || is_extra ? "--compress=never" : NULL, NULL};
+                          s->is_multi_host || is_extra ? "--compress=never" : NULL, NULL};
     /* clang-format on */
 
     if (!is_extra)
         share = task_plan_share(s->task, i, s->peers, s->docs->group_size);
     rs_addr.port = rs_port;
     addr_format(&rs_addr, rs);
-    addr_format(&s->own, own);
+    addr_format(&s->own_addr, own);
     snprintf(up, sizeof(up), "%" PRIu64, s->up_bps);
-    library_of(s, i, library);
+    library_path(s, i, library);
     snprintf(state, sizeof(state), "%s/state%zu", s->run_dir, i);
 
     enum di_err err = make_dir(library, why);
 
     if (err == DI_OK)
-        err = documents_lay_out(s->docs, share.first, share.count, library, why);
+        err = documents_install(s->docs, share.first, share.count, library, why);
     if (err == DI_OK)
         err = start_child(s, i, argv, why);
     if (err == DI_OK && share.count > 0)
-        buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count,
+        buf_printf(&s->child[i].input, "wait rfcs %zu timeout %d\n", share.count,
                    (int)(timeout_scaled(WAIT_LAB_STEP) / CLOCK_US_PER_S));
     return err;
 }
@@ -159,8 +160,8 @@ enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port
     if (err != DI_OK)
         return err;
     /* At a low rate, the index and the document could take as long as the run itself. */
-    buf_append_str(&s->child[0].to, "limit up off\n");
-    buf_printf(&s->child[EXTRA_PEER].to,
+    buf_append_str(&s->child[0].input, "limit up off\n");
+    buf_printf(&s->child[EXTRA_PEER].input,
                "register; pquery; keepalive; rfcquery %u; get %u from %u serial; leave; quit\n",
                p0_id, rfc, p0_id);
     child_close_input(&s->child[EXTRA_PEER]);
@@ -173,40 +174,41 @@ enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port
 static bool parse_peer_addr(const struct local_peers *s, const char *text, struct addr *out)
 {
     return addr_parse(slice_of(text), out) && !addr_is_any(out) &&
-           (!addr_is_loopback(out) || addr_is_loopback(&s->leader));
+           (!addr_is_loopback(out) || addr_is_loopback(&s->leader_addr));
 }
 
 /* Tries briefly to connect to a peer of another computer. A download would try for most of a minute. */
-static enum di_err reach(const struct local_peers *s, size_t peer, const char *where)
+static enum di_err check_reachable(const struct local_peers *s, size_t peer, const char *addr_text)
 {
     struct addr to;
     enum di_err err = DI_UNREACHABLE;
 
-    if (parse_peer_addr(s, where, &to))
+    if (parse_peer_addr(s, addr_text, &to))
         err = net_probe_port(&to, clock_mono_us() + timeout_scaled(WAIT_LAB_REACH), NULL);
-    return err == DI_OK ? DI_OK : report(s, EXPERIMENT_MSG_UNREACHED, peer, 0, di_err_text(err));
+    return err == DI_OK ? DI_OK
+                        : send_report(s, EXPERIMENT_MSG_UNREACHED, peer, 0, di_err_text(err));
 }
 
 /*
- * Queues a batch command for peer i. With several computers, a "-" keeps the peer running if the
- * command fails, so that the leader can order it again.
+ * Queues a batch command for peer i. With several computers, a "-" prefix keeps the peer running if
+ * the command fails, so that the leader can retry it.
  */
 static void begin_command(struct local_peers *s, size_t i, const char *text)
 {
-    buf_printf(&s->child[i].to, "%s%s", s->is_spread ? "-" : "", text);
+    buf_printf(&s->child[i].input, "%s%s", s->is_multi_host ? "-" : "", text);
 }
 
 static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const char *holder)
 {
-    struct buf *to = &s->child[i].to;
-    struct task_plan_get get;
+    struct buf *to = &s->child[i].input;
+    struct task_plan_download get;
     struct addr addr;
     char from[ADDR_TEXT_SIZE];
 
     if (round >= task_plan_rounds(s->task, s->peers) ||
         !task_plan_get(s->task, round, i, s->peers, &get))
         return DI_PROTOCOL;
-    if (get.from != TASK_PLAN_ANYONE && !parse_peer_addr(s, holder, &addr))
+    if (get.holder != TASK_PLAN_ANYONE && !parse_peer_addr(s, holder, &addr))
         return DI_PROTOCOL;
     begin_command(s, i, "get");
     for (size_t k = 0; k < s->docs->count; k++) {
@@ -217,7 +219,7 @@ static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const
         if (is_wanted)
             buf_printf(to, " %u", s->docs->list[k].number);
     }
-    if (get.from != TASK_PLAN_ANYONE) {
+    if (get.holder != TASK_PLAN_ANYONE) {
         addr_format(&addr, from);
         buf_printf(to, " from %s serial", from);
     }
@@ -226,33 +228,34 @@ static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const
 }
 
 /* Compares the files that peer i had to download with the originals. */
-static enum di_err check(const struct local_peers *s, size_t i, char why[DI_LONG_WHY_SIZE])
+static enum di_err check_files(const struct local_peers *s, size_t i, char why[DI_LONG_WHY_SIZE])
 {
     char library[PATH_SIZE];
     enum di_err err = DI_OK;
 
-    library_of(s, i, library);
+    library_path(s, i, library);
     for (size_t k = 0; k < s->docs->count && err == DI_OK; k++) {
         if (task_plan_downloads(s->task, i) && k / s->docs->group_size != i)
             err = documents_check(&s->docs->list[k], library, why);
     }
-    return err == DI_OK ? report(s, EXPERIMENT_MSG_CHECKED, i, 0, NULL) : err;
+    return err == DI_OK ? send_report(s, EXPERIMENT_MSG_CHECKED, i, 0, NULL) : err;
 }
 
-static enum di_err obey_for_peer(struct local_peers *s, size_t i,
-                                 const struct experiment_message *order, char why[DI_LONG_WHY_SIZE])
+static enum di_err execute_for_peer(struct local_peers *s, size_t i,
+                                    const struct experiment_message *order,
+                                    char why[DI_LONG_WHY_SIZE])
 {
     switch (order->kind) {
     case EXPERIMENT_MSG_START:
         /* Uses the port on which this guest has joined, since a router may forward it to another one. */
-        if (s->leader.port != 0 && order->text != NULL &&
+        if (s->leader_addr.port != 0 && order->text != NULL &&
             strcmp(order->text, EXPERIMENT_MSG_SAME_PORT) == 0)
-            return start_peer(s, i, s->leader.port, why);
+            return start_peer(s, i, s->leader_addr.port, why);
         if (order->n[1] > UINT16_MAX)
             return DI_PROTOCOL;
         return start_peer(s, i, (uint16_t)order->n[1], why);
     case EXPERIMENT_MSG_REACH:
-        return reach(s, i, order->text);
+        return check_reachable(s, i, order->text);
     case EXPERIMENT_MSG_REGISTER:
         begin_command(s, i, "register\n");
         return DI_OK;
@@ -265,10 +268,10 @@ static enum di_err obey_for_peer(struct local_peers *s, size_t i,
     case EXPERIMENT_MSG_GET:
         return send_get(s, i, (size_t)order->n[1], order->text);
     case EXPERIMENT_MSG_CHECK:
-        return check(s, i, why);
+        return check_files(s, i, why);
     case EXPERIMENT_MSG_END:
-        /* Without `quit` the peer would serve on for a while. */
-        buf_append_str(&s->child[i].to, "quit\n");
+        /* Without `quit`, the peer would keep serving for a while. */
+        buf_append_str(&s->child[i].input, "quit\n");
         child_close_input(&s->child[i]);
         return DI_OK;
     default:
@@ -276,66 +279,66 @@ static enum di_err obey_for_peer(struct local_peers *s, size_t i,
     }
 }
 
-enum di_err local_peers_obey(struct local_peers *s, const struct experiment_message *order,
-                             char why[DI_LONG_WHY_SIZE])
+enum di_err local_peers_execute(struct local_peers *s, const struct experiment_message *order,
+                                char why[DI_LONG_WHY_SIZE])
 {
     switch (order->kind) {
     case EXPERIMENT_MSG_TASK:
         return begin_task(s, order->n[0], order->n[1], why);
     case EXPERIMENT_MSG_GO:
-        return report(s, EXPERIMENT_MSG_STARTED, 0, clock_mono_us(), NULL);
+        return send_report(s, EXPERIMENT_MSG_STARTED, 0, clock_mono_us(), NULL);
     case EXPERIMENT_MSG_RESET:
         local_peers_reset(s);
         return DI_OK;
     default:
         if (s->run_dir[0] == '\0' || order->n[0] >= s->peers)
             return DI_PROTOCOL;
-        return obey_for_peer(s, (size_t)order->n[0], order, why);
+        return execute_for_peer(s, (size_t)order->n[0], order, why);
     }
 }
 
-/* ---- listening ------------------------------------------------------------------------------- */
+/* ---- polling --------------------------------------------------------------------------------- */
 
-static enum di_err hear(struct local_peers *s, size_t i, const struct pollfd fds[2])
+static enum di_err read_child_output(struct local_peers *s, size_t i, const struct pollfd fds[2])
 {
     struct child *c = &s->child[i];
-    enum di_err err = child_handle(c, fds);
+    enum di_err err = child_handle_io(c, fds);
     const char *line;
-    char words[200];
+    char last_line[200];
 
-    while (err == DI_OK && (line = experiment_take_line(&c->from)) != NULL)
-        err = report(s, EXPERIMENT_MSG_EVENT, i, clock_mono_us(), line);
+    while (err == DI_OK && (line = experiment_next_line(&c->output)) != NULL)
+        err = send_report(s, EXPERIMENT_MSG_EVENT, i, clock_mono_us(), line);
     if (err != DI_OK || !child_reap(c))
         return err;
-    child_last_words(c, words);
-    return report(s, EXPERIMENT_MSG_ENDED, i, c->status, words);
+    child_last_error_line(c, last_line);
+    return send_report(s, EXPERIMENT_MSG_ENDED, i, c->status, last_line);
 }
 
-enum di_err local_peers_listen(struct local_peers *s, struct pollfd others[2])
+enum di_err local_peers_poll(struct local_peers *s, struct pollfd others[2])
 {
     struct pollfd fds[LOCAL_PEERS_FDS + 2] = {[LOCAL_PEERS_FDS] = others[0], others[1]};
     int wait_ms = TICK_MS;
     enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < CHILDREN; i++) {
-        child_poll(&s->child[i], &fds[2 * i]);
+    for (size_t i = 0; i < CHILDREN_MAX; i++) {
+        child_fill_pollfds(&s->child[i], &fds[2 * i]);
         /* poll does not notice the exit of a child whose output is closed, so check again soon. */
-        if (s->child[i].pid > 0 && s->child[i].out < 0)
+        if (s->child[i].pid > 0 && s->child[i].stdout_fd < 0)
             wait_ms = 2;
     }
     if (poll(fds, LOCAL_PEERS_FDS + 2, wait_ms) < 0)
         return errno == EINTR ? DI_OK : di_err_from_errno(errno);
     memcpy(others, &fds[LOCAL_PEERS_FDS], 2 * sizeof(*others));
-    for (size_t i = 0; i < CHILDREN && err == DI_OK; i++) {
+    for (size_t i = 0; i < CHILDREN_MAX && err == DI_OK; i++) {
         if (s->child[i].pid > 0)
-            err = hear(s, i, &fds[2 * i]);
+            err = read_child_output(s, i, &fds[2 * i]);
     }
     return err;
 }
 
 /* ---- the user's own peer --------------------------------------------------------------------- */
 
-static enum di_err ignore(void *arg, size_t computer, const struct experiment_message *m)
+static enum di_err ignore_report(void *arg, size_t computer, const struct experiment_message *m)
 {
     (void)arg;
     (void)computer;
@@ -344,7 +347,7 @@ static enum di_err ignore(void *arg, size_t computer, const struct experiment_me
 }
 
 struct user_wait {
-    struct local_peers *station;
+    struct local_peers *local_peers;
     struct pollfd others[2];
 };
 
@@ -352,11 +355,11 @@ static bool is_interrupted(void *arg)
 {
     struct user_wait *w = arg;
 
-    return local_peers_listen(w->station, w->others) != DI_OK || w->others[0].revents != 0;
+    return local_peers_poll(w->local_peers, w->others) != DI_OK || w->others[0].revents != 0;
 }
 
-enum di_err local_peers_host_user(struct local_peers *s, uint16_t rs_port, int interrupt_fd,
-                                  char why[DI_LONG_WHY_SIZE])
+enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port, int interrupt_fd,
+                                        char why[DI_LONG_WHY_SIZE])
 {
     char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE];
     /* clang-format off */
@@ -371,7 +374,7 @@ enum di_err local_peers_host_user(struct local_peers *s, uint16_t rs_port, int i
     snprintf(library, sizeof(library), "%s/yours", s->run_dir);
     /* The peer shares the server's state directory, so that the dashboard's key S finds the server. */
     snprintf(state, sizeof(state), "%s/rs", s->run_dir);
-    s->report = ignore;
+    s->report = ignore_report;
 
     enum di_err err = make_dir(library, why);
 

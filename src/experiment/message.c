@@ -1,4 +1,4 @@
-/* Writes and reads the lines between the computers of an experiment. Pure. */
+/* Formats and parses the messages between the computers of an experiment. Pure. */
 #include "message.h"
 
 #include <string.h>
@@ -42,7 +42,7 @@ enum di_err experiment_message_parse(const char *line, struct experiment_message
     return DI_OK;
 }
 
-char *experiment_take_line(struct buf *b)
+char *experiment_next_line(struct buf *b)
 {
     char *end = b->len == 0 ? NULL : memchr(b->data + b->start, '\n', b->len);
 

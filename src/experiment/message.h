@@ -1,7 +1,7 @@
 /*
- * What the leader of an experiment and the other computers, its guests, say to each other
- * (PROTOCOL.md "An experiment on several computers"). A message is a line: a word, its numbers, and
- * for some a text. The leader gives its own peers the same orders. Pure.
+ * The messages between the leader of an experiment and the other computers, its guests (PROTOCOL.md
+ * "An experiment on several computers"). A message is one line: a keyword, its numbers and, for
+ * some, a text. The leader sends the same orders to its own peers. Pure.
  */
 #ifndef P2PDI_EXPERIMENT_MESSAGE_H
 #define P2PDI_EXPERIMENT_MESSAGE_H
@@ -13,40 +13,37 @@
 #define EXPERIMENT_MSG_VERSION 1
 #define EXPERIMENT_MSG_LINE_MAX ((size_t)64 << 10)
 #define EXPERIMENT_MSG_NUMBER_MAX (UINT64_C(1) << 53)
-#define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* the most bytes of one link measurement */
+#define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* per link measurement */
 /*
- * Leader and guest hear from each other this often. After WAIT_LAB_SILENCE the other side counts as
- * gone.
+ * The heartbeat interval between leader and guest. The other side is considered lost after
+ * WAIT_LAB_SILENCE.
  */
 #define EXPERIMENT_MSG_HEARTBEAT_US (3 * CLOCK_US_PER_S)
 /* Text of `start`: the registration server shares the port on which the guest has joined. */
 #define EXPERIMENT_MSG_SAME_PORT "here"
-/*
- * With this text in `next`, a guest says that it can repeat a failed order and take a new list of
- * documents.
- */
+/* Text of `next`: the guest can retry a failed order and accept a new document list. */
 #define EXPERIMENT_MSG_REPEATS "repeats"
 
 /*
- * The messages: X(NAME, word, count of numbers). The comment of a row names its numbers, then its
- * text.
+ * The messages: X(NAME, keyword, count of numbers). Each row's comment describes its numbers, then
+ * its text.
  */
 #define EXPERIMENT_MSG_MAP(X)                                                                      \
-    /* The leader's answers to `join`. */                                                          \
+    /* The leader's responses to `join`. */                                                        \
     X(WELCOME, "welcome", 4) /* token, peers, files for each peer, bytes of all documents */       \
     X(WAIT, "wait", 0)                                                                             \
     X(REFUSED, "refused", 0) /* text: the reason for the refusal */                                \
-    /* Orders for a computer's peers, which station_obey carries out. */                           \
+    /* Orders for a computer's peers, run by local_peers_execute. */                               \
     X(TASK, "task", 4)         /* task, upload limit, number of this run, count of runs */         \
     X(START, "start", 2)       /* peer to start, port of the RS; text: EXPERIMENT_MSG_SAME_PORT */ \
     X(REACH, "reach", 1)       /* remote peer to connect to; text: its address */                  \
-    X(REGISTER, "register", 1) /* number of the peer that is to register */                        \
-    X(PQUERY, "pquery", 1)     /* number of the peer that is to ask for the peer list */           \
-    X(RFCQUERY, "rfcquery", 1) /* number of the peer that is to ask for the indexes */             \
+    X(REGISTER, "register", 1) /* the peer that should register */                                 \
+    X(PQUERY, "pquery", 1)     /* the peer that should request the peer list */                    \
+    X(RFCQUERY, "rfcquery", 1) /* the peer that should request the indexes */                      \
     X(GO, "go", 0)                                                                                 \
     X(GET, "get", 2)     /* peer, round; text: the holder's address if the task names one */       \
-    X(CHECK, "check", 1) /* number of the peer whose files are to be checked */                    \
-    X(END, "end", 1)     /* number of the peer that is to quit */                                  \
+    X(CHECK, "check", 1) /* the peer whose files should be checked */                              \
+    X(END, "end", 1)     /* the peer that should quit */                                           \
     X(RESET, "reset", 0)                                                                           \
     /* Other orders. */                                                                            \
     X(DOCUMENT, "document", 2) /* RFC number, size in bytes; text: the SHA-256 */                  \
@@ -55,12 +52,12 @@
     X(BYE, "bye", 0)           /* text: what went wrong, if anything did */                        \
     X(OVER, "over", 0)                                                                             \
     /* Requests of a guest. Except in `join`, the first number is the guest's token. */            \
-    X(JOIN, "join", 1) /* EXPERIMENT_MSG_VERSION; text: code, host name and system between tabs */ \
+    X(JOIN, "join", 1) /* EXPERIMENT_MSG_VERSION; text: code, host name, system; tab-separated */  \
     X(STAY, "stay", 1)                                                                             \
     X(NEXT, "next", 1)   /* long poll for orders; text: EXPERIMENT_MSG_REPEATS */                  \
     X(FETCH, "fetch", 2) /* token, index of the wanted document */                                 \
     X(PUSH, "push", 2)   /* token, count of filler bytes that follow the line */                   \
-    X(PULL, "pull", 2)   /* token, count of filler bytes that the leader is to send */             \
+    X(PULL, "pull", 2)   /* token, count of filler bytes that the leader should send */            \
     X(ALIVE, "alive", 1)                                                                           \
     X(CLEAN, "clean", 1)                                                                           \
     X(LEAVE, "leave", 1) /* text: why the guest leaves */                                          \
@@ -85,7 +82,7 @@ struct experiment_message {
     const char *text; /* without a newline; NULL is the same as "" */
 };
 
-/* Indexes into lab_message.n for a report. */
+/* Indexes into experiment_message.n for a report. */
 enum { REPORT_TOKEN, REPORT_PEER, REPORT_VALUE };
 
 /* Handles a report from that computer. Computer 0 is the leader. */
@@ -96,7 +93,10 @@ typedef enum di_err experiment_report_fn(void *arg, size_t computer,
 void experiment_message_format(struct buf *out, const struct experiment_message *m);
 /* Parses a line without its newline, or returns DI_PROTOCOL. m->text points into the line, or is "". */
 enum di_err experiment_message_parse(const char *line, struct experiment_message *m) DI_MUST_CHECK;
-/* Takes the next whole line from b, or returns NULL. The string is valid until b is written to. */
-char *experiment_take_line(struct buf *b);
+/*
+ * Removes the next complete line from b and returns it, or NULL. The string is valid until b is
+ * written to.
+ */
+char *experiment_next_line(struct buf *b);
 
 #endif

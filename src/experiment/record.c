@@ -1,6 +1,6 @@
 /*
- * Runs the extra peer, and takes the report's messages and indexes from its trace. Runs in the
- * lab's thread.
+ * Runs the extra peer, and extracts the report's messages and indexes from its trace. Runs on the
+ * experiment thread.
  */
 #include "record.h"
 
@@ -21,13 +21,13 @@
 /* ---- the messages ---------------------------------------------------------------------------- */
 
 /* A request, the head of a response, or its body, as event_format_trace prints them. */
-struct traced {
+struct traced_message {
     struct slice remote, text;
     bool is_sent;
 };
 
-/* Takes the next message off the trace. Returns false if there is none. */
-static bool next_message(struct slice *trace, struct traced *m)
+/* Consumes the next message of the trace. Returns false if there is none. */
+static bool next_message(struct slice *trace, struct traced_message *m)
 {
     while (trace->p != NULL) {
         m->remote = slice_split(*trace, '\n', trace);
@@ -43,14 +43,14 @@ static bool next_message(struct slice *trace, struct traced *m)
     return false;
 }
 
-/* Takes the text before the next TAB off a traced line. line->p is NULL after the last piece. */
-static struct slice next_piece(struct slice *line)
+/* Consumes the text of a traced line up to the next TAB. line->p is NULL after the last field. */
+static struct slice next_field(struct slice *line)
 {
     const char *tab = memmem(line->p, line->n, TAB, strlen(TAB));
-    const struct slice piece = {line->p, tab == NULL ? line->n : (size_t)(tab - line->p)};
+    const struct slice field = {line->p, tab == NULL ? line->n : (size_t)(tab - line->p)};
 
-    *line = tab == NULL ? (struct slice){0} : slice_after(*line, piece.n + strlen(TAB));
-    return piece;
+    *line = tab == NULL ? (struct slice){0} : slice_after(*line, field.n + strlen(TAB));
+    return field;
 }
 
 /*
@@ -66,21 +66,21 @@ static void append_traced(struct buf *out, struct slice text, bool is_index)
         if (!slice_strip_prefix(&line, SLICE(MARGIN)))
             continue;
         for (struct slice rest = line; rest.p != NULL; count++)
-            (void)next_piece(&rest);
+            (void)next_field(&rest);
         for (size_t i = 0; i < count; i++) {
-            const struct slice piece = next_piece(&line);
+            const struct slice field = next_field(&line);
 
             if (i > 0)
                 buf_append_str(out, is_index && i > 1 && i + 5 < count ? TAB : "\t");
-            buf_append(out, piece.p, piece.n);
+            buf_append(out, field.p, field.n);
         }
         buf_append_char(out, '\n');
     }
 }
 
-/* Takes messages off the trace, up to the next one that matches all the arguments. */
+/* Consumes messages of the trace, up to the next one that matches all the arguments. */
 static bool find_message(struct slice *trace, bool is_sent, const struct slice *remote,
-                         const char *start, const char *part, struct traced *m)
+                         const char *start, const char *part, struct traced_message *m)
 {
     while (next_message(trace, m)) {
         if (m->is_sent == is_sent && (remote == NULL || slice_equal(m->remote, *remote)) &&
@@ -114,7 +114,7 @@ static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind
         [EXPERIMENT_LEAVE] = {"OK\n" MARGIN "Content-Length: 0", NULL},
     };
     const char *body_start = responses[kind].body_start;
-    struct traced request, m;
+    struct traced_message request, m;
 
     if (!find_message(&trace, true, NULL, starts[kind], "P2P-DI/", &request) ||
         !find_message(&trace, false, &request.remote, MARGIN "P2P-DI/1.0 2", responses[kind].part,
@@ -130,7 +130,7 @@ static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind
     return true;
 }
 
-/* Appends the first lines of a body that are not empty, with no control characters but tabs. */
+/* Appends the first non-empty lines of a body, without control characters other than tabs. */
 static void append_body(struct buf *response, struct slice body)
 {
     char clean[512];
@@ -165,7 +165,7 @@ static void append_cells(struct buf *table, struct slice row, size_t count)
     }
 }
 
-/* Makes a table with the row of each of the run's peers (PROTOCOL.md "Peer rows"). */
+/* Builds a table with a row for each of the run's peers (PROTOCOL.md "Peer rows"). */
 static void read_peer_index(const struct run *r, struct slice body, struct buf *table)
 {
     buf_append_str(table, "Peer\tHost\tID\tActive\tTTL\tPort\tRegistrations\tLast registered\n");
@@ -177,7 +177,7 @@ static void read_peer_index(const struct run *r, struct slice body, struct buf *
 
             (void)slice_split(row, '\t', &cells);
             if (text_parse_u32(slice_split(cells, '\t', &cells), UINT32_MAX, &id) &&
-                id == r->told[i].id) {
+                id == r->children[i].id) {
                 buf_printf(table, "P%zu\t", i);
                 append_cells(table, row, 7);
             }
@@ -185,7 +185,9 @@ static void read_peer_index(const struct run *r, struct slice body, struct buf *
     }
 }
 
-/* Makes a table of the first rows of an RFC index (PROTOCOL.md "Index rows"), and counts all. */
+/*
+ * Builds a table of the first rows of an RFC index (PROTOCOL.md "Index rows"), and counts all rows.
+ */
 static void read_rfc_index(struct slice body, struct experiment_recording *out)
 {
     buf_append_str(&out->rfc_index, "RFC\tTitle\tHost\tPort\tTTL\tBytes\n");
@@ -205,11 +207,11 @@ static void read_rfc_index(struct slice body, struct experiment_recording *out)
 struct recorder {
     struct run *run;
     bool has_ended;
-    int status;                       /* from waitpid */
-    char complaint[DI_LONG_WHY_SIZE]; /* the extra peer's first error */
+    int exit_status;                    /* from waitpid */
+    char first_error[DI_LONG_WHY_SIZE]; /* the extra peer's first error */
 };
 
-/* Keeps the extra peer's reports from the run, so that they count in no figure. */
+/* Intercepts the extra peer's reports, so that they do not affect the run's results. */
 static enum di_err on_report(void *arg, size_t computer, const struct experiment_message *m)
 {
     struct recorder *rec = arg;
@@ -219,9 +221,9 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
         return run_on_report(rec->run, computer, m);
     if (m->kind == EXPERIMENT_MSG_ENDED) {
         rec->has_ended = true;
-        rec->status = (int)m->n[REPORT_VALUE];
-    } else if (rec->complaint[0] == '\0' && experiment_event_parse(m->text, &ev) == DI_OK) {
-        snprintf(rec->complaint, sizeof(rec->complaint), "%s", ev.text);
+        rec->exit_status = (int)m->n[REPORT_VALUE];
+    } else if (rec->first_error[0] == '\0' && experiment_event_parse(m->text, &ev) == DI_OK) {
+        snprintf(rec->first_error, sizeof(rec->first_error), "%s", ev.text);
     }
     return DI_OK;
 }
@@ -229,18 +231,18 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
 /* Fills in the recording. Returns false unless the trace has every exchange. */
 static bool read_trace(const struct run *r, size_t document)
 {
-    const struct experiment_runner *lab = r->lab;
-    struct experiment_recording *out = lab->out->recording;
+    const struct experiment_runner *runner = r->runner;
+    struct experiment_recording *out = runner->result->recording;
     struct slice bodies[EXPERIMENT_EXCHANGES] = {0};
     struct buf peers, index, text;
     char *trace = NULL;
     /* The trace omits the document. The extra peer has verified that it received these bytes. */
-    bool is_whole =
-        documents_read(&lab->docs, document, &text) == DI_OK &&
-        text_file_read(lab->station.child[EXTRA_PEER].log, TRACE_BYTES_MAX, &trace) == DI_OK;
+    bool is_complete = documents_read(&runner->docs, document, &text) == DI_OK &&
+                       text_file_read(runner->local_peers.child[EXTRA_PEER].log_path,
+                                      TRACE_BYTES_MAX, &trace) == DI_OK;
 
-    for (enum experiment_exchange_kind i = 0; i < EXPERIMENT_EXCHANGES && is_whole; i++)
-        is_whole = find_exchange(slice_of(trace), i, &out->exchange[i], &bodies[i]);
+    for (enum experiment_exchange_kind i = 0; i < EXPERIMENT_EXCHANGES && is_complete; i++)
+        is_complete = find_exchange(slice_of(trace), i, &out->exchange[i], &bodies[i]);
     buf_init(&peers, TRACE_BYTES_MAX);
     buf_init(&index, TRACE_BYTES_MAX);
     append_traced(&peers, bodies[EXPERIMENT_PQUERY], false);
@@ -251,12 +253,12 @@ static bool read_trace(const struct run *r, size_t document)
     read_peer_index(r, buf_slice(&peers), &out->peer_index);
     read_rfc_index(buf_slice(&index), out);
     if (buf_status(&peers) != DI_OK || buf_status(&index) != DI_OK)
-        is_whole = false;
+        is_complete = false;
     buf_fini(&index);
     buf_fini(&peers);
     free(trace);
     buf_fini(&text);
-    return is_whole;
+    return is_complete;
 }
 
 static size_t smallest_document(const struct documents *d)
@@ -269,13 +271,13 @@ static size_t smallest_document(const struct documents *d)
     return smallest;
 }
 
-/* Returns why the recording has failed, or reads the messages and returns "". */
-static const char *conclude(const struct recorder *rec, size_t document)
+/* Reads the messages from the trace. Returns why the recording failed, or "" on success. */
+static const char *finish_recording(const struct recorder *rec, size_t document)
 {
     if (!rec->has_ended)
         return "the extra peer did not finish in time";
-    if (rec->status != 0)
-        return rec->complaint[0] != '\0' ? rec->complaint : "the extra peer ended prematurely";
+    if (rec->exit_status != 0)
+        return rec->first_error[0] != '\0' ? rec->first_error : "the extra peer ended prematurely";
     if (!read_trace(rec->run, document))
         return "the trace of the extra peer is incomplete";
     return "";
@@ -283,29 +285,29 @@ static const char *conclude(const struct recorder *rec, size_t document)
 
 enum di_err record_messages(struct run *r)
 {
-    struct experiment_runner *lab = r->lab;
-    struct local_peers *s = &lab->station;
+    struct experiment_runner *runner = r->runner;
+    struct local_peers *s = &runner->local_peers;
     struct experiment_recording *out = experiment_recording_new(r->task);
     struct recorder rec = {.run = r};
-    const size_t document = smallest_document(&lab->docs);
+    const size_t document = smallest_document(&runner->docs);
     const int64_t start_us = clock_mono_us();
     enum di_err err = DI_OK;
 
     if (out == NULL)
         return DI_NOMEM;
-    lab->out->recording = out;
-    if (local_peers_start_extra_peer(s, r->told[RS].addr.port, r->told[0].id,
-                                     lab->docs.list[document].number, out->failure) != DI_OK)
+    runner->result->recording = out;
+    if (local_peers_start_extra_peer(s, r->children[RS].addr.port, r->children[0].id,
+                                     runner->docs.list[document].number, out->failure) != DI_OK)
         return DI_OK;
     s->report = on_report;
     s->arg = &rec;
     while (err == DI_OK && !rec.has_ended &&
            clock_mono_us() - start_us < timeout_scaled(WAIT_LAB_SILENCE))
-        err = experiment_listen(lab, run_on_report, r);
+        err = experiment_poll(runner, run_on_report, r);
     s->report = run_on_report;
     s->arg = r;
     snprintf(out->failure, sizeof(out->failure), "%s",
-             err == DI_OK ? conclude(&rec, document) : "the experiment ended first");
+             err == DI_OK ? finish_recording(&rec, document) : "the experiment ended first");
     child_fini(&s->child[EXTRA_PEER]);
     child_init(&s->child[EXTRA_PEER]);
     r->deadline_us += clock_mono_us() - start_us;

@@ -5,9 +5,9 @@
 #include "run_loop.h"
 
 /*
- * Runs an extra peer on this computer, and sets r->lab->out->recording. Call it after the timed
- * part of a run, because it lifts P0's upload limit. A failure of the extra peer is only noted in
- * the recording. Errors: DI_CANCELLED, DI_NOMEM, and the failures of the run's own processes.
+ * Runs an extra peer on this computer, and sets r->runner->result->recording. Call it after the
+ * timed part of a run, because it lifts P0's upload limit. A failure of the extra peer is only
+ * stored in the recording. Errors: DI_CANCELLED, DI_NOMEM, and failures of the run's own processes.
  */
 enum di_err record_messages(struct run *r) DI_MUST_CHECK;
 

@@ -1,7 +1,7 @@
 /*
- * Carries out one run: starts the RS and the peers, lets them find each other and download in rounds,
- * checks the files, and ends the processes. Each step gives orders and waits until the children's
- * events say that they are done. Runs in the lab's thread.
+ * Performs one run: starts the RS and the peers, lets them discover each other and download in
+ * rounds, checks the files, and stops the processes. Each step sends orders and waits for the
+ * children's events that confirm them. Runs on the experiment thread.
  */
 #include "run.h"
 
@@ -13,32 +13,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Gives a peer its order for the next step, and keeps the order for a repeat. */
+/* Sends a peer its order for the next step, and saves the order for a retry. */
 static enum di_err order_peer(struct run *r, size_t i, struct experiment_message m)
 {
-    struct child_state *t = &r->told[i];
+    struct child_state *t = &r->children[i];
 
     t->order = m;
-    t->repeat_us = 0;
-    t->failed_us = 0;
-    return run_order(r, t->computer, &m);
+    t->retry_at_us = 0;
+    t->first_failure_us = 0;
+    return run_send_order(r, t->computer, &m);
 }
 
 static enum di_err order_all(struct run *r, const struct experiment_message *m)
 {
-    for (size_t c = 1; c < r->lab->out->computers; c++)
-        leader_server_order(r->lab->leader_server, c, m);
-    return run_order(r, 0, m);
+    for (size_t c = 1; c < r->runner->result->computers; c++)
+        leader_server_order(r->runner->leader_server, c, m);
+    return run_send_order(r, 0, m);
 }
 
 /* Starts the registration server. With guests it runs in this process, to share the leader's port. */
 static enum di_err start_rs(struct run *r)
 {
-    struct local_peers *s = &r->lab->station;
+    struct local_peers *s = &r->runner->local_peers;
 
-    if (s->is_spread)
-        return leader_server_start_rs(r->lab->leader_server, s->run_dir, &r->told[RS].addr.port,
-                                      r->why);
+    if (s->is_multi_host)
+        return leader_server_start_rs(r->runner->leader_server, s->run_dir,
+                                      &r->children[RS].addr.port, r->why);
 
     const enum di_err err = local_peers_start_rs(s, r->why);
 
@@ -46,79 +46,81 @@ static enum di_err start_rs(struct run *r)
 }
 
 /* Starts the RS and the peers, and waits until they listen. */
-static enum di_err start(struct run *r)
+static enum di_err start_processes(struct run *r)
 {
-    struct experiment_runner *lab = r->lab;
-    enum di_err err =
-        order_all(r, &(struct experiment_message){
-                         EXPERIMENT_MSG_TASK, .n = {r->task, lab->up_bps, lab->run, lab->runs}});
+    struct experiment_runner *runner = r->runner;
+    enum di_err err = order_all(
+        r, &(struct experiment_message){EXPERIMENT_MSG_TASK,
+                                        .n = {r->task, runner->up_bps, runner->run, runner->runs}});
 
     if (err == DI_OK)
         err = start_rs(r);
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
-        err = run_order(r, r->told[i].computer,
-                        &(struct experiment_message){EXPERIMENT_MSG_START,
-                                                     {i, r->told[RS].addr.port},
-                                                     EXPERIMENT_MSG_SAME_PORT});
+        err = run_send_order(r, r->children[i].computer,
+                             &(struct experiment_message){EXPERIMENT_MSG_START,
+                                                          {i, r->children[RS].addr.port},
+                                                          EXPERIMENT_MSG_SAME_PORT});
     return err == DI_OK ? run_wait_peers(r, EXPERIMENT_EV_LISTENING, 1, "starting") : err;
 }
 
 /*
- * Has each computer connect to the first peer of each other one, unless both have tunnels. Only failures
- * are reported.
+ * Makes each computer connect to the first peer of every other computer, unless both have tunnels.
+ * Only failures are reported.
  */
 static enum di_err check_reachability(struct run *r)
 {
-    size_t computers = r->lab->out->computers;
+    size_t computers = r->runner->result->computers;
     enum di_err err = DI_OK;
 
     for (size_t from = 0; from < computers; from++) {
         for (size_t to = 0; to < computers && err == DI_OK; to++) {
-            char where[ADDR_TEXT_SIZE];
+            char addr_text[ADDR_TEXT_SIZE];
 
-            addr_format(run_address(r, from, to), where);
-            if (to != from && !(r->told[from].has_tunnels && r->told[to].has_tunnels))
-                err = run_order(r, from,
-                                &(struct experiment_message){EXPERIMENT_MSG_REACH, {to}, where});
+            addr_format(run_address(r, from, to), addr_text);
+            if (to != from && !(r->children[from].has_tunnels && r->children[to].has_tunnels))
+                err = run_send_order(
+                    r, from, &(struct experiment_message){EXPERIMENT_MSG_REACH, {to}, addr_text});
         }
     }
     return err;
 }
 
-static enum di_err step(struct run *r, enum experiment_message_kind kind,
-                        enum experiment_event_kind answer, uint64_t least, const char *what)
+static enum di_err run_step(struct run *r, enum experiment_message_kind kind,
+                            enum experiment_event_kind awaited, uint64_t min_count,
+                            const char *step_name)
 {
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
-        r->told[i].missed = MISSED_ALL;
+        r->children[i].missed_mask = MISSED_ALL;
         err = order_peer(r, i, (struct experiment_message){kind, .n = {i}});
     }
-    return err == DI_OK ? run_wait_peers(r, answer, least, what) : err;
+    return err == DI_OK ? run_wait_peers(r, awaited, min_count, step_name) : err;
 }
 
 static enum di_err list_peers(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++)
-        r->told[i].said[EXPERIMENT_EV_PEERS] = 0;
-    return step(r, EXPERIMENT_MSG_PQUERY, EXPERIMENT_EV_PEERS, run_peers(r) - 1,
-                "requesting the peer list");
+        r->children[i].event_counts[EXPERIMENT_EV_PEERS] = 0;
+    return run_step(r, EXPERIMENT_MSG_PQUERY, EXPERIMENT_EV_PEERS, run_peers(r) - 1,
+                    "requesting the peer list");
 }
 
 /* Waits until every peer has registered, and knows all peers and all their documents. */
-static enum di_err meet(struct run *r)
+static enum di_err discover_peers(struct run *r)
 {
-    enum di_err err = step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
+    enum di_err err =
+        run_step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
 
     if (err == DI_OK)
         err = list_peers(r);
     if (err == DI_OK)
         err = check_reachability(r);
     if (err == DI_OK)
-        err = step(r, EXPERIMENT_MSG_RFCQUERY, EXPERIMENT_EV_INDEX, r->lab->docs.count,
-                   "requesting the indexes");
+        err = run_step(r, EXPERIMENT_MSG_RFCQUERY, EXPERIMENT_EV_INDEX, r->runner->docs.count,
+                       "requesting the indexes");
     /* A second peer list shows which peers each peer has reached through a tunnel. */
-    return err == DI_OK && r->lab->station.is_spread ? list_peers(r) : err;
+    return err == DI_OK && r->runner->local_peers.is_multi_host ? list_peers(r) : err;
 }
 
 static enum di_err begin_round(struct run *r, size_t round)
@@ -126,26 +128,26 @@ static enum di_err begin_round(struct run *r, size_t round)
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
-        struct child_state *t = &r->told[i];
-        struct task_plan_get get;
-        bool asks = task_plan_get(r->task, round, i, run_peers(r), &get);
+        struct child_state *t = &r->children[i];
+        struct task_plan_download get;
+        bool is_downloading = task_plan_get(r->task, round, i, run_peers(r), &get);
 
-        /* A peer that asks for nothing is complete at once. */
-        t->said[EXPERIMENT_EV_COMPLETE] = asks ? 0 : 1;
-        t->missed = 0;
-        if (!asks)
+        /* A peer with nothing to download is complete at once. */
+        t->event_counts[EXPERIMENT_EV_COMPLETE] = is_downloading ? 0 : 1;
+        t->missed_mask = 0;
+        if (!is_downloading)
             continue;
-        if (get.from != TASK_PLAN_ANYONE)
-            addr_format(run_address(r, i, get.from), t->holder);
-        t->files_due +=
-            get.only_group == TASK_PLAN_ALL_BUT_OWN ? r->lab->cfg.files : r->lab->docs.group_size;
-        err = order_peer(r, i,
-                         (struct experiment_message){EXPERIMENT_MSG_GET, {i, round}, t->holder});
+        if (get.holder != TASK_PLAN_ANYONE)
+            addr_format(run_address(r, i, get.holder), t->holder_addr);
+        t->files_expected += get.only_group == TASK_PLAN_ALL_BUT_OWN ? r->runner->cfg.files
+                                                                     : r->runner->docs.group_size;
+        err = order_peer(
+            r, i, (struct experiment_message){EXPERIMENT_MSG_GET, {i, round}, t->holder_addr});
     }
     return err;
 }
 
-static enum di_err download(struct run *r)
+static enum di_err run_rounds(struct run *r)
 {
     r->start_us = clock_mono_us();
 
@@ -160,7 +162,7 @@ static enum di_err download(struct run *r)
     return err;
 }
 
-static int by_arrival(const void *a, const void *b)
+static int compare_by_arrival(const void *a, const void *b)
 {
     const struct experiment_file *x = a, *y = b;
 
@@ -173,11 +175,11 @@ static int by_arrival(const void *a, const void *b)
  * Converts times from each child's clock to times since its computer's start signal, and sorts the
  * files.
  */
-static void settle_times(struct run *r)
+static void normalise_times(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++) {
-        struct child_state *t = &r->told[i];
-        struct experiment_peer *peer = &r->out->peer[i];
+        struct child_state *t = &r->children[i];
+        struct experiment_peer *peer = &r->result->peer[i];
         int64_t offset = t->clock_offset_us - r->started_us[t->computer];
 
         if (peer->count == 0)
@@ -189,9 +191,9 @@ static void settle_times(struct run *r)
             f->verified_us = DI_MIN(f->verified_us, f->published_us) + offset;
             f->published_us += offset;
         }
-        qsort(peer->files, peer->count, sizeof(*peer->files), by_arrival);
-        /* An interrupted peer has not said that it is complete. */
-        peer->elapsed_us = t->last_complete_t_us + offset;
+        qsort(peer->files, peer->count, sizeof(*peer->files), compare_by_arrival);
+        /* An interrupted peer has not reported completion. */
+        peer->elapsed_us = t->last_complete_us + offset;
         for (size_t k = 0; k < peer->count; k++)
             if (peer->files[k].published_us > peer->elapsed_us)
                 peer->elapsed_us = peer->files[k].published_us;
@@ -201,87 +203,87 @@ static void settle_times(struct run *r)
 /* Fails unless the peer has reported each of its documents once. */
 static enum di_err check_reports(struct run *r, size_t i)
 {
-    const struct experiment_peer *peer = &r->out->peer[i];
-    size_t want = task_plan_downloads(r->task, i) ? r->lab->cfg.files : 0;
+    const struct experiment_peer *peer = &r->result->peer[i];
+    size_t want = task_plan_downloads(r->task, i) ? r->runner->cfg.files : 0;
 
     if (peer->count != want)
         return experiment_fail(r->why, DI_PROTOCOL,
                                "%s reported %zu completed downloads instead of %zu",
-                               r->told[i].name, peer->count, want);
+                               r->children[i].name, peer->count, want);
     for (size_t k = 0; k < peer->count; k++) {
         for (size_t other = 0; other < k; other++) {
             if (peer->files[other].rfc == peer->files[k].rfc)
                 return experiment_fail(r->why, DI_PROTOCOL, "%s reported downloading RFC %u twice",
-                                       r->told[i].name, peer->files[k].rfc);
+                                       r->children[i].name, peer->files[k].rfc);
         }
     }
     return DI_OK;
 }
 
-static enum di_err check(struct run *r)
+static enum di_err check_files(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++) {
         if (check_reports(r, i) != DI_OK) {
-            r->lab->culprit = r->told[i].computer;
+            r->runner->culprit = r->children[i].computer;
             return DI_PROTOCOL;
         }
     }
-    return step(r, EXPERIMENT_MSG_CHECK, EXPERIMENT_EV_CHECKED, 1, "checking the files");
+    return run_step(r, EXPERIMENT_MSG_CHECK, EXPERIMENT_EV_CHECKED, 1, "checking the files");
 }
 
-static enum di_err end(struct run *r)
+static enum di_err stop_processes(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++)
-        r->told[i].may_end = true;
+        r->children[i].is_exit_expected = true;
 
-    const enum di_err err = step(r, EXPERIMENT_MSG_END, EXPERIMENT_EV_END, 1, "shutting down");
+    const enum di_err err = run_step(r, EXPERIMENT_MSG_END, EXPERIMENT_EV_END, 1, "shutting down");
 
-    if (err != DI_OK || r->lab->station.is_spread)
+    if (err != DI_OK || r->runner->local_peers.is_multi_host)
         return err;
-    r->told[RS].may_end = true;
-    local_peers_end_rs(&r->lab->station);
+    r->children[RS].is_exit_expected = true;
+    local_peers_stop_rs(&r->runner->local_peers);
     return run_wait_rs(r, EXPERIMENT_EV_END, "shutting down");
 }
 
-static enum di_err go(struct run *r)
+static enum di_err run_measured(struct run *r)
 {
-    enum di_err err = start(r);
+    enum di_err err = start_processes(r);
 
     if (err == DI_OK)
-        err = meet(r);
+        err = discover_peers(r);
     if (err != DI_OK)
         return err;
     run_enter_phase(r, EXPERIMENT_RUNNING);
-    err = download(r);
-    settle_times(r);
-    if (err == DI_CANCELLED || r->lab->culprit != 0)
-        r->out->interrupted_us = clock_mono_us() - r->start_us;
+    err = run_rounds(r);
+    normalise_times(r);
+    if (err == DI_CANCELLED || r->runner->culprit != 0)
+        r->result->interrupted_us = clock_mono_us() - r->start_us;
     if (err != DI_OK)
         return err;
     run_enter_phase(r, EXPERIMENT_CHECKING);
-    err = check(r);
-    r->lab->is_run_checked = err == DI_OK;
-    if (err == DI_OK && r->lab->cfg.records && r->lab->out->recording == NULL)
+    err = check_files(r);
+    r->runner->is_run_checked = err == DI_OK;
+    if (err == DI_OK && r->runner->cfg.should_record && r->runner->result->recording == NULL)
         err = record_messages(r);
-    return err == DI_OK ? end(r) : err;
+    return err == DI_OK ? stop_processes(r) : err;
 }
 
-static enum di_err go_by_hand(struct run *r)
+static enum di_err run_interactive(struct run *r)
 {
-    enum di_err err = start(r);
+    enum di_err err = start_processes(r);
 
     if (err == DI_OK)
-        err = step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
+        err = run_step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
     if (err != DI_OK)
         return err;
-    return local_peers_host_user(&r->lab->station, r->told[RS].addr.port, r->lab->cfg.interrupt_fd,
-                                 r->why);
+    return local_peers_run_interactive(&r->runner->local_peers, r->children[RS].addr.port,
+                                       r->runner->cfg.interrupt_fd, r->why);
 }
 
-static void name_child(struct run *r, size_t i)
+static void init_child_state(struct run *r, size_t i)
 {
-    const struct experiment *e = r->lab->out;
-    struct child_state *t = &r->told[i];
+    const struct experiment *e = r->runner->result;
+    struct child_state *t = &r->children[i];
 
     t->computer = i == RS ? 0 : experiment_peer_computer(e, i);
     if (i == RS)
@@ -292,7 +294,7 @@ static void name_child(struct run *r, size_t i)
         snprintf(t->name, sizeof(t->name), "P%zu on %s", i, e->computer[t->computer].name);
 }
 
-enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
+enum di_err run_task(struct experiment_runner *runner, enum experiment_task task,
                      struct experiment_run *out, char why[DI_LONG_WHY_SIZE])
 {
     struct run *r = calloc(1, sizeof(*r));
@@ -300,44 +302,45 @@ enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
 
     if (r == NULL)
         return DI_NOMEM;
-    r->lab = lab;
+    r->runner = runner;
     r->task = task;
-    r->out = out;
+    r->result = out;
     r->why = why;
-    r->deadline_us = clock_mono_us() + lab->timeout_s * CLOCK_US_PER_S;
+    r->deadline_us = clock_mono_us() + runner->timeout_s * CLOCK_US_PER_S;
     r->progress = (struct experiment_progress){.task = task,
-                                               .run = lab->run,
-                                               .runs = lab->runs,
-                                               .min_duration_us = lab->least_us,
-                                               .peers = lab->cfg.peers,
-                                               .files = lab->cfg.files,
-                                               .up_bps = lab->up_bps};
+                                               .run = runner->run,
+                                               .runs = runner->runs,
+                                               .min_duration_us = runner->min_total_us,
+                                               .peers = runner->cfg.peers,
+                                               .files = runner->cfg.files,
+                                               .up_bps = runner->up_bps};
     out->task = task;
-    lab->station.report = run_on_report;
-    lab->station.arg = r;
-    for (size_t i = 0; i < CHILDREN; i++) {
-        name_child(r, i);
-        r->told[i].clock_offset_us = INT64_MAX;
+    runner->local_peers.report = run_on_report;
+    runner->local_peers.arg = r;
+    for (size_t i = 0; i < CHILDREN_MAX; i++) {
+        init_child_state(r, i);
+        r->children[i].clock_offset_us = INT64_MAX;
     }
-    for (size_t i = 0; i < lab->cfg.peers && err == DI_OK; i++) {
-        if (lab->out->computers > 0)
-            r->progress.peer[i].computer = lab->out->computer[r->told[i].computer].name;
+    for (size_t i = 0; i < runner->cfg.peers && err == DI_OK; i++) {
+        if (runner->result->computers > 0)
+            r->progress.peer[i].computer = runner->result->computer[r->children[i].computer].name;
         r->progress.peer[i].is_downloader = task_plan_downloads(task, i);
-        r->told[i].start_t_us = calloc(lab->docs.count, sizeof(*r->told[i].start_t_us));
-        out->peer[i].files = calloc(lab->cfg.files, sizeof(*out->peer[i].files));
-        if (r->told[i].start_t_us == NULL || out->peer[i].files == NULL)
+        r->children[i].download_start_us =
+            calloc(runner->docs.count, sizeof(*r->children[i].download_start_us));
+        out->peer[i].files = calloc(runner->cfg.files, sizeof(*out->peer[i].files));
+        if (r->children[i].download_start_us == NULL || out->peer[i].files == NULL)
             err = DI_NOMEM;
     }
     if (err == DI_OK) {
         run_enter_phase(r, EXPERIMENT_PREPARING);
-        err = lab->is_by_hand ? go_by_hand(r) : go(r);
+        err = runner->is_interactive ? run_interactive(r) : run_measured(r);
     }
-    leader_server_order_all(lab->leader_server,
+    leader_server_order_all(runner->leader_server,
                             &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
-    leader_server_stop_rs(lab->leader_server);
-    local_peers_reset(&lab->station);
-    for (size_t i = 0; i < CHILDREN; i++)
-        free(r->told[i].start_t_us);
+    leader_server_stop_rs(runner->leader_server);
+    local_peers_reset(&runner->local_peers);
+    for (size_t i = 0; i < CHILDREN_MAX; i++)
+        free(r->children[i].download_start_us);
     free(r);
     return err;
 }

@@ -8,10 +8,10 @@
 #include "run_loop.h"
 
 /*
- * Runs the task and fills *out, which must be zeroed. out->peer[].files may be set also after a
+ * Runs the task and fills *out, which must be zeroed. out->peer[].files may be set even after a
  * failure.
  */
-enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
+enum di_err run_task(struct experiment_runner *runner, enum experiment_task task,
                      struct experiment_run *out, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

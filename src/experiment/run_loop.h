@@ -12,31 +12,33 @@
 struct experiment_runner {
     struct experiment_config cfg; /* the configuration, with all defaults filled in */
     struct documents docs;
-    char dir[512];                       /* the experiment's temporary directory */
-    uint64_t up_bps;                     /* each peer's --up; 0: no limit */
-    bool is_by_hand;                     /* the user runs the last peer (experiment_hand_over) */
-    struct local_peers station;          /* runs the peers of this computer */
+    char dir[512];       /* the experiment's temporary directory */
+    uint64_t up_bps;     /* each peer's --up; 0: no limit */
+    bool is_interactive; /* the user runs the last peer (experiment_run_interactive) */
+    struct local_peers local_peers;
     struct leader_server *leader_server; /* NULL if no guest can join */
-    /* The next members are valid during experiment_execute. */
-    struct experiment *out;
+    /* The following members are valid during experiment_execute. */
+    struct experiment *result;
     int64_t timeout_s; /* time limit of one run */
     size_t run, runs;
-    bool is_run_checked; /* the current run's results are final, even if a later step fails */
-    int64_t least_us;    /* the least time that all runs together need; 0: not known */
-    size_t culprit;      /* number of the guest that caused the failure; 0 if no guest did */
+    bool is_run_checked;  /* the current run's results are final, even if a later step fails */
+    int64_t min_total_us; /* lower bound for all runs together; 0: unknown */
+    size_t culprit;       /* number of the guest that caused the failure; 0 if no guest did */
 };
 
 /*
- * Sends queued orders, waits a moment, and calls `take` for each report of a guest. Returns
+ * Sends queued orders, polls briefly, and calls `on_report` for each report from a guest. Returns
  * DI_CANCELLED if cfg.interrupt_fd is readable.
  */
-enum di_err experiment_listen(struct experiment_runner *lab, experiment_report_fn *take, void *arg)
-    DI_MUST_CHECK;
+enum di_err experiment_poll(struct experiment_runner *runner, experiment_report_fn *on_report,
+                            void *arg) DI_MUST_CHECK;
 /* Formats an error message into `why`, and returns err. */
 enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
     DI_PRINTF(3, 4);
-/* Blames a failure on that computer: writes its name and `what` into `why`, and returns DI_REMOTE. */
-enum di_err experiment_blame(struct experiment_runner *lab, size_t computer, const char *what,
+/*
+ * Blames a failure on `computer`: writes its name and `reason` into `why`, and returns DI_REMOTE.
+ */
+enum di_err experiment_blame(struct experiment_runner *runner, size_t computer, const char *reason,
                              char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #define MISSED_ALL UINT64_MAX
@@ -48,66 +50,66 @@ struct child_state {
     struct addr addr; /* where the child listens */
     uint32_t id;      /* the peer's id at the registration server */
     bool has_tunnels;
-    /* The address under which this peer knows each other peer; port 0: not reported yet. */
-    struct addr sees[EXPERIMENT_PEERS_MAX];
+    /* The address at which this peer sees each other peer; port 0: not reported yet. */
+    struct addr peer_addrs[EXPERIMENT_PEERS_MAX];
     /* For each kind of event, the last reported count of peers or RFCs. Kinds without a count get 1. */
-    uint64_t said[EXPERIMENT_EVENT_KINDS];
-    int64_t last_complete_t_us;
-    int64_t *start_t_us; /* for each document, the time of its first `start` event; 0: none yet */
+    uint64_t event_counts[EXPERIMENT_EVENT_KINDS];
+    int64_t last_complete_us;
+    int64_t *
+        download_start_us; /* for each document, the time of its first `start` event; 0: none yet */
     /*
      * The computer's clock minus the child's. The smallest value seen is kept, since it has the least
      * delay.
      */
     int64_t clock_offset_us;
-    bool may_end; /* the child was told to end */
-    char complaint[300];
-    size_t files_due; /* how many documents the peer must have got at the end of this round */
-    /* The next members describe the current step. */
+    bool is_exit_expected; /* the child was ordered to exit */
+    char last_error[300];
+    size_t files_expected; /* documents that the peer must have by the end of this round */
+    /* The following members describe the current step. */
     struct experiment_message order;
-    char holder
-        [ADDR_TEXT_SIZE]; /* the holder's address, which is the text of a EXPERIMENT_MSG_GET order */
-    int64_t repeat_us;    /* when the order is given again; 0: no repeat is planned */
-    int64_t failed_us;    /* when a download first failed since the last success; 0: none has */
-    uint64_t missed;      /* a bit for each peer that this peer has not heard from, or MISSED_ALL */
+    char holder_addr[ADDR_TEXT_SIZE]; /* the text of an EXPERIMENT_MSG_GET order */
+    int64_t retry_at_us;              /* when to resend the order; 0: no retry scheduled */
+    int64_t first_failure_us;         /* first failed download since the last success; 0: none */
+    uint64_t missed_mask; /* a bit per peer that has not responded to this one, or MISSED_ALL */
 };
 
 struct run {
-    struct experiment_runner *lab;
+    struct experiment_runner *runner;
     enum experiment_task task;
-    struct experiment_run *out;
+    struct experiment_run *result;
     char *why;
     int64_t deadline_us;
     int64_t start_us; /* when the leader sent the start signal */
     /* When each computer got the start signal, by its own clock. */
     int64_t started_us[EXPERIMENT_COMPUTERS_MAX];
-    struct child_state told[CHILDREN];
-    enum experiment_event_kind awaited; /* the event that ends the current step */
+    struct child_state children[CHILDREN_MAX];
+    enum experiment_event_kind awaited_event; /* the event that ends the current step */
     struct experiment_progress progress;
-    int64_t shown_us;
+    int64_t last_progress_us;
 };
 
 size_t run_peers(const struct run *r);
 /*
- * Returns the address under which the asker knows the holder. Behind NAT the holder listens on another
- * one.
+ * Returns the address at which the requester sees the holder. Behind NAT, it differs from the
+ * holder's listening address.
  */
-const struct addr *run_address(const struct run *r, size_t asker, size_t holder);
+const struct addr *run_address(const struct run *r, size_t requester, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
-enum di_err run_order(struct run *r, size_t computer, const struct experiment_message *m)
+enum di_err run_send_order(struct run *r, size_t computer, const struct experiment_message *m)
     DI_MUST_CHECK;
-/* Handles a report of a computer. `arg` is the struct run. */
+/* Handles a report from a computer. `arg` is the struct run. */
 experiment_report_fn run_on_report;
 
 /*
- * These two wait until the RS has sent an event of that kind, or every peer has sent one with a count
- * of at least `least`. A peer that fails, or reports less, gets its order again after a pause. Only
- * downloading, and starting with guests, may take longer than WAIT_LAB_STEP. They return DI_TIMEOUT,
- * DI_CANCELLED, or the error that a child's events or exit have caused. r->why then has the message,
- * in which `what` names the step.
+ * Wait until the RS has sent an event of that kind, or until every peer has sent one with a count
+ * of at least `min_count`. If a peer fails or reports a lower count, its order is resent after a
+ * pause. Only downloading, and starting with guests, may take longer than WAIT_LAB_STEP. Both
+ * return DI_TIMEOUT, DI_CANCELLED, or the error caused by a child's events or exit. r->why then
+ * holds the message, which includes `step_name`.
  */
-enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const char *what)
+enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const char *step_name)
     DI_MUST_CHECK;
-enum di_err run_wait_peers(struct run *r, enum experiment_event_kind kind, uint64_t least,
-                           const char *what) DI_MUST_CHECK;
+enum di_err run_wait_peers(struct run *r, enum experiment_event_kind kind, uint64_t min_count,
+                           const char *step_name) DI_MUST_CHECK;
 
 #endif

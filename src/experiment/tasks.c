@@ -27,15 +27,18 @@ size_t task_plan_rounds(enum experiment_task task, size_t peers)
 }
 
 bool task_plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
-                   struct task_plan_get *out)
+                   struct task_plan_download *out)
 {
     if (!task_plan_is_distributed(task)) {
-        out->from = task == EXPERIMENT_CENTRALISED ? 0 : TASK_PLAN_ANYONE;
+        out->holder = task == EXPERIMENT_CENTRALISED ? 0 : TASK_PLAN_ANYONE;
         out->only_group = TASK_PLAN_ALL_BUT_OWN;
         return peer != 0;
     }
-    /* In the best case each round is another permutation: every peer asks one and serves one. */
-    out->from = task == EXPERIMENT_BEST ? (peer + round + 1) % peers : round;
-    out->only_group = out->from;
-    return out->from != peer;
+    /*
+     * In the best case, each round is a different permutation: every peer downloads from one peer
+     * and serves one.
+     */
+    out->holder = task == EXPERIMENT_BEST ? (peer + round + 1) % peers : round;
+    out->only_group = out->holder;
+    return out->holder != peer;
 }

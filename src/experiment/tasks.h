@@ -1,19 +1,21 @@
-/* Defines the tasks: what each peer holds at the start, and which peer it asks in each round. Pure. */
+/*
+ * Defines the tasks: what each peer holds at the start, and where it downloads from in each round.
+ * Pure.
+ */
 #ifndef P2PDI_EXPERIMENT_TASKS_H
 #define P2PDI_EXPERIMENT_TASKS_H
 
 #include "p2pdi/common/stats/experiment.h"
 
-#define TASK_PLAN_ANYONE SIZE_MAX /* as task_plan_get.from: download from all holders at once */
-#define TASK_PLAN_ALL_BUT_OWN                                                                      \
-    SIZE_MAX /* as task_plan_get.only_group: all groups but the peer's own */
+#define TASK_PLAN_ANYONE SIZE_MAX      /* for task_plan_download.holder: all holders at once */
+#define TASK_PLAN_ALL_BUT_OWN SIZE_MAX /* for only_group: all groups except the peer's own */
 
 /* The documents that a peer holds. The list of documents has one group of group_size for each peer. */
 struct task_plan_share {
     size_t first, count; /* a range of indexes into the list of documents */
 };
-struct task_plan_get {
-    size_t from;       /* number of the peer to download from, or TASK_PLAN_ANYONE */
+struct task_plan_download {
+    size_t holder;     /* number of the peer to download from, or TASK_PLAN_ANYONE */
     size_t only_group; /* the group of documents to download, or TASK_PLAN_ALL_BUT_OWN */
 };
 
@@ -28,6 +30,6 @@ bool task_plan_downloads(enum experiment_task task, size_t peer);
 size_t task_plan_rounds(enum experiment_task task, size_t peers);
 /* Sets what the peer downloads in this round, counted from 0. Returns false if it downloads nothing. */
 bool task_plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
-                   struct task_plan_get *out);
+                   struct task_plan_download *out);
 
 #endif

@@ -1,4 +1,6 @@
-/* Describes this computer, and makes and removes an experiment's temporary directory. Any thread. */
+/*
+ * Describes this computer, and creates and removes an experiment's temporary directory. Any thread.
+ */
 #include "workspace.h"
 
 #include <errno.h>
@@ -14,7 +16,7 @@ void workspace_describe(struct experiment_computer *out)
 {
     struct utsname u = {0};
     FILE *f = fopen("/proc/cpuinfo", "re");
-    char line[300], model[100] = "", whole[400];
+    char line[300], model[100] = "", description[400];
 
     while (f != NULL && model[0] == '\0' && fgets(line, sizeof(line), f) != NULL) {
         struct slice value;
@@ -26,11 +28,11 @@ void workspace_describe(struct experiment_computer *out)
     if (f != NULL)
         fclose(f);
     uname(&u);
-    snprintf(whole, sizeof(whole), "%s %s %s, %ld CPUs%s%s", u.sysname, u.release, u.machine,
-             sysconf(_SC_NPROCESSORS_ONLN), model[0] == '\0' ? "" : ": ", model);
+    snprintf(description, sizeof(description), "%s %s %s, %ld CPUs%s%s", u.sysname, u.release,
+             u.machine, sysconf(_SC_NPROCESSORS_ONLN), model[0] == '\0' ? "" : ": ", model);
     *out = (struct experiment_computer){0};
     text_clean(out->name, sizeof(out->name), slice_of(u.nodename));
-    text_clean(out->machine, sizeof(out->machine), slice_of(whole));
+    text_clean(out->machine, sizeof(out->machine), slice_of(description));
 }
 
 enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE])
@@ -51,11 +53,11 @@ enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE])
     return err;
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *where)
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
     (void)type;
-    (void)where;
+    (void)ftw;
     remove(path);
     return 0;
 }

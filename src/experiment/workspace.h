@@ -1,4 +1,4 @@
-/* Describes this computer, and makes and removes an experiment's temporary directory. */
+/* Describes this computer, and creates and removes an experiment's temporary directory. */
 #ifndef P2PDI_EXPERIMENT_WORKSPACE_H
 #define P2PDI_EXPERIMENT_WORKSPACE_H
 
@@ -6,9 +6,11 @@
 
 /* Sets the host name and the description of this computer. */
 void workspace_describe(struct experiment_computer *out);
-/* Makes a directory of our own below $TMPDIR, else /tmp. After a failure path is "". */
+/* Creates a private directory below $TMPDIR, or else /tmp. On failure, `path` is "". */
 enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* Removes a directory and all below it. Follows no links, and leaves what it cannot remove. */
+/*
+ * Removes a directory recursively. Does not follow symbolic links, and skips what it cannot remove.
+ */
 void workspace_remove(const char *path);
 
 #endif

@@ -14,11 +14,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_init(&in, size);
     buf_init(&out, size + 1);
     buf_append(&in, data, size);
-    for (const char *line; (line = experiment_take_line(&in)) != NULL; buf_clear(&out)) {
+    for (const char *line; (line = experiment_next_line(&in)) != NULL; buf_clear(&out)) {
         if (experiment_message_parse(line, &m) != DI_OK)
             continue;
         experiment_message_format(&out, &m);
-        line = experiment_take_line(&out);
+        line = experiment_next_line(&out);
         if (line == NULL || experiment_message_parse(line, &again) != DI_OK ||
             again.kind != m.kind || memcmp(again.n, m.n, sizeof(m.n)) != 0 ||
             strcmp(again.text, m.text) != 0)

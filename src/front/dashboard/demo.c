@@ -196,7 +196,7 @@ enum di_err demo_show(struct experiment_runner *lab, enum demo_kind kind, struct
     d->why = why;
     tui.goes_on = goes_on;
     (void)wake_fd_open(&d->interrupt);
-    experiment_observe(lab, d->interrupt.fd, on_progress, d);
+    experiment_set_observer(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
     d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
     if (err == DI_OK && d->interrupt.fd < 0)

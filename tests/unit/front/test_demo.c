@@ -1,5 +1,5 @@
 /* The rates that the demo's screen shows, with a made-up experiment. */
-/* ld: -Wl,--wrap=experiment_execute,--wrap=experiment_observe,--wrap=tui_run,--wrap=clock_mono_us */
+/* ld: -Wl,--wrap=experiment_execute,--wrap=experiment_set_observer,--wrap=tui_run,--wrap=clock_mono_us */
 
 #include "../../support/test.h"
 
@@ -20,8 +20,8 @@ static int64_t now_us = CLOCK_US_PER_S;
 int64_t __wrap_clock_mono_us(void);
 enum di_err __wrap_experiment_execute(struct experiment_runner *lab, struct experiment *out,
                                       char *why);
-void __wrap_experiment_observe(struct experiment_runner *lab, int interrupt_fd,
-                               experiment_progress_fn *fn, void *arg);
+void __wrap_experiment_set_observer(struct experiment_runner *lab, int interrupt_fd,
+                                    experiment_progress_fn *fn, void *arg);
 enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why);
 
 int64_t __wrap_clock_mono_us(void)
@@ -29,8 +29,8 @@ int64_t __wrap_clock_mono_us(void)
     return now_us;
 }
 
-void __wrap_experiment_observe(struct experiment_runner *lab, int interrupt_fd,
-                               experiment_progress_fn *fn, void *arg)
+void __wrap_experiment_set_observer(struct experiment_runner *lab, int interrupt_fd,
+                                    experiment_progress_fn *fn, void *arg)
 {
     (void)lab;
     (void)interrupt_fd;

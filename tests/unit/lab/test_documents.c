@@ -24,7 +24,7 @@ static enum di_err open_from(struct documents *d, const char *from, size_t files
     experiment_config_init(&cfg);
     cfg.peers = 2;
     cfg.files = files;
-    cfg.rfcs = from;
+    cfg.rfc_dir = from;
     cfg.seed = 1;
     why[0] = '\0';
     return documents_open(d, &cfg, tempdir, why);
@@ -65,8 +65,8 @@ TEST_WITH(a_directory_of_many_documents_is_taken_and_its_end_shown, make_dir, NU
     }
     assert_int_equal(open_from(&d, deep, 100, why), DI_OK);
     assert_int_equal(d.count, 200);
-    assert_non_null(strstr(d.text, "200 RFCs from ..."));
-    assert_non_null(strstr(d.text, "0007, "));
+    assert_non_null(strstr(d.description, "200 RFCs from ..."));
+    assert_non_null(strstr(d.description, "0007, "));
     documents_close(&d);
 }
 
@@ -79,7 +79,7 @@ TEST_WITH(the_description_names_the_directory_without_its_path, make_dir, NULL)
     help_write_text(given, "rfc1.txt", "one");
     help_write_text(given, "rfc2.txt", "two");
     assert_int_equal(open_from(&d, given, 1, why), DI_OK);
-    assert_string_equal(d.text, "2 RFCs from rfcs, 6 B");
+    assert_string_equal(d.description, "2 RFCs from rfcs, 6 B");
     documents_close(&d);
 }
 
@@ -112,11 +112,11 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     const struct experiment_document *seven = documents_find(&d, 7);
     assert_int_not_equal(documents_check(seven, library, why), DI_OK);
     assert_non_null(strstr(why, "was reported as downloaded but"));
-    assert_int_equal(documents_lay_out(&d, 0, 2, library, why), DI_OK);
+    assert_int_equal(documents_install(&d, 0, 2, library, why), DI_OK);
     assert_int_equal(documents_check(seven, library, why), DI_OK);
     /* They are there: not written over. */
-    assert_int_equal(documents_lay_out(&d, 0, 2, library, why), DI_EXISTS);
-    assert_int_not_equal(documents_lay_out(&d, 0, 2, none, why), DI_OK);
+    assert_int_equal(documents_install(&d, 0, 2, library, why), DI_EXISTS);
+    assert_int_not_equal(documents_install(&d, 0, 2, none, why), DI_OK);
     assert_non_null(strstr(why, "cannot copy to "));
 
     char copy[600];

@@ -248,10 +248,10 @@ TEST_HERE(impossible_settings_are_refused_with_advice)
     cfg.tasks = 0;
     assert_int_equal(experiment(), DI_INVALID);
     cfg.tasks = EXPERIMENT_ALL;
-    cfg.rfcs = "/nowhere";
+    cfg.rfc_dir = "/nowhere";
     assert_int_equal(experiment(), DI_NOT_FOUND);
     assert_non_null(strstr(why, "/nowhere"));
-    cfg.rfcs = NULL;
+    cfg.rfc_dir = NULL;
     cfg.program = "/nowhere/p2pdi";
     assert_int_equal(experiment(), DI_PROTOCOL);
     assert_non_null(

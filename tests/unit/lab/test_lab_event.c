@@ -34,7 +34,7 @@ TEST(complete_lines_are_events)
         if (experiment_event_parse(cases[i].line, &ev) != DI_OK)
             fail_msg("not taken: %s", cases[i].line);
         assert_int_equal(ev.kind, cases[i].kind);
-        assert_int_equal(ev.t_us, 1500000);
+        assert_int_equal(ev.time_us, 1500000);
     }
 }
 
@@ -51,7 +51,7 @@ TEST(fields_are_read)
     assert_int_equal(ev.addr.port, 5);
     assert_int_equal(ev.bytes, 9);
     assert_int_equal(ev.wire_bytes, 8);
-    assert_int_equal(ev.us, 3);
+    assert_int_equal(ev.duration_us, 3);
     assert_int_equal(ev.sha256.byte[31], 0xef);
     assert_int_equal(experiment_event_parse(
                          "{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[{\"from\":\"10.0.0.1:5\","

@@ -13,13 +13,13 @@ TEST(the_best_case_is_a_permutation_in_every_round)
             bool serves[EXPERIMENT_PEERS_MAX] = {false};
 
             for (size_t i = 0; i < peers; i++) {
-                struct task_plan_get get;
+                struct task_plan_download get;
 
                 assert_true(task_plan_get(EXPERIMENT_BEST, round, i, peers, &get));
-                assert_int_not_equal(get.from, i);
-                assert_int_equal(get.only_group, get.from);
-                assert_false(serves[get.from]);
-                serves[get.from] = true;
+                assert_int_not_equal(get.holder, i);
+                assert_int_equal(get.only_group, get.holder);
+                assert_false(serves[get.holder]);
+                serves[get.holder] = true;
             }
         }
     }
@@ -33,7 +33,7 @@ TEST(every_arrangement_brings_every_group_once)
                 unsigned got[EXPERIMENT_PEERS_MAX] = {0};
 
                 for (size_t round = 0; round < task_plan_rounds(t, peers); round++) {
-                    struct task_plan_get get;
+                    struct task_plan_download get;
 
                     if (task_plan_get(t, round, i, peers, &get))
                         got[get.only_group]++;
@@ -47,12 +47,12 @@ TEST(every_arrangement_brings_every_group_once)
 
 TEST(in_the_worst_case_all_ask_the_same)
 {
-    struct task_plan_get get;
+    struct task_plan_download get;
 
     for (size_t round = 0; round < 6; round++) {
         for (size_t i = 0; i < 6; i++) {
             assert_int_equal(task_plan_get(EXPERIMENT_WORST, round, i, 6, &get), i != round);
-            assert_int_equal(get.from, round);
+            assert_int_equal(get.holder, round);
         }
     }
 }
@@ -60,7 +60,7 @@ TEST(in_the_worst_case_all_ask_the_same)
 TEST(one_holder_has_all_in_the_other_tasks)
 {
     static const enum experiment_task tasks[] = {EXPERIMENT_CENTRALISED, EXPERIMENT_SWARM};
-    struct task_plan_get get;
+    struct task_plan_download get;
 
     for (size_t k = 0; k < 2; k++) {
         assert_int_equal(task_plan_share(tasks[k], 0, 6, 10).count, 60);
@@ -69,7 +69,7 @@ TEST(one_holder_has_all_in_the_other_tasks)
         assert_false(task_plan_get(tasks[k], 0, 0, 6, &get));
         assert_true(task_plan_get(tasks[k], 0, 5, 6, &get));
         assert_true(get.only_group == TASK_PLAN_ALL_BUT_OWN);
-        assert_true(get.from == (k == 0 ? 0 : TASK_PLAN_ANYONE));
+        assert_true(get.holder == (k == 0 ? 0 : TASK_PLAN_ANYONE));
     }
     assert_int_equal(task_plan_share(EXPERIMENT_BEST, 5, 6, 10).first, 50);
     assert_int_equal(task_plan_share(EXPERIMENT_WORST, 0, 6, 10).count, 10);

@@ -11,7 +11,7 @@ enum demo_kind {
 };
 
 /*
- * Calls experiment_execute while the screen shows it. Replaces what experiment_observe sets. Returns what experiment_execute
+ * Calls experiment_execute while the screen shows it. Replaces what experiment_set_observer sets. Returns what experiment_execute
  * returns, DI_CANCELLED if the user quit before the end, or DI_INVALID and why if the terminal
  * cannot show it. goes_on (may be NULL) is set if the user leaves by Enter. Main thread.
  */
