@@ -63,7 +63,7 @@ void report_csv_runs(struct buf *out, const struct experiment *e)
     }
 }
 
-static void put_name(struct buf *out, const char *key, size_t peer)
+static void put_peer_name(struct buf *out, const char *key, size_t peer)
 {
     char name[24];
 
@@ -74,7 +74,7 @@ static void put_name(struct buf *out, const char *key, size_t peer)
 static void put_peer(struct buf *out, const struct experiment_peer *p, size_t index)
 {
     json_object_begin(out, NULL);
-    put_name(out, "peer", index);
+    put_peer_name(out, "peer", index);
     json_i64(out, "elapsed_us", p->elapsed_us);
     json_i64(out, "sum_us", peer_sums(p, ALL_HOLDERS).us);
     json_array_begin(out, "files");
@@ -83,7 +83,7 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
 
         json_object_begin(out, NULL);
         json_u64(out, "rfc", f->rfc);
-        put_name(out, "from", f->holder);
+        put_peer_name(out, "from", f->holder);
         json_u64(out, "bytes", f->bytes);
         json_u64(out, "wire_bytes", f->wire_bytes);
         json_i64(out, "us", f->duration_us);
@@ -104,7 +104,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_object_begin(out, NULL);
     json_text(out, "task", experiment_task_name(task));
     json_text(out, "title", experiment_task_title(task));
-    put_name(out, "slowest_peer", totals.slowest);
+    put_peer_name(out, "slowest_peer", totals.slowest_peer);
     json_i64(out, "slowest_us", totals.slowest_us);
     json_i64(out, "sum_us", totals.sums.us);
     json_u64(out, "files", totals.files);
@@ -137,7 +137,7 @@ static void put_computer(struct buf *out, const struct experiment *e, size_t c)
     json_u64(out, "link_down_bytes_per_s", e->computer[c].down_bps);
     json_array_begin(out, "peers");
     for (size_t i = c; i < e->peers; i += e->computers)
-        put_name(out, NULL, i);
+        put_peer_name(out, NULL, i);
     json_array_end(out);
     if (e->computer[c].is_relayed)
         json_bool(out, "tunnel", true);

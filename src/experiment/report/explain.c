@@ -1,12 +1,12 @@
-/* Says in sentences which arrangement was faster, and why. Pure. */
+/* Explains in prose which arrangement was faster, and why. Pure. */
 #include "page.h"
 
 #include <string.h>
 
-/* A run that takes longer than this, in percent of its bound, was held up by more than the links. */
-#define NEAR_BOUND 150
+/* A run that exceeds this percentage of its bound was limited by more than the links. */
+#define NEAR_BOUND_PERCENT 150
 /* The links do not explain a run that takes less than this percentage of its bound. */
-#define BELOW_BOUND 90
+#define BELOW_BOUND_PERCENT 90
 
 static bool is_compared(const struct experiment *e, enum experiment_task task)
 {
@@ -19,105 +19,112 @@ static bool is_faster(const struct experiment *e, enum experiment_task a, enum e
 {
     struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
 
-    return fast.most_us < slow.least_us &&
+    return fast.max_us < slow.min_us &&
            strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
 }
 
 /* Compares a task with the centralised one. */
-static void say_verdict(struct page *p, const struct experiment *e, enum experiment_task task)
+static void describe_comparison(struct page *p, const struct experiment *e,
+                                enum experiment_task task)
 {
     int64_t us = run_totals(e, task).slowest_us;
     int64_t central_us = run_totals(e, EXPERIMENT_CENTRALISED).slowest_us;
-    struct value_text it = seconds_digits(us), central = seconds_digits(central_us);
-    const char *name = system_name(task);
+    struct value_text task_time = seconds_digits(us), central = seconds_digits(central_us);
+    const char *name = arrangement_name(task);
 
     if (is_faster(e, task, EXPERIMENT_CENTRALISED))
-        page_say(p,
-                 "%s was faster than the centralised case: it took %s s compared with %s s, so it "
-                 "was %s times as fast.",
-                 name, it.s, central.s, digits_text(central_us, us).s);
+        page_printf(
+            p,
+            "%s was faster than the centralised case: it took %s s compared with %s s, so it "
+            "was %s times as fast.",
+            name, task_time.s, central.s, ratio_text(central_us, us).s);
     else if (is_faster(e, EXPERIMENT_CENTRALISED, task))
-        page_say(p,
-                 "%s was slower than the centralised case: it took %s s compared with %s s, or %s "
-                 "times as long.",
-                 name, it.s, central.s, digits_text(us, central_us).s);
-    else if (strcmp(it.s, central.s) == 0)
-        page_say(p, "%s and the centralised case were equally fast: both took %s s.", name, it.s);
+        page_printf(
+            p,
+            "%s was slower than the centralised case: it took %s s compared with %s s, or %s "
+            "times as long.",
+            name, task_time.s, central.s, ratio_text(us, central_us).s);
+    else if (strcmp(task_time.s, central.s) == 0)
+        page_printf(p, "%s and the centralised case were equally fast: both took %s s.", name,
+                    task_time.s);
     else
-        page_say(p,
-                 "%s was not clearly faster or slower than the centralised case: it took %s s "
-                 "compared with %s s, but the ranges of the repeated runs overlap.",
-                 name, it.s, central.s);
+        page_printf(p,
+                    "%s was not clearly faster or slower than the centralised case: it took %s s "
+                    "compared with %s s, but the ranges of the repeated runs overlap.",
+                    name, task_time.s, central.s);
 }
 
-/* Says which peers sent how many bytes in a task. */
-static void say_senders(struct page *p, const struct experiment *e, enum experiment_task task)
+/* Describes which peers sent how many bytes in a task. */
+static void describe_senders(struct page *p, const struct experiment *e, enum experiment_task task)
 {
-    struct run_totals it = run_totals(e, task);
-    struct value_text all = bytes_text(it.wire_bytes);
+    struct run_totals totals = run_totals(e, task);
+    struct value_text all = bytes_text(totals.wire_bytes);
     size_t busiest = 0;
 
     for (size_t i = 1; i < e->peers; i++)
-        if (it.sent[i] > it.sent[busiest])
+        if (totals.sent_bytes[i] > totals.sent_bytes[busiest])
             busiest = i;
     if (task == EXPERIMENT_CENTRALISED)
-        page_say(p, "In the centralised case, P0 sent all %s, and no other peer sent anything. ",
-                 all.s);
+        page_printf(p, "In the centralised case, P0 sent all %s, and no other peer sent anything. ",
+                    all.s);
     else if (task == EXPERIMENT_BEST)
-        page_say(p,
-                 "In the best case, all peers uploaded concurrently; the busiest, P%zu, sent %s "
-                 "out of a total of %s. ",
-                 busiest, bytes_text(it.sent[busiest]).s, all.s);
+        page_printf(p,
+                    "In the best case, all peers uploaded concurrently; the busiest, P%zu, sent %s "
+                    "out of a total of %s. ",
+                    busiest, bytes_text(totals.sent_bytes[busiest]).s, all.s);
     else if (task == EXPERIMENT_WORST)
-        page_say(p,
-                 "In the worst case, only one peer uploaded at a time, like a single server; the "
-                 "peers sent %s in total. ",
-                 all.s);
-    else if (it.sent[0] == it.wire_bytes)
-        page_say(p, "In the swarm, every document came from P0, %s in total. ", all.s);
+        page_printf(
+            p,
+            "In the worst case, only one peer uploaded at a time, like a single server; the "
+            "peers sent %s in total. ",
+            all.s);
+    else if (totals.sent_bytes[0] == totals.wire_bytes)
+        page_printf(p, "In the swarm, every document came from P0, %s in total. ", all.s);
     else
-        page_say(p,
-                 "In the swarm, P0 sent about %s out of a total of %s, and the other peers sent "
-                 "the rest. ",
-                 bytes_text(it.sent[0]).s, all.s);
+        page_printf(p,
+                    "In the swarm, P0 sent about %s out of a total of %s, and the other peers sent "
+                    "the rest. ",
+                    bytes_text(totals.sent_bytes[0]).s, all.s);
 }
 
-/* Says whether the links explain the time. */
-static void say_bound(struct page *p, const struct experiment *e, const struct experiment_run *run)
+/* States whether the link rates explain the run's time. */
+static void describe_bound(struct page *p, const struct experiment *e,
+                           const struct experiment_run *run)
 {
     int64_t us = experiment_run_us(run);
 
     if (run->lower_bound_us == 0)
         return;
-    page_say(p, "The run took %s s, against a theoretical minimum of %s s", seconds_digits(us).s,
-             seconds_digits(run->lower_bound_us).s);
-    if (us * 100 < run->lower_bound_us * BELOW_BOUND)
-        page_say(p, ". ");
-    else if (us * 100 <= run->lower_bound_us * NEAR_BOUND)
-        page_say(p, ", so the links were the bottleneck. ");
+    page_printf(p, "The run took %s s, against a theoretical minimum of %s s", seconds_digits(us).s,
+                seconds_digits(run->lower_bound_us).s);
+    if (us * 100 < run->lower_bound_us * BELOW_BOUND_PERCENT)
+        page_printf(p, ". ");
+    else if (us * 100 <= run->lower_bound_us * NEAR_BOUND_PERCENT)
+        page_printf(p, ", so the links were the bottleneck. ");
     else
-        page_say(p, ", so much of the time was lost to latency, processing, disk access or "
-                    "contention for shared links. ");
+        page_printf(p, ", so much of the time was lost to latency, processing, disk access or "
+                       "contention for shared links. ");
     if (us >= run->lower_bound_us)
         return;
-    page_say(p, "A run can beat this minimum because ");
+    page_printf(p, "A run can beat this minimum because ");
     if (e->up_bps != 0)
-        page_say(p, "the rate limit lets a peer send a short burst after each pause%s",
-                 e->computers > 0 ? ", and because " : ". ");
+        page_printf(p, "the rate limit lets a peer send a short burst after each pause%s",
+                    e->computers > 0 ? ", and because " : ". ");
     if (e->computers > 0)
-        page_say(p, "a link can be faster than its measured speed. ");
+        page_printf(p, "a link can be faster than its measured speed. ");
 }
 
 void put_question(struct page *p, const struct experiment *e)
 {
-    page_say(p,
-             "A peer is a program that can both download and serve documents. There are %zu peers, "
-             "and each downloading peer needs %zu document%s. Is it faster for them to download "
-             "from one server or from each other? In this experiment, %s.",
-             e->peers, e->files, e->files == 1 ? "" : "s", links_text(e).s);
+    page_printf(
+        p,
+        "A peer is a program that can both download and serve documents. There are %zu peers, "
+        "and each downloading peer needs %zu document%s. Is it faster for them to download "
+        "from one server or from each other? In this experiment, %s.",
+        e->peers, e->files, e->files == 1 ? "" : "s", links_text(e).s);
     page_paragraph(p);
     if (e->failure[0] != '\0') {
-        page_say(p, "The experiment is incomplete: %s.", e->failure);
+        page_printf(p, "The experiment is incomplete: %s.", e->failure);
         page_paragraph(p);
     }
 }
@@ -137,41 +144,43 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     }
     if (carried == 0)
         return;
-    page_say(p,
-             "%zu of the %zu computers could not accept direct connections from at least one other "
-             "computer, so the leader relayed %s of the %s transferred. ",
-             carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
+    page_printf(
+        p,
+        "%zu of the %zu computers could not accept direct connections from at least one other "
+        "computer, so the leader relayed %s of the %s transferred. ",
+        carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
     if (experiment_is_tunnel_limited(e))
-        page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as a "
-                    "single server's link would be.");
+        page_printf(p, "As a result, the leader's link was a bottleneck for the peers, just as a "
+                       "single server's link would be.");
     else
-        page_say(p, "The leader's link had enough capacity for this traffic.");
+        page_printf(p, "The leader's link had enough capacity for this traffic.");
     page_paragraph(p);
 }
 
-static void put_proposal(struct page *p, const struct experiment *e)
+static void put_fair_proposal(struct page *p, const struct experiment *e)
 {
     char time[EXPERIMENT_TIME_SIZE];
 
-    page_say(p, "For a fair comparison, repeat the experiment with --up %juk",
-             (uintmax_t)experiment_fair_up_bps(e) / 1000);
+    page_printf(p, "For a fair comparison, repeat the experiment with --up %juk",
+                (uintmax_t)experiment_fair_up_bps(e) / 1000);
     if (e->fair_repeat.size_bytes != 0)
-        page_say(p, " and documents of %ju kB", (uintmax_t)e->fair_repeat.size_bytes / 1000);
-    page_say(p, ". ");
+        page_printf(p, " and documents of %ju kB", (uintmax_t)e->fair_repeat.size_bytes / 1000);
+    page_printf(p, ". ");
     if (e->fair_repeat.min_duration_us != 0)
-        page_say(p, "This will take at least %s.",
-                 experiment_time_text(e->fair_repeat.min_duration_us, time));
+        page_printf(p, "This will take at least %s.",
+                    experiment_time_text(e->fair_repeat.min_duration_us, time));
     page_paragraph(p);
     if (e->fair_repeat.command[0] != '\0')
         page_command(p, e->fair_repeat.command);
 }
 
-/* Says how the network has affected the comparison, and what helps. */
+/* Describes how the network affected the comparison, and suggests a remedy. */
 static void put_network(struct page *p, const struct experiment *e)
 {
     put_tunnels(p, e);
     if (e->shares_channel) {
-        page_say(p, "The peers transferred data far more slowly than their link speeds allow. The "
+        page_printf(p,
+                    "The peers transferred data far more slowly than their link speeds allow. The "
                     "likely cause is a shared "
                     "channel, such as Wi-Fi, where only one computer can transmit at a time. "
                     "Traffic between peers crosses that channel twice, whereas traffic from a "
@@ -179,7 +188,7 @@ static void put_network(struct page *p, const struct experiment *e)
         page_paragraph(p);
     }
     if (experiment_fair_up_bps(e) != 0)
-        put_proposal(p, e);
+        put_fair_proposal(p, e);
 }
 
 void put_answer(struct page *p, const struct experiment *e)
@@ -196,37 +205,41 @@ void put_answer(struct page *p, const struct experiment *e)
             losses++;
     }
     if (compared == 0)
-        page_say(p, "Answering this question requires results for the centralised case and at "
-                    "least one other arrangement.");
+        page_printf(p, "Answering this question requires results for the centralised case and at "
+                       "least one other arrangement.");
     else if (experiment_is_tunnel_limited(e))
-        page_say(p, "Answer: inconclusive, because this network did not allow a fair comparison.");
+        page_printf(p,
+                    "Answer: inconclusive, because this network did not allow a fair comparison.");
     else if (wins > 0)
-        page_say(p, "Answer: peer-to-peer was faster%s.",
-                 wins < compared ? ", but not in every arrangement" : "");
+        page_printf(p, "Answer: peer-to-peer was faster%s.",
+                    wins < compared ? ", but not in every arrangement" : "");
     else if (losses == compared)
-        page_say(p, "Answer: a single server was faster.");
+        page_printf(p, "Answer: a single server was faster.");
     else
-        page_say(p, "Answer: neither approach was clearly faster.");
+        page_printf(p, "Answer: neither approach was clearly faster.");
     page_paragraph(p);
-    /* The text report has its verdicts, which also describe the network, only at its end. */
+    /*
+     * The text report would otherwise describe the network only at its end, with the comparisons.
+     */
     if (p->format == PAGE_TEXT)
         put_network(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
-        page_say(p,
-                 "No link was rate-limited, so this single-machine experiment measures processor "
-                 "speed, disk speed and waiting time rather than the network. ");
+        page_printf(
+            p, "No link was rate-limited, so this single-machine experiment measures processor "
+               "speed, disk speed and waiting time rather than the network. ");
         if (!p->is_file)
-            page_say(p, "Use --up 1m to simulate an uplink for each peer, or --machines 6 to use "
+            page_printf(p,
+                        "Use --up 1m to simulate an uplink for each peer, or --machines 6 to use "
                         "real links.");
         page_paragraph(p);
     }
 }
 
-void put_verdicts(struct page *p, const struct experiment *e)
+void put_comparisons(struct page *p, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (is_compared(e, t) && !experiment_is_tunnel_limited(e)) {
-            say_verdict(p, e, t);
+            describe_comparison(p, e, t);
             page_paragraph(p);
         }
     }
@@ -238,18 +251,18 @@ void put_explanation(struct page *p, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
-        say_senders(p, e, t);
+        describe_senders(p, e, t);
         if (experiment_relayed_bytes(e->runs[t]) > 0)
-            page_say(p, "The leader relayed %s. ",
-                     bytes_text(experiment_relayed_bytes(e->runs[t])).s);
-        say_bound(p, e, e->runs[t]);
+            page_printf(p, "The leader relayed %s. ",
+                        bytes_text(experiment_relayed_bytes(e->runs[t])).s);
+        describe_bound(p, e, e->runs[t]);
         page_paragraph(p);
     }
     if (experiment_completed_count(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
-        page_say(p, "Each arrangement was run only once, so a small difference may be due to "
-                    "chance. ");
+        page_printf(p, "Each arrangement was run only once, so a small difference may be due to "
+                       "chance. ");
         if (!p->is_file)
-            page_say(p, "Use --repeat 5 to find out.");
+            page_printf(p, "Use --repeat 5 to find out.");
         page_paragraph(p);
     }
 }

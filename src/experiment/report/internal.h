@@ -1,4 +1,4 @@
-/* Helpers that the files of the report share: sums, rounding, seconds as text. Pure. */
+/* Helpers shared by the report's files: sums, rounding and number formatting. Pure. */
 #ifndef P2PDI_REPORT_INTERNAL_H
 #define P2PDI_REPORT_INTERNAL_H
 
@@ -10,17 +10,17 @@ struct value_text {
     char s[48];
 };
 
-/* Returns the name of a task's arrangement, as it begins a sentence: "The swarm". */
-const char *system_name(enum experiment_task task);
+/* Returns the name of a task's arrangement, capitalised to start a sentence: "The swarm". */
+const char *arrangement_name(enum experiment_task task);
 
 /*
- * Formats a / b with three significant digits: "0.00420", "15.2", "1230". "-" if b is 0. Nothing here
- * uses printf's %f, which follows the locale.
+ * Formats a / b with three significant digits: "0.00420", "15.2", "1230"; "-" if b is 0. These
+ * helpers avoid printf's %f, which depends on the locale.
  */
-struct value_text digits_text(int64_t a, int64_t b);
+struct value_text ratio_text(int64_t a, int64_t b);
 /* Formats a time as seconds with three significant digits, without a unit. */
 struct value_text seconds_digits(int64_t us);
-/* These two format three significant digits and a unit: "12.3 ms", "1.05 s"; "15.1 MB". */
+/* Format a value with three significant digits and a unit: "12.3 ms", "1.05 s"; "15.1 MB". */
 struct value_text seconds_text_short(int64_t us);
 struct value_text bytes_text(uint64_t bytes);
 
@@ -34,15 +34,14 @@ struct time_sums {
 #define ALL_HOLDERS SIZE_MAX
 struct time_sums peer_sums(const struct experiment_peer *p, size_t holder);
 
-/* The sums of a run. */
 struct run_totals {
     size_t downloaders;
-    size_t slowest; /* number of the slowest peer */
+    size_t slowest_peer;
     int64_t slowest_us;
-    int64_t least_us, most_us; /* slowest_us of the fastest and of the slowest repeat of the task */
+    int64_t min_us, max_us; /* slowest_us of the fastest and of the slowest repeat of the task */
     struct time_sums sums;
     uint64_t bytes, wire_bytes;
-    uint64_t sent[EXPERIMENT_PEERS_MAX]; /* bytes on the wire that each peer has sent */
+    uint64_t sent_bytes[EXPERIMENT_PEERS_MAX]; /* bytes on the wire that each peer has sent */
     size_t files;
 };
 struct run_totals run_totals(const struct experiment *e, enum experiment_task task);

@@ -1,4 +1,4 @@
-/* Writes headings, paragraphs and tables, as text of 80 columns or as HTML. Pure. */
+/* Writes headings, paragraphs and tables, as 80-column text or as HTML. Pure. */
 #include "page.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -18,7 +18,7 @@ void page_fini(struct page *p)
     buf_fini(&p->text);
 }
 
-void page_say(struct page *p, const char *fmt, ...)
+void page_printf(struct page *p, const char *fmt, ...)
 {
     va_list ap;
 
@@ -27,8 +27,11 @@ void page_say(struct page *p, const char *fmt, ...)
     va_end(ap);
 }
 
-/* Takes the text that page_say has collected. The slice is valid until the next page_say. */
-static struct slice take_text(struct page *p)
+/*
+ * Returns and clears the text that page_printf has collected. The slice is valid until the next
+ * page_printf.
+ */
+static struct slice consume_text(struct page *p)
 {
     struct slice text = {buf_bytes(&p->text), p->text.len};
 
@@ -39,7 +42,7 @@ static struct slice take_text(struct page *p)
 }
 
 /* Counts the UTF-8 characters, which gives the width in columns for most alphabets. */
-static size_t width_of(struct slice s)
+static size_t display_width(struct slice s)
 {
     size_t width = 0;
 
@@ -49,7 +52,7 @@ static size_t width_of(struct slice s)
     return width;
 }
 
-static void leave_a_line(struct page *p)
+static void put_blank_line(struct page *p)
 {
     if (p->out->len > 0)
         buf_append_char(p->out, '\n');
@@ -62,7 +65,7 @@ static void put_wrapped(struct buf *out, const char *margin, struct slice text)
     for (text = slice_trim(text); text.p != NULL;) {
         struct slice word = slice_split(text, ' ', &text);
 
-        if (column > 0 && column + 1 + width_of(word) > COLUMNS) {
+        if (column > 0 && column + 1 + display_width(word) > COLUMNS) {
             buf_append_char(out, '\n');
             column = 0;
         }
@@ -70,7 +73,7 @@ static void put_wrapped(struct buf *out, const char *margin, struct slice text)
         const char *before = column == 0 ? margin : " ";
 
         buf_printf(out, "%s%.*s", before, (int)word.n, word.p);
-        column += width_of(slice_of(before)) + width_of(word);
+        column += display_width(slice_of(before)) + display_width(word);
     }
     buf_append_char(out, '\n');
 }
@@ -81,20 +84,20 @@ void page_heading(struct page *p, const char *title)
         html_put(p->out, "<h2>%s</h2>\n", title);
         return;
     }
-    leave_a_line(p);
+    put_blank_line(p);
     buf_printf(p->out, "%s\n", title);
-    for (size_t i = width_of(slice_of(title)); i > 0; i--)
+    for (size_t i = display_width(slice_of(title)); i > 0; i--)
         buf_append_char(p->out, '-');
 }
 
 void page_paragraph(struct page *p)
 {
-    struct slice text = slice_trim(take_text(p));
+    struct slice text = slice_trim(consume_text(p));
 
     if (p->format == PAGE_HTML) {
         html_put(p->out, "<p>%.*s</p>\n", (int)text.n, text.p);
     } else {
-        leave_a_line(p);
+        put_blank_line(p);
         put_wrapped(p->out, "", text);
     }
 }
@@ -109,7 +112,7 @@ void page_command(struct page *p, const char *command)
 
 void page_legend(struct page *p)
 {
-    struct slice text = slice_trim(take_text(p));
+    struct slice text = slice_trim(consume_text(p));
 
     if (p->format == PAGE_HTML)
         html_put(p->out, "<p class=\"legend\">%.*s</p>\n", (int)text.n, text.p);
@@ -144,7 +147,9 @@ void page_exchange(struct page *p, const char *title, struct slice request, stru
         html_put(p->out, "</section>\n");
 }
 
-/* Takes the next row from the front of *rest, and returns how many cells it has; 0: no more rows. */
+/*
+ * Consumes the next row of *rest, and returns its number of cells, or 0 if there are no more rows.
+ */
 static size_t next_row(struct slice *rest, struct slice cells[CELLS_MAX])
 {
     size_t count = 0;
@@ -156,7 +161,7 @@ static size_t next_row(struct slice *rest, struct slice cells[CELLS_MAX])
     return count;
 }
 
-static void put_html_table(struct buf *out, struct slice rows, size_t word_columns)
+static void put_html_table(struct buf *out, struct slice rows, size_t text_columns)
 {
     struct slice cells[CELLS_MAX];
 
@@ -166,7 +171,7 @@ static void put_html_table(struct buf *out, struct slice rows, size_t word_colum
 
         html_put(out, "<tr>");
         for (size_t i = 0; i < count; i++)
-            html_put(out, "<%s class=\"%s\">%.*s</%s>", tag, i < word_columns ? "word" : "number",
+            html_put(out, "<%s class=\"%s\">%.*s</%s>", tag, i < text_columns ? "word" : "number",
                      (int)cells[i].n, cells[i].p, tag);
         html_put(out, "</tr>\n");
         if (row == 0)
@@ -175,35 +180,35 @@ static void put_html_table(struct buf *out, struct slice rows, size_t word_colum
     html_put(out, "</table></div>\n");
 }
 
-static void put_text_table(struct buf *out, struct slice rows, size_t word_columns)
+static void put_text_table(struct buf *out, struct slice rows, size_t text_columns)
 {
     struct slice cells[CELLS_MAX], rest = rows;
     size_t widths[CELLS_MAX] = {0}, count;
 
     while ((count = next_row(&rest, cells)) > 0) {
         for (size_t i = 0; i < count; i++)
-            widths[i] = DI_MAX(widths[i], width_of(cells[i]));
+            widths[i] = DI_MAX(widths[i], display_width(cells[i]));
     }
     while ((count = next_row(&rows, cells)) > 0) {
-        size_t blanks = 0;
+        size_t padding = 0;
 
         for (size_t i = 0; i < count; i++) {
-            size_t room = widths[i] - width_of(cells[i]);
+            size_t room = widths[i] - display_width(cells[i]);
 
-            buf_printf(out, "%*s%.*s", (int)(i < word_columns ? blanks : blanks + room), "",
+            buf_printf(out, "%*s%.*s", (int)(i < text_columns ? padding : padding + room), "",
                        (int)cells[i].n, cells[i].p);
-            blanks = i < word_columns ? 2 + room : 2;
+            padding = i < text_columns ? 2 + room : 2;
         }
         buf_append_char(out, '\n');
     }
 }
 
-void page_table(struct page *p, size_t word_columns)
+void page_table(struct page *p, size_t text_columns)
 {
     if (p->format == PAGE_HTML) {
-        put_html_table(p->out, take_text(p), word_columns);
+        put_html_table(p->out, consume_text(p), text_columns);
     } else {
-        leave_a_line(p);
-        put_text_table(p->out, take_text(p), word_columns);
+        put_blank_line(p);
+        put_text_table(p->out, consume_text(p), text_columns);
     }
 }

@@ -1,5 +1,5 @@
 /*
- * Writes the parts of a report for a terminal or a browser. A part collects text with page_say, and
+ * Writes the parts of a report for a terminal or a browser. A part collects text with page_printf, and
  * then writes that text as a paragraph, a table or a legend. Pure.
  */
 #ifndef P2PDI_REPORT_PAGE_H
@@ -12,13 +12,13 @@ enum page_format { PAGE_TEXT, PAGE_HTML };
 struct page {
     struct buf *out;
     enum page_format format;
-    bool is_file;    /* the page can be handed in: it has the recording, and no tips for the user */
-    struct buf text; /* what page_say has collected; its errors are passed on to `out` */
+    bool is_file;    /* for handing in: includes the recording, but no tips for the user */
+    struct buf text; /* collected by page_printf; its errors propagate to `out` */
 };
 
 void page_init(struct page *p, struct buf *out, enum page_format format);
 void page_fini(struct page *p);
-void page_say(struct page *p, const char *fmt, ...) DI_PRINTF(2, 3);
+void page_printf(struct page *p, const char *fmt, ...) DI_PRINTF(2, 3);
 
 void page_heading(struct page *p, const char *title);
 /* Writes a command on one line, so that it can be copied. */
@@ -26,22 +26,23 @@ void page_command(struct page *p, const char *command);
 /* Writes the collected text as a paragraph. */
 void page_paragraph(struct page *p);
 /*
- * Writes the collected text as a table. Tabs separate the cells, and a newline ends a row. The first
- * row has the titles. The first word_columns columns are aligned left; the others hold numbers.
+ * Writes the collected text as a table. Tabs separate the cells, and a newline ends a row. The
+ * first row holds the headings. The first text_columns columns are left-aligned; the others hold
+ * numbers.
  */
-void page_table(struct page *p, size_t word_columns);
+void page_table(struct page *p, size_t text_columns);
 /* Writes the collected text as the legend of the previous table. */
 void page_legend(struct page *p);
-/* Writes a request and its response under a title, line by line as they are. */
+/* Writes a request and its response verbatim under a title. */
 void page_exchange(struct page *p, const char *title, struct slice request, struct slice response);
 
-/* The next two are in recording.c, and only for the report's files. */
-/* Writes the recorded peer index and RFC index, or says why nothing was recorded. */
+/* Defined in recording.c, and used only for the report's files. */
+/* Writes the recorded peer index and RFC index, or the reason why nothing was recorded. */
 void put_indexes(struct page *p, const struct experiment *e);
 /* Writes the recorded messages, if there are any. */
 void put_messages(struct page *p, const struct experiment *e);
 
-/* The next functions are in tables.c. */
+/* Defined in tables.c. */
 void put_setup(struct page *p, const struct experiment *e);
 void put_computers(struct page *p, const struct experiment *e);
 /* Writes the table of the peers of a finished task. With `files`, also lists each document. */
@@ -52,12 +53,12 @@ void put_interrupted(struct page *p, const struct experiment *e);
 void put_summary(struct page *p, const struct experiment *e);
 /* Shows how the least possible time of each task was computed, if any is known. */
 void put_bounds(struct page *p, const struct experiment *e);
-/* Explains Sum, and compares it with Time for each finished task. */
+/* Explains the Sum column, and compares it with Time for each finished task. */
 void put_sums(struct page *p, const struct experiment *e);
 
-/* The rest is in explain.c. */
+/* Defined in explain.c. */
 #define PAGE_TITLE "Which is faster: one server or peer-to-peer?"
-/* Says what the experiment asks, and whether it is incomplete. */
+/* States the experiment's question, and whether the experiment is incomplete. */
 void put_question(struct page *p, const struct experiment *e);
 /* Answers the experiment's question in one sentence, and warns if no link was limited. */
 void put_answer(struct page *p, const struct experiment *e);
@@ -65,8 +66,10 @@ void put_answer(struct page *p, const struct experiment *e);
  * Compares each task with the centralised one, if that has run and the network was fair. Reports
  * tunnels.
  */
-void put_verdicts(struct page *p, const struct experiment *e);
-/* Says for each task who sent how much, and whether the links explain its time. */
+void put_comparisons(struct page *p, const struct experiment *e);
+/*
+ * Describes for each task which peers sent how much, and whether the link rates explain its time.
+ */
 void put_explanation(struct page *p, const struct experiment *e);
 
 #endif

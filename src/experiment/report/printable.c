@@ -32,8 +32,8 @@ static const char style[] =
     "@media print{body{font-size:9.5pt;line-height:1.35;max-width:none;margin:0;padding:0}"
     ".table{overflow:visible}svg{max-height:200mm}}\n";
 
-/* Writes the plot in svg without its first line, the XML declaration, and empties svg. */
-static void embed(struct buf *out, struct buf *svg)
+/* Writes the plot in `svg` without its first line (the XML declaration), and clears `svg`. */
+static void embed_svg(struct buf *out, struct buf *svg)
 {
     struct slice element;
 
@@ -45,14 +45,14 @@ static void embed(struct buf *out, struct buf *svg)
     buf_clear(svg);
 }
 
-static void put_why(struct page *p, const struct experiment *e)
+static void put_explanation_section(struct page *p, const struct experiment *e)
 {
     page_heading(p, "Explanation");
     put_summary(p, e);
     put_explanation(p, e);
 }
 
-/* Wraps a part of the report in <section>, which a printer keeps on one sheet if it can. */
+/* Wraps a part of the report in <section>, so that it is printed on one page if possible. */
 static void put_section(struct page *p, const struct experiment *e,
                         void (*put)(struct page *p, const struct experiment *e))
 {
@@ -74,15 +74,15 @@ void report_html(struct buf *out, const struct experiment *e)
     html_put(out, "<main>\n<h1>%s</h1>\n", PAGE_TITLE);
     put_question(&p, e);
     svg_arrangements(&svg, e);
-    embed(out, &svg);
+    embed_svg(out, &svg);
     html_put(out, "<div class=\"answer\">\n");
     put_answer(&p, e);
-    put_verdicts(&p, e);
+    put_comparisons(&p, e);
     html_put(out, "</div>\n");
     if (experiment_completed_count(e) > 0) {
         report_svg_totals(&svg, e);
-        embed(out, &svg);
-        put_section(&p, e, put_why);
+        embed_svg(out, &svg);
+        put_section(&p, e, put_explanation_section);
         put_section(&p, e, put_bounds);
     }
     put_section(&p, e, put_computers);
@@ -93,7 +93,7 @@ void report_html(struct buf *out, const struct experiment *e)
         html_put(out, "<section>\n");
         put_task(&p, e, t, false);
         report_svg_run(&svg, e, t);
-        embed(out, &svg);
+        embed_svg(out, &svg);
         html_put(out, "</section>\n");
     }
     put_interrupted(&p, e);

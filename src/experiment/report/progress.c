@@ -7,7 +7,7 @@
 
 #define BAR_MIN 10
 #define BAR_MAX 50
-#define BESIDE_BAR 23 /* columns for the peer's name, the brackets, "9999/9999" and the bytes */
+#define LABEL_COLUMNS 23 /* columns for the peer's name, the brackets, "9999/9999" and the bytes */
 
 const char *report_phase_text(enum experiment_phase phase)
 {
@@ -32,14 +32,14 @@ void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p
 
 static size_t bar_width(size_t columns)
 {
-    if (columns < BESIDE_BAR + BAR_MIN)
+    if (columns < LABEL_COLUMNS + BAR_MIN)
         return BAR_MIN;
-    return DI_MIN(columns - BESIDE_BAR, (size_t)BAR_MAX);
+    return DI_MIN(columns - LABEL_COLUMNS, (size_t)BAR_MAX);
 }
 
-static void put_bar(struct buf *out, size_t done, size_t all, size_t width)
+static void put_bar(struct buf *out, size_t done, size_t total, size_t width)
 {
-    size_t filled = all == 0 ? 0 : width * DI_MIN(done, all) / all;
+    size_t filled = total == 0 ? 0 : width * DI_MIN(done, total) / total;
 
     buf_append_char(out, '[');
     for (size_t i = 0; i < width; i++)

@@ -1,4 +1,4 @@
-/* Adds up, rounds and formats the numbers of the reports. Pure. */
+/* Sums, rounds and formats the numbers of the reports. Pure. */
 #include "internal.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -8,7 +8,7 @@
 
 #define DECIMALS_MAX 15
 
-const char *system_name(enum experiment_task task)
+const char *arrangement_name(enum experiment_task task)
 {
     static const char *const names[] = {
         [EXPERIMENT_CENTRALISED] = "Centralised",
@@ -20,7 +20,7 @@ const char *system_name(enum experiment_task task)
     return names[task];
 }
 
-struct value_text digits_text(int64_t a, int64_t b)
+struct value_text ratio_text(int64_t a, int64_t b)
 {
     struct value_text out = {"0"};
     double value = (double)a / (double)(b == 0 ? 1 : b);
@@ -48,26 +48,26 @@ struct value_text digits_text(int64_t a, int64_t b)
 
 struct value_text seconds_digits(int64_t us)
 {
-    return digits_text(us, 1000000);
+    return ratio_text(us, 1000000);
 }
 
-static struct value_text with_unit(int64_t value, int64_t unit, const char *name)
+static struct value_text format_with_unit(int64_t value, int64_t unit, const char *name)
 {
     struct value_text out;
 
-    snprintf(out.s, sizeof(out.s), "%.40s %s", digits_text(value, unit).s, name);
+    snprintf(out.s, sizeof(out.s), "%.40s %s", ratio_text(value, unit).s, name);
     return out;
 }
 
 struct value_text seconds_text_short(int64_t us)
 {
-    return us < 999500 ? with_unit(us, 1000, "ms") : with_unit(us, 1000000, "s");
+    return us < 999500 ? format_with_unit(us, 1000, "ms") : format_with_unit(us, 1000000, "s");
 }
 
 struct value_text bytes_text(uint64_t bytes)
 {
-    return bytes < 999500 ? with_unit((int64_t)bytes, 1000, "kB")
-                          : with_unit((int64_t)bytes, 1000000, "MB");
+    return bytes < 999500 ? format_with_unit((int64_t)bytes, 1000, "kB")
+                          : format_with_unit((int64_t)bytes, 1000000, "MB");
 }
 
 struct value_text links_text(const struct experiment *e)
@@ -113,19 +113,19 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
         for (size_t k = 0; k < p->count; k++) {
             t.bytes += p->files[k].bytes;
             t.wire_bytes += p->files[k].wire_bytes;
-            t.sent[p->files[k].holder] += p->files[k].wire_bytes;
+            t.sent_bytes[p->files[k].holder] += p->files[k].wire_bytes;
         }
         if (p->elapsed_us > t.slowest_us || t.downloaders == 1) {
-            t.slowest = i;
+            t.slowest_peer = i;
             t.slowest_us = p->elapsed_us;
         }
     }
-    t.least_us = t.most_us = t.slowest_us;
+    t.min_us = t.max_us = t.slowest_us;
     for (size_t i = 0; i < e->repeats[task]; i++) {
         int64_t us = e->repeat_us[task][i];
 
-        t.least_us = DI_MIN(t.least_us, us);
-        t.most_us = DI_MAX(t.most_us, us);
+        t.min_us = DI_MIN(t.min_us, us);
+        t.max_us = DI_MAX(t.max_us, us);
     }
     return t;
 }

@@ -1,4 +1,4 @@
-/* Writes SVG elements, and the style sheet for light and dark screens. Pure. */
+/* Writes SVG elements, and the style sheet for light and dark mode. Pure. */
 #include "svg.h"
 
 #include "p2pdi/common/html/html.h"
@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The style sheet uses classes, since SVG renderers outside browsers know no CSS variables. */
+/*
+ * The style sheet uses classes, since SVG renderers outside browsers do not support CSS variables.
+ */
 static const char style[] =
     "text{font-family:system-ui,-apple-system,'Segoe UI','Helvetica Neue',Helvetica,Arial,"
     "sans-serif;font-size:13px;fill:#444}\n"

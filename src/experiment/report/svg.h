@@ -1,6 +1,6 @@
 /*
- * Writes SVG elements with the reports' look. Lengths are tenths of a pixel, so that no locale
- * matters.
+ * Writes SVG elements in the reports' style. Lengths are integer tenths of a pixel, so that the
+ * output does not depend on the locale.
  */
 #ifndef P2PDI_REPORT_SVG_H
 #define P2PDI_REPORT_SVG_H
@@ -32,7 +32,7 @@ void svg_line(struct buf *out, int64_t x1, int64_t y1, int64_t x2, int64_t y2,
 void svg_rect(struct buf *out, int64_t x, int64_t y, int64_t width, int64_t height,
               const char *css_class);
 
-/* Draws who sends to whom in each of the four tasks (svg_arrangements.c). */
+/* Draws the direction of the transfers in each of the four tasks (svg_arrangements.c). */
 void svg_arrangements(struct buf *out, const struct experiment *e);
 
 #endif

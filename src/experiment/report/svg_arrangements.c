@@ -5,27 +5,28 @@
 
 #include <math.h>
 
-/* Lengths are pixels. */
-#define PANEL 190
-#define RING 44
-#define DOT 8
+/* Lengths are in pixels. */
+#define PANEL_WIDTH 190
+#define RING_RADIUS 44
+#define DOT_RADIUS 8
 #define DOTS_MAX 6
 
 struct point {
     double x, y;
 };
 
-/* The peers stand in a ring, with P0 at the top. */
-static struct point place_of(enum experiment_task task, size_t peer, size_t peers)
+/* The peers are arranged in a circle, with P0 at the top. */
+static struct point peer_position(enum experiment_task task, size_t peer, size_t peers)
 {
     double angle = 2 * M_PI * (double)peer / (double)peers;
 
-    return (struct point){PANEL * ((double)task + 0.5) + RING * sin(angle), 98 - RING * cos(angle)};
+    return (struct point){PANEL_WIDTH * ((double)task + 0.5) + RING_RADIUS * sin(angle),
+                          98 - RING_RADIUS * cos(angle)};
 }
 
 static void put_arrow(struct buf *out, struct point from, struct point to)
 {
-    double gap = (DOT + 3) / hypot(to.x - from.x, to.y - from.y);
+    double gap = (DOT_RADIUS + 3) / hypot(to.x - from.x, to.y - from.y);
     double dx = (to.x - from.x) * gap, dy = (to.y - from.y) * gap;
 
     buf_printf(out, "<path class=\"arrow\" marker-end=\"url(#tip)\" d=\"M%ld %ldL%ld %ld\"/>\n",
@@ -51,16 +52,16 @@ static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
     bool has_shares = task == EXPERIMENT_BEST || task == EXPERIMENT_WORST;
 
     for (size_t i = 0; i < peers; i++) {
-        struct point at = place_of(task, i, peers);
-        const char *ink = i == 0 ? "1" : "0";
+        struct point at = peer_position(task, i, peers);
+        const char *opacity = i == 0 ? "1" : "0";
 
         buf_printf(out,
                    "<circle class=\"peer\" cx=\"%ld\" cy=\"%ld\" r=\"%d\" fill-opacity=\"%s\"/>\n",
-                   lround(at.x), lround(at.y), DOT, has_shares ? ".35" : ink);
+                   lround(at.x), lround(at.y), DOT_RADIUS, has_shares ? ".35" : opacity);
         if (sends_to_next(task, i, peers))
-            put_arrow(out, at, place_of(task, i + 1, peers));
+            put_arrow(out, at, peer_position(task, i + 1, peers));
         if (gets_from_p0(task, i))
-            put_arrow(out, place_of(task, 0, peers), at);
+            put_arrow(out, peer_position(task, 0, peers), at);
     }
 }
 
@@ -73,15 +74,15 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
         [EXPERIMENT_SWARM] = {"P0 has all the files", "and the others relay them."},
     };
 
-    svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 194 * PX, "The four arrangements",
+    svg_begin(out, PX * PANEL_WIDTH * EXPERIMENT_TASKS, 194 * PX, "The four arrangements",
               "Circles represent peers, and arrows show the direction of transfers");
     buf_append_str(out,
                    "<marker id=\"tip\" orient=\"auto\" refX=\"3\" refY=\"2\" markerWidth=\"4\" "
                    "markerHeight=\"4\"><path d=\"M0 0L4 2L0 4z\" fill=\"#888\"/></marker>\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        int64_t x = PX * PANEL * t + PX * PANEL / 2;
+        int64_t x = PX * PANEL_WIDTH * t + PX * PANEL_WIDTH / 2;
 
-        svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", system_name(t));
+        svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", arrangement_name(t));
         svg_text(out, x, 40 * PX, SVG_MIDDLE, "tick", "P0");
         put_peers(out, t, DI_MIN(e->peers, (size_t)DOTS_MAX));
         svg_text(out, x, 170 * PX, SVG_MIDDLE, "tick", captions[t][0]);

@@ -7,7 +7,7 @@
 
 #define WIDTH (900 * PX)
 #define LEFT (72 * PX)
-#define RIGHT (190 * PX) /* room for the curves' names */
+#define RIGHT (190 * PX) /* space for the curves' labels */
 #define TOP (140 * PX)
 #define BOTTOM (62 * PX)
 #define HEIGHT_MIN (360 * PX)
@@ -18,11 +18,11 @@ struct plot {
     const struct experiment *e;
     enum experiment_task task;
     int64_t width, height;     /* size of the plot area, inside the margins */
-    int64_t files_max, us_max; /* the values at the right and the upper edge of the plot area */
+    int64_t files_max, us_max; /* the upper ends of the axes */
 };
 
 /* Extends the axes so that the peer's whole curve fits. */
-static void make_room(struct plot *p, const struct experiment_peer *peer)
+static void extend_axes(struct plot *p, const struct experiment_peer *peer)
 {
     if ((int64_t)peer->count > p->files_max)
         p->files_max = (int64_t)peer->count;
@@ -30,12 +30,12 @@ static void make_room(struct plot *p, const struct experiment_peer *peer)
         p->us_max = peer->elapsed_us;
 }
 
-static int64_t x_of(const struct plot *p, size_t files)
+static int64_t files_to_x(const struct plot *p, size_t files)
 {
     return LEFT + p->width * (int64_t)files / p->files_max;
 }
 
-static int64_t y_of(const struct plot *p, int64_t us)
+static int64_t time_to_y(const struct plot *p, int64_t us)
 {
     return TOP + p->height - svg_scale(us, p->us_max, p->height);
 }
@@ -45,7 +45,7 @@ static int64_t y_of(const struct plot *p, int64_t us)
  * if there is none to compare with, or if it would push the other curves below two thirds of the
  * plot's height.
  */
-static const struct experiment_peer *reference(const struct plot *p)
+static const struct experiment_peer *reference_peer(const struct plot *p)
 {
     const struct experiment_run *run = p->e->runs[EXPERIMENT_CENTRALISED];
 
@@ -53,7 +53,7 @@ static const struct experiment_peer *reference(const struct plot *p)
         return NULL;
 
     const struct experiment_peer *slowest =
-        &run->peer[run_totals(p->e, EXPERIMENT_CENTRALISED).slowest];
+        &run->peer[run_totals(p->e, EXPERIMENT_CENTRALISED).slowest_peer];
 
     return slowest->elapsed_us / 3 <= p->us_max / 2 ? slowest : NULL;
 }
@@ -72,7 +72,7 @@ static int64_t nice_step(int64_t max, int64_t count)
     return step;
 }
 
-/* Returns a multiple of step_us in seconds, with as many decimals as show the step exactly. */
+/* Formats a multiple of step_us in seconds, with just enough decimals to show the step exactly. */
 static struct value_text tick_text(int64_t us, int64_t step_us)
 {
     struct value_text out;
@@ -91,31 +91,31 @@ static void put_axes(struct buf *out, const struct plot *p)
 {
     int64_t us_step = nice_step(p->us_max, TICKS);
     int64_t files_step = nice_step(p->files_max, 10);
-    int64_t ground = TOP + p->height;
+    int64_t baseline = TOP + p->height;
 
     for (int64_t us = 0; us <= p->us_max; us += us_step) {
-        int64_t y = y_of(p, us);
+        int64_t y = time_to_y(p, us);
 
         svg_line(out, LEFT, y, LEFT + p->width, y, us == 0 ? "axis" : "grid");
         svg_text(out, LEFT - 10 * PX, y + 4 * PX, SVG_END, "tick", tick_text(us, us_step).s);
     }
     for (int64_t files = 0; files <= p->files_max; files += files_step) {
-        int64_t x = x_of(p, (size_t)files);
+        int64_t x = files_to_x(p, (size_t)files);
         char text[24];
 
-        svg_line(out, x, ground, x, ground + 5 * PX, "axis");
+        svg_line(out, x, baseline, x, baseline + 5 * PX, "axis");
         snprintf(text, sizeof(text), "%lld", (long long)files);
-        svg_text(out, x, ground + 20 * PX, SVG_MIDDLE, "tick", text);
+        svg_text(out, x, baseline + 20 * PX, SVG_MIDDLE, "tick", text);
     }
     svg_text(out, 24 * PX, TOP - 18 * PX, SVG_START, "unit", "seconds");
-    svg_text(out, LEFT + p->width / 2, ground + 44 * PX, SVG_MIDDLE, "unit",
+    svg_text(out, LEFT + p->width / 2, baseline + 44 * PX, SVG_MIDDLE, "unit",
              "documents received and verified");
 }
 
 static void put_point(struct buf *out, const struct plot *p, size_t files, int64_t us)
 {
-    buf_printf(out, "%s%s,%s", files == 0 ? "" : " ", svg_length(x_of(p, files)).s,
-               svg_length(y_of(p, us)).s);
+    buf_printf(out, "%s%s,%s", files == 0 ? "" : " ", svg_length(files_to_x(p, files)).s,
+               svg_length(time_to_y(p, us)).s);
 }
 
 static void put_curve(struct buf *out, const struct plot *p, const struct experiment_peer *peer,
@@ -130,7 +130,7 @@ static void put_curve(struct buf *out, const struct plot *p, const struct experi
     put_point(out, p, 0, 0);
     for (size_t k = 0; k < peer->count; k++)
         put_point(out, p, k + 1, peer->files[k].verified_us);
-    /* The curve's last, vertical piece is the time until all documents are on disk. */
+    /* The final vertical segment is the time until all documents are on disk. */
     put_point(out, p, peer->count, peer->elapsed_us);
     buf_append_str(out, "\"/>\n");
 }
@@ -149,8 +149,8 @@ static size_t add_label(const struct plot *p, struct label *labels, size_t count
                         const struct experiment_peer *peer)
 {
     struct label l = {.peer = index,
-                      .end_x = x_of(p, peer->count),
-                      .end_y = y_of(p, peer->elapsed_us),
+                      .end_x = files_to_x(p, peer->count),
+                      .end_y = time_to_y(p, peer->elapsed_us),
                       .us = peer->elapsed_us};
     size_t at = count;
 
@@ -162,8 +162,8 @@ static size_t add_label(const struct plot *p, struct label *labels, size_t count
 }
 
 /*
- * Places each label as near to its curve's end as the others allow. The labels are sorted from the top
- * down.
+ * Places each label as close to its curve's end as the others allow. The labels are sorted from top
+ * to bottom.
  */
 static void spread_labels(const struct plot *p, struct label *labels, size_t count)
 {
@@ -171,13 +171,13 @@ static void spread_labels(const struct plot *p, struct label *labels, size_t cou
         if (labels[i].y < labels[i - 1].y + LABEL_GAP)
             labels[i].y = labels[i - 1].y + LABEL_GAP;
     }
-    /* Labels that were pushed down move half of the way up again. */
+    /* Move labels that were pushed down halfway back up. */
     for (size_t i = count; i-- > 0;) {
         labels[i].y -= (labels[i].y - labels[i].end_y) / 2;
         if (i + 1 < count && labels[i].y > labels[i + 1].y - LABEL_GAP)
             labels[i].y = labels[i + 1].y - LABEL_GAP;
     }
-    /* Keeps the labels between the upper edge and the axis, where there is room for all. */
+    /* Keep the labels between the top edge and the axis, where all of them fit. */
     for (size_t i = 0; i < count; i++) {
         int64_t first = TOP + (int64_t)i * LABEL_GAP;
         int64_t last = TOP + p->height - (int64_t)(count - 1 - i) * LABEL_GAP;
@@ -209,7 +209,7 @@ static void put_labels(struct buf *out, const struct plot *p, const struct exper
 {
     struct label labels[EXPERIMENT_PEERS_MAX + 1];
     const struct experiment_run *run = p->e->runs[p->task];
-    size_t count = 0, slowest = run_totals(p->e, p->task).slowest;
+    size_t count = 0, slowest = run_totals(p->e, p->task).slowest_peer;
 
     for (size_t i = 0; i < p->e->peers; i++) {
         if (run->peer[i].count > 0)
@@ -233,12 +233,12 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     if (p.height < HEIGHT_MIN)
         p.height = HEIGHT_MIN;
     for (size_t i = 0; i < e->peers; i++)
-        make_room(&p, &e->runs[task]->peer[i]);
+        extend_axes(&p, &e->runs[task]->peer[i]);
 
-    const struct experiment_peer *ref = reference(&p);
+    const struct experiment_peer *ref = reference_peer(&p);
 
     if (ref != NULL)
-        make_room(&p, ref);
+        extend_axes(&p, ref);
 
     svg_begin(out, WIDTH, TOP + p.height + BOTTOM, experiment_task_title(task),
               "Plot of elapsed time in seconds against the number of RFCs received, with one curve "

@@ -6,9 +6,9 @@
 
 #include <stdio.h>
 
-#define MATRIX_PEERS_MAX 8 /* more columns fit neither a terminal nor a sheet of paper */
+#define MATRIX_PEERS_MAX 8 /* more columns would not fit a terminal or a printed page */
 
-static void put_fact(struct page *p, const char *name, const char *value)
+static void put_property(struct page *p, const char *name, const char *value)
 {
     if (p->format == PAGE_HTML)
         html_put(p->out, "<dl><dt>%s</dt><dd>%s</dd></dl>\n", name, value);
@@ -26,28 +26,28 @@ void put_setup(struct page *p, const struct experiment *e)
     page_heading(p, "Setup");
     if (p->format == PAGE_TEXT)
         buf_append_char(p->out, '\n');
-    put_fact(p, "Documents", e->documents);
-    put_fact(p, e->computers == 0 ? "Machine" : "Leader", e->machine);
-    put_fact(p, "Links", links_text(e).s);
-    put_fact(p, "Program", program);
+    put_property(p, "Documents", e->documents);
+    put_property(p, e->computers == 0 ? "Machine" : "Leader", e->machine);
+    put_property(p, "Links", links_text(e).s);
+    put_property(p, "Program", program);
 }
 
 static int64_t largest_skew_us(const struct experiment *e)
 {
-    int64_t most = e->interrupted == NULL ? 0 : e->interrupted->skew_us;
+    int64_t max_us = e->interrupted == NULL ? 0 : e->interrupted->skew_us;
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         if (e->runs[t] != NULL)
-            most = DI_MAX(most, e->runs[t]->skew_us);
-    return most;
+            max_us = DI_MAX(max_us, e->runs[t]->skew_us);
+    return max_us;
 }
 
-/* Returns MB or MB/s. "-" if the experiment failed before that link was measured. */
-static struct value_text mega_text(uint64_t bytes)
+/* Formats a value in MB or MB/s; "-" if the experiment failed before the link was measured. */
+static struct value_text megabytes_text(uint64_t bytes)
 {
     if (bytes == 0)
         return (struct value_text){"-"};
-    return digits_text((int64_t)bytes, 1000000);
+    return ratio_text((int64_t)bytes, 1000000);
 }
 
 void put_computers(struct page *p, const struct experiment *e)
@@ -57,36 +57,37 @@ void put_computers(struct page *p, const struct experiment *e)
     if (e->computers == 0)
         return;
     page_heading(p, "Computers and links");
-    page_say(p, "Computer\t%sPeers\tUp\tDown\n", is_wide ? "System\t" : "");
+    page_printf(p, "Computer\t%sPeers\tUp\tDown\n", is_wide ? "System\t" : "");
     for (size_t c = 0; c < e->computers; c++) {
-        const struct experiment_computer *it = &e->computer[c];
+        const struct experiment_computer *computer = &e->computer[c];
 
         if (c == 0)
-            page_say(p, "%s, leader\t", it->name);
+            page_printf(p, "%s, leader\t", computer->name);
         else
-            page_say(p, "%s%s\t", it->name, it->is_relayed ? ", via tunnel" : "");
+            page_printf(p, "%s%s\t", computer->name, computer->is_relayed ? ", via tunnel" : "");
         if (is_wide)
-            page_say(p, "%s\t", it->machine);
+            page_printf(p, "%s\t", computer->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
-            page_say(p, "%sP%zu", i == c ? "" : " ", i);
-        page_say(p, "\t%s\t%s\n", mega_text(it->up_bps).s, mega_text(it->down_bps).s);
+            page_printf(p, "%sP%zu", i == c ? "" : " ", i);
+        page_printf(p, "\t%s\t%s\n", megabytes_text(computer->up_bps).s,
+                    megabytes_text(computer->down_bps).s);
     }
     page_table(p, is_wide ? 3 : 2);
-    page_say(
+    page_printf(
         p, "Up, Down: MB per second (1 MB/s is 8 Mbit/s), measured to and from the leader before "
            "the experiment. The measured speeds are therefore limited by the leader's own link. ");
     if (largest_skew_us(e) > 0)
-        page_say(p,
-                 "Each computer starts its own timer when it receives the start signal. All "
-                 "computers received the signal within %s of each other.",
-                 seconds_text_short(largest_skew_us(e)).s);
+        page_printf(p,
+                    "Each computer starts its own timer when it receives the start signal. All "
+                    "computers received the signal within %s of each other.",
+                    seconds_text_short(largest_skew_us(e)).s);
     page_legend(p);
 }
 
-static void files_table(struct page *p, const struct experiment *e,
-                        const struct experiment_run *run)
+static void put_files_table(struct page *p, const struct experiment *e,
+                            const struct experiment_run *run)
 {
-    page_say(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tOwn time\tCumulative\tClock\n");
+    page_printf(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tOwn time\tCumulative\tClock\n");
     for (size_t i = 0; i < e->peers; i++) {
         int64_t cumulative = 0;
 
@@ -94,58 +95,58 @@ static void files_table(struct page *p, const struct experiment *e,
             const struct experiment_file *f = &run->peer[i].files[k];
 
             cumulative += f->individual_us;
-            page_say(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc, f->holder,
-                     (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
-                     seconds_digits(f->individual_us).s, seconds_digits(cumulative).s,
-                     seconds_digits(f->verified_us).s);
+            page_printf(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc,
+                        f->holder, (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
+                        seconds_digits(f->individual_us).s, seconds_digits(cumulative).s,
+                        seconds_digits(f->verified_us).s);
         }
     }
     page_table(p, 1);
-    page_say(
+    page_printf(
         p,
         "On wire: bytes after any compression. Own time: seconds spent transferring this document "
         "alone. Cumulative: running total of Own time. Clock: seconds since the start.");
     page_legend(p);
 }
 
-static void say_peer_legend(struct page *p, const struct experiment_run *run)
+static void append_peer_legend(struct page *p, const struct experiment_run *run)
 {
-    page_say(p,
-             "Sum: total of the documents' individual transfer times, in seconds. Time: seconds "
-             "from the start until the peer had %s. ",
-             run->interrupted_us > 0 ? "the documents counted here" : "every document");
+    page_printf(p,
+                "Sum: total of the documents' individual transfer times, in seconds. Time: seconds "
+                "from the start until the peer had %s. ",
+                run->interrupted_us > 0 ? "the documents counted here" : "every document");
 }
 
 /* Writes each peer's times by holder. */
-static void matrix_table(struct page *p, const struct experiment *e,
-                         const struct experiment_run *run)
+static void put_matrix_table(struct page *p, const struct experiment *e,
+                             const struct experiment_run *run)
 {
-    page_say(p, "Peer");
+    page_printf(p, "Peer");
     for (size_t i = 0; i < e->peers; i++)
-        page_say(p, "\tP%zu", i);
-    page_say(p, "\tSum\tTime\n");
+        page_printf(p, "\tP%zu", i);
+    page_printf(p, "\tSum\tTime\n");
     for (size_t i = 0; i < e->peers; i++) {
         const struct experiment_peer *peer = &run->peer[i];
 
         if (peer->count == 0)
             continue;
-        page_say(p, "P%zu", i);
+        page_printf(p, "P%zu", i);
         for (size_t holder = 0; holder < e->peers; holder++)
-            page_say(p, "\t%s", seconds_digits(peer_sums(peer, holder).own_us).s);
-        page_say(p, "\t%s\t%s\n", seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
-                 seconds_digits(peer->elapsed_us).s);
+            page_printf(p, "\t%s", seconds_digits(peer_sums(peer, holder).own_us).s);
+        page_printf(p, "\t%s\t%s\n", seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
+                    seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
-    say_peer_legend(p, run);
-    page_say(p, "Columns P0 to P%zu break down the Sum by sending peer.", e->peers - 1);
+    append_peer_legend(p, run);
+    page_printf(p, "Columns P0 to P%zu break down the Sum by sending peer.", e->peers - 1);
     page_legend(p);
 }
 
 /* Writes each peer's totals. */
-static void peers_table(struct page *p, const struct experiment *e,
-                        const struct experiment_run *run)
+static void put_peers_table(struct page *p, const struct experiment *e,
+                            const struct experiment_run *run)
 {
-    page_say(p, "Peer\tSum\tTime\tDocuments\tBytes\n");
+    page_printf(p, "Peer\tSum\tTime\tDocuments\tBytes\n");
     for (size_t i = 0; i < e->peers; i++) {
         const struct experiment_peer *peer = &run->peer[i];
         uint64_t bytes = 0;
@@ -153,28 +154,28 @@ static void peers_table(struct page *p, const struct experiment *e,
         for (size_t k = 0; k < peer->count; k++)
             bytes += peer->files[k].bytes;
         if (peer->count > 0)
-            page_say(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
-                     seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
-                     seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
+            page_printf(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
+                        seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
+                        seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
     }
     page_table(p, 1);
-    say_peer_legend(p, run);
+    append_peer_legend(p, run);
     page_legend(p);
 }
 
 void put_task(struct page *p, const struct experiment *e, enum experiment_task task, bool files)
 {
     page_heading(p, experiment_task_title(task));
-    page_say(p, "%s", experiment_task_description(task));
+    page_printf(p, "%s", experiment_task_description(task));
     if (e->repeats[task] > 1)
-        page_say(p, " These results are from the median of %zu runs.", e->repeats[task]);
+        page_printf(p, " These results are from the median of %zu runs.", e->repeats[task]);
     page_paragraph(p);
     if (files)
-        files_table(p, e, e->runs[task]);
+        put_files_table(p, e, e->runs[task]);
     if (task == EXPERIMENT_CENTRALISED || e->peers > MATRIX_PEERS_MAX)
-        peers_table(p, e, e->runs[task]);
+        put_peers_table(p, e, e->runs[task]);
     else
-        matrix_table(p, e, e->runs[task]);
+        put_matrix_table(p, e, e->runs[task]);
 }
 
 void put_interrupted(struct page *p, const struct experiment *e)
@@ -187,12 +188,12 @@ void put_interrupted(struct page *p, const struct experiment *e)
     snprintf(title, sizeof(title), "%s: interrupted after %s", experiment_task_title(run->task),
              seconds_text_short(run->interrupted_us).s);
     page_heading(p, title);
-    page_say(p, "%s %s", experiment_task_description(run->task),
-             experiment_run_us(run) == 0 ? "No documents had arrived."
-                                         : "Downloads completed before the interruption:");
+    page_printf(p, "%s %s", experiment_task_description(run->task),
+                experiment_run_us(run) == 0 ? "No documents had arrived."
+                                            : "Downloads completed before the interruption:");
     page_paragraph(p);
     if (experiment_run_us(run) > 0)
-        peers_table(p, e, run);
+        put_peers_table(p, e, run);
 }
 
 static bool has_bounds(const struct experiment *e)
@@ -214,35 +215,36 @@ void put_summary(struct page *p, const struct experiment *e)
         if (e->repeats[t] > 0 && e->repeats[t] % 2 == 0)
             has_two_medians = true;
     }
-    page_say(p, "Arrangement\tTime%s%s\tMoved\n", has_range ? "\tRange" : "",
-             has_bound ? "\tBound\tRatio" : "");
+    page_printf(p, "Arrangement\tTime%s%s\tMoved\n", has_range ? "\tRange" : "",
+                has_bound ? "\tBound\tRatio" : "");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
 
-        struct run_totals it = run_totals(e, t);
+        struct run_totals totals = run_totals(e, t);
         int64_t bound_us = e->runs[t]->lower_bound_us;
 
-        page_say(p, "%s\t%s", system_name(t), seconds_digits(it.slowest_us).s);
+        page_printf(p, "%s\t%s", arrangement_name(t), seconds_digits(totals.slowest_us).s);
         if (has_range)
-            page_say(p, "\t%s-%s", seconds_digits(it.least_us).s, seconds_digits(it.most_us).s);
+            page_printf(p, "\t%s-%s", seconds_digits(totals.min_us).s,
+                        seconds_digits(totals.max_us).s);
         if (has_bound)
-            page_say(p, "\t%s\t%s", seconds_digits(bound_us).s,
-                     digits_text(it.slowest_us, bound_us).s);
-        page_say(p, "\t%s\n", bytes_text(it.wire_bytes).s);
+            page_printf(p, "\t%s\t%s", seconds_digits(bound_us).s,
+                        ratio_text(totals.slowest_us, bound_us).s);
+        page_printf(p, "\t%s\n", bytes_text(totals.wire_bytes).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds from the start until the slowest peer had every document%s%s. ",
-             has_range ? "; the median run is shown" : "",
-             has_two_medians ? " (the faster of the two middle runs)" : "");
+    page_printf(p, "Time: seconds from the start until the slowest peer had every document%s%s. ",
+                has_range ? "; the median run is shown" : "",
+                has_two_medians ? " (the faster of the two middle runs)" : "");
     if (has_range)
-        page_say(p, "Range: the times of the fastest and slowest runs. ");
+        page_printf(p, "Range: the times of the fastest and slowest runs. ");
     if (has_bound)
-        page_say(p, "Bound: the theoretical minimum time, given the link speeds. Ratio: Time "
-                    "divided by Bound. ");
-    page_say(p, "Moved: total bytes received by all peers, after any compression. ");
+        page_printf(p, "Bound: the theoretical minimum time, given the link speeds. Ratio: Time "
+                       "divided by Bound. ");
+    page_printf(p, "Moved: total bytes received by all peers, after any compression. ");
     if (e->runs[EXPERIMENT_BEST] != NULL || e->runs[EXPERIMENT_WORST] != NULL)
-        page_say(p, "In a distributed case, this includes the downloads of P0.");
+        page_printf(p, "In a distributed case, this includes the downloads of P0.");
     page_legend(p);
 }
 
@@ -251,33 +253,35 @@ void put_bounds(struct page *p, const struct experiment *e)
     if (!has_bounds(e))
         return;
     page_heading(p, "How the bounds are calculated");
-    page_say(p, "A round cannot finish until its busiest link has transferred its data. The "
+    page_printf(p,
+                "A round cannot finish until its busiest link has transferred its data. The "
                 "minimum time for a round is therefore the amount of data (MB) divided by the "
                 "speed of that link (MB/s). The bound is the sum of these times over all rounds.");
     page_paragraph(p);
-    page_say(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
+    page_printf(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         const struct experiment_run *run = e->runs[t];
 
         for (size_t i = 0; run != NULL && i < run->rounds; i++) {
             const struct experiment_link *link = &run->bottlenecks[i];
 
-            page_say(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? system_name(t) : "", i + 1,
-                     link->name, mega_text(link->bytes).s, mega_text(link->bps).s,
-                     seconds_digits(link->duration_us).s);
+            page_printf(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? arrangement_name(t) : "", i + 1,
+                        link->name, megabytes_text(link->bytes).s, megabytes_text(link->bps).s,
+                        seconds_digits(link->duration_us).s);
         }
         if (run != NULL && run->rounds > 1)
-            page_say(p, "\tall\t\t\t\t%s\n", seconds_digits(run->lower_bound_us).s);
+            page_printf(p, "\tall\t\t\t\t%s\n", seconds_digits(run->lower_bound_us).s);
     }
     page_table(p, 3);
-    page_say(p, "MB: the amount of data that must cross the link. ");
+    page_printf(p, "MB: the amount of data that must cross the link. ");
     if (e->computers > 0 && e->computers < e->peers)
-        page_say(p, "Peers on the same computer share its link, but traffic between them does not "
+        page_printf(p,
+                    "Peers on the same computer share its link, but traffic between them does not "
                     "cross that link. ");
     if (e->runs[EXPERIMENT_SWARM] != NULL)
-        page_say(p, "In the swarm, P0 has to send each document only once. ");
-    page_say(p,
-             "Bounds are given in seconds. All numbers are rounded to three significant digits.");
+        page_printf(p, "In the swarm, P0 has to send each document only once. ");
+    page_printf(
+        p, "Bounds are given in seconds. All numbers are rounded to three significant digits.");
     page_legend(p);
 }
 
@@ -286,21 +290,21 @@ void put_sums(struct page *p, const struct experiment *e)
     if (experiment_completed_count(e) == 0)
         return;
     page_heading(p, "Time and Sum");
-    page_say(p,
-             "A peer's Sum adds up the transfer times of its documents. It leaves out the pauses "
-             "between downloads, and counts overlapping downloads in full. A shorter "
-             "Time can therefore go with a larger Sum, and the arrangements are compared by "
-             "Time.");
+    page_printf(
+        p, "A peer's Sum adds up the transfer times of its documents. It leaves out the pauses "
+           "between downloads, and counts overlapping downloads in full. A shorter "
+           "Time can therefore go with a larger Sum, and the arrangements are compared by "
+           "Time.");
     page_paragraph(p);
-    page_say(p, "Arrangement\tTime\tSum of all peers\n");
+    page_printf(p, "Arrangement\tTime\tSum of all peers\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
-            page_say(p, "%s\t%s\t%s\n", system_name(t),
-                     seconds_digits(run_totals(e, t).slowest_us).s,
-                     seconds_digits(run_totals(e, t).sums.own_us).s);
+            page_printf(p, "%s\t%s\t%s\n", arrangement_name(t),
+                        seconds_digits(run_totals(e, t).slowest_us).s,
+                        seconds_digits(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds until the slowest peer had every document. Sum of all peers: the "
-                "peers' Sums added together, in seconds.");
+    page_printf(p, "Time: seconds until the slowest peer had every document. Sum of all peers: the "
+                   "peers' Sums added together, in seconds.");
     page_legend(p);
 }

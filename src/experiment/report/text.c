@@ -1,4 +1,4 @@
-/* Writes the experiment's report, and the end of the demo, for a terminal of 80 columns. Pure. */
+/* Writes the experiment's report, and the demo's closing text, for an 80-column terminal. Pure. */
 #include "page.h"
 
 #include "p2pdi/experiment/report/report.h"
@@ -13,7 +13,7 @@ static void put_result(struct page *p, const struct experiment *e)
     page_heading(p, "Result");
     put_summary(p, e);
     put_explanation(p, e);
-    put_verdicts(p, e);
+    put_comparisons(p, e);
 }
 
 void report_result(struct buf *out, const struct experiment *e)
@@ -79,7 +79,7 @@ static void put_tasks(struct buf *out, const struct experiment *e)
 void report_demo(struct buf *out, const struct experiment *e, const char *program)
 {
     static const struct {
-        const char *arguments, *what;
+        const char *arguments, *description;
     } next[] = {
         {"experiment --up 1m --out R", "run all tasks, with tables and plots"},
         {"rs", "start a registration server"},
@@ -102,10 +102,10 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
         buf_printf(out, "\nEach peer was limited to %s per second to make the transfers visible.\n",
                    rate);
     }
-    put_verdicts(&p, e);
+    put_comparisons(&p, e);
     page_fini(&p);
     buf_append_str(out,
                    "\nWhat to try next (run each of the last three in a separate terminal):\n");
     for (size_t i = 0; i < sizeof(next) / sizeof(next[0]); i++)
-        buf_printf(out, "  %s %-26s  %s\n", program, next[i].arguments, next[i].what);
+        buf_printf(out, "  %s %-26s  %s\n", program, next[i].arguments, next[i].description);
 }

@@ -1,4 +1,6 @@
-/* Writes the reports into a directory. The only file of report that touches the disk. */
+/*
+ * Writes the reports to a directory. This is the only file in this module that accesses the disk.
+ */
 #include "p2pdi/experiment/report/report.h"
 
 #include <errno.h>
@@ -26,19 +28,19 @@ static const char *const plot_files[EXPERIMENT_TASKS] = {
 #undef X
 };
 
-/* A report on its way to the disk. After an error nothing more is written. */
-struct writer {
+/* The state of writing a report to disk. After an error, nothing more is written. */
+struct report_writer {
     const char *dir;
-    struct buf b; /* the content of the next file */
+    struct buf content; /* content of the next file */
     enum di_err err;
     char *why;
 };
 
 /*
- * Writes w->b to the file of that name, and empties w->b. If w->b is empty, removes the file: an
+ * Writes w->content to the named file, and clears it. If it is empty, removes the file instead: an
  * earlier experiment may have left plots of other tasks, which would look like new results.
  */
-static void put_file(struct writer *w, const char *name)
+static void put_file(struct report_writer *w, const char *name)
 {
     char path[4096];
     FILE *f = NULL;
@@ -46,30 +48,30 @@ static void put_file(struct writer *w, const char *name)
     if (w->err != DI_OK)
         return;
     snprintf(path, sizeof(path), "%s/%s", w->dir, name);
-    w->err = buf_status(&w->b);
-    if (w->err == DI_OK && w->b.len == 0) {
+    w->err = buf_status(&w->content);
+    if (w->err == DI_OK && w->content.len == 0) {
         if (unlink(path) != 0 && errno != ENOENT)
             w->err = di_err_from_errno(errno);
     } else if (w->err == DI_OK) {
         f = fopen(path, "we");
-        if (f == NULL || fwrite(buf_bytes(&w->b), 1, w->b.len, f) != w->b.len)
+        if (f == NULL || fwrite(buf_bytes(&w->content), 1, w->content.len, f) != w->content.len)
             w->err = di_err_from_errno(errno);
         if (f != NULL && fclose(f) != 0 && w->err == DI_OK)
             w->err = di_err_from_errno(errno);
     }
     if (w->err != DI_OK)
         snprintf(w->why, DI_LONG_WHY_SIZE, "cannot %s %.400s: %s",
-                 w->b.len == 0 ? "remove the old file" : "write", path, di_err_text(w->err));
-    buf_clear(&w->b);
+                 w->content.len == 0 ? "remove the old file" : "write", path, di_err_text(w->err));
+    buf_clear(&w->content);
 }
 
-enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE])
+enum di_err report_prepare(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
 {
     struct stat st;
 
     why[0] = '\0';
-    *made = mkdir(dir, 0777) == 0;
-    if (*made)
+    *was_created = mkdir(dir, 0777) == 0;
+    if (*was_created)
         return DI_OK;
     bool exists = errno == EEXIST;
     if (exists && stat(dir, &st) == 0 && !S_ISDIR(st.st_mode)) {
@@ -84,7 +86,10 @@ enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZ
     return err;
 }
 
-/* Makes the first of dir/earlier-1, dir/earlier-2 and so on that does not exist. Sets errno. */
+/*
+ * Creates the first of dir/earlier-1, dir/earlier-2 and so on that does not exist. Sets errno on
+ * failure.
+ */
 static bool make_subdirectory(const char *dir, char out[PATH_MAX])
 {
     for (unsigned number = 1;; number++) {
@@ -96,9 +101,10 @@ static bool make_subdirectory(const char *dir, char out[PATH_MAX])
     }
 }
 
-enum di_err report_keep_earlier(const char *dir, char kept[PATH_MAX], char why[DI_LONG_WHY_SIZE])
+enum di_err report_archive_previous(const char *dir, char archive_dir[PATH_MAX],
+                                    char why[DI_LONG_WHY_SIZE])
 {
-    kept[0] = '\0';
+    archive_dir[0] = '\0';
     for (size_t i = 0; i < FILE_COUNT + EXPERIMENT_TASKS; i++) {
         const char *name = i < FILE_COUNT ? files[i].name : plot_files[i - FILE_COUNT];
         char from[PATH_MAX], to[PATH_MAX + NAME_MAX];
@@ -107,8 +113,8 @@ enum di_err report_keep_earlier(const char *dir, char kept[PATH_MAX], char why[D
         snprintf(from, sizeof(from), "%s/%s", dir, name);
         if (lstat(from, &st) != 0 || !S_ISREG(st.st_mode))
             continue;
-        if (kept[0] != '\0' || make_subdirectory(dir, kept)) {
-            snprintf(to, sizeof(to), "%s/%s", kept, name);
+        if (archive_dir[0] != '\0' || make_subdirectory(dir, archive_dir)) {
+            snprintf(to, sizeof(to), "%s/%s", archive_dir, name);
             if (rename(from, to) == 0)
                 continue;
         }
@@ -123,22 +129,22 @@ enum di_err report_keep_earlier(const char *dir, char kept[PATH_MAX], char why[D
 
 enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
 {
-    struct writer w = {.dir = dir, .why = why};
-    bool made;
+    struct report_writer w = {.dir = dir, .why = why};
+    bool was_created;
 
-    w.err = report_prepare(dir, &made, why);
+    w.err = report_prepare(dir, &was_created, why);
     if (w.err != DI_OK)
         return w.err;
-    buf_init(&w.b, REPORT_BYTES_MAX);
+    buf_init(&w.content, REPORT_BYTES_MAX);
     for (size_t i = 0; i < FILE_COUNT; i++) {
-        files[i].write(&w.b, e);
+        files[i].write(&w.content, e);
         put_file(&w, files[i].name);
     }
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
-            report_svg_run(&w.b, e, t);
+            report_svg_run(&w.content, e, t);
         put_file(&w, plot_files[t]);
     }
-    buf_fini(&w.b);
+    buf_fini(&w.content);
     return w.err;
 }

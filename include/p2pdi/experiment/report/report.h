@@ -1,6 +1,7 @@
 /*
- * Formats the results of `p2pdi experiment`. The functions append to a buffer, and buf_status tells of
- * errors. They are pure and run on any thread. Only the three that take a directory touch the disk.
+ * Formats the results of `p2pdi experiment`. The functions append to a buffer; check buf_status for
+ * errors. They are pure and run on any thread, except that the three that take a directory access
+ * the disk.
  */
 #ifndef P2PDI_REPORT_REPORT_H
 #define P2PDI_REPORT_REPORT_H
@@ -30,8 +31,9 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
 /* ---- files ----------------------------------------------------------------------------------- */
 
 /*
- * Writes a row for each downloaded document. Header: task,peer,order,rfc,holder,bytes,wire_bytes,us,cu
- * mulative_us,at_us,published_us,own_us,cumulative_own_us
+ * Writes a row for each downloaded document. The header (on one line) is:
+ *    task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_us,own_us,
+ *    cumulative_own_us
  */
 void report_csv_files(struct buf *out, const struct experiment *e);
 /* Writes microseconds for each downloading peer. Header: task,peer,P0..Pn,total,elapsed,own_total */
@@ -40,7 +42,7 @@ void report_csv_matrix(struct buf *out, const struct experiment *e);
 void report_csv_runs(struct buf *out, const struct experiment *e);
 /* Writes report.txt. Unlike report_text, it includes the recording, and gives the user no tips. */
 void report_text_file(struct buf *out, const struct experiment *e);
-/* Writes the whole report as an HTML page that needs no other file. */
+/* Writes the whole report as a self-contained HTML page. */
 void report_html(struct buf *out, const struct experiment *e);
 /* Writes all results as one JSON object on one line. */
 void report_json(struct buf *out, const struct experiment *e);
@@ -48,25 +50,26 @@ void report_json(struct buf *out, const struct experiment *e);
 void report_json_members(struct buf *out, const struct experiment *e);
 /* Plots the seconds since the start against the number of RFCs, with a curve for each peer. */
 void report_svg_run(struct buf *out, const struct experiment *e, enum experiment_task task);
-/* Draws a bar for the time of each task, with a mark at the least time that the links allowed. */
+/* Draws a bar for the time of each task, with a mark at the minimum time that the links allowed. */
 void report_svg_totals(struct buf *out, const struct experiment *e);
 
 /*
- * Checks that report_write can write into dir; call it before the lengthy experiment. Makes dir if it
- * is missing, and sets *made, so that the caller can remove dir if there is no report. Sets `why` on
- * failure.
+ * Checks that report_write can write to `dir`; call it before the lengthy experiment. Creates `dir`
+ * if it is missing, and sets *was_created so that the caller can remove it if there is no report.
+ * Sets `why` on failure.
  */
-enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/*
- * Moves the files of an earlier report in dir to a new subdirectory. Sets `kept` to its path, or to ""
- * if there is no earlier report. Sets `why` on failure.
- */
-enum di_err report_keep_earlier(const char *dir, char kept[PATH_MAX], char why[DI_LONG_WHY_SIZE])
+enum di_err report_prepare(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 /*
+ * Moves the files of an earlier report in `dir` to a new subdirectory. Sets `archive_dir` to its
+ * path, or to "" if there is no earlier report. Sets `why` on failure.
+ */
+enum di_err report_archive_previous(const char *dir, char archive_dir[PATH_MAX],
+                                    char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/*
  * Writes report.txt, report.html, report.json, files.csv, matrix.csv, runs.csv, TASK.svg for each
- * task and totals.svg into dir, which is made if it is missing. Replaces an earlier report, and
- * removes its plots of other tasks. why names the file on failure.
+ * task and totals.svg to `dir`, which is created if it is missing. Replaces an earlier report, and
+ * removes its plots of other tasks. On failure, `why` names the file.
  */
 enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
@@ -82,7 +85,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
 /* Describes the current step, such as "[2/4] Task 3, swarm: downloading". */
 #define REPORT_STEP_SIZE 128
 void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p);
-/* Returns the words for a phase, such as "downloading". */
+/* Returns the label of a phase, such as "downloading". */
 const char *report_phase_text(enum experiment_phase phase);
 
 #endif
