@@ -17,10 +17,10 @@ static void check(int good)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice all = {(const char *)data, size};
-    struct batch_text t = {.rest = all};
+    struct batch_iter t = {.rest = all};
     struct slice text = {0};
 
-    while (batch_text_next(&t, &text)) {
+    while (batch_iter_next(&t, &text)) {
         struct batch_command c;
         char why[BATCH_WHY_SIZE] = "";
         const char *hint = NULL;
@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         for (size_t i = 0; i < c.count; i++)
             check(c.ranges[i].first >= 1 && c.ranges[i].first <= c.ranges[i].last &&
                   c.ranges[i].last <= WIRE_RFC_MAX);
-        check(err != DI_OK || c.verb != BATCH_GET || c.all != (c.count > 0));
+        check(err != DI_OK || c.verb != BATCH_GET || c.is_all != (c.count > 0));
         batch_command_fini(&c);
         (void)pattern_fits(text, 8609, "CCNx Messages in TLV Format");
     }

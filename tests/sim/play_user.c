@@ -105,11 +105,11 @@ static void run_script(void *text)
 {
     static const struct problem no_server = {.why = "the server is down"};
     struct batch_session s = {
-        .peer = task_proc()->peer, .events = &events, .no_server = &no_server};
+        .peer = task_proc()->peer, .events = &events, .no_server_problem = &no_server};
     const enum cli_exit code = script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
 
     script_linger(&s);
-    end_command(batch_end(&s, code));
+    end_command(batch_exit_code(&s, code));
 }
 
 static void on_planned(void *arg)
@@ -128,7 +128,7 @@ static void run_typed(void *text)
         .peer = task_proc()->peer, .events = &events, .at_prompt = true, .on_planned = on_planned};
     const enum cli_exit code = script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
 
-    end_command(batch_end(&s, code));
+    end_command(batch_exit_code(&s, code));
 }
 
 static void run_start(void *text)
@@ -139,7 +139,7 @@ static void run_start(void *text)
     peer_watch(s.peer);
     const enum cli_exit code = script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
 
-    end_command(batch_end(&s, code));
+    end_command(batch_exit_code(&s, code));
 }
 
 static void on_resumed(void *arg, bool has_work, size_t count)

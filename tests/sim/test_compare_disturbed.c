@@ -55,7 +55,7 @@ static enum cli_exit run_script(const char *text)
     static struct events events = {.line = tell_line};
     struct batch_session s = {.peer = task_proc()->peer, .events = &events};
 
-    return batch_end(&s, script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text)));
+    return batch_exit_code(&s, script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text)));
 }
 
 static void run_command(void *arg)

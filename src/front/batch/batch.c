@@ -29,13 +29,13 @@ const struct batch_info *batch_info(enum batch_verb v)
     return &verbs[v];
 }
 
-/* ---- the text -------------------------------------------------------------------------------- */
+/* ---- splitting into commands ----------------------------------------------------------------- */
 
-/* Returns the text before the first "#". If `numbers` is set, a "#" before a digit does not count. */
-static struct slice before_comment(struct slice s, bool numbers)
+/* Returns the text before the first "#". If `skip_numbers` is set, ignores a "#" before a digit. */
+static struct slice before_comment(struct slice s, bool skip_numbers)
 {
     for (size_t at = 0; at < s.n; at++)
-        if (s.p[at] == '#' && !(numbers && at + 1 < s.n && text_is_digit(s.p[at + 1])))
+        if (s.p[at] == '#' && !(skip_numbers && at + 1 < s.n && text_is_digit(s.p[at + 1])))
             s.n = at;
     return s;
 }
@@ -58,11 +58,11 @@ static struct slice last_word(struct slice s)
 }
 
 /*
- * Returns a command without its comment. "#8609" is an RFC number after the word RFC, and in a `get`
- * or `cancel` with no number before it. In "get 8609 #8610" the "#" starts a comment; since the user
- * may have meant a number, *doubt is set to that comment.
+ * Strips the comment from a command. "#8609" is an RFC number if it follows the word RFC, or is the
+ * first number of a `get` or `cancel`. In "get 8609 #8610" the "#" starts a comment; since the user
+ * may have meant a number, *suspect is set to that comment.
  */
-static struct slice cut_comment(struct slice s, struct slice *doubt)
+static struct slice strip_comment(struct slice s, struct slice *suspect)
 {
     const struct slice head = before_comment(s, false);
     const struct slice with_numbers = before_comment(s, true);
@@ -83,18 +83,18 @@ static struct slice cut_comment(struct slice s, struct slice *doubt)
         return head;
     if (!has_digit(head))
         return with_numbers;
-    *doubt = user_text_trim((struct slice){head.p + head.n, with_numbers.n - head.n});
+    *suspect = user_text_trim((struct slice){head.p + head.n, with_numbers.n - head.n});
     return head;
 }
 
-bool batch_text_next(struct batch_text *t, struct slice *command)
+bool batch_iter_next(struct batch_iter *t, struct slice *command)
 {
-    t->doubt.n = 0;
+    t->suspect_comment.n = 0;
     for (;;) {
         while (t->line.n > 0) {
             struct slice all = slice_split(t->line, ';', &t->line);
-            struct slice kept = cut_comment(all, &t->doubt);
-            if (kept.n < all.n) /* a comment goes on to the end of the line */
+            struct slice kept = strip_comment(all, &t->suspect_comment);
+            if (kept.n < all.n) /* a comment extends to the end of the line */
                 t->line.n = 0;
             *command = user_text_trim(kept);
             if (command->n > 0)
@@ -103,13 +103,13 @@ bool batch_text_next(struct batch_text *t, struct slice *command)
         if (t->rest.p == NULL || t->rest.n == 0)
             return false;
         t->line = slice_split(t->rest, '\n', &t->rest);
-        t->number++;
+        t->line_number++;
     }
 }
 
 /* ---- values ---------------------------------------------------------------------------------- */
 
-/* Returns the microseconds of a time unit such as "ms" or "minutes", or 0 for an unknown unit. */
+/* Returns the length in microseconds of a unit such as "ms" or "minutes", or 0 if it is unknown. */
 static int64_t unit_us(struct slice name)
 {
     static const struct {
@@ -130,7 +130,7 @@ static int64_t unit_us(struct slice name)
     return 0;
 }
 
-/* Takes a time such as "2", "0.5", "500ms" or "2 minutes", at most a hundred days. */
+/* Parses a duration such as "2", "0.5", "500ms" or "2 minutes", up to 100 days. */
 static bool parse_time(struct slice *rest, int64_t *out_us)
 {
     struct slice unit = user_text_next_word(rest), after = *rest;
@@ -149,16 +149,15 @@ static bool parse_time(struct slice *rest, int64_t *out_us)
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
-/* A command while it is parsed. */
-struct parse {
+struct batch_parser {
     struct batch_command *out;
     struct slice rest;
     char *why;
     const char **hint;
 };
 
-static enum di_err wrong(struct parse *p, const char *fmt, ...) DI_PRINTF(2, 3);
-static enum di_err wrong(struct parse *p, const char *fmt, ...)
+static enum di_err syntax_error(struct batch_parser *p, const char *fmt, ...) DI_PRINTF(2, 3);
+static enum di_err syntax_error(struct batch_parser *p, const char *fmt, ...)
 {
     va_list ap;
 
@@ -168,19 +167,19 @@ static enum di_err wrong(struct parse *p, const char *fmt, ...)
     return DI_INVALID;
 }
 
-static enum di_err parse_end(struct parse *p)
+static enum di_err parse_end(struct batch_parser *p)
 {
     struct slice word = user_text_next_word(&p->rest);
     const struct batch_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
-        return wrong(p, "unexpected argument '%.*s'; usage: %s%s%s", shown(word), word.p,
-                     info->word, *info->arguments == '\0' ? "" : " ", info->arguments);
+        return syntax_error(p, "unexpected argument '%.*s'; usage: %s%s%s", shown(word), word.p,
+                            info->word, *info->arguments == '\0' ? "" : " ", info->arguments);
     return DI_OK;
 }
 
-/* Takes the id or the address of a peer: "7", "peer 7" or "from 7". */
-static struct slice next_peer(struct parse *p)
+/* Parses a peer ID or address: "7", "peer 7" or "from 7". */
+static struct slice next_peer(struct batch_parser *p)
 {
     struct slice word = user_text_next_word(&p->rest);
     while (user_text_equals(word, "peer") || user_text_equals(word, "from"))
@@ -215,8 +214,8 @@ static bool find_verb(struct slice word, enum batch_verb *out)
     return false;
 }
 
-/* Parses an argument of `get` or `cancel` that is no number, such as `serial`. */
-static enum di_err parse_option(struct parse *p, struct slice word)
+/* Parses a non-numeric argument of `get` or `cancel`, such as `serial`. */
+static enum di_err parse_option(struct batch_parser *p, struct slice word)
 {
     static const char *const words[] = {"all", "missing", "serial", "from"};
     static const char *const hints[] = {"get all", "get missing", "get N... serial",
@@ -226,15 +225,15 @@ static enum di_err parse_option(struct parse *p, struct slice word)
     enum batch_verb next;
 
     if (gets && user_text_equals(word, "serial")) {
-        c->serial = true;
+        c->is_serial = true;
         return DI_OK;
     }
     if (gets && user_text_equals(word, "from")) {
         c->from = next_peer(p);
-        return c->from.n > 0 ? DI_OK : wrong(p, "'from' requires a peer ID or HOST:PORT");
+        return c->from.n > 0 ? DI_OK : syntax_error(p, "'from' requires a peer ID or HOST:PORT");
     }
-    if ((c->count > 0 || c->all) && find_verb(word, &next))
-        return wrong(p, "missing ';' or newline before '%.*s'", shown(word), word.p);
+    if ((c->count > 0 || c->is_all) && find_verb(word, &next))
+        return syntax_error(p, "missing ';' or newline before '%.*s'", shown(word), word.p);
     const char *nearest = nearest_word(word, words, gets ? 4 : 1);
     for (size_t i = 0; i < 4 && nearest != NULL; i++)
         if (words[i] == nearest)
@@ -243,12 +242,12 @@ static enum di_err parse_option(struct parse *p, struct slice word)
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
         *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */
-    return wrong(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s", shown(word), word.p,
-                 gets ? ", 'all' or 'missing'" : " or 'all'");
+    return syntax_error(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s", shown(word),
+                        word.p, gets ? ", 'all' or 'missing'" : " or 'all'");
 }
 
 /* Parses the arguments of `get` or `cancel`. `cancel` without numbers means all downloads. */
-static enum di_err parse_documents(struct parse *p)
+static enum di_err parse_documents(struct batch_parser *p)
 {
     struct batch_command *c = p->out;
     struct rfc_range range;
@@ -261,7 +260,7 @@ static enum di_err parse_documents(struct parse *p)
         if (part == RFC_SET_WORD)
             err = parse_option(p, word);
         else if (part == RFC_SET_ALL)
-            c->all = true;
+            c->is_all = true;
         else if (ARRAY_ROOM(c->ranges, c->count, c->cap))
             c->ranges[c->count++] = range;
         else
@@ -269,70 +268,71 @@ static enum di_err parse_documents(struct parse *p)
     }
     if (err != DI_OK)
         return err;
-    if (c->all && c->count > 0)
-        return wrong(p, "RFC numbers cannot be combined with 'all' or 'missing'");
-    if (c->count == 0 && !c->all && c->verb == BATCH_GET)
-        return wrong(
+    if (c->is_all && c->count > 0)
+        return syntax_error(p, "RFC numbers cannot be combined with 'all' or 'missing'");
+    if (c->count == 0 && !c->is_all && c->verb == BATCH_GET)
+        return syntax_error(
             p, "no RFCs specified; use numbers, ranges such as 8600-8650, 'all' or 'missing'");
-    c->all = c->count == 0;
+    c->is_all = c->count == 0;
     return DI_OK;
 }
 
 /* Parses the arguments of `wait`. "peers 5" and "5 peers" mean the same. */
-static enum di_err parse_wait(struct parse *p)
+static enum di_err parse_wait(struct batch_parser *p)
 {
     struct batch_command *c = p->out;
-    struct slice what = user_text_next_word(&p->rest), number = user_text_next_word(&p->rest);
+    struct slice noun = user_text_next_word(&p->rest), number = user_text_next_word(&p->rest);
 
-    if (number.n > 0 && text_parse_u64(what, UINT32_MAX, &c->number)) {
-        struct slice first = what;
-        what = number;
+    if (number.n > 0 && text_parse_u64(noun, UINT32_MAX, &c->number)) {
+        struct slice first = noun;
+        noun = number;
         number = first;
     }
-    c->rfcs = user_text_equals(what, "rfcs") || user_text_equals(what, "rfc");
-    if (!c->rfcs && !user_text_equals(what, "peers") && !user_text_equals(what, "peer"))
-        return wrong(p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
+    c->waits_for_rfcs = user_text_equals(noun, "rfcs") || user_text_equals(noun, "rfc");
+    if (!c->waits_for_rfcs && !user_text_equals(noun, "peers") && !user_text_equals(noun, "peer"))
+        return syntax_error(
+            p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
     if (!text_parse_u64(number, UINT32_MAX, &c->number))
-        return wrong(p, "'wait %.*s' requires a number", shown(what), what.p);
+        return syntax_error(p, "'wait %.*s' requires a number", shown(noun), noun.p);
     struct slice word = user_text_next_word(&p->rest);
     if (word.n == 0)
         return DI_OK;
     if (!user_text_equals(word, "timeout"))
-        return wrong(p, "expected 'timeout', but found '%.*s'", shown(word), word.p);
+        return syntax_error(p, "expected 'timeout', but found '%.*s'", shown(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
-        return wrong(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
+        return syntax_error(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
     return parse_end(p);
 }
 
-static enum di_err parse_switch(struct parse *p)
+static enum di_err parse_switch(struct batch_parser *p)
 {
     struct slice word = user_text_next_word(&p->rest);
     bool on = true;
 
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
-        return wrong(p, "expected 'on' or 'off', but found '%.*s'", shown(word), word.p);
-    p->out->off = !on;
+        return syntax_error(p, "expected 'on' or 'off', but found '%.*s'", shown(word), word.p);
+    p->out->is_off = !on;
     return parse_end(p);
 }
 
-static enum di_err parse_limit(struct parse *p)
+static enum di_err parse_limit(struct batch_parser *p)
 {
-    struct slice way = user_text_next_word(&p->rest), rate = user_text_trim(p->rest);
+    struct slice direction = user_text_next_word(&p->rest), rate = user_text_trim(p->rest);
 
-    p->out->up = user_text_equals(way, "up");
-    if ((!p->out->up && !user_text_equals(way, "down")) || rate.n == 0)
-        return wrong(
+    p->out->is_upload = user_text_equals(direction, "up");
+    if ((!p->out->is_upload && !user_text_equals(direction, "down")) || rate.n == 0)
+        return syntax_error(
             p,
             "'limit' requires 'up' or 'down' followed by a rate or 'off', as in 'limit down 500k'");
     if (!user_text_equals(rate, "off") && !options_parse_rate(rate, &p->out->number))
-        return wrong(p,
-                     "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
-                     "(bits), or 'off' for no limit; the minimum is 1k",
-                     shown(rate), rate.p);
+        return syntax_error(p,
+                            "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
+                            "(bits), or 'off' for no limit; the minimum is 1k",
+                            shown(rate), rate.p);
     return DI_OK;
 }
 
-static enum di_err parse_arguments(struct parse *p)
+static enum di_err parse_arguments(struct batch_parser *p)
 {
     struct batch_command *c = p->out;
 
@@ -344,7 +344,7 @@ static enum di_err parse_arguments(struct parse *p)
         return parse_wait(p);
     case BATCH_SLEEP:
         if (!parse_time(&p->rest, &c->time_us))
-            return wrong(p, "'sleep' requires a number of seconds, such as 2 or 0.5");
+            return syntax_error(p, "'sleep' requires a number of seconds, such as 2 or 0.5");
         break;
     case BATCH_RFCQUERY:
         c->from = next_peer(p);
@@ -365,7 +365,7 @@ static enum di_err parse_arguments(struct parse *p)
     return parse_end(p);
 }
 
-enum batch_verb batch_take_verb(struct slice *text)
+enum batch_verb batch_parse_verb(struct slice *text)
 {
     enum batch_verb verb = BATCH_VERBS;
     return find_verb(user_text_next_word(text), &verb) ? verb : BATCH_VERBS;
@@ -374,7 +374,7 @@ enum batch_verb batch_take_verb(struct slice *text)
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint)
 {
-    struct parse p = {.out = out, .rest = user_text_trim(text), .why = why, .hint = hint};
+    struct batch_parser p = {.out = out, .rest = user_text_trim(text), .why = why, .hint = hint};
 
     *out = (struct batch_command){.time_us = -1};
     *hint = NULL;
@@ -399,7 +399,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
         *hint = nearest;
     else if (rfc_set_next(&all, WIRE_RFC_MAX, &range, &part) == RFC_SET_RANGE)
         *hint = "get N...";
-    return wrong(&p, "unknown batch command '%.*s'", shown(word), word.p);
+    return syntax_error(&p, "unknown batch command '%.*s'", shown(word), word.p);
 }
 
 void batch_command_fini(struct batch_command *c)
@@ -411,11 +411,11 @@ void batch_command_fini(struct batch_command *c)
 
 bool batch_is_script(struct slice text)
 {
-    struct batch_text t = {.rest = text};
+    struct batch_iter t = {.rest = text};
     struct slice one;
     bool good = false;
 
-    while (batch_text_next(&t, &one)) {
+    while (batch_iter_next(&t, &one)) {
         struct batch_command c;
         char why[BATCH_WHY_SIZE];
         const char *hint = NULL;

@@ -1,4 +1,4 @@
-/* Runs texts of batch commands. */
+/* Runs batch scripts. */
 #include "p2pdi/front/batch/script.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -8,10 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NEXT_LINE_US (10 * CLOCK_US_PER_MS) /* how long a failed script looks for further input */
+#define NEXT_LINE_TIMEOUT_US                                                                       \
+    (10 * CLOCK_US_PER_MS) /* how long a failed script waits for more input */
 
-static enum cli_exit report_wrong(const struct batch_session *s, const char *name, unsigned line,
-                                  const char *why, const char *hint)
+static enum cli_exit report_syntax_error(const struct batch_session *s, const char *name,
+                                         unsigned line, const char *why, const char *hint)
 {
     if (hint == NULL)
         hint = s->at_prompt ? "help" : "p2pdi help batch";
@@ -23,25 +24,27 @@ static enum cli_exit report_wrong(const struct batch_session *s, const char *nam
     return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%.150s:%u", name, line);
 }
 
-/* Finds the next command in the rest of t, or else in the lines that have come through a pipe or file. */
-static bool find_next(const struct batch_session *s, struct batch_text *t, struct slice *command)
+/* Finds the next command in the rest of `t`, or else in pending input from a pipe or file. */
+static bool find_next_command(const struct batch_session *s, struct batch_iter *t,
+                              struct slice *command)
 {
-    const int64_t until_us = clock_mono_us() + NEXT_LINE_US;
+    const int64_t until_us = clock_mono_us() + NEXT_LINE_TIMEOUT_US;
     const bool has_input = s->input != NULL && s->input->keep && isatty(STDIN_FILENO) != 1;
 
-    while (!batch_text_next(t, command))
+    while (!batch_iter_next(t, command))
         if (!has_input ||
             input_line_within(s->input, until_us - clock_mono_us(), &t->rest) != INPUT_LINE)
             return false;
     return true;
 }
 
-/* Names the first command that a failure has kept from running. */
-static void report_left(const struct batch_session *s, struct batch_text *t)
+/* Reports the first command that was skipped because of a failure. */
+static void report_skipped(const struct batch_session *s, struct batch_iter *t)
 {
     struct slice next = {0};
 
-    if (s->peer != NULL && !s->at_prompt && signals_exit_code() == 0 && find_next(s, t, &next))
+    if (s->peer != NULL && !s->at_prompt && signals_exit_code() == 0 &&
+        find_next_command(s, t, &next))
         events_say(s->events,
                    "skipped '%.*s' and any later commands; prefix a command with '-' to ignore its "
                    "failure",
@@ -51,11 +54,11 @@ static void report_left(const struct batch_session *s, struct batch_text *t)
 enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigned line,
                               struct slice text)
 {
-    struct batch_text t = {.rest = text};
+    struct batch_iter t = {.rest = text};
     struct slice command = {0};
     enum cli_exit code = CLI_EXIT_OK;
 
-    while (code == CLI_EXIT_OK && !s->quit && batch_text_next(&t, &command)) {
+    while (code == CLI_EXIT_OK && !s->should_quit && batch_iter_next(&t, &command)) {
         struct batch_command c;
         char why[BATCH_WHY_SIZE] = "";
         const char *hint = NULL;
@@ -63,17 +66,17 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
         if (err == DI_OK && s->peer != NULL)
             code = batch_run(s, &c);
         else if (err != DI_OK)
-            code = report_wrong(s, name, line + t.number - 1, *why != '\0' ? why : di_err_text(err),
-                                hint);
-        /* The remark comes after the command, since a dashboard shows only the last message. */
-        if (t.doubt.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
+            code = report_syntax_error(s, name, line + t.line_number - 1,
+                                       *why != '\0' ? why : di_err_text(err), hint);
+        /* Print this after running the command, since a dashboard shows only the last message. */
+        if (t.suspect_comment.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
             events_say(s->events,
                        "'%.*s' was treated as a comment; to specify RFC numbers, omit the '#'",
-                       shown(t.doubt), t.doubt.p);
+                       shown(t.suspect_comment), t.suspect_comment.p);
         batch_command_fini(&c);
     }
     if (code != CLI_EXIT_OK)
-        report_left(s, &t);
+        report_skipped(s, &t);
     return code;
 }
 
@@ -85,7 +88,7 @@ enum cli_exit script_run_input(struct batch_session *s)
     struct buf copy;
 
     buf_init(&copy, INPUT_MAX);
-    for (unsigned number = 1; code == CLI_EXIT_OK && !s->quit; number++) {
+    for (unsigned number = 1; code == CLI_EXIT_OK && !s->should_quit; number++) {
         enum input_event ev = input_line(s->input, &line);
         if (ev == INPUT_TOO_LONG)
             code = batch_input_too_long(s->events);

@@ -258,16 +258,16 @@ void screen_complete_words(struct tui_config *cfg)
 struct tui_line screen_read_line(const char *line)
 {
     struct tui_line out = {0};
-    struct batch_text text = {.rest = slice_of(line)};
+    struct batch_iter text = {.rest = slice_of(line)};
     struct slice rest;
 
-    while (batch_text_next(&text, &rest)) {
-        enum batch_verb v = batch_take_verb(&rest);
+    while (batch_iter_next(&text, &rest)) {
+        enum batch_verb v = batch_parse_verb(&rest);
         if (v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS)
             out.prints = true;
     }
     rest = slice_of(line); /* starts over, keeping "#" comments: a filter may be "#8609" */
-    enum batch_verb verb = batch_take_verb(&rest);
+    enum batch_verb verb = batch_parse_verb(&rest);
     bool is_q = user_text_equals(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
     bool is_single = strchr(line, ';') == NULL;
     out.arguments = rest;

@@ -182,7 +182,8 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
         lookup_new(&(struct lookup_config){.library = w->library,
                                            .state = options_text(w->options, OPT_STATE)},
                    &c);
-    *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
+    *out = (struct batch_command){
+        .verb = BATCH_GET, .is_serial = asked->is_serial, .from = asked->from};
     peer_walk_index(peer, see_entry, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
         err = add_cited(c, citing.rfcs.numbers[i], which, &cited, &is_undivided);

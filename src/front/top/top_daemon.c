@@ -171,11 +171,11 @@ static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t 
 /* Does a command of the line say quit? That ends this screen, not the daemon. */
 static bool says_quit(const char *line)
 {
-    struct batch_text t = {.rest = slice_of(line)};
+    struct batch_iter t = {.rest = slice_of(line)};
     struct slice one;
     bool quits = false;
 
-    while (!quits && batch_text_next(&t, &one)) {
+    while (!quits && batch_iter_next(&t, &one)) {
         struct batch_command c;
         char why[BATCH_WHY_SIZE];
         const char *hint = NULL;

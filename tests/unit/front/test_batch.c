@@ -87,8 +87,8 @@ TEST(get_and_cancel_take_numbers_and_ranges)
                      c.ranges[j].first, c.ranges[j].last);
         assert_string_equal(ranges, cases[i].ranges);
         assert_true(slice_equal(c.from, slice_of(cases[i].from)));
-        assert_int_equal(c.all, cases[i].all);
-        assert_int_equal(c.serial, cases[i].serial);
+        assert_int_equal(c.is_all, cases[i].all);
+        assert_int_equal(c.is_serial, cases[i].serial);
         batch_command_fini(&c);
     }
 }
@@ -97,11 +97,11 @@ TEST(times_and_numbers_are_read)
 {
     struct batch_command c = good("wait peers 5");
 
-    assert_false(c.rfcs);
+    assert_false(c.waits_for_rfcs);
     assert_int_equal(c.number, 5);
     assert_int_equal(c.time_us, -1);
     c = good("wait rfcs 60 timeout 2.5");
-    assert_true(c.rfcs);
+    assert_true(c.waits_for_rfcs);
     assert_int_equal(c.number, 60);
     assert_int_equal(c.time_us, 2500000);
     assert_int_equal(good("wait peers 0 timeout 0").time_us, 0);
@@ -114,12 +114,12 @@ TEST(times_and_numbers_are_read)
     assert_int_equal(good("sleep 2 Minutes").time_us, 120000000);
     assert_int_equal(good("sleep 1d").time_us, INT64_C(86400000000));
     assert_int_equal(good("wait 3 peers").number, 3);
-    assert_true(good("WAIT 1 RFC timeout 5").rfcs);
-    assert_false(good("sync").off);
-    assert_false(good("sync on").off);
-    assert_true(good("sync  OFF").off);
-    assert_false(good("sync Yes").off);
-    assert_true(good("sync false").off);
+    assert_true(good("WAIT 1 RFC timeout 5").waits_for_rfcs);
+    assert_false(good("sync").is_off);
+    assert_false(good("sync on").is_off);
+    assert_true(good("sync  OFF").is_off);
+    assert_false(good("sync Yes").is_off);
+    assert_true(good("sync false").is_off);
     assert_int_equal(good("index ALL").pattern.n, 0);
     assert_true(
         slice_equal(good("index  datagram  congestion ").pattern, SLICE("datagram  congestion")));
@@ -203,16 +203,16 @@ TEST(a_text_is_split_into_commands)
         unsigned line;
         const char *command;
     } want[] = {{2, "register"}, {2, "pquery"}, {4, "get 1 2"}, {6, "hold"}};
-    struct batch_text t = {.rest = slice_of(text)};
+    struct batch_iter t = {.rest = slice_of(text)};
     struct slice s;
 
     for (size_t i = 0; i < COUNT(want); i++) {
-        assert_true(batch_text_next(&t, &s));
+        assert_true(batch_iter_next(&t, &s));
         assert_true(slice_equal(s, slice_of(want[i].command)));
-        assert_int_equal(t.number, want[i].line);
+        assert_int_equal(t.line_number, want[i].line);
     }
-    assert_false(batch_text_next(&t, &s));
-    assert_false(batch_text_next(&t, &s));
+    assert_false(batch_iter_next(&t, &s));
+    assert_false(batch_iter_next(&t, &s));
 }
 
 TEST(a_number_sign_is_told_from_a_comment)
@@ -238,10 +238,10 @@ TEST(a_number_sign_is_told_from_a_comment)
 
     for (size_t i = 0; i < COUNT(cases); i++) {
         const char *want = cases[i].command != NULL ? cases[i].command : cases[i].text;
-        struct batch_text t = {.rest = slice_of(cases[i].text)};
+        struct batch_iter t = {.rest = slice_of(cases[i].text)};
         struct slice s;
 
-        assert_true(batch_text_next(&t, &s));
+        assert_true(batch_iter_next(&t, &s));
         if (!slice_equal(s, slice_of(want)))
             fail_msg("'%s' is read as '%.*s'", cases[i].text, (int)s.n, s.p);
     }

@@ -1,6 +1,6 @@
 /*
- * Parses the batch language, in which scripts drive a peer. `p2pdi get` and the dashboard's prompt
- * take the same words. Any thread; no I/O.
+ * Parser for the batch language, which scripts use to drive a peer. `p2pdi get` and the dashboard's
+ * prompt accept the same syntax. Any thread; no I/O.
  */
 #ifndef P2PDI_BATCH_BATCH_H
 #define P2PDI_BATCH_BATCH_H
@@ -15,8 +15,9 @@
 #include <stdint.h>
 
 /*
- * X(ID, word, arguments, help). The words, `help` and the manual are made from this table; `help`
- * shows only the first sentence of the help text. A new command also needs a case in batch_run.c.
+ * X(ID, word, arguments, help). The keywords, `help` and the manual are generated from this table;
+ * `help` shows only the first sentence of the help text. A new command also needs a case in
+ * batch_run.c.
  */
 #define BATCH_MAP(X)                                                                               \
     X(REGISTER, "register", "", "register with the registration server")                           \
@@ -93,33 +94,34 @@ const struct batch_info *batch_info(enum batch_verb v);
 /* Slices point into the text that was parsed. */
 struct batch_command {
     enum batch_verb verb;
-    bool may_fail;            /* the command begins with "-": its failure does not end the script */
+    bool may_fail;            /* prefixed with "-": a failure does not stop the script */
     struct rfc_range *ranges; /* the RFCs of `get` or `cancel`; batch_command_fini frees them */
     size_t count, cap;
-    bool all;             /* the command is `get all`, `get missing` or `cancel all` */
-    bool serial;          /* `get ... serial`: download one RFC at a time */
-    bool off;             /* the command is `sync off` or `tunnel off` */
+    bool is_all;          /* the command is `get all`, `get missing` or `cancel all` */
+    bool is_serial;       /* `get ... serial`: download one RFC at a time */
+    bool is_off;          /* the command is `sync off` or `tunnel off` */
     struct slice from;    /* the PEER of `get ... from PEER` or `rfcquery PEER`; empty: any peer */
     struct slice pattern; /* the PATTERN of `index`; empty: list everything */
-    bool rfcs;            /* true for `wait rfcs`, false for `wait peers` */
-    bool up;              /* true for `limit up`, false for `limit down` */
-    uint64_t number;      /* the N of `wait`, or the bytes a second of `limit` (0 for off) */
+    bool waits_for_rfcs;  /* true for `wait rfcs`, false for `wait peers` */
+    bool is_upload;       /* true for `limit up`, false for `limit down` */
+    uint64_t number;      /* the N of `wait`, or the `limit` in bytes per second (0 for off) */
     int64_t time_us;      /* the duration of `sleep`, or the timeout of `wait` (-1 for none) */
 };
 
 #define BATCH_WHY_SIZE 200
 
 /*
- * Parses one command, without separators. DI_INVALID: why names the wrong word, and hint is the
- * word that was probably meant, or NULL. DI_NOMEM. Call batch_command_fini in any case.
+ * Parses one command, without separators. On DI_INVALID, `why` names the offending word, and `hint`
+ * is the word that was probably meant, or NULL. May also fail with DI_NOMEM. Always call
+ * batch_command_fini afterwards.
  */
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
 void batch_command_fini(struct batch_command *c);
 /* Removes the first word from the text, and returns the command that it names, or BATCH_VERBS if none. */
-enum batch_verb batch_take_verb(struct slice *text);
+enum batch_verb batch_parse_verb(struct slice *text);
 
-#define BATCH_HELP_COLUMN 29 /* the column at which the explanations of the help start */
+#define BATCH_HELP_COLUMN 29 /* the column at which descriptions start in the help */
 /* Writes a line of help for each command, or two where its arguments are long. */
 void batch_format_help(struct buf *out);
 
@@ -130,12 +132,12 @@ bool batch_is_script(struct slice text);
  * An iterator that splits a text into commands at newlines and ";", and drops comments. To begin, set
  * `rest` to the text and all other members to zero.
  */
-struct batch_text {
+struct batch_iter {
     struct slice rest;
     struct slice line;
-    unsigned number;    /* line number of the command that was returned last */
-    struct slice doubt; /* that command's comment, if it looks like RFC numbers: "#8610 #8611" */
+    unsigned line_number;         /* line number of the last command returned */
+    struct slice suspect_comment; /* its comment, if that looks like RFC numbers: "#8610 #8611" */
 };
-bool batch_text_next(struct batch_text *t, struct slice *command);
+bool batch_iter_next(struct batch_iter *t, struct slice *command);
 
 #endif
