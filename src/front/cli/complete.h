@@ -5,9 +5,9 @@
 #include "p2pdi/front/cli/commands.h"
 
 /*
- * Prints the numbers or sections that begin like the last argument, each with a tab and its title. It
- * asks no peer, and builds no search index.
+ * Prints the RFC numbers or sections that start with the last argument, each followed by a tab and
+ * its title. Does not query any peer or build the search index.
  */
-enum cli_exit complete_place(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
+enum cli_exit complete_location(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 
 #endif

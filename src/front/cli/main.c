@@ -1,4 +1,4 @@
-/* p2pdi: finds the command, loads its options, runs it. Main thread. */
+/* Entry point of p2pdi: finds the command, loads its options and runs it. Main thread. */
 #include "complete.h"
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/state/sqlite_util.h"
@@ -32,15 +32,15 @@
 
 typedef enum cli_exit command_fn(struct cmd_context *w, struct events *e);
 
-static command_fn *const functions[] = {
+static command_fn *const command_functions[] = {
 #define X(ID, name, ...) [COMMAND_##ID] = cmd_##name,
     COMMAND_MAP(X)
 #undef X
 };
 
 /*
- * Opens standard streams that were closed, so that no other file gets their descriptors. They are
- * opened for reading only: a write fails, as on a full disk.
+ * Reopens any closed standard stream on /dev/null, so that no other file gets its descriptor. The
+ * stream is opened read-only, so writes fail as they would on a full disk.
  */
 static void open_standard_streams(void)
 {
@@ -52,7 +52,7 @@ static void open_standard_streams(void)
         close(fd);
 }
 
-/* Looks for --json before the options are checked, so that an error in them is an event, too. */
+/* Detects --json before the options are parsed, so that option errors are printed as JSON too. */
 static bool wants_json(int argc, char **argv)
 {
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
@@ -66,7 +66,7 @@ static void print_version(struct buf *out)
     buf_printf(out, "p2pdi %s\n", p2pdi_version());
 }
 
-/* Appends the settings for --print-config. For a terminal it removes control characters. */
+/* Appends the settings for --print-config, stripping control characters for a terminal. */
 static void print_settings(struct buf *out, const struct options *o)
 {
     struct buf raw;
@@ -81,31 +81,31 @@ static void print_settings(struct buf *out, const struct options *o)
     buf_fini(&raw);
 }
 
-static enum cli_exit run_loaded(command_fn *run, const struct options *o, const char *user_file,
-                                struct events *e)
+static enum cli_exit run_with_options(command_fn *run, const struct options *o,
+                                      const char *user_file, struct events *e)
 {
     const struct cmd_needs *needs = needs_of(o->command);
     enum cli_exit code = network_key_begin(needs, o, e);
-    struct host_state facts;
+    struct host_state host;
 
     if (code == CLI_EXIT_OK)
         code = user_library_take_slot(needs, o, e);
     if (code == CLI_EXIT_OK) {
-        struct cmd_context w = user_library_choose(needs, o, user_file, &facts, e);
+        struct cmd_context w = user_library_choose(needs, o, user_file, &host, e);
 
-        state_moved_note(o->command); /* before the command, since a peer may never end */
+        state_moved_note(o->command); /* before the command, since a peer may never exit */
         code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        state_moved_note(o->command); /* again: the command may have made a library or key */
+        state_moved_note(o->command); /* the command may have created a library or key */
     }
     net_keys_close();
     return code;
 }
 
-static enum events_level level_of(const struct options *o)
+static enum events_level verbosity_level(const struct options *o)
 {
     if (options_flag(o, OPT_QUIET))
         return EVENTS_QUIET;
@@ -149,8 +149,8 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         events_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {
-        events_configure(e, options_flag(&o, OPT_JSON), level_of(&o));
-        code = run_loaded(run, &o, user_file, e);
+        events_configure(e, options_flag(&o, OPT_JSON), verbosity_level(&o));
+        code = run_with_options(run, &o, user_file, e);
     }
     events_keep_options(e, NULL, NULL);
     options_fini(&o);
@@ -168,24 +168,24 @@ static enum command find_command(const char *word)
 }
 
 /*
- * Completes an RFC number or section for the shell. From argv[1] on come the words up to the
- * cursor; their options choose the library.
+ * Completes an RFC number or section for the shell. argv[1] onwards holds the words up to the
+ * cursor; any options among them select the library.
  */
-static enum cli_exit run_tab(struct events *e, int argc, char **argv, struct buf *text)
+static enum cli_exit run_tab_completion(struct events *e, int argc, char **argv, struct buf *text)
 {
     const enum command c = find_command(argv[1]);
     enum cli_exit code = CLI_EXIT_OK;
 
     if (c == COMMAND_COUNT)
-        code = run_command(e, COMMAND_READ, complete_place, argc, argv, text);
+        code = run_command(e, COMMAND_READ, complete_location, argc, argv, text);
     else if (needs_of(c)->library == LIBRARY_READ)
-        code = run_command(e, c, complete_place, argc - 1, argv + 1, text);
+        code = run_command(e, c, complete_location, argc - 1, argv + 1, text);
     buf_clear(text); /* discards the output of a --help among the typed words */
     return code;
 }
 
 /* Reports an unknown command, and suggests what the user probably meant. `words` ends with NULL. */
-static enum cli_exit fail_unknown(struct events *e, char *const *words)
+static enum cli_exit fail_unknown_command(struct events *e, char *const *words)
 {
     const char *word = words[0];
     const bool has_more = words[1] != NULL && words[1][0] != '-';
@@ -213,8 +213,8 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
     return CLI_EXIT_USAGE;
 }
 
-/* Runs the command that argv[1] names, or prints help, version, manual or completions. */
-static enum cli_exit run_word(struct events *e, int argc, char **argv, struct buf *text)
+/* Runs the command named by argv[1], or prints the help, version, manual or completions. */
+static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct buf *text)
 {
     const char *word = argc > 1 ? argv[1] : "";
     const char *next = argc > 2 ? argv[2] : "";
@@ -222,10 +222,10 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     const enum command c = find_command(word);
 
     if (c != COMMAND_COUNT)
-        return run_command(e, c, functions[c], argc - 1, argv + 1, text);
+        return run_command(e, c, command_functions[c], argc - 1, argv + 1, text);
     if (argc > 3 && strcmp(word, "completion") == 0 && strcmp(next, "places") == 0)
-        return run_tab(e, argc - 2, argv + 2, text);
-    if (argc < 2 ? cmd_read_has_terminal(e) : cmd_read_takes(argc - 1, argv + 1))
+        return run_tab_completion(e, argc - 2, argv + 2, text);
+    if (argc < 2 ? cmd_read_has_terminal(e) : cmd_read_accepts_args(argc - 1, argv + 1))
         return run_command(e, COMMAND_READ, cmd_read, argc, argv, text);
     if (argc < 2)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "no command specified");
@@ -242,7 +242,7 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     else if (strcmp(next, "--help") == 0 && help_option(text, name))
         return CLI_EXIT_OK;
     else if (strcasecmp(word, "completion") != 0)
-        return fail_unknown(e, argv + 1);
+        return fail_unknown_command(e, argv + 1);
     else if (argc != 3 || !help_completion(text, next))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi completion bash",
                            "specify a shell: bash, zsh or fish", "completion");
@@ -287,7 +287,7 @@ int main(int argc, char **argv)
     enum di_err err = signals_start();
     enum cli_exit code;
     if (err == DI_OK)
-        code = run_word(&e, argc, argv, &text);
+        code = dispatch(&e, argc, argv, &text);
     else
         code = events_fail(&e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
     if (text.len > 0)
@@ -298,7 +298,7 @@ int main(int argc, char **argv)
         if (code == CLI_EXIT_OK)
             code = CLI_EXIT_INCOMPLETE;
     }
-    if (code == CLI_EXIT_OK) /* a signal may have come during the last write */
+    if (code == CLI_EXIT_OK) /* a signal may have arrived during the last write */
         code = signals_exit_or(code);
     signals_stop();
     return (int)code;

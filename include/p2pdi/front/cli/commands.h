@@ -1,6 +1,6 @@
 /*
- * Declares the commands. Each gets validated options, libraries and servers (struct cmd_context), and
- * returns the exit code. Main thread.
+ * Declares the commands. Each receives validated options, libraries and servers (struct
+ * cmd_context), and returns the exit code. Main thread.
  */
 #ifndef P2PDI_CLI_COMMANDS_H
 #define P2PDI_CLI_COMMANDS_H
@@ -14,8 +14,8 @@
 COMMAND_MAP(X)
 #undef X
 
-/* Do the arguments begin with what `read` takes, such as "9110#8.3" or "bcp14"? */
-bool cmd_read_takes(int argc, char *const *argv);
+/* Do the leading arguments name something to read, such as "9110#8.3" or "bcp14"? */
+bool cmd_read_accepts_args(int argc, char *const *argv);
 /* Is there a terminal on which `read` can open its full-screen reader? */
 bool cmd_read_has_terminal(const struct events *e);
 
