@@ -11,30 +11,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct review {
-    char **files; /* each "NAME NUL REASON NUL" */
+struct excluded_files {
+    char **files; /* each is the name and the reason, both NUL-terminated */
     size_t count, cap;
-    bool failed; /* some files are missing for lack of memory */
+    bool is_incomplete; /* some files were dropped (out of memory) */
 };
 
-static void add(void *arg, const char *name, const char *why)
+static void add_excluded_file(void *arg, const char *name, const char *why)
 {
-    struct review *l = arg;
+    struct excluded_files *l = arg;
 
     if (!ARRAY_ROOM(l->files, l->count, l->cap) ||
         asprintf(&l->files[l->count], "%s%c%s", name, '\0', why) < 0)
-        l->failed = true;
+        l->is_incomplete = true;
     else
         l->count++;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_by_name(const void *a, const void *b)
 {
     char *const *x = a, *const *y = b;
     return strcmp(*x, *y);
 }
 
-static void format(const struct events *e, const char *file, struct buf *out)
+static void format_excluded_file(const struct events *e, const char *file, struct buf *out)
 {
     struct left_out l = {.file = file, .why = file + strlen(file) + 1};
 
@@ -42,7 +42,7 @@ static void format(const struct events *e, const char *file, struct buf *out)
         event_format_left_out(out, &l, events_since_start_us(e));
         return;
     }
-    /* The reason is cleaned too, since it may contain file names. */
+    /* The reason is sanitised too, since it may contain file names. */
     event_append_clean(out, slice_of(l.file));
     buf_append_str(out, ": ");
     event_append_clean(out, slice_of(l.why));
@@ -51,21 +51,21 @@ static void format(const struct events *e, const char *file, struct buf *out)
 
 enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
 {
-    struct review l = {0};
+    struct excluded_files l = {0};
     struct buf out;
     struct library_offer offer;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum di_err err = library_review(w->library, NULL, add, &l, &offer);
+    enum di_err err = library_review(w->library, NULL, add_excluded_file, &l, &offer);
     if (l.count > 0)
-        qsort(l.files, l.count, sizeof(l.files[0]), by_name);
+        qsort(l.files, l.count, sizeof(l.files[0]), compare_by_name);
     for (size_t i = 0; i < l.count; i++) {
-        format(e, l.files[i], &out);
+        format_excluded_file(e, l.files[i], &out);
         free(l.files[i]);
     }
     free(l.files);
     if (err == DI_OK)
-        err = l.failed ? DI_NOMEM : buf_status(&out);
+        err = l.is_incomplete ? DI_NOMEM : buf_status(&out);
     if (err == DI_OK) {
         struct peer_event ev = {.kind = PEER_EV_LIBRARY,
                                 .at_us = clock_mono_us(),

@@ -1,4 +1,4 @@
-/* Reports the texts that have rotted on the disk, for `verify`. Main thread. */
+/* Reports texts that have been silently corrupted on disk (bit rot), for `verify`. Main thread. */
 #include "damage.h"
 
 #include "p2pdi/front/setup/signed_list.h"
@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Do more of the other holders have the new bytes than the cached ones? */
+/* Do more of the other holders have the new hash than the cached one? */
 static bool is_confirmed(struct peer *peer, const struct surveyed *f, const struct bit_rot *rot)
 {
     uint32_t rfc = f->file;
     struct holding *offers = NULL;
     size_t count = 0;
-    /* The peers that run on this library are among the holders, but prove nothing. */
+    /* Peers running on this library count as holders but prove nothing, so subtract them. */
     int for_new = -(int)rot->offers_of_new, for_cached = -(int)rot->offers_of_cached;
 
     if (peer == NULL ||
@@ -30,7 +30,7 @@ static bool is_confirmed(struct peer *peer, const struct surveyed *f, const stru
     return for_new > 0 && for_new > for_cached;
 }
 
-void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
+void damage_check_file(struct damage *d, const struct surveyed *f, bool is_signed)
 {
     struct bit_rot rot;
 
@@ -47,7 +47,7 @@ void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
                            "its SHA-256 has changed, but its size and times have not");
 }
 
-enum cli_exit damage_conclude(const struct damage *d)
+enum cli_exit damage_report_summary(const struct damage *d)
 {
     struct problem p;
 

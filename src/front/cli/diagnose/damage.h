@@ -1,4 +1,4 @@
-/* Reports the texts that have rotted on the disk, for `verify`. Main thread. */
+/* Reports texts that have been silently corrupted on disk (bit rot), for `verify`. Main thread. */
 #ifndef P2PDI_DIAGNOSE_DAMAGE_H
 #define P2PDI_DIAGNOSE_DAMAGE_H
 
@@ -9,19 +9,19 @@ struct damage {
     struct events *events;
     const char *library;
     struct rot_check *check;
-    struct peer *peer; /* knows what the other holders have; NULL: nobody was asked */
-    /* Set by damage_note: */
+    struct peer *peer; /* source of the other holders' hashes; NULL if none was queried */
+    /* Set by damage_check_file: */
     size_t count;
     uint32_t last_rfc;
     char last_path[STATE_PATH_SIZE];
 };
 
 /*
- * Names a surveyed text if it has rotted. If the signed list (is_signed) or the other holders confirm
- * its bytes, the cached hash is corrected instead.
+ * Reports a surveyed text if it is corrupt. If the signed list (is_signed) or the other holders
+ * confirm its contents, corrects the cached hash instead.
  */
-void damage_note(struct damage *d, const struct surveyed *f, bool is_signed);
-/* Says how to replace or accept the damaged files. Returns CLI_EXIT_OK if there are none. */
-enum cli_exit damage_conclude(const struct damage *d);
+void damage_check_file(struct damage *d, const struct surveyed *f, bool is_signed);
+/* Explains how to replace or accept the damaged files. Returns CLI_EXIT_OK if there are none. */
+enum cli_exit damage_report_summary(const struct damage *d);
 
 #endif

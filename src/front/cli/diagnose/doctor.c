@@ -1,4 +1,4 @@
-/* Prints what the checks of `p2pdi doctor` have found. Main thread. */
+/* Prints the results of the checks of `p2pdi doctor`. Main thread. */
 #include "doctor.h"
 
 #include "p2pdi/common/base/json.h"
@@ -21,9 +21,9 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
                    const char *fmt, ...)
 {
     const char *word = result_word(result);
-    const struct whole_hint whole = events_whole_hint(d->events, hint);
+    const struct whole_hint full_hint = events_whole_hint(d->events, hint);
     struct buf out;
-    char what[1024];
+    char finding[1024];
     va_list ap;
 
     if (signals_exit_code() != 0)
@@ -32,27 +32,27 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
     if (result > CLI_EXIT_OK && d->code != CLI_EXIT_OPEN)
         d->code = (enum cli_exit)result;
     va_start(ap, fmt);
-    vsnprintf(what, sizeof(what), fmt, ap);
+    vsnprintf(finding, sizeof(finding), fmt, ap);
     va_end(ap);
     buf_init(&out, EVENTS_RESULT_MAX);
     if (d->events->json) {
         event_json_begin(&out, "check", events_since_start_us(d->events));
         json_text(&out, "name", name);
         json_text(&out, "result", word);
-        json_text(&out, "what", what);
-        json_text(&out, "hint", whole.text);
+        json_text(&out, "what", finding);
+        json_text(&out, "hint", full_hint.text);
         event_json_end(&out);
     } else {
         struct buf clean;
 
         buf_init(&clean, EVENTS_RESULT_MAX);
-        event_append_clean(&clean, slice_of(what));
+        event_append_clean(&clean, slice_of(finding));
         buf_printf(&out, "%-7s %-10s ", word, name);
         output_wrap(&out, out.len, buf_slice(&clean));
         buf_fini(&clean);
         if (*hint != '\0')
             buf_printf(&out, "\n%18s try: ", "");
-        event_append_clean(&out, slice_of(whole.text));
+        event_append_clean(&out, slice_of(full_hint.text));
         buf_append_char(&out, '\n');
     }
     events_result(d->events, &out);

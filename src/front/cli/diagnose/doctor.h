@@ -1,29 +1,33 @@
-/* What the checks of `p2pdi doctor` share. Main thread. */
+/* State and helpers shared by the checks of `p2pdi doctor`. Main thread. */
 #ifndef P2PDI_CLI_DOCTOR_H
 #define P2PDI_CLI_DOCTOR_H
 
 #include "p2pdi/front/setup/setup.h"
 
-/* The result of a check is an exit code, or a note: good to know, but it prevents nothing. */
+/*
+ * A check's result is either an exit code or this value, which is informational and not a failure.
+ */
 #define NOTE (-1)
 
 struct doctor {
-    const struct cmd_context *where;
+    const struct cmd_context *context;
     const struct options *options;
     struct events *events;
-    struct oneshot *asker;
+    struct oneshot *client;
     struct peer *peer;      /* NULL: could not be started */
     struct state_dir state; /* lock_fd -1: could not be opened */
     struct addr servers[PEER_RS_MAX];
     size_t server_count;
-    size_t answer_count;
-    const struct addr *answered; /* the first server that has answered; NULL: none */
-    bool is_stranger;            /* the server was discovered, and the user has not chosen it */
-    bool is_library_denied;      /* the user has no permission to write to the library */
+    size_t responsive_count;
+    const struct addr *responsive_server; /* the first server that responded, or NULL */
+    bool is_unchosen_server;              /* the server was discovered, not chosen by the user */
+    bool is_library_denied;               /* the user has no permission to write to the library */
     enum cli_exit code;
 };
 
-/* Prints the result of a check, and keeps the exit code of a failure. fmt is for what was found. */
+/*
+ * Prints the result of a check, and records the exit code of a failure. fmt describes the finding.
+ */
 void doctor_report(struct doctor *d, int result, const char *name, const char *hint,
                    const char *fmt, ...) DI_PRINTF(5, 6);
 void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,

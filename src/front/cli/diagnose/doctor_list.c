@@ -1,4 +1,6 @@
-/* The checks of `p2pdi doctor` for signed lists. Main thread; threads "ask N" ask the peers. */
+/*
+ * The checks of `p2pdi doctor` for signed lists. Main thread; "fanout N" threads query the peers.
+ */
 #include "doctor.h"
 #include "p2pdi/front/setup/signed_list.h"
 
@@ -11,11 +13,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#define ASKED_MAX 256 /* the most peers that are asked for their signed lists */
+#define QUERIED_PEERS_MAX 256 /* maximum number of peers asked for their signed lists */
 
 /* ---- the library's list ---------------------------------------------------------------------- */
 
-static void check_library(struct doctor *d, const char *dir, int dir_fd)
+static void check_local_list(struct doctor *d, const char *dir, int dir_fd)
 {
     char what[SIGNED_LIST_WHAT_SIZE];
     struct sums *list = NULL;
@@ -48,7 +50,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
 
 void doctor_check_list(struct doctor *d)
 {
-    const char *dir = d->where->library;
+    const char *dir = d->context->library;
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char date[SUMS_DATE_SIZE];
 
@@ -61,21 +63,22 @@ void doctor_check_list(struct doctor *d)
                       "there is no local signed list yet");
     if (dir_fd < 0)
         return;
-    check_library(d, dir, dir_fd);
+    check_local_list(d, dir, dir_fd);
     (void)close(dir_fd);
 }
 
-/* ---- the lists of others --------------------------------------------------------------------- */
+/* ---- other peers' lists ---------------------------------------------------------------------- */
 
 struct signer_survey {
-    struct oneshot *asker;
+    struct oneshot *client;
     int64_t deadline_us;
     size_t count;
-    struct offer {
+    struct offered_list {
         struct addr peer;
         struct sha256 signer;
-        char what[TRUST_WHAT_SIZE]; /* describes the peer's newer list by another signer; or "" */
-    } offers[ASKED_MAX];
+        char description
+            [TRUST_WHAT_SIZE]; /* describes the peer's newer list from another signer, or "" */
+    } offers[QUERIED_PEERS_MAX];
 };
 
 static bool add_peer(void *arg, const struct wire_peer_row *row)
@@ -83,43 +86,44 @@ static bool add_peer(void *arg, const struct wire_peer_row *row)
     struct signer_survey *a = arg;
 
     a->offers[a->count++].peer = row->addr;
-    return a->count < ASKED_MAX;
+    return a->count < QUERIED_PEERS_MAX;
 }
 
-static void ask_peer(void *arg, size_t i)
+static void query_peer(void *arg, size_t i)
 {
     struct signer_survey *a = arg;
-    struct offer *o = &a->offers[i];
+    struct offered_list *o = &a->offers[i];
     struct buf field;
 
     buf_init(&field, WIRE_HEAD_MAX);
-    if (oneshot_companions_field(a->asker, &o->peer, a->deadline_us, &field) == DI_OK)
-        (void)trust_is_other_newer(buf_slice(&field), &o->signer, o->what);
+    if (oneshot_companions_field(a->client, &o->peer, a->deadline_us, &field) == DI_OK)
+        (void)trust_is_other_newer(buf_slice(&field), &o->signer, o->description);
     buf_fini(&field);
 }
 
-static bool is_first_of_signer(const struct signer_survey *a, const struct offer *o)
+static bool is_first_of_signer(const struct signer_survey *a, const struct offered_list *o)
 {
-    for (const struct offer *before = a->offers; before < o; before++)
-        if (before->what[0] != '\0' && sha256_equal(&before->signer, &o->signer))
+    for (const struct offered_list *before = a->offers; before < o; before++)
+        if (before->description[0] != '\0' && sha256_equal(&before->signer, &o->signer))
             return false;
     return true;
 }
 
 void doctor_check_signers(struct doctor *d)
 {
-    struct signer_survey a = {.asker = d->asker};
+    struct signer_survey a = {.client = d->client};
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() ||
-        oneshot_peers(d->asker, d->answered, clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS),
-                      add_peer, &a) != DI_OK)
+        oneshot_peers(d->client, d->responsive_server,
+                      clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS), add_peer, &a) != DI_OK)
         return;
     a.deadline_us = clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS);
-    fanout_run(&(struct fanout){.count = a.count, .query = ask_peer, .arg = &a});
-    for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
+    fanout_run(&(struct fanout){.count = a.count, .query = query_peer, .arg = &a});
+    for (const struct offered_list *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);
-        if (o->what[0] != '\0' && is_first_of_signer(&a, o))
-            doctor_report(d, NOTE, "signer", TRUST_OTHER_HINT, "%s offers %s", name, o->what);
+        if (o->description[0] != '\0' && is_first_of_signer(&a, o))
+            doctor_report(d, NOTE, "signer", TRUST_OTHER_HINT, "%s offers %s", name,
+                          o->description);
     }
 }

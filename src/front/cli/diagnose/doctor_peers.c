@@ -1,6 +1,6 @@
 /*
- * `p2pdi doctor` connects to a few active peers: the server may reach a peer that this machine does
- * not. Main thread; threads "ask N" connect.
+ * `p2pdi doctor` connects to a few active peers, since the server may be able to reach a peer that
+ * this machine cannot. Main thread; the "fanout N" threads make the connections.
  */
 #include "doctor.h"
 
@@ -12,7 +12,7 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/unreached.h"
 
-#define TRIED_MAX 8
+#define PROBED_PEERS_MAX 8
 
 /* For each cause of an unreachable peer: the explanation, and the advice if --tunnel would help. */
 static const struct {
@@ -29,15 +29,15 @@ static const struct {
                              HINT_VERBATIM "run `p2pdi peer --tunnel` on that peer's machine"},
 };
 
-struct trial {
+struct peer_probes {
     uint32_t own_id; /* the id of the doctor's own peer; 0: not registered */
-    struct wire_peer_row rows[TRIED_MAX];
-    enum di_err err[TRIED_MAX];
+    struct wire_peer_row rows[PROBED_PEERS_MAX];
+    enum di_err err[PROBED_PEERS_MAX];
     size_t count;
     int64_t deadline_us;
 };
 
-static bool is_beside_server(const struct wire_peer_row *row)
+static bool is_on_server_host(const struct wire_peer_row *row)
 {
     return row->place == WIRE_PLACE_AT_SERVER || row->place == WIRE_PLACE_FORWARDED;
 }
@@ -46,31 +46,32 @@ static bool is_beside_server(const struct wire_peer_row *row)
  * Chooses the peers to try. A peer on the server's machine often has the library, so it is always
  * tried.
  */
-static bool choose(void *arg, const struct wire_peer_row *row)
+static bool select_peer(void *arg, const struct wire_peer_row *row)
 {
-    struct trial *t = arg;
+    struct peer_probes *t = arg;
 
     if (row->is_firewalled || row->peer == t->own_id)
         return true;
-    if (t->count < TRIED_MAX) {
-        if (is_beside_server(row) ||
+    if (t->count < PROBED_PEERS_MAX) {
+        if (is_on_server_host(row) ||
             (row->reachable == WIRE_REACHABLE_YES && !net_is_own_address(&row->addr)))
             t->rows[t->count++] = *row;
-    } else if (is_beside_server(row)) {
-        t->rows[TRIED_MAX - 1] = *row;
+    } else if (is_on_server_host(row)) {
+        t->rows[PROBED_PEERS_MAX - 1] = *row;
     }
     return true;
 }
 
-static void try_one(void *arg, size_t i)
+static void probe_peer(void *arg, size_t i)
 {
-    struct trial *t = arg;
+    struct peer_probes *t = arg;
 
     t->err[i] = net_probe_peer(&t->rows[i].addr, t->deadline_us, NULL);
 }
 
-/* Names one of the peers that have failed for this cause, and returns how many they are. */
-static size_t report_cause(struct doctor *d, const struct trial *t, enum unreached_cause cause)
+/* Reports one of the peers that failed for this cause, and returns how many did. */
+static size_t report_cause(struct doctor *d, const struct peer_probes *t,
+                           enum unreached_cause cause)
 {
     const struct wire_peer_row *named = NULL;
     const char *hint = "";
@@ -111,19 +112,19 @@ static size_t report_cause(struct doctor *d, const struct trial *t, enum unreach
 void doctor_check_peers(struct doctor *d)
 {
     struct peer_status status = {0};
-    struct trial t = {0};
+    struct peer_probes t = {0};
     size_t failed = 0;
 
     if (d->peer != NULL)
         peer_status(d->peer, &status);
     t.own_id = status.peer_id;
-    if (oneshot_peers(d->asker, d->answered,
-                      clock_mono_us() + timeout_scaled(WAIT_CONNECT_UNREACHED), choose,
+    if (oneshot_peers(d->client, d->responsive_server,
+                      clock_mono_us() + timeout_scaled(WAIT_CONNECT_UNREACHED), select_peer,
                       &t) != DI_OK ||
         t.count == 0)
         return;
-    t.deadline_us = clock_mono_us() + timeout_for(oneshot_rtt(d->asker), URGENCY_RESULT);
-    fanout_run(&(struct fanout){.count = t.count, .query = try_one, .arg = &t});
+    t.deadline_us = clock_mono_us() + timeout_for(oneshot_rtt(d->client), URGENCY_RESULT);
+    fanout_run(&(struct fanout){.count = t.count, .query = probe_peer, .arg = &t});
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
         failed += report_cause(d, &t, cause);
     if (failed == 0)
