@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_append(&bytes, data, size);
     (void)source_is_binary((struct slice){buf_bytes(&bytes), bytes.len});
 
-    const struct buf *text = source_text_make(&bytes, &spare);
+    const struct buf *text = source_text_decode(&bytes, &spare);
 
     if (buf_status(text) != DI_OK || strlen(buf_bytes(text)) + 1 != text->len)
         abort();

@@ -1,4 +1,4 @@
-/* Writes and reads baselines, and matches findings with their lines. Pure. */
+/* Reads and writes baselines, and matches findings against their entries. Pure. */
 #include "baseline.h"
 
 #include "p2pdi/common/base/sha256.h"
@@ -8,15 +8,15 @@
 #include <string.h>
 
 #define HASH_DIGITS 8
-#define NEAR 80 /* the hash covers at most this many bytes on each side of a citation's start */
+#define HASH_CONTEXT_BYTES 80 /* bytes hashed on each side of a citation's start, at most */
 
 struct baseline_use {
     bool is_used;
-    /* How many entries from this one on are known to be used, for each way of matching. */
-    size_t passed_without_hash, passed_with_hash;
+    /* Number of consecutive entries, starting here, known to be used; one count per match mode. */
+    size_t skip_without_hash, skip_with_hash;
 };
 
-bool baseline_is(const char *text)
+bool baseline_has_header(const char *text)
 {
     text += strspn(text, " \t\r\n");
     for (const char *head = BASELINE_HEAD; *head != '\n'; head++) {
@@ -30,8 +30,8 @@ bool baseline_is(const char *text)
     return strchr("\r\n", *text) != NULL;
 }
 
-/* Leaves one space between the words of a line, and none around them. */
-static void squeeze_blanks(char *text)
+/* Collapses each run of spaces and tabs into one space, and trims both ends of every line. */
+static void collapse_spaces(char *text)
 {
     char *to = text;
 
@@ -44,7 +44,7 @@ static void squeeze_blanks(char *text)
     *to = '\0';
 }
 
-static bool is_good(struct slice line)
+static bool is_valid_line(struct slice line)
 {
     struct slice word = {0};
     size_t words = 0;
@@ -58,14 +58,14 @@ static bool is_good(struct slice line)
 
 enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
 {
-    squeeze_blanks(text);
+    collapse_spaces(text);
 
     struct slice rest = slice_of(text);
-    bool is_baseline = baseline_is(text);
+    bool is_baseline = baseline_has_header(text);
 
     *line = 1;
     while (is_baseline && rest.p != NULL) {
-        is_baseline = is_good(slice_split(rest, '\n', &rest));
+        is_baseline = is_valid_line(slice_split(rest, '\n', &rest));
         if (is_baseline)
             (*line)++;
     }
@@ -88,13 +88,13 @@ void baseline_fini(struct baseline *b)
 uint32_t baseline_hash(const char *text, size_t offset)
 {
     const char *at = text + offset, *s = at;
-    char bytes[2 * NEAR];
+    char bytes[2 * HASH_CONTEXT_BYTES];
     size_t len = 0;
     struct sha256 hash;
 
-    while (s > text && at - s < NEAR && s[-1] != '\n')
+    while (s > text && at - s < HASH_CONTEXT_BYTES && s[-1] != '\n')
         s--;
-    for (; *s != '\0' && *s != '\n' && s - at < NEAR; s++)
+    for (; *s != '\0' && *s != '\n' && s - at < HASH_CONTEXT_BYTES; s++)
         if ((uint8_t)*s > ' ')
             bytes[len++] = *s;
     sha256_of(bytes, len, &hash);
@@ -104,7 +104,7 @@ uint32_t baseline_hash(const char *text, size_t offset)
 
 void baseline_append(struct buf *out, const struct finding *f)
 {
-    finding_append_uri(out, f->name);
+    finding_append_uri(out, f->relative_path);
     buf_printf(out, " %s %u%s%s %08x\n", finding_kind_name(f->kind), f->rfc,
                f->section[0] != '\0' ? "#" : "", f->section, f->hash);
 }
@@ -116,12 +116,11 @@ bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
 
     if (b->uses == NULL)
         return false;
-    size_t *passed =
-        needs_hash ? &b->uses[first].passed_with_hash : &b->uses[first].passed_without_hash;
-    while (sorted_lines_begin(&b->lines, first + *passed, start)) {
-        struct baseline_use *use = &b->uses[first + *passed];
+    size_t *skip = needs_hash ? &b->uses[first].skip_with_hash : &b->uses[first].skip_without_hash;
+    while (sorted_lines_starts_with(&b->lines, first + *skip, start)) {
+        struct baseline_use *use = &b->uses[first + *skip];
 
-        (*passed)++;
+        (*skip)++;
         if (!use->is_used) {
             use->is_used = true;
             return true;
@@ -130,7 +129,7 @@ bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
     return false;
 }
 
-static bool is_below(const char *line, struct slice uri)
+static bool is_under_path(const char *line, struct slice uri)
 {
     if (uri.n > 0)
         return strchr("/ ", line[uri.n]) != NULL || uri.p[uri.n - 1] == '/';
@@ -148,8 +147,9 @@ size_t baseline_count_unused(struct baseline *b, const char *name)
 
     const struct slice uri = buf_slice(&text);
 
-    for (size_t i = sorted_lines_find(&b->lines, uri); sorted_lines_begin(&b->lines, i, uri); i++) {
-        if (!b->uses[i].is_used && is_below(b->lines.at[i], uri)) {
+    for (size_t i = sorted_lines_find(&b->lines, uri); sorted_lines_starts_with(&b->lines, i, uri);
+         i++) {
+        if (!b->uses[i].is_used && is_under_path(b->lines.items[i], uri)) {
             b->uses[i].is_used = true;
             count++;
         }

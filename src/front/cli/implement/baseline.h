@@ -18,28 +18,28 @@
 /* The accepted findings of `check`. A zeroed baseline accepts nothing. */
 struct baseline {
     struct sorted_lines lines;
-    struct baseline_use *uses; /* one for each line */
+    struct baseline_use *uses; /* one per line */
 };
 
-/* Does the text begin as a baseline does? */
-bool baseline_is(const char *text);
+/* Does the text start with the baseline header? */
+bool baseline_has_header(const char *text);
 /*
- * Parses and takes the text. After DI_INVALID, *line is the malformed line, counted from 1. Call
- * baseline_fini in any case.
+ * Parses the text and takes ownership of it. On DI_INVALID, *line is the number of the malformed
+ * line, counted from 1. Call baseline_fini even on failure.
  */
 enum di_err baseline_init(struct baseline *b, char *text, size_t *line) DI_MUST_CHECK;
 void baseline_fini(struct baseline *b);
-/* Returns the hash of the line around that offset. Its blanks do not count. */
+/* Returns the hash of the line that contains `offset`, ignoring white space. */
 uint32_t baseline_hash(const char *text, size_t offset);
 void baseline_append(struct buf *out, const struct finding *f);
 /*
- * Does an unused entry match `line`, which baseline_append has written? That entry is then marked
- * as used. Match all findings with needs_hash first, and then the rest without. So an edited source
- * line stays accepted, and of two citations of the same section the new one is reported.
+ * Does an unused entry match `line`, as written by baseline_append? If so, marks the entry as used.
+ * Match all findings with needs_hash first, and then the rest without it. That way an edited source
+ * line stays accepted, and if a section is cited twice, the new citation is the one reported.
  */
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
 /*
- * Counts the unused entries for the named file or folder, and marks them as used. "" stands for the
+ * Counts the unused entries for the given file or directory, and marks them as used. "" means the
  * working directory.
  */
 size_t baseline_count_unused(struct baseline *b, const char *name);

@@ -19,37 +19,40 @@
 
 #define BASELINE_MAX ((size_t)64 << 20)
 
-struct cited {
-    struct rfc_citation at;
-    size_t order; /* the citation's position in the order of reading */
-    size_t path;  /* offset of the file's path in check.paths; its relative name follows */
+struct citation_entry {
+    struct rfc_citation citation;
+    size_t order;       /* sequence number in reading order */
+    size_t path_offset; /* offset of the path in check_state.paths; the relative name follows */
     uint32_t hash;
     enum finding_kind kind;
-    /* Offsets in check.findings: [from, text) is the baseline entry, and [text, to) the output. */
-    size_t from, text, to;
+    /*
+     * Offsets in check_state.findings of the baseline entry, of the output, and of the output's
+     * end.
+     */
+    size_t baseline_offset, output_offset, end_offset;
 };
 
-struct check {
+struct check_state {
     struct events *events;
     enum check_format format;
     struct baseline baseline;
-    struct cited *cited;
+    struct citation_entry *citations;
     size_t count, cap;
-    const char *path; /* the file being read; NULL once its path is stored in `paths` */
-    size_t path_at;   /* offset of the current file's path in `paths` */
-    const char *text; /* the contents of the file being read */
-    struct buf paths; /* path and relative name of each file with citations, NUL-terminated */
+    const char *path;   /* the file being read; NULL once its path is stored in `paths` */
+    size_t path_offset; /* offset of the current file's path in `paths` */
+    const char *text;   /* the contents of the file being read */
+    struct buf paths;   /* path and relative name of each file with citations, NUL-terminated */
     struct buf findings;
     struct source_counts files;
-    size_t rfcs, marked, accepted;
-    bool has_only_unknown; /* the only failures are RFC numbers that rfc-index.txt lacks */
-    bool has_index, lacks_memory, lacks_index, lacks_errata, is_unchecked;
-    struct lookup_gaps why_unknown; /* what the last look-up of an unknown RFC has lacked */
-    enum cli_exit code;             /* the exit code, if something could not be checked */
+    size_t rfc_count, ignored_count, accepted_count;
+    bool has_only_unknown; /* the only failures are RFCs missing from rfc-index.txt */
+    bool has_index, is_out_of_memory, is_index_missing, is_errata_missing, is_unchecked;
+    struct lookup_gaps unknown_gaps; /* what was unavailable for the last unknown RFC */
+    enum cli_exit code;              /* the exit code, if something could not be checked */
 };
 
-/* What is known about the RFC whose citations are being judged. */
-struct known {
+/* Data about the RFC whose citations are being checked. */
+struct cited_rfc {
     struct lookup_rfc doc; /* has no text if no section is cited */
     struct rfc_anchors anchors;
     bool is_unknown;
@@ -58,80 +61,81 @@ struct known {
 /* ---- collecting ------------------------------------------------------------------------------ */
 
 /*
- * Returns the path relative to the working directory, if it lies below that. So a baseline and
- * SARIF do not depend on how the user has written the path.
+ * Returns the path relative to the working directory, if the file is below it. This keeps baselines
+ * and SARIF independent of how the user spelt the path.
  */
-static const char *name_of(const char *path, char whole[PATH_MAX])
+static const char *relative_name(const char *path, char absolute[PATH_MAX])
 {
-    char here[PATH_MAX];
+    char cwd[PATH_MAX];
 
-    if (strcmp(path, "-") != 0 && realpath(".", here) != NULL && realpath(path, whole) != NULL) {
-        const size_t n = strlen(here);
+    if (strcmp(path, "-") != 0 && realpath(".", cwd) != NULL && realpath(path, absolute) != NULL) {
+        const size_t n = strlen(cwd);
 
-        if (strncmp(whole, here, n) == 0 && (whole[n] == '/' || whole[n] == '\0'))
-            return whole + n + strspn(whole + n, "/");
+        if (strncmp(absolute, cwd, n) == 0 && (absolute[n] == '/' || absolute[n] == '\0'))
+            return absolute + n + strspn(absolute + n, "/");
     }
     return path;
 }
 
-static void add_citation(void *arg, const struct rfc_citation *at)
+static void add_citation(void *arg, const struct rfc_citation *citation)
 {
-    struct check *c = arg;
+    struct check_state *c = arg;
 
-    if (at->is_meant) {
-        c->marked++;
+    if (citation->is_meant) {
+        c->ignored_count++;
         return;
     }
     if (c->path != NULL) {
-        char whole[PATH_MAX];
-        const char *name = name_of(c->path, whole);
+        char absolute[PATH_MAX];
+        const char *name = relative_name(c->path, absolute);
 
-        c->path_at = c->paths.len;
+        c->path_offset = c->paths.len;
         buf_append(&c->paths, c->path, strlen(c->path) + 1);
         buf_append(&c->paths, name, strlen(name) + 1);
         c->path = NULL;
     }
-    if (buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->cited, c->count, c->cap))
-        c->lacks_memory = true;
-    if (!c->lacks_memory) {
-        c->cited[c->count] = (struct cited){.at = *at,
-                                            .order = c->count,
-                                            .path = c->path_at,
-                                            .hash = baseline_hash(c->text, at->offset),
-                                            .kind = FINDING_NONE};
+    if (buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->citations, c->count, c->cap))
+        c->is_out_of_memory = true;
+    if (!c->is_out_of_memory) {
+        c->citations[c->count] =
+            (struct citation_entry){.citation = *citation,
+                                    .order = c->count,
+                                    .path_offset = c->path_offset,
+                                    .hash = baseline_hash(c->text, citation->offset),
+                                    .kind = FINDING_NONE};
         c->count++;
     }
 }
 
 static void add_file(void *arg, const char *path, const char *text)
 {
-    struct check *c = arg;
+    struct check_state *c = arg;
 
     c->path = path;
     c->text = text;
-    if (!baseline_is(text)) /* the paths in a baseline may look like citations */
+    if (!baseline_has_header(text)) /* the paths in a baseline may look like citations */
         rfc_citations_find(text, add_citation, c);
 }
 
-static int by_order(const void *a, const void *b)
+static int compare_by_order(const void *a, const void *b)
 {
-    const struct cited *x = a, *y = b;
+    const struct citation_entry *x = a, *y = b;
 
     if (x->order == y->order)
         return 0;
     return x->order < y->order ? -1 : 1;
 }
 
-static int by_rfc(const void *a, const void *b)
+static int compare_by_rfc(const void *a, const void *b)
 {
-    const struct cited *x = a, *y = b;
+    const struct citation_entry *x = a, *y = b;
 
-    if (x->at.rfc == y->at.rfc)
-        return by_order(a, b);
-    return x->at.rfc < y->at.rfc ? -1 : 1;
+    if (x->citation.rfc == y->citation.rfc)
+        return compare_by_order(a, b);
+    return x->citation.rfc < y->citation.rfc ? -1 : 1;
 }
 
-/* ---- judging --------------------------------------------------------------------------------- */
+/* ---- classifying ----------------------------------------------------------------------------- */
 
 /*
  * Does a paragraph begin with this number, such as "4.2"? Then it may be a heading that the parser
@@ -172,20 +176,21 @@ static void collect_errata(const struct lookup_rfc *doc, const struct rfc_sectio
     }
 }
 
-static void judge(struct known *k, const struct rfc_citation *at, struct finding *v)
+static void classify_citation(struct cited_rfc *k, const struct rfc_citation *citation,
+                              struct finding *v)
 {
     const struct rfc_text *t = k->doc.text;
     struct rfc_section place;
     const struct rfc_section *s = NULL;
 
-    if (t != NULL && rfc_anchor_lines_among(t, at->anchor, &k->anchors, &place))
+    if (t != NULL && rfc_anchor_lines_among(t, citation->anchor, &k->anchors, &place))
         s = rfc_text_section_at(t, place.line);
     if (k->is_unknown) {
         v->kind = k->doc.info.absence == RFC_NOT_ISSUED ? FINDING_NOT_ISSUED : FINDING_UNKNOWN;
     } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
-    } else if (!at->is_sure || !rfc_anchor_number(at->anchor, v->section)) {
+    } else if (!citation->is_sure || !rfc_anchor_number(citation->anchor, v->section)) {
         v->section[0] = '\0';
     } else if (t != NULL && !begins_paragraph(t, v->section)) {
         v->kind = FINDING_NO_SECTION;
@@ -204,79 +209,79 @@ static void judge(struct known *k, const struct rfc_citation *at, struct finding
  * Formats a finding at once, because f->notes is freed before the next RFC. The findings are
  * printed later, in the order of the files.
  */
-static void keep(struct check *c, struct cited *x, const struct finding *f)
+static void store_finding(struct check_state *c, struct citation_entry *x, const struct finding *f)
 {
     struct buf *out = &c->findings;
 
     x->kind = f->kind;
-    x->from = out->len;
+    x->baseline_offset = out->len;
     baseline_append(out, f);
-    x->text = out->len;
+    x->output_offset = out->len;
     if (c->format == FORMAT_SARIF)
         finding_append_sarif(out, f);
     else if (c->format == FORMAT_JSON)
         finding_append_event(out, f, events_since_start_us(c->events));
     else
         finding_append_line(out, f);
-    x->to = out->len;
+    x->end_offset = out->len;
 }
 
 /*
- * Is citation x redundant, because `other` on the same line cites the same place or a more exact
- * one? A URL often stands beside a citation in words.
+ * Is citation x redundant, because `other` on the same line cites the same location or a more
+ * precise one? A URL often appears next to a textual citation.
  */
-static bool is_covered_by(const struct cited *x, const struct cited *other)
+static bool is_covered_by(const struct citation_entry *x, const struct citation_entry *other)
 {
-    if (x->path != other->path || x->at.line != other->at.line)
+    if (x->path_offset != other->path_offset || x->citation.line != other->citation.line)
         return false;
-    if (x->at.anchor[0] == '\0')
-        return other->at.anchor[0] != '\0' || other < x;
-    if (other->at.anchor[0] == '\0')
+    if (x->citation.anchor[0] == '\0')
+        return other->citation.anchor[0] != '\0' || other < x;
+    if (other->citation.anchor[0] == '\0')
         return false;
 
     char ours[RFC_SECTION_SIZE], theirs[RFC_SECTION_SIZE];
 
-    return other < x && rfc_anchor_number(x->at.anchor, ours) &&
-           rfc_anchor_number(other->at.anchor, theirs) && strcmp(ours, theirs) == 0;
+    return other < x && rfc_anchor_number(x->citation.anchor, ours) &&
+           rfc_anchor_number(other->citation.anchor, theirs) && strcmp(ours, theirs) == 0;
 }
 
 /* ---- looking up ------------------------------------------------------------------------------ */
 
-/* Judges the citations from first to end, which are all of one RFC. */
-static enum di_err check_rfc(struct lookup_session *in, struct check *c, struct cited *first,
-                             struct cited *end)
+/* Checks the citations in [first, end), which all refer to the same RFC. */
+static enum di_err check_rfc(struct lookup_session *session, struct check_state *c,
+                             struct citation_entry *first, struct citation_entry *end)
 {
-    const uint32_t rfc = first->at.rfc;
-    struct known k = {.doc.rfc = rfc};
+    const uint32_t rfc = first->citation.rfc;
+    struct cited_rfc k = {.doc.rfc = rfc};
     struct lookup_rfc *doc = &k.doc;
     bool needs_text = false;
 
-    for (const struct cited *x = first; x < end; x++)
-        needs_text |= x->at.anchor[0] != '\0';
+    for (const struct citation_entry *x = first; x < end; x++)
+        needs_text |= x->citation.anchor[0] != '\0';
 
     enum di_err err = lookup_open(
-        in->consult, needs_text ? LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS : LOOKUP_NOTES,
-        doc);
+        session->consult,
+        needs_text ? LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS : LOOKUP_NOTES, doc);
 
     if (err == DI_OK && doc->notes.year == 0) {
-        err = lookup_open(in->consult, LOOKUP_ABSENCE, doc);
+        err = lookup_open(session->consult, LOOKUP_ABSENCE, doc);
         k.is_unknown = doc->text == NULL || doc->info.absence == RFC_NOT_ISSUED;
     }
     if (k.is_unknown) {
-        c->why_unknown = doc->gaps;
+        c->unknown_gaps = doc->gaps;
     } else if (err == DI_OK) {
         if (doc->text_err != DI_OK)
-            c->code = lookup_session_no_text(in, doc);
+            c->code = lookup_session_no_text(session, doc);
         c->has_index |= doc->notes.has_index;
-        c->lacks_index |= !doc->notes.has_index;
-        c->lacks_errata |= needs_text && !doc->notes.has_errata;
+        c->is_index_missing |= !doc->notes.has_index;
+        c->is_errata_missing |= needs_text && !doc->notes.has_errata;
         c->is_unchecked |= doc->gaps.is_unchecked;
     }
-    for (struct cited *x = first; x < end && err == DI_OK; x++) {
-        const char *path = buf_bytes(&c->paths) + x->path;
+    for (struct citation_entry *x = first; x < end && err == DI_OK; x++) {
+        const char *path = buf_bytes(&c->paths) + x->path_offset;
         struct finding f = {.path = path,
-                            .name = path + strlen(path) + 1,
-                            .line = x->at.line,
+                            .relative_path = path + strlen(path) + 1,
+                            .line = x->citation.line,
                             .hash = x->hash,
                             .rfc = rfc,
                             .kind = FINDING_NONE,
@@ -285,39 +290,40 @@ static enum di_err check_rfc(struct lookup_session *in, struct check *c, struct 
 
         if ((x > first && is_covered_by(x, x - 1)) || (x + 1 < end && is_covered_by(x, x + 1)))
             continue;
-        judge(&k, &x->at, &f);
+        classify_citation(&k, &x->citation, &f);
         if (f.kind != FINDING_NONE)
-            keep(c, x, &f);
+            store_finding(c, x, &f);
         number_set_fini(&f.errata);
     }
     free(k.anchors.at);
-    lookup_session_close(in, doc);
+    lookup_session_close(session, doc);
     return err;
 }
 
-static void accept_by_baseline(struct check *c, bool needs_hash)
+static void accept_by_baseline(struct check_state *c, bool needs_hash)
 {
-    for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
-        const struct slice line = {buf_bytes(&c->findings) + x->from, x->text - x->from};
+    for (struct citation_entry *x = c->citations; x < c->citations + c->count; x++) {
+        const struct slice line = {buf_bytes(&c->findings) + x->baseline_offset,
+                                   x->output_offset - x->baseline_offset};
 
         if (x->kind != FINDING_NONE && baseline_accepts(&c->baseline, line, needs_hash)) {
             x->kind = FINDING_NONE;
-            c->accepted++;
+            c->accepted_count++;
         }
     }
 }
 
 /*
  * Reports each unknown RFC at its first citation. A new baseline lists such RFCs instead, unless
- * rfc-index.txt is missing: then any RFC may be unknown, and that baseline would check nothing.
- * SARIF has each citation as a result, since GitHub ignores the results of a failed run.
+ * rfc-index.txt is missing: then any RFC may be unknown, and that baseline would check nothing. In
+ * SARIF, each citation is also a result, since GitHub ignores the results of a failed run.
  */
-static void report_unknown(struct lookup_session *in, struct check *c)
+static void report_unknown(struct lookup_session *session, struct check_state *c)
 {
     uint32_t reported = 0;
 
     c->has_only_unknown = c->has_index && c->code == CLI_EXIT_OK;
-    for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
+    for (struct citation_entry *x = c->citations; x < c->citations + c->count; x++) {
         char what[256];
 
         if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_index))
@@ -325,41 +331,41 @@ static void report_unknown(struct lookup_session *in, struct check *c)
         if (c->format != FORMAT_SARIF)
             x->kind = FINDING_NONE;
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
-                 buf_bytes(&c->paths) + x->path, x->at.line, x->at.rfc);
-        if (x->at.rfc != reported && c->code != CLI_EXIT_RS)
-            c->code = lookup_session_nobody(in, &c->why_unknown, what);
-        reported = x->at.rfc;
+                 buf_bytes(&c->paths) + x->path_offset, x->citation.line, x->citation.rfc);
+        if (x->citation.rfc != reported && c->code != CLI_EXIT_RS)
+            c->code = lookup_session_nobody(session, &c->unknown_gaps, what);
+        reported = x->citation.rfc;
     }
 }
 
-static enum di_err check_all(struct lookup_session *in, void *arg)
+static enum di_err check_all(struct lookup_session *session, void *arg)
 {
-    struct check *c = arg;
+    struct check_state *c = arg;
     enum di_err err = DI_OK;
 
-    qsort(c->cited, c->count, sizeof(*c->cited), by_rfc);
+    qsort(c->citations, c->count, sizeof(*c->citations), compare_by_rfc);
     for (size_t i = 0, end = 0; i < c->count && err == DI_OK && c->code != CLI_EXIT_RS; i = end) {
-        while (end < c->count && c->cited[end].at.rfc == c->cited[i].at.rfc)
+        while (end < c->count && c->citations[end].citation.rfc == c->citations[i].citation.rfc)
             end++;
         if (signals_exit_code() != 0)
             err = DI_CANCELLED;
         else
-            err = check_rfc(in, c, c->cited + i, c->cited + end);
-        c->rfcs++;
+            err = check_rfc(session, c, c->citations + i, c->citations + end);
+        c->rfc_count++;
     }
     if (err != DI_OK || buf_status(&c->findings) != DI_OK)
         return err;
     accept_by_baseline(c, true);
     accept_by_baseline(c, false);
-    report_unknown(in, c);
-    qsort(c->cited, c->count, sizeof(*c->cited), by_order);
-    lookup_session_report_gaps(in);
+    report_unknown(session, c);
+    qsort(c->citations, c->count, sizeof(*c->citations), compare_by_order);
+    lookup_session_report_gaps(session);
     return DI_OK;
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum cli_exit print_findings(const struct check *c, bool is_whole, size_t *found)
+static enum cli_exit print_findings(const struct check_state *c, bool is_complete, size_t *found)
 {
     struct buf out;
 
@@ -369,55 +375,57 @@ static enum cli_exit print_findings(const struct check *c, bool is_whole, size_t
     else if (c->format == FORMAT_BASELINE)
         buf_append_str(&out, BASELINE_HEAD);
     for (size_t i = 0; i < c->count; i++) {
-        const struct cited *x = &c->cited[i];
+        const struct citation_entry *x = &c->citations[i];
 
         if (x->kind == FINDING_NONE)
             continue;
         if (c->format == FORMAT_SARIF && *found > 0)
             buf_append_char(&out, ',');
         if (c->format == FORMAT_BASELINE)
-            buf_append(&out, buf_bytes(&c->findings) + x->from, x->text - x->from);
+            buf_append(&out, buf_bytes(&c->findings) + x->baseline_offset,
+                       x->output_offset - x->baseline_offset);
         else
-            buf_append(&out, buf_bytes(&c->findings) + x->text, x->to - x->text);
+            buf_append(&out, buf_bytes(&c->findings) + x->output_offset,
+                       x->end_offset - x->output_offset);
         (*found)++;
     }
     if (c->format == FORMAT_SARIF)
-        finding_end_sarif(&out, is_whole);
+        finding_end_sarif(&out, is_complete);
 
     const enum cli_exit code =
-        events_table(c->events, &out, !c->lacks_memory && buf_status(&c->findings) == DI_OK);
+        events_table(c->events, &out, !c->is_out_of_memory && buf_status(&c->findings) == DI_OK);
 
     buf_fini(&out);
     return code;
 }
 
-static void tell_unused(struct check *c, const struct options *o)
+static void report_unused_baseline(struct check_state *c, const struct options *o)
 {
-    char whole[PATH_MAX];
+    char absolute[PATH_MAX];
     size_t count = 0;
 
     for (int i = 0; i < o->arg_count && c->baseline.lines.count > 0; i++)
-        count += baseline_count_unused(&c->baseline, name_of(o->args[i], whole));
+        count += baseline_count_unused(&c->baseline, relative_name(o->args[i], absolute));
     if (count > 0)
         events_say(c->events, "%zu %s any finding; use --format baseline to create a new baseline",
                    count,
                    count == 1 ? "baseline entry does not match" : "baseline entries do not match");
 }
 
-static enum cli_exit print(struct check *c, const struct options *o)
+static enum cli_exit print_results(struct check_state *c, const struct options *o)
 {
     struct events *e = c->events;
-    const bool has_gaps = c->lacks_index || c->lacks_errata || c->is_unchecked;
-    const bool is_whole = !has_gaps && (c->code == CLI_EXIT_OK ||
-                                        (c->code == CLI_EXIT_NOBODY && c->has_only_unknown));
+    const bool has_gaps = c->is_index_missing || c->is_errata_missing || c->is_unchecked;
+    const bool is_complete = !has_gaps && (c->code == CLI_EXIT_OK ||
+                                           (c->code == CLI_EXIT_NOBODY && c->has_only_unknown));
     size_t found = 0;
-    const enum cli_exit code = print_findings(c, is_whole, &found);
+    const enum cli_exit code = print_findings(c, is_complete, &found);
     const bool fails = found > 0 && c->format != FORMAT_BASELINE;
 
-    if (c->lacks_index)
+    if (c->is_index_missing)
         events_gap(e, "results may be incomplete: rfc-index.txt is missing or damaged, so obsolete "
                       "RFCs may go undetected");
-    if (c->lacks_errata)
+    if (c->is_errata_missing)
         events_gap(e, "results may be incomplete: errata.json is missing or damaged, so errata may "
                       "go undetected");
     if (c->is_unchecked)
@@ -430,12 +438,12 @@ static enum cli_exit print(struct check *c, const struct options *o)
         return CLI_EXIT_RS;
     if (fails)
         events_say(e, FINDING_HELP);
-    if (is_whole)
-        tell_unused(c, o);
+    if (is_complete)
+        report_unused_baseline(c, o);
     events_say(e,
                "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
-               c->files.read, c->files.skipped, c->count + c->marked, c->rfcs,
-               c->marked + c->accepted, found);
+               c->files.read, c->files.skipped, c->count + c->ignored_count, c->rfc_count,
+               c->ignored_count + c->accepted_count, found);
     if (c->code != CLI_EXIT_OK)
         return c->code;
     if (fails)
@@ -443,7 +451,7 @@ static enum cli_exit print(struct check *c, const struct options *o)
     return has_gaps ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
 }
 
-static enum cli_exit load_baseline(struct check *c, const char *path)
+static enum cli_exit load_baseline(struct check_state *c, const char *path)
 {
     const char *hint = "create a baseline with `p2pdi check . --format baseline >FILE`";
     char *text = NULL;
@@ -464,7 +472,7 @@ static enum cli_exit load_baseline(struct check *c, const char *path)
 enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct check c = {.events = e};
+    struct check_state c = {.events = e};
     enum cli_exit code = CLI_EXIT_OK;
 
     c.format = (enum check_format)options_choice(KIND_FORMAT, options_text(o, OPT_FORMAT));
@@ -481,8 +489,8 @@ enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
     if (c.count > 0)
         code = lookup_session_run(w, e, check_all, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
-        code = print(&c, o);
-    free(c.cited);
+        code = print_results(&c, o);
+    free(c.citations);
     baseline_fini(&c.baseline);
     buf_fini(&c.findings);
     buf_fini(&c.paths);

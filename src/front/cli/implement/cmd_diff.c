@@ -11,16 +11,16 @@
 #include <string.h>
 
 #define COLUMNS_DEFAULT 80
-#define COLUMNS_MAX 100 /* longer lines are hard to read */
-#define SECTION_MAX 99  /* a second number up to this is a section, as in "7231 6" */
-#define SHOWN_MAX 80    /* bytes of the arguments in a message */
+#define COLUMNS_MAX 100     /* longer lines are hard to read */
+#define SECTION_MAX 99      /* a second number up to this is a section, as in "7231 6" */
+#define QUOTED_BYTES_MAX 80 /* maximum bytes of arguments quoted in a message */
 
-struct places {
+struct diff_request {
     struct rfc_location old, against;
     enum cli_exit code;
 };
 
-static void put_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
+static void append_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
 {
     static const enum output_style styles[] = {[RFC_DIFF_PLAIN] = OUTPUT_PLAIN,
                                                [RFC_DIFF_WENT] = OUTPUT_BAD,
@@ -32,7 +32,7 @@ static void put_colored(struct buf *out, enum rfc_diff_mark mark, struct slice t
         output_styled(out, styles[mark], text);
 }
 
-static enum cli_exit print(struct events *e, const struct lookup_rfc *doc)
+static enum cli_exit print_diff(struct events *e, const struct lookup_rfc *doc)
 {
     const size_t columns = output_columns() > 0 ? output_columns() : COLUMNS_DEFAULT;
     struct buf out;
@@ -40,7 +40,7 @@ static enum cli_exit print(struct events *e, const struct lookup_rfc *doc)
     buf_init(&out, EVENTS_RESULT_MAX);
     for (size_t i = 0; i < doc->diff.count; i++) {
         if (!e->json) {
-            rfc_diff_write(&out, &doc->diff, i, DI_MIN(columns, COLUMNS_MAX), put_colored);
+            rfc_diff_write(&out, &doc->diff, i, DI_MIN(columns, COLUMNS_MAX), append_colored);
             continue;
         }
         event_json_begin(&out, "difference", events_since_start_us(e));
@@ -56,38 +56,39 @@ static enum cli_exit print(struct events *e, const struct lookup_rfc *doc)
     return code;
 }
 
-static enum di_err compare(struct lookup_session *in, void *arg)
+static enum di_err run_diff(struct lookup_session *session, void *arg)
 {
-    struct places *p = arg;
+    struct diff_request *p = arg;
     struct lookup_rfc doc = {.rfc = p->old.rfc,
                              .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
-    const enum di_err err = lookup_open(in->consult, LOOKUP_DIFF, &doc);
+    const enum di_err err = lookup_open(session->consult, LOOKUP_DIFF, &doc);
 
     if (err == DI_OK && doc.text == NULL)
-        p->code = lookup_session_no_text(in, &doc);
+        p->code = lookup_session_no_text(session, &doc);
     else if (err == DI_OK && doc.diff.lacks_text)
-        p->code = lookup_session_nobody(in, &doc.gaps, doc.diff.failure);
+        p->code = lookup_session_nobody(session, &doc.gaps, doc.diff.failure);
     else if (err == DI_OK && doc.diff.failure[0] != '\0')
-        p->code =
-            events_fail(in->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s", doc.diff.failure);
+        p->code = events_fail(session->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s",
+                              doc.diff.failure);
     else if (err == DI_OK)
-        p->code = print(in->events, &doc);
-    lookup_session_close(in, &doc);
+        p->code = print_diff(session->events, &doc);
+    lookup_session_close(session, &doc);
     if (err == DI_OK)
-        lookup_session_report_gaps(in);
+        lookup_session_report_gaps(session);
     return err;
 }
 
-static bool is_place(struct slice text, enum rfc_location_fit least, struct rfc_location *out)
+static bool parse_location(struct slice text, enum rfc_location_fit min_fit,
+                           struct rfc_location *out)
 {
-    return rfc_location_parse(text, out) >= least && out->rfc != 0;
+    return rfc_location_parse(text, out) >= min_fit && out->rfc != 0;
 }
 
 /*
- * Parses one or two places, such as "7231 section 6". A place may have several words, so each blank
- * is tried as the boundary.
+ * Parses one or two locations, such as "7231 section 6". A location may consist of several words,
+ * so each space is tried as the boundary.
  */
-static bool read_places(struct slice words, struct places *p)
+static bool parse_locations(struct slice words, struct diff_request *p)
 {
     for (size_t i = words.n < RFC_LINE_SIZE ? words.n : 0; i-- > 0;) {
         const struct slice second = {words.p + i + 1, words.n - i - 1};
@@ -95,15 +96,16 @@ static bool read_places(struct slice words, struct places *p)
 
         if (words.p[i] != ' ' || text_parse_u32(second, SECTION_MAX, &section))
             continue;
-        if (is_place((struct slice){words.p, i}, RFC_LOCATION_SURE, &p->old) &&
-            strchr(p->old.anchor, ' ') == NULL && is_place(second, RFC_LOCATION_SURE, &p->against))
+        if (parse_location((struct slice){words.p, i}, RFC_LOCATION_SURE, &p->old) &&
+            strchr(p->old.anchor, ' ') == NULL &&
+            parse_location(second, RFC_LOCATION_SURE, &p->against))
             return true;
     }
     p->against = (struct rfc_location){0};
-    return is_place(words, RFC_LOCATION_MAYBE, &p->old);
+    return parse_location(words, RFC_LOCATION_MAYBE, &p->old);
 }
 
-static bool names_file(const struct options *o)
+static bool has_file_argument(const struct options *o)
 {
     for (int i = 0; i < o->arg_count; i++)
         if (drafts_is_file(o->args[i]))
@@ -115,16 +117,18 @@ static bool names_file(const struct options *o)
  * Parses arguments that include a file. A file has no successor to compare with, so two arguments
  * are needed.
  */
-static enum cli_exit read_with_files(const struct options *o, struct events *e, struct places *p)
+static enum cli_exit parse_file_arguments(const struct options *o, struct events *e,
+                                          struct diff_request *p)
 {
     enum cli_exit code = CLI_EXIT_OK;
 
     for (int i = 0; i < 2 && code == CLI_EXIT_OK; i++) {
-        struct rfc_location *place = i == 0 ? &p->old : &p->against;
+        struct rfc_location *location = i == 0 ? &p->old : &p->against;
 
         if (o->arg_count == 2 && drafts_is_file(o->args[i]))
-            code = drafts_read(e, o->args[i], place);
-        else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_LOCATION_SURE, place))
+            code = drafts_read(e, o->args[i], location);
+        else if (o->arg_count != 2 ||
+                 !parse_location(slice_of(o->args[i]), RFC_LOCATION_SURE, location))
             code = events_fail(
                 e, CLI_EXIT_USAGE, "p2pdi diff 7234 ./draft-x-04.txt",
                 "expected two RFCs, sections or existing files, with the older one first",
@@ -136,7 +140,7 @@ static enum cli_exit read_with_files(const struct options *o, struct events *e, 
 enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
 {
     enum cli_exit code = CLI_EXIT_OK;
-    struct places p = {0};
+    struct diff_request p = {0};
     struct buf text;
 
     drafts_compare(w, e);
@@ -144,19 +148,20 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
 
     const struct slice words = options_words(w->options, &text);
 
-    if (names_file(w->options))
-        code = read_with_files(w->options, e, &p);
-    else if (!read_places(words, &p))
-        code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
-                           "expected one or two RFCs, sections or existing files",
-                           "cannot compare `%.*s`", (int)DI_MIN(words.n, SHOWN_MAX), words.p);
+    if (has_file_argument(w->options))
+        code = parse_file_arguments(w->options, e, &p);
+    else if (!parse_locations(words, &p))
+        code =
+            events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
+                        "expected one or two RFCs, sections or existing files",
+                        "cannot compare `%.*s`", (int)DI_MIN(words.n, QUOTED_BYTES_MAX), words.p);
     /* If both arguments mean the same RFC and one is a file, compare the RFC with that file. */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
         if (p.old.rfc == p.against.rfc && p.against.anchor[0] == '\0' &&
             drafts_find_path(w->options->args[i]) > 0)
             code = drafts_read(e, w->options->args[i], i == 0 ? &p.old : &p.against);
     if (code == CLI_EXIT_OK)
-        code = lookup_session_run(w, e, compare, &p);
+        code = lookup_session_run(w, e, run_diff, &p);
     buf_fini(&text);
     return code != CLI_EXIT_OK ? code : p.code;
 }

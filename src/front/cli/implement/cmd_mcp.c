@@ -18,111 +18,111 @@
 struct mcp_server {
     struct events *events;
     struct mcp_session session;
-    bool has_ended; /* the input has ended; calls already received are still answered */
-    bool is_gone;   /* nobody reads the answers, or a signal has come */
+    bool is_input_closed; /* calls already received are still answered */
+    bool should_exit;     /* the client closed our output, or a signal arrived */
 
     struct mcp_call call;
-    struct buf text;    /* the answer to the current call */
-    struct buf remarks; /* what a command would say on standard error */
+    struct buf response;    /* the response to the current call */
+    struct buf diagnostics; /* what a command would print on standard error */
     enum cli_exit code;
 };
 
-/* Sends the answers that are ready. Then takes what the client has sent, or waits for it. */
-static void exchange(struct mcp_server *s, bool waits)
+/* Writes pending responses, then reads from the client, blocking if should_wait is set. */
+static void pump_io(struct mcp_server *s, bool should_wait)
 {
     struct buf *out = &s->session.out;
-    const bool reads = !s->has_ended && !mcp_session_is_full(&s->session);
-    struct pollfd fds[] = {{.fd = reads ? STDIN_FILENO : -1, .events = POLLIN},
-                           {.fd = STDOUT_FILENO}, /* polled to notice that the client closes it */
+    const bool should_read = !s->is_input_closed && !mcp_session_is_full(&s->session);
+    struct pollfd fds[] = {{.fd = should_read ? STDIN_FILENO : -1, .events = POLLIN},
+                           {.fd = STDOUT_FILENO}, /* detects a close by the client */
                            {.fd = signals_fd(), .events = POLLIN}};
     if (buf_status(out) != DI_OK)
         event_writer_break(&s->events->writer);
     else if (out->len > 0)
         event_writer_put(&s->events->writer, STDOUT_FILENO, buf_bytes(out), out->len, true);
-    s->is_gone |= buf_status(out) != DI_OK;
+    s->should_exit |= buf_status(out) != DI_OK;
     buf_clear(out);
-    if (s->is_gone || poll(fds, 3, waits && reads ? -1 : 0) <= 0)
+    if (s->should_exit || poll(fds, 3, should_wait && should_read ? -1 : 0) <= 0)
         return;
-    s->is_gone = fds[1].revents != 0 || fds[2].revents != 0;
+    s->should_exit = fds[1].revents != 0 || fds[2].revents != 0;
     if (fds[0].revents == 0)
         return;
     char bytes[READ_BYTES];
     const ssize_t n = read(STDIN_FILENO, bytes, sizeof bytes);
     if (n < 0 && (errno == EINTR || errno == EAGAIN))
         return;
-    s->has_ended = n <= 0;
+    s->is_input_closed = n <= 0;
     mcp_session_feed(&s->session, n > 0 ? (struct slice){bytes, (size_t)n} : SLICE("\n"));
 }
 
 static bool is_cancelled(void *arg)
 {
     struct mcp_server *s = arg;
-    exchange(s, false);
-    return s->is_gone || s->session.running == NULL;
+    pump_io(s, false);
+    return s->should_exit || s->session.running == NULL;
 }
 
 static void on_progress(void *arg, size_t done, size_t total)
 {
     struct mcp_server *s = arg;
     mcp_session_progress(&s->session, done, total);
-    exchange(s, false);
+    pump_io(s, false);
 }
 
-/* The lines of --trace and -v are for the user, all others for the assistant. */
+/* Sends --trace and -v output to the user, and all other lines to the assistant. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
     struct mcp_server *s = arg;
     if (level != LOG_DEBUG) {
-        buf_printf(&s->remarks, "%.*s\n", (int)line.n, line.p);
+        buf_printf(&s->diagnostics, "%.*s\n", (int)line.n, line.p);
         return;
     }
     event_writer_put(&s->events->writer, STDERR_FILENO, line.p, line.n, false);
     event_writer_put(&s->events->writer, STDERR_FILENO, "\n", 1, true);
 }
 
-static enum di_err ask(struct lookup_session *in, void *arg)
+static enum di_err execute_call(struct lookup_session *lookup, void *arg)
 {
     struct mcp_server *s = arg;
-    in->is_cancelled = is_cancelled;
-    in->progress = on_progress;
-    in->cancelled_arg = s;
-    return mcp_answer(in, &s->call, &s->text, &s->code);
+    lookup->is_cancelled = is_cancelled;
+    lookup->progress = on_progress;
+    lookup->cancelled_arg = s;
+    return mcp_answer(lookup, &s->call, &s->response, &s->code);
 }
 
 /*
- * Runs a tool call with the same setup as a new command. So the call finds a library, peer or
- * signed list that has appeared since the server started. Its search words go to peers by the rules
- * of `p2pdi search`.
+ * Runs a tool call with the same setup as a new command, so that it sees any library, peer or
+ * signed list that has appeared since the server started. Search terms are sent to peers under the
+ * same rules as for `p2pdi search`.
  */
 static enum cli_exit run_call(struct mcp_server *s, const struct options *o)
 {
     struct cmd_needs needs = *needs_of(o->command);
-    struct host_state facts;
+    struct host_state host;
     needs.sends_words = s->call.tool == MCP_SEARCH;
-    struct cmd_context w = user_library_choose(&needs, o, NULL, &facts, s->events);
+    struct cmd_context w = user_library_choose(&needs, o, NULL, &host, s->events);
     signed_list_look(&w);
-    const enum cli_exit code = lookup_session_run(&w, s->events, ask, s);
+    const enum cli_exit code = lookup_session_run(&w, s->events, execute_call, s);
     return code != CLI_EXIT_OK ? code : s->code;
 }
 
-static void answer_call(struct mcp_server *s, const struct options *o)
+static void handle_call(struct mcp_server *s, const struct options *o)
 {
-    buf_init(&s->text, EVENTS_RESULT_MAX);
-    buf_init(&s->remarks, MCP_MESSAGE_MAX);
+    buf_init(&s->response, EVENTS_RESULT_MAX);
+    buf_init(&s->diagnostics, MCP_MESSAGE_MAX);
     events_redirect(s->events, on_line, s);
     const enum cli_exit code = run_call(s, o);
     events_redirect(s->events, NULL, NULL);
     if (code != CLI_EXIT_OK)
-        buf_clear(&s->text);
-    if (s->text.len > 0 && s->remarks.len > 0)
-        buf_append_str(&s->text, "\nNotes on this answer:\n");
-    buf_append(&s->text, buf_bytes(&s->remarks), s->remarks.len);
-    exchange(s, false); /* reads a cancellation that came at the end of the call */
-    if (!s->is_gone)
-        mcp_session_finish(&s->session, &s->text, code != CLI_EXIT_OK);
-    exchange(s, false);
-    buf_fini(&s->remarks);
-    buf_fini(&s->text);
+        buf_clear(&s->response);
+    if (s->response.len > 0 && s->diagnostics.len > 0)
+        buf_append_str(&s->response, "\nNotes on this answer:\n");
+    buf_append(&s->response, buf_bytes(&s->diagnostics), s->diagnostics.len);
+    pump_io(s, false); /* picks up a cancellation sent at the end of the call */
+    if (!s->should_exit)
+        mcp_session_finish(&s->session, &s->response, code != CLI_EXIT_OK);
+    pump_io(s, false);
+    buf_fini(&s->diagnostics);
+    buf_fini(&s->response);
 }
 
 enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
@@ -133,13 +133,13 @@ enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
                       "Ctrl-D to exit");
     events_configure(e, false, e->level); /* standard output is reserved for JSON-RPC */
     mcp_session_init(&s.session);
-    while (!s.is_gone) {
+    while (!s.should_exit) {
         if (mcp_session_next(&s.session, &s.call))
-            answer_call(&s, w->options);
-        else if (s.has_ended && s.session.out.len == 0)
+            handle_call(&s, w->options);
+        else if (s.is_input_closed && s.session.out.len == 0)
             break;
         else
-            exchange(&s, true);
+            pump_io(&s, true);
     }
     mcp_session_fini(&s.session);
     return signals_exit_or(CLI_EXIT_OK);

@@ -1,4 +1,4 @@
-/* Writes a finding of `check` in each of its forms. Pure. */
+/* Formats a finding of `check` in each output format. Pure. */
 #include "finding.h"
 
 #include "p2pdi/front/console/event_format.h"
@@ -11,7 +11,7 @@
 
 static const struct {
     const char *name, *level, *meaning;
-} kinds[] = {
+} finding_kinds[] = {
 #define X(KIND, name, level, meaning) {name, level, meaning},
     FINDING_MAP(X)
 #undef X
@@ -19,7 +19,7 @@ static const struct {
 
 const char *finding_kind_name(enum finding_kind kind)
 {
-    return kinds[kind].name;
+    return finding_kinds[kind].name;
 }
 
 void finding_append_uri(struct buf *out, const char *path)
@@ -79,7 +79,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
     json_u64(out, "line", f->line);
     json_u64(out, "rfc", f->rfc);
     json_text(out, "section", f->section);
-    json_text(out, "kind", kinds[f->kind].name);
+    json_text(out, "kind", finding_kinds[f->kind].name);
     json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
     if (f->successor != NULL)
         rfc_notes_successors_json(out, f->notes, f->successor->from);
@@ -109,9 +109,9 @@ void finding_begin_sarif(struct buf *out)
     json_array_begin(out, "rules");
     for (enum finding_kind k = 0; k < FINDING_NONE; k++) {
         json_object_begin(out, NULL);
-        json_text(out, "id", kinds[k].name);
-        write_message(out, "shortDescription", slice_of(kinds[k].meaning));
-        write_message(out, "fullDescription", slice_of(kinds[k].meaning));
+        json_text(out, "id", finding_kinds[k].name);
+        write_message(out, "shortDescription", slice_of(finding_kinds[k].meaning));
+        write_message(out, "fullDescription", slice_of(finding_kinds[k].meaning));
         write_message(out, "help", slice_of(FINDING_HELP));
         json_object_end(out);
     }
@@ -125,18 +125,18 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
     buf_init(&sentence, SENTENCE_MAX);
     append_sentence(&sentence, f);
     buf_append_char(out, '{');
-    json_text(out, "ruleId", kinds[f->kind].name);
-    json_text(out, "level", kinds[f->kind].level);
+    json_text(out, "ruleId", finding_kinds[f->kind].name);
+    json_text(out, "level", finding_kinds[f->kind].level);
     write_message(out, "message", buf_slice(&sentence));
     buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
-    finding_append_uri(out, f->name);
+    finding_append_uri(out, f->relative_path);
     buf_printf(out, "\"},\"region\":{\"startLine\":%zu,\"endLine\":%zu}}}]}\n", f->line, f->line);
     buf_fini(&sentence);
 }
 
-void finding_end_sarif(struct buf *out, bool is_whole)
+void finding_end_sarif(struct buf *out, bool is_complete)
 {
     buf_append_str(out, "],\"invocations\":[{");
-    json_bool(out, "executionSuccessful", is_whole);
+    json_bool(out, "executionSuccessful", is_complete);
     buf_append_str(out, "}]}]}\n");
 }

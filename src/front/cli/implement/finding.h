@@ -1,4 +1,4 @@
-/* Formats a finding, a citation that needs attention, as text, as a JSON event and as SARIF. Pure. */
+/* Formats a finding (a citation that needs attention) as text, a JSON event or SARIF. Pure. */
 #ifndef P2PDI_CLI_FINDING_H
 #define P2PDI_CLI_FINDING_H
 
@@ -27,8 +27,9 @@ enum finding_kind {
 };
 
 struct finding {
-    const char *path; /* as the user has named it */
-    const char *name; /* the path relative to the working directory, if the file is below it */
+    const char *path; /* as given by the user */
+    const char
+        *relative_path; /* the path relative to the working directory, if the file is below it */
     size_t line;
     uint32_t hash; /* hash of the source line, for the baseline */
     uint32_t rfc;
@@ -52,7 +53,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
  */
 void finding_begin_sarif(struct buf *out);
 void finding_append_sarif(struct buf *out, const struct finding *f);
-/* Ends the SARIF log. is_whole: every citation could be checked. */
-void finding_end_sarif(struct buf *out, bool is_whole);
+/* Ends the SARIF log. is_complete: every citation could be checked. */
+void finding_end_sarif(struct buf *out, bool is_complete);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Runs `git ls-files`. It asks for what is ignored, not for the rest, so that no failure of git can
- * hide a file. Main thread.
+ * Runs `git ls-files`. It lists the ignored files rather than the others, so that a git failure
+ * cannot cause a file to be skipped. Main thread.
  */
 #include "git_files.h"
 
@@ -21,51 +21,53 @@
 #include <unistd.h>
 
 #define LIST_MAX ((size_t)256 << 20)
-#define PIECE ((size_t)64 << 10)
-#define SILENCE_MS 60000  /* timeout for git, which hangs if .gitignore is a named pipe */
-#define NOT_INSTALLED 127 /* the exit status of env(1) if it does not find git */
+#define READ_CHUNK_BYTES ((size_t)64 << 10)
+#define GIT_TIMEOUT_MS 60000   /* git hangs if .gitignore is a named pipe */
+#define EXIT_NOT_INSTALLED 127 /* exit status of env(1) if git is not found */
 
 /*
  * Unsets the variables that a git hook inherits. They describe the hook's checkout, which may not
- * be the folder being checked.
+ * be the directory being checked.
  */
-#define WITHOUT_HOOK "-uGIT_DIR", "-uGIT_WORK_TREE", "-uGIT_INDEX_FILE", "-uGIT_COMMON_DIR"
+#define UNSET_HOOK_VARS "-uGIT_DIR", "-uGIT_WORK_TREE", "-uGIT_INDEX_FILE", "-uGIT_COMMON_DIR"
 /* Unsets the variables that change how git matches a pathspec. */
-#define PLAIN_PATTERNS "-uGIT_LITERAL_PATHSPECS", "-uGIT_GLOB_PATHSPECS", "-uGIT_NOGLOB_PATHSPECS"
+#define UNSET_PATHSPEC_VARS                                                                        \
+    "-uGIT_LITERAL_PATHSPECS", "-uGIT_GLOB_PATHSPECS", "-uGIT_NOGLOB_PATHSPECS"
 /*
- * A checkout's configuration can make ls-files start a program in two ways: as the monitor of the
- * file system, and as the transport by which a partial clone fetches a missing .gitignore.
+ * A checkout's configuration can make ls-files run a program in two ways: as the file system
+ * monitor, or as the transport that a partial clone uses to fetch a missing .gitignore. Disable
+ * both.
  */
-#define HARMLESS_GIT                                                                               \
+#define SAFE_GIT_COMMAND                                                                           \
     "GIT_NO_LAZY_FETCH=1", "GIT_ALLOW_PROTOCOL=", "git", "--no-pager", "-c", "core.fsmonitor="
 
-bool git_is_checkout(const char *folder, bool looks_above)
+bool git_is_checkout(const char *dir, bool search_parents)
 {
     char path[PATH_MAX + sizeof("/.git")];
 
-    if (realpath(folder, path) == NULL)
+    if (realpath(dir, path) == NULL)
         return false;
     for (char *end = strchr(path, '\0'); end != NULL; end = strrchr(path, '/')) {
         memcpy(end, "/.git", sizeof("/.git"));
-        const bool is_there = access(path, F_OK) == 0;
+        const bool exists = access(path, F_OK) == 0;
 
-        if (is_there || !looks_above)
-            return is_there;
+        if (exists || !search_parents)
+            return exists;
         *end = '\0';
     }
     return false;
 }
 
-/* Reads fd to its end. Returns false after an error, a timeout or a signal. */
+/* Reads fd until EOF. Returns false on an error, a timeout or a signal. */
 static bool read_all(int fd, struct buf *out)
 {
-    for (char *room; (room = buf_reserve(out, PIECE)) != NULL;) {
+    for (char *room; (room = buf_reserve(out, READ_CHUNK_BYTES)) != NULL;) {
         struct pollfd fds[] = {{.fd = fd, .events = POLLIN},
                                {.fd = signals_fd(), .events = POLLIN}};
 
-        if (poll(fds, 2, SILENCE_MS) <= 0 || fds[1].revents != 0)
+        if (poll(fds, 2, GIT_TIMEOUT_MS) <= 0 || fds[1].revents != 0)
             return false;
-        const ssize_t n = read(fd, room, PIECE);
+        const ssize_t n = read(fd, room, READ_CHUNK_BYTES);
         if (n <= 0)
             return n == 0;
         buf_commit(out, (size_t)n);
@@ -73,11 +75,21 @@ static bool read_all(int fd, struct buf *out)
     return false;
 }
 
-static enum di_err list(const char *folder, const char *const what[3], struct sorted_lines *out)
+static enum di_err run_ls_files(const char *dir, const char *const args[3],
+                                struct sorted_lines *out)
 {
-    const char *const argv[] = {"env",   WITHOUT_HOOK, PLAIN_PATTERNS, HARMLESS_GIT,
-                                "-C",    folder,       "ls-files",     "-z",
-                                what[0], what[1],      what[2],        NULL};
+    const char *const argv[] = {"env",
+                                UNSET_HOOK_VARS,
+                                UNSET_PATHSPEC_VARS,
+                                SAFE_GIT_COMMAND,
+                                "-C",
+                                dir,
+                                "ls-files",
+                                "-z",
+                                args[0],
+                                args[1],
+                                args[2],
+                                NULL};
     struct buf names;
     char *text = NULL;
     size_t len = 0;
@@ -108,43 +120,44 @@ static enum di_err list(const char *folder, const char *const what[3], struct so
         return di_err_from_errno(errnum);
     if (!WIFEXITED(status))
         return DI_TIMEOUT;
-    return WEXITSTATUS(status) == NOT_INSTALLED ? DI_NOT_FOUND : DI_INVALID;
+    return WEXITSTATUS(status) == EXIT_NOT_INSTALLED ? DI_NOT_FOUND : DI_INVALID;
 }
 
-enum di_err git_files_ask(const char *folder, struct git_files *out)
+enum di_err git_files_query(const char *dir, struct git_files *out)
 {
     static const char *const hidden[] = {"--", ".*", "*/.*"};
     static const char *const ignored[] = {"-oi", "--exclude-standard", "--directory"};
-    enum di_err err = list(folder, hidden, &out->hidden);
+    enum di_err err = run_ls_files(dir, hidden, &out->tracked_hidden);
 
     if (err != DI_OK)
         return err;
-    err = list(folder, ignored, &out->ignored);
-    /* git 2.39 fails when it runs deep inside an ignored folder. */
+    err = run_ls_files(dir, ignored, &out->ignored);
+    /* git 2.39 fails when it runs deep inside an ignored directory. */
     return err == DI_INVALID ? DI_OK : err;
 }
 
 void git_files_fini(struct git_files *g)
 {
-    sorted_lines_fini(&g->hidden);
+    sorted_lines_fini(&g->tracked_hidden);
     sorted_lines_fini(&g->ignored);
 }
 
-static bool has(const struct sorted_lines *l, struct slice start)
+static bool has_line_with_prefix(const struct sorted_lines *l, struct slice prefix)
 {
-    return sorted_lines_begin(l, sorted_lines_find(l, start), start);
+    return sorted_lines_starts_with(l, sorted_lines_find(l, prefix), prefix);
 }
 
 bool git_ignores(const struct git_files *g, const char *path)
 {
-    return has(&g->ignored, (struct slice){path, strlen(path) + 1});
+    return has_line_with_prefix(&g->ignored, (struct slice){path, strlen(path) + 1});
 }
 
 bool git_tracks_below(const struct git_files *g, const char *path)
 {
     const struct slice submodule = {path, strlen(path) - 1}; /* git lists it without the slash */
-    const size_t at = sorted_lines_find(&g->hidden, submodule);
+    const size_t at = sorted_lines_find(&g->tracked_hidden, submodule);
 
-    return has(&g->hidden, slice_of(path)) ||
-           (at < g->hidden.count && slice_equal(slice_of(g->hidden.at[at]), submodule));
+    return has_line_with_prefix(&g->tracked_hidden, slice_of(path)) ||
+           (at < g->tracked_hidden.count &&
+            slice_equal(slice_of(g->tracked_hidden.items[at]), submodule));
 }

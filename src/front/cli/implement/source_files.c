@@ -1,4 +1,4 @@
-/* Walks the folders, decides what to skip, and reads the rest as text. Main thread. */
+/* Walks the directories, decides what to skip, and reads the rest as text. Main thread. */
 #include "source_files.h"
 
 #include "git_files.h"
@@ -18,34 +18,34 @@
 #include <unistd.h>
 
 #define TEXT_MAX ((size_t)256 << 20)
-#define PIECE ((size_t)64 << 10)
+#define READ_CHUNK_BYTES ((size_t)64 << 10)
 
-struct walk {
+struct tree_walk {
     struct events *events;
     source_file_fn *visit;
     void *arg;
-    struct slice excluded; /* the comma-separated patterns of --exclude; p is NULL without it */
-    bool asks_git;
+    struct slice excluded; /* comma-separated patterns of --exclude; p is NULL if unset */
+    bool should_query_git;
     struct stat libraries[2];
-    size_t top; /* length of the named folder's prefix in each path, with its slash */
+    size_t root_len; /* length of the top directory's prefix in each path, including the slash */
     struct buf bytes, text;
     struct source_counts counts;
     enum cli_exit code;
 };
 
-/* What git has said about a folder. */
+/* Git's view of a directory. */
 struct checkout {
     struct git_files files;
-    bool is_unanswered; /* git has failed, so any hidden folder may have tracked files */
-    size_t top; /* length of the prefix to cut from a path to make it relative to git's folder */
+    bool has_git_failed; /* any hidden directory may then have tracked files */
+    size_t root_len;     /* length of the prefix to strip to get a path relative to where git ran */
 };
 
-static void fail(struct walk *w, const char *path, const char *why)
+static void report_unreadable(struct tree_walk *w, const char *path, const char *why)
 {
     w->code = events_fail(w->events, CLI_EXIT_OPEN, "", why, "cannot read %.230s", path);
 }
 
-static void skip(struct walk *w, const char *path, const char *why)
+static void skip_path(struct tree_walk *w, const char *path, const char *why)
 {
     char clean[PATH_MAX];
 
@@ -58,8 +58,8 @@ static void skip(struct walk *w, const char *path, const char *why)
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
-/* Works like read(2), but waits for data from a pipe. Returns 0 after a terminating signal. */
-static ssize_t read_piece(int fd, char *room)
+/* Like read(2), but waits for data from a pipe. Returns 0 after a terminating signal. */
+static ssize_t read_chunk(int fd, char *room)
 {
     struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signals_fd(), .events = POLLIN}};
 
@@ -67,13 +67,13 @@ static ssize_t read_piece(int fd, char *room)
      * Poll standard input first, since a read would block. Read other files first, since poll never
      * returns for a named pipe without a writer.
      */
-    for (bool waits = fd == STDIN_FILENO;; waits = true) {
-        if (waits && system_poll(fds, 2, -1) > 0 && fds[1].revents != 0)
+    for (bool should_wait = fd == STDIN_FILENO;; should_wait = true) {
+        if (should_wait && system_poll(fds, 2, -1) > 0 && fds[1].revents != 0)
             return 0;
 
-        const ssize_t n = read(fd, room, PIECE);
+        const ssize_t n = read(fd, room, READ_CHUNK_BYTES);
 
-        if (n == 0 && !waits && poll(fds, 1, 0) == 0) {
+        if (n == 0 && !should_wait && poll(fds, 1, 0) == 0) {
             errno = EPIPE;
             return -1;
         }
@@ -82,49 +82,49 @@ static ssize_t read_piece(int fd, char *room)
     }
 }
 
-static void read_open_file(struct walk *w, const char *path, int fd)
+static void read_open_file(struct tree_walk *w, const char *path, int fd)
 {
-    size_t judged = 0; /* length at the last check for binary data, repeated when it has doubled */
+    size_t checked_len = 0; /* length at the last binary check, which is repeated when it doubles */
 
     buf_clear(&w->bytes);
     for (ssize_t n = 1; n > 0;) {
-        char *room = buf_reserve(&w->bytes, PIECE);
+        char *room = buf_reserve(&w->bytes, READ_CHUNK_BYTES);
 
-        n = room != NULL ? read_piece(fd, room) : 0;
+        n = room != NULL ? read_chunk(fd, room) : 0;
         if (n < 0) {
-            fail(w, path, errno == EPIPE ? "the pipe has no writer" : strerror(errno));
+            report_unreadable(w, path, errno == EPIPE ? "the pipe has no writer" : strerror(errno));
             return;
         }
         if (n > 0)
             buf_commit(&w->bytes, (size_t)n);
-        if (w->bytes.len == judged || (n > 0 && w->bytes.len < 2 * judged))
+        if (w->bytes.len == checked_len || (n > 0 && w->bytes.len < 2 * checked_len))
             continue;
-        judged = w->bytes.len;
-        if (source_is_binary((struct slice){buf_bytes(&w->bytes), judged})) {
-            skip(w, path, "it is binary");
+        checked_len = w->bytes.len;
+        if (source_is_binary((struct slice){buf_bytes(&w->bytes), checked_len})) {
+            skip_path(w, path, "it is binary");
             return;
         }
     }
 
     const struct buf *text =
-        buf_status(&w->bytes) == DI_OK ? source_text_make(&w->bytes, &w->text) : &w->bytes;
+        buf_status(&w->bytes) == DI_OK ? source_text_decode(&w->bytes, &w->text) : &w->bytes;
 
     if (buf_status(text) != DI_OK) {
-        fail(w, path,
-             buf_status(text) == DI_LIMIT ? "the file is 256 MiB or larger"
-                                          : di_err_text(DI_NOMEM));
+        report_unreadable(w, path,
+                          buf_status(text) == DI_LIMIT ? "the file is 256 MiB or larger"
+                                                       : di_err_text(DI_NOMEM));
         return;
     }
     w->counts.read++;
     w->visit(w->arg, path, buf_bytes(text));
 }
 
-static void read_file(struct walk *w, const char *path, int flags)
+static void read_file(struct tree_walk *w, const char *path, int flags)
 {
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | flags);
 
     if (fd < 0) {
-        fail(w, path, strerror(errno));
+        report_unreadable(w, path, strerror(errno));
         return;
     }
     read_open_file(w, path, fd);
@@ -132,27 +132,27 @@ static void read_file(struct walk *w, const char *path, int flags)
 }
 
 /*
- * Reads standard input, but rejects /dev/null: main puts that in place of a closed input, or of a
+ * Reads standard input, but rejects /dev/null, which main substitutes for a closed input or for a
  * background job's terminal.
  */
-static void read_input(struct walk *w, const char *path)
+static void read_stdin(struct tree_walk *w, const char *path)
 {
     struct stat st;
 
     if (fstat(STDIN_FILENO, &st) == 0 && S_ISCHR(st.st_mode) && isatty(STDIN_FILENO) == 0)
-        fail(w, path, "standard input is closed or is a device such as /dev/null");
+        report_unreadable(w, path, "standard input is closed or is a device such as /dev/null");
     else
         read_open_file(w, path, STDIN_FILENO);
 }
 
-/* ---- folders --------------------------------------------------------------------------------- */
+/* ---- directories ----------------------------------------------------------------------------- */
 
 /*
  * Does a pattern of --exclude match the path? A pattern without a slash matches the file name. One
  * that begins with "./" or "/" matches the whole path, as printed or relative to the named folder.
  * Any other matches the end of the path.
  */
-static bool matches(const struct walk *w, struct slice given, const char *path)
+static bool matches_exclude(const struct tree_walk *w, struct slice given, const char *path)
 {
     char pattern[PATH_MAX];
 
@@ -167,39 +167,40 @@ static bool matches(const struct walk *w, struct slice given, const char *path)
     if (fnmatch(pattern, path, 0) == 0)
         return true;
     if (slash == pattern || strncmp(pattern, "./", 2) == 0)
-        return fnmatch(slash + 1, path, 0) == 0 || fnmatch(slash + 1, path + w->top, 0) == 0;
+        return fnmatch(slash + 1, path, 0) == 0 || fnmatch(slash + 1, path + w->root_len, 0) == 0;
     for (const char *s = strchr(path, '/'); s != NULL; s = strchr(s + 1, '/'))
         if (fnmatch(pattern, s + 1, 0) == 0)
             return true;
     return false;
 }
 
-/* Is the folder skipped as hidden? `below` is its path relative to git's folder. */
-static bool is_hidden(const struct checkout *git, const char *name, const char *below)
+/* Should the directory be skipped as hidden? `relative` is its path from where git ran. */
+static bool is_hidden(const struct checkout *git, const char *name, const char *relative)
 {
-    if (git->is_unanswered)
+    if (git->has_git_failed)
         return strcmp(name, ".git") == 0;
-    return name[0] == '.' && !git_tracks_below(&git->files, below);
+    return name[0] == '.' && !git_tracks_below(&git->files, relative);
 }
 
-/* Returns why an entry of a folder is skipped; NULL: it is read. */
-static const char *why_skipped(const struct walk *w, const struct checkout *git, const char *path,
-                               const struct stat *st)
+/* Returns why a directory entry is skipped, or NULL if it should be read. */
+static const char *skip_reason(const struct tree_walk *w, const struct checkout *git,
+                               const char *path, const struct stat *st)
 {
     const char *name = strrchr(path, '/') + 1;
-    char below[PATH_MAX + 1];
+    char relative[PATH_MAX + 1];
 
-    snprintf(below, sizeof(below), "%s%s", path + git->top, S_ISDIR(st->st_mode) ? "/" : "");
+    snprintf(relative, sizeof(relative), "%s%s", path + git->root_len,
+             S_ISDIR(st->st_mode) ? "/" : "");
     for (struct slice rest = w->excluded; rest.p != NULL;)
-        if (matches(w, slice_trim(slice_split(rest, ',', &rest)), path))
+        if (matches_exclude(w, slice_trim(slice_split(rest, ',', &rest)), path))
             return "it matches --exclude";
-    if (git_ignores(&git->files, below))
+    if (git_ignores(&git->files, relative))
         return "it is ignored by git";
     if (S_ISREG(st->st_mode))
         return NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
-    if (is_hidden(git, name, below))
+    if (is_hidden(git, name, relative))
         return "it is hidden";
     for (size_t i = 0; i < 2; i++)
         if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)
@@ -207,15 +208,15 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
     return NULL;
 }
 
-static void ask_git(struct walk *w, const char *folder, struct checkout *out)
+static void query_git(struct tree_walk *w, const char *dir, struct checkout *out)
 {
-    const enum di_err err = git_files_ask(folder, &out->files);
+    const enum di_err err = git_files_query(dir, &out->files);
     char clean[200], sentence[340];
 
-    out->is_unanswered = err != DI_OK;
+    out->has_git_failed = err != DI_OK;
     if (err == DI_OK || signals_exit_code() != 0)
         return;
-    (void)text_clean(clean, sizeof(clean), slice_of(folder));
+    (void)text_clean(clean, sizeof(clean), slice_of(dir));
     snprintf(sentence, sizeof(sentence),
              "`git ls-files` failed in %s%s, so hidden directories and git-ignored files will also "
              "be checked",
@@ -224,25 +225,25 @@ static void ask_git(struct walk *w, const char *folder, struct checkout *out)
 }
 
 /*
- * Reads a folder recursively; PATH_MAX limits the depth. outer is git's answer for the parent
- * folder, or NULL if the user has named this one.
+ * Reads a directory recursively; PATH_MAX limits the depth. `outer` is the git state of the parent
+ * directory, or NULL if the user named this one.
  */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void read_folder(struct walk *w, const char *folder, const struct checkout *outer)
+static void read_directory(struct tree_walk *w, const char *dir, const struct checkout *outer)
 {
     struct dirent **names = NULL;
-    const char *slash = folder[strlen(folder) - 1] == '/' ? "" : "/";
-    struct checkout own = {.top = strlen(folder) + strlen(slash)};
-    const bool is_checkout = w->asks_git && git_is_checkout(folder, outer == NULL);
+    const char *slash = dir[strlen(dir) - 1] == '/' ? "" : "/";
+    struct checkout own = {.root_len = strlen(dir) + strlen(slash)};
+    const bool is_checkout = w->should_query_git && git_is_checkout(dir, outer == NULL);
     const struct checkout *git = is_checkout || outer == NULL ? &own : outer;
-    const int count = scandir(folder, &names, NULL, alphasort);
+    const int count = scandir(dir, &names, NULL, alphasort);
 
     if (outer == NULL)
-        w->top = own.top;
+        w->root_len = own.root_len;
     if (count < 0)
-        fail(w, folder, strerror(errno));
+        report_unreadable(w, dir, strerror(errno));
     else if (is_checkout)
-        ask_git(w, folder, &own);
+        query_git(w, dir, &own);
     for (int i = 0; i < count; free(names[i++])) {
         const char *name = names[i]->d_name, *why;
         char *path = NULL;
@@ -250,36 +251,38 @@ static void read_folder(struct walk *w, const char *folder, const struct checkou
 
         if (signals_exit_code() != 0 || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
             continue;
-        if (asprintf(&path, "%s%s%s", folder, slash, name) < 0) {
-            fail(w, folder, di_err_text(DI_NOMEM));
+        if (asprintf(&path, "%s%s%s", dir, slash, name) < 0) {
+            report_unreadable(w, dir, di_err_text(DI_NOMEM));
             continue;
         }
         if (lstat(path, &st) != 0)
-            fail(w, path, strerror(errno));
-        else if ((why = why_skipped(w, git, path, &st)) != NULL)
-            skip(w, path, why);
+            report_unreadable(w, path, strerror(errno));
+        else if ((why = skip_reason(w, git, path, &st)) != NULL)
+            skip_path(w, path, why);
         else if (S_ISDIR(st.st_mode))
-            read_folder(w, path, git);
+            read_directory(w, path, git);
         else
-            read_file(w, path, O_NOFOLLOW); /* a link may have taken the file's place */
+            read_file(w, path, O_NOFOLLOW); /* it may have been replaced by a symlink */
         free(path);
     }
     free((void *)names);
     git_files_fini(&own.files);
 }
 
-enum cli_exit source_files_read(const struct cmd_context *where, struct events *e,
+enum cli_exit source_files_read(const struct cmd_context *context, struct events *e,
                                 source_file_fn *visit, void *arg, struct source_counts *counts)
 {
-    const struct options *o = where->options;
-    struct walk w = {
-        .events = e, .visit = visit, .arg = arg, .asks_git = !options_flag(o, OPT_NO_IGNORE)};
+    const struct options *o = context->options;
+    struct tree_walk w = {.events = e,
+                          .visit = visit,
+                          .arg = arg,
+                          .should_query_git = !options_flag(o, OPT_NO_IGNORE)};
 
     if (options_text(o, OPT_EXCLUDE) != NULL)
         w.excluded = slice_of(options_text(o, OPT_EXCLUDE));
-    (void)stat(where->library, &w.libraries[0]);
-    if (where->second != NULL)
-        (void)stat(where->second, &w.libraries[1]);
+    (void)stat(context->library, &w.libraries[0]);
+    if (context->second != NULL)
+        (void)stat(context->second, &w.libraries[1]);
     buf_init(&w.bytes, TEXT_MAX);
     buf_init(&w.text, TEXT_MAX);
     for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {
@@ -288,9 +291,9 @@ enum cli_exit source_files_read(const struct cmd_context *where, struct events *
 
         /* /dev/stdin cannot be opened if it is a socket. */
         if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0)
-            read_input(&w, path);
+            read_stdin(&w, path);
         else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
-            read_folder(&w, path, NULL);
+            read_directory(&w, path, NULL);
         else
             read_file(&w, path, 0);
     }

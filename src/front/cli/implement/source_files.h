@@ -1,4 +1,4 @@
-/* Reads the text files that the arguments of a command name, and those in their folders. Main thread. */
+/* Reads the text files and directory trees named by a command's arguments. Main thread. */
 #ifndef P2PDI_CLI_SOURCE_FILES_H
 #define P2PDI_CLI_SOURCE_FILES_H
 
@@ -9,17 +9,17 @@ typedef void source_file_fn(void *arg, const char *path, const char *text);
 
 struct source_counts {
     size_t read;
-    size_t skipped; /* a skipped folder counts as one */
+    size_t skipped; /* a skipped directory counts as one */
 };
 
 /*
- * Visits what the arguments name, whatever it is, and the regular files in their folders in the order
- * of their names. In a folder it follows no link, and skips what git ignores, what --exclude names,
- * the library, and hidden folders without tracked files. It skips binary files everywhere. -v lists
- * what it skips. It reports what it cannot read, goes on, and then returns CLI_EXIT_OPEN. A signal
- * ends it.
+ * Visits each file named in the arguments, whatever its type, and the regular files in each named
+ * directory, in name order. Within a directory it does not follow symbolic links, and it skips
+ * git-ignored files, matches of --exclude, the library, and hidden directories without tracked
+ * files. Binary files are always skipped. -v lists what is skipped. An unreadable file is reported,
+ * the walk continues, and the result is CLI_EXIT_OPEN. A signal stops the walk.
  */
-enum cli_exit source_files_read(const struct cmd_context *where, struct events *e,
+enum cli_exit source_files_read(const struct cmd_context *context, struct events *e,
                                 source_file_fn *visit, void *arg, struct source_counts *counts)
     DI_MUST_CHECK;
 

@@ -5,28 +5,28 @@
 
 #include <string.h>
 
-#define PADDING 8 /* this many NULs in a row mean binary data, even in UTF-32 */
-#define UTF32_LE SLICE("\xff\xfe\0\0")
-#define UTF32_BE SLICE("\0\0\xfe\xff")
+#define BINARY_NUL_RUN 8 /* this many NULs in a row mean binary, even in UTF-32 */
+#define UTF32_LE_BOM SLICE("\xff\xfe\0\0")
+#define UTF32_BE_BOM SLICE("\0\0\xfe\xff")
 
 /* Do the bytes begin like UTF-16 or UTF-32? Such a text may contain any byte value. */
-static bool is_wide(struct slice s)
+static bool is_wide_encoding(struct slice s)
 {
     size_t alternating = 1;
 
     while (alternating < s.n && (s.p[alternating] == '\0') != (s.p[alternating - 1] == '\0'))
         alternating++;
-    return alternating >= PADDING || slice_starts_with(s, SLICE("\xff\xfe")) ||
-           slice_starts_with(s, SLICE("\xfe\xff")) || slice_starts_with(s, UTF32_BE);
+    return alternating >= BINARY_NUL_RUN || slice_starts_with(s, SLICE("\xff\xfe")) ||
+           slice_starts_with(s, SLICE("\xfe\xff")) || slice_starts_with(s, UTF32_BE_BOM);
 }
 
 /*
- * A NUL alone does not make a file binary: UTF-16 may lack its byte order mark, and a string
- * literal may contain a NUL.
+ * A NUL alone does not make a file binary: UTF-16 may have no byte order mark, and a string literal
+ * may contain a NUL.
  */
 bool source_is_binary(struct slice s)
 {
-    const bool has_any_byte = is_wide(s);
+    const bool has_any_byte = is_wide_encoding(s);
     size_t nuls = 0;
 
     if (memchr(s.p, '\0', s.n) == NULL)
@@ -35,7 +35,8 @@ bool source_is_binary(struct slice s)
         const uint8_t c = (uint8_t)s.p[i];
 
         nuls = c == 0 ? nuls + 1 : 0;
-        if (nuls == PADDING || (c < ' ' && !has_any_byte && strchr("\t\n\v\f\r\x1b", c) == NULL))
+        if (nuls == BINARY_NUL_RUN ||
+            (c < ' ' && !has_any_byte && strchr("\t\n\v\f\r\x1b", c) == NULL))
             return true;
     }
     return false;
@@ -43,31 +44,31 @@ bool source_is_binary(struct slice s)
 
 static void decode(struct slice s, struct buf *out)
 {
-    const bool is_big = slice_starts_with(s, UTF32_BE);
+    const bool is_big_endian = slice_starts_with(s, UTF32_BE_BOM);
 
-    if (is_big || slice_starts_with(s, UTF32_LE)) {
+    if (is_big_endian || slice_starts_with(s, UTF32_LE_BOM)) {
         for (size_t at = 4; at + 4 <= s.n; at += 4) {
             uint32_t c = 0;
 
             for (size_t i = 0; i < sizeof(c); i++)
-                c = c << 8 | (uint8_t)s.p[at + (is_big ? i : sizeof(c) - 1 - i)];
+                c = c << 8 | (uint8_t)s.p[at + (is_big_endian ? i : sizeof(c) - 1 - i)];
             text_append_utf8(out, c % 0x110000);
         }
-    } else if (is_wide(s)) {
+    } else if (is_wide_encoding(s)) {
         (void)text_decode(&(struct text_decoder){0}, s, true, out);
     } else {
         buf_append(out, s.p, s.n);
     }
 }
 
-const struct buf *source_text_make(struct buf *bytes, struct buf *spare)
+const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
 {
     struct buf *text = bytes;
 
     if (memchr(buf_bytes(bytes), '\0', bytes->len) != NULL) {
         size_t len = 0;
 
-        text = spare;
+        text = scratch;
         buf_clear(text);
         decode(buf_slice(bytes), text);
         for (size_t i = 0; i < text->len; i++)

@@ -5,12 +5,12 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
 
-/* Do these first bytes belong to a binary file, such as a picture or an archive? */
+/* Do these leading bytes belong to a binary file, such as an image or an archive? */
 bool source_is_binary(struct slice s);
 /*
- * Turns `bytes` into a text whose only NUL is the last byte. Returns the buffer with the result:
- * `bytes` or `spare`.
+ * Converts `bytes` to a NUL-terminated text without embedded NULs. Returns the buffer that holds
+ * the result: `bytes` or `scratch`.
  */
-const struct buf *source_text_make(struct buf *bytes, struct buf *spare);
+const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch);
 
 #endif
