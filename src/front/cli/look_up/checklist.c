@@ -16,7 +16,7 @@ struct checklist {
     bool is_unchecked;
 };
 
-static void add(void *arg, const struct rfc_requirement *r)
+static void add_requirement(void *arg, const struct rfc_requirement *r)
 {
     struct checklist *c = arg;
 
@@ -36,28 +36,28 @@ static void add(void *arg, const struct rfc_requirement *r)
     event_json_end(&c->out);
 }
 
-enum cli_exit checklist_print(struct lookup_session *in, const struct lookup_rfc *doc,
+enum cli_exit checklist_print(struct lookup_session *session, const struct lookup_rfc *doc,
                               const struct rfc_section *s)
 {
     const struct rfc_text *t = doc->text;
     const struct rfc_notes *notes = &doc->notes;
     struct checklist c = {
-        .events = in->events, .notes = notes, .is_unchecked = doc->gaps.is_unchecked};
+        .events = session->events, .notes = notes, .is_unchecked = doc->gaps.is_unchecked};
     char none[LOOKUP_SENTENCE_SIZE + DRAFT_NAME_SIZE];
 
     buf_init(&c.out, EVENTS_RESULT_MAX);
 
-    const enum di_err err = rfc_requirements_find(t, s, notes, add, &c);
-    const enum cli_exit code = events_table(in->events, &c.out, err == DI_OK);
+    const enum di_err err = rfc_requirements_find(t, s, notes, add_requirement, &c);
+    const enum cli_exit code = events_table(session->events, &c.out, err == DI_OK);
 
     snprintf(none, sizeof(none),
              "%s%s contains no uppercase BCP 14 keywords (such as MUST); it may word its "
              "requirements differently",
              s != NULL ? "this section of " : "", rfc_name(t->rfc).text);
     if (code == CLI_EXIT_OK && c.out.len == 0)
-        events_gap(in->events, none);
+        events_gap(session->events, none);
     else if (!notes->has_errata)
-        events_gap(in->events, "results may be incomplete: errata.json is missing or damaged");
+        events_gap(session->events, "results may be incomplete: errata.json is missing or damaged");
     buf_fini(&c.out);
     return code;
 }

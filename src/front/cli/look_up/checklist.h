@@ -8,7 +8,7 @@
  * Prints the requirements of section s, or of the whole RFC if s is NULL. Errata notes must not
  * have been inserted into doc's text.
  */
-enum cli_exit checklist_print(struct lookup_session *in, const struct lookup_rfc *doc,
+enum cli_exit checklist_print(struct lookup_session *session, const struct lookup_rfc *doc,
                               const struct rfc_section *s) DI_MUST_CHECK;
 
 #endif

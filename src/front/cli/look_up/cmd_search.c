@@ -1,4 +1,7 @@
-/* `p2pdi search`: the best RFCs for some words, each with its best sections. Main thread. */
+/*
+ * `p2pdi search`: prints the RFCs that best match a query, each with its best sections. Main
+ * thread.
+ */
 #include "hit_lines.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -10,8 +13,8 @@
 #include <stdlib.h>
 
 #define MARGIN "    "
-#define FURTHER "  - " /* before the second and third section */
-#define AROUND_ROWS 3  /* terminal rows kept for the command, the closing hint and the prompt */
+#define SECTION_BULLET "  - " /* precedes the second and third section */
+#define RESERVED_ROWS 3       /* for the command, the closing hint and the prompt */
 
 struct search_command {
     struct search_request request;
@@ -32,7 +35,7 @@ static void append_snippet(struct buf *out, const struct hit_section *s)
 }
 
 /* Appends the section in the form that `read` accepts, such as "9110#8.3", and its title. */
-static void append_place(struct buf *out, uint32_t rfc, const struct hit_section *s)
+static void append_location(struct buf *out, uint32_t rfc, const struct hit_section *s)
 {
     if (s->number[0] != '\0')
         buf_printf(out, "%u#%s ", rfc, s->number);
@@ -58,14 +61,14 @@ static void append_hit(struct buf *out, const struct search_hit *hit)
         buf_printf(out, ", %u", hit->year);
     if (hit->sections[0].number[0] != '\0' || hit->sections[0].title[0] != '\0')
         buf_append_str(out, "; ");
-    append_place(out, hit->rfc, &hit->sections[0]);
+    append_location(out, hit->rfc, &hit->sections[0]);
     if (hit->is_unchecked)
         buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
     append_snippet(out, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
-        buf_append_str(out, FURTHER);
-        append_place(out, hit->rfc, &hit->sections[i]);
+        buf_append_str(out, SECTION_BULLET);
+        append_location(out, hit->rfc, &hit->sections[i]);
         if (hit->sections[i].number[0] == '\0' && hit->sections[i].title[0] == '\0')
             buf_append_str(out, "First page");
         buf_append_char(out, '\n');
@@ -100,72 +103,73 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
 
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
-static size_t rows_of(size_t bytes)
+static size_t rows_needed(size_t bytes)
 {
     return (bytes + output_columns() - 1) / output_columns();
 }
 
-/* Returns the rows that are left for hits. Without a limit from the user, the screen is the limit. */
-static size_t rows_for_hits(struct lookup_session *in, const struct search_results *r,
+/* Returns the terminal rows available for hits, or SIZE_MAX if the user has set a limit. */
+static size_t rows_for_hits(struct lookup_session *session, const struct search_results *r,
                             const struct lookup_gaps *gaps)
 {
-    size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
-    if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
+    size_t reserved = RESERVED_ROWS + rows_needed(strlen(r->remark));
+    if (session->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
-    const size_t same = strlen(events_same_options(in->events, "p2pdi read").text);
+    const size_t same = strlen(events_same_options(session->events, "p2pdi read").text);
     const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +
                              (r->count > 1 ? strlen(" Use -n 10 to list more.") : 0);
-    if (same > 0) /* these words may push the last line into another row */
-        taken += rows_of(last_line + same) - 1;
+    if (same > 0) /* the repeated options may wrap the last line */
+        reserved += rows_needed(last_line + same) - 1;
     if (gaps->lacks_standing)
-        taken += rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
+        reserved += rows_needed(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
     for (size_t i = 0; i < gaps->count; i++)
-        taken += rows_of(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
-    return output_rows() > taken ? output_rows() - taken : 0;
+        reserved += rows_needed(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
+    return output_rows() > reserved ? output_rows() - reserved : 0;
 }
 
-static enum cli_exit show_hits(struct lookup_session *in, const struct search_results *r,
-                               const struct lookup_gaps *gaps)
+static enum cli_exit print_hits_to_terminal(struct lookup_session *session,
+                                            const struct search_results *r,
+                                            const struct lookup_gaps *gaps)
 {
     const char *section = r->hits[0].sections[0].number;
     char more[48] = "";
     struct buf out;
     buf_init(&out, EVENTS_RESULT_MAX);
-    const size_t shown = hit_lines_format(&out, r, rows_for_hits(in, r, gaps));
-    const enum cli_exit code = events_table(in->events, &out, true);
+    const size_t shown = hit_lines_format(&out, r, rows_for_hits(session, r, gaps));
+    const enum cli_exit code = events_table(session->events, &out, true);
     buf_fini(&out);
     if (shown < r->count)
         (void)snprintf(more, sizeof more, " Use -n %zu to list more.", r->count);
-    const struct same_options same = events_same_options(in->events, "p2pdi read");
-    events_say(in->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
+    const struct same_options same = events_same_options(session->events, "p2pdi read");
+    events_say(session->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
                section[0] != '\0' ? "#" : "", section, same.text, more);
     return code;
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum di_err find(struct lookup_session *in, void *arg)
+static enum di_err run_search(struct lookup_session *session, void *arg)
 {
     struct search_command *s = arg;
     struct search_results results = {0};
     struct lookup_gaps gaps;
     char what[QUERY_BYTES_MAX + 32];
-    enum di_err err = lookup_search(in->consult, &s->request, &results, &gaps);
+    enum di_err err = lookup_search(session->consult, &s->request, &results, &gaps);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
-            s->code = lookup_session_absent(in, results.unsearched, results.absence);
+            s->code = lookup_session_absent(session, results.unsearched, results.absence);
         else if (results.count == 0)
-            s->code = lookup_session_nobody(in, &gaps, what);
-        else if (in->events->json || output_columns() == 0)
-            s->code = print_hits(in->events, &results);
+            s->code = lookup_session_nobody(session, &gaps, what);
+        else if (session->events->json || output_columns() == 0)
+            s->code = print_hits(session->events, &results);
         else
-            s->code = show_hits(in, &results, &gaps);
+            s->code = print_hits_to_terminal(session, &results, &gaps);
         if (results.remark[0] != '\0' && !is_absent)
-            events_gap(in->events, results.remark);
-        lookup_session_note(in, &gaps);
-        lookup_session_report_gaps(in);
+            events_gap(session->events, results.remark);
+        lookup_session_note(session, &gaps);
+        lookup_session_report_gaps(session);
     }
     free(results.hits);
     return err;
@@ -197,6 +201,6 @@ enum cli_exit cmd_search(struct cmd_context *w, struct events *e)
     if (query_is_empty(&s.request.query))
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searchable",
                            "nothing found");
-    enum cli_exit code = lookup_session_run(w, e, find, &s);
+    enum cli_exit code = lookup_session_run(w, e, run_search, &s);
     return code != CLI_EXIT_OK ? code : s.code;
 }

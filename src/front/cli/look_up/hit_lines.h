@@ -1,4 +1,4 @@
-/* The hits of `p2pdi search` on a terminal, in the look of the dashboard. Main thread. */
+/* Formats the hits of `p2pdi search` for a terminal, in the style of the dashboard. Main thread. */
 #ifndef P2PDI_CLI_HIT_LINES_H
 #define P2PDI_CLI_HIT_LINES_H
 
@@ -6,7 +6,9 @@
 
 struct search_results;
 
-/* Appends the best hits that fit into so many rows, and at least one. Returns how many. */
+/*
+ * Appends as many of the best hits as fit in `rows`, but at least one. Returns the number appended.
+ */
 size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows);
 
 #endif
