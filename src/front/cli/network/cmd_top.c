@@ -1,4 +1,4 @@
-/* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
+/* `p2pdi top`: monitors a peer or registration server running in another process. Main thread. */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/setup/user_library.h"
@@ -39,8 +39,8 @@ static void format_text(struct buf *out, const struct daemon *d)
                    d->version);
 }
 
-/* Lists the running peers and servers, so that the user can name one by its port. */
-static enum cli_exit list(struct events *e, const struct daemons *all)
+/* Lists the running peers and servers, so that the user can select one by port. */
+static enum cli_exit list_daemons(struct events *e, const struct daemons *all)
 {
     struct buf out;
 
@@ -60,8 +60,9 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
     return code;
 }
 
-/* Reports that no peer or server runs here that could be shown. */
-static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
+/* Reports that there is no local peer or server to monitor. */
+static enum cli_exit fail_no_daemon(const struct options *o, struct events *e,
+                                    const struct daemons *all)
 {
     const char *why = "either none is running or you do not have permission to access it",
                *hint = "p2pdi peer </dev/null &";
@@ -87,7 +88,7 @@ static bool has_terminal(struct events *e)
     return false;
 }
 
-static enum cli_exit show(const struct options *o, struct events *e, const struct daemon *d)
+static enum cli_exit show_daemon(const struct options *o, struct events *e, const struct daemon *d)
 {
     /* A peer's dashboard opens the same databases as a search. */
     if (d->understood && !d->is_rs) {
@@ -105,14 +106,15 @@ static enum cli_exit show(const struct options *o, struct events *e, const struc
 }
 
 /* Shows the only running peer or server. If there are several, or with --json, lists them. */
-static enum cli_exit show_any(const struct options *o, struct events *e, const struct daemons *all)
+static enum cli_exit show_or_list(const struct options *o, struct events *e,
+                                  const struct daemons *all)
 {
     if (all->count == 0)
-        return fail_none(o, e, all);
-    return all->count == 1 && !e->json ? show(o, e, &all->list[0]) : list(e, all);
+        return fail_no_daemon(o, e, all);
+    return all->count == 1 && !e->json ? show_daemon(o, e, &all->list[0]) : list_daemons(e, all);
 }
 
-static bool names_this_machine(struct slice host, uint16_t port, struct addr *out)
+static bool is_local_host(struct slice host, uint16_t port, struct addr *out)
 {
     char name[256];
     size_t count = 0;
@@ -122,18 +124,18 @@ static bool names_this_machine(struct slice host, uint16_t port, struct addr *ou
 }
 
 /*
- * Finds the user's peer or server on that port. If `at` is not NULL, only a server at that address
+ * Finds the user's peer or server on `port`. If `addr` is not NULL, only a server at that address
  * matches.
  */
-static const struct daemon *find_port(const struct daemons *all, uint16_t port,
-                                      const struct addr *at)
+static const struct daemon *find_by_port(const struct daemons *all, uint16_t port,
+                                         const struct addr *addr)
 {
     for (size_t i = 0; i < all->count; i++) {
         const struct daemon *d = &all->list[i];
 
         if (!d->understood || d->addr.port != port)
             continue;
-        if (at == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, at))))
+        if (addr == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, addr))))
             return d;
     }
     return NULL;
@@ -152,17 +154,17 @@ enum cli_exit cmd_top(struct cmd_context *w, struct events *e)
     if (o->arg_count > 0 && (!addr_split(slice_of(o->args[0]), &host, &port) || port == 0))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi top HOST:PORT", "not a valid address",
                            "%.200s", o->args[0]);
-    struct addr at = {0};
-    if (host.n == 0 || names_this_machine(host, port, &at))
+    struct addr addr = {0};
+    if (host.n == 0 || is_local_host(host, port, &addr))
         err = daemons_find(o, &all);
     if (o->arg_count > 0)
-        d = find_port(&all, port, host.n > 0 ? &at : NULL);
+        d = find_by_port(&all, port, host.n > 0 ? &addr : NULL);
     if (err != DI_OK)
         code = events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "top");
     else if (o->arg_count == 0)
-        code = show_any(o, e, &all);
+        code = show_or_list(o, e, &all);
     else if (d != NULL)
-        code = show(o, e, d);
+        code = show_daemon(o, e, d);
     else
         code = has_terminal(e) ? top_remote_show(o, e, host, port) : CLI_EXIT_USAGE;
     daemons_fini(&all);

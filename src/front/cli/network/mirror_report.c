@@ -1,7 +1,7 @@
 /*
- * The thread "report" checks the mirror after each event, and keeps checking while RFCs are
- * missing. It reports a result only after seeing it twice in a row, because an offered document
- * seems to be missing until its download begins.
+ * The "report" thread checks the mirror after each event, and keeps polling while RFCs are missing.
+ * It reports a result only after seeing it twice in a row, because an offered document appears to
+ * be missing until its download begins.
  */
 #include "p2pdi/front/cli/network/mirror_report.h"
 
@@ -16,18 +16,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOOK_US (300 * CLOCK_US_PER_MS)
-/* The interval of progress messages, and of the checks while RFCs stay missing. */
-#define PROGRESS_US (10 * CLOCK_US_PER_S)
+#define POLL_INTERVAL_US (300 * CLOCK_US_PER_MS)
+/* Interval between progress messages, and between checks while RFCs remain missing. */
+#define PROGRESS_INTERVAL_US (10 * CLOCK_US_PER_S)
 
-enum phase { PHASE_WORKING, PHASE_LACKING, PHASE_COMPLETE };
+enum phase { PHASE_WORKING, PHASE_INCOMPLETE, PHASE_COMPLETE };
 
 static const char *plural(size_t count)
 {
     return count == 1 ? "" : "s";
 }
 
-static void append_lacking(struct buf *out, const struct mirror_status *s)
+static void append_missing(struct buf *out, const struct mirror_status *s)
 {
     const char *gap = " ";
     if (s->lacking > 0) {
@@ -59,19 +59,20 @@ static void append_skipped(struct buf *out, const struct mirror_status *s)
  * Appends the rest of a sentence that begins with "the mirror". With --trust and without
  * --unlisted, only the signed list decides what the mirror should have.
  */
-static enum phase describe(const struct mirror_status *s, bool takes_unlisted, struct buf *out)
+static enum phase describe_mirror(const struct mirror_status *s, bool accepts_unlisted,
+                                  struct buf *out)
 {
-    const bool needs_peers = !s->is_trusting || takes_unlisted;
+    const bool needs_peers = !s->is_trusting || accepts_unlisted;
     char date[SUMS_DATE_SIZE];
 
     if (s->is_library_away) {
         buf_append_str(out, "is waiting for its library to become available");
-        return PHASE_LACKING;
+        return PHASE_INCOMPLETE;
     }
     if (s->is_paused && s->pending > 0) {
         buf_printf(out, "still has %zu RFC%s to download, but is paused", s->pending,
                    plural(s->pending));
-        return PHASE_LACKING;
+        return PHASE_INCOMPLETE;
     }
     if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
         if (s->pending > 0)
@@ -85,7 +86,7 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
         buf_append_str(out, "is waiting for a signed list, but no reachable peer has one");
     } else if (s->lacking > 0 || s->companions != 0) {
         buf_append_str(out, "is still missing");
-        append_lacking(out, s);
+        append_missing(out, s);
         if (!needs_peers)
             buf_printf(out, " from the signed list dated %s", date);
     } else if (needs_peers && s->silent > 0) {
@@ -104,15 +105,15 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
         append_skipped(out, s);
         return PHASE_COMPLETE;
     }
-    return PHASE_LACKING;
+    return PHASE_INCOMPLETE;
 }
 
-static void tell(const struct mirror_report *r, const struct mirror_status *s, enum phase phase,
-                 const char *sentence)
+static void print_status(const struct mirror_report *r, const struct mirror_status *s,
+                         enum phase phase, const char *sentence)
 {
     struct buf line;
 
-    (void)user_library_remember(r->where);
+    (void)user_library_remember(r->context);
     if (!r->events->json) {
         events_say(r->events, "the mirror %s", sentence);
         return;
@@ -128,82 +129,89 @@ static void tell(const struct mirror_report *r, const struct mirror_status *s, e
     buf_fini(&line);
 }
 
-/* Saves the sentence for `p2pdi status` if it differs from `noted`, the last one. Ignores a failure. */
-static void note(const struct mirror_report *r, const char *sentence,
-                 char noted[MIRROR_SENTENCE_SIZE])
+/*
+ * Saves the sentence for `p2pdi status` if it differs from the last one saved. Errors are ignored.
+ */
+static void save_status(const struct mirror_report *r, const char *sentence,
+                        char saved[MIRROR_SENTENCE_SIZE])
 {
-    if (strcmp(sentence, noted) != 0)
-        (void)!state_file_save(r->own->state.path, r->mirrors ? MIRROR_NOTE : QUEUE_NOTE, sentence);
-    (void)snprintf(noted, MIRROR_SENTENCE_SIZE, "%s", sentence);
+    if (strcmp(sentence, saved) != 0)
+        (void)!state_file_save(r->own_peer->state.path,
+                               r->is_mirror ? MIRROR_STATE_FILE : QUEUE_STATE_FILE, sentence);
+    (void)snprintf(saved, MIRROR_SENTENCE_SIZE, "%s", sentence);
 }
 
-/* Sleeps for LOOK_US, and then until an event or until_us. Returns false if the thread must end. */
-static bool rest(struct mirror_report *r, int64_t until_us)
+/*
+ * Sleeps for POLL_INTERVAL_US, then until an event or until_us. Returns false if the thread must
+ * exit.
+ */
+static bool wait_for_event(struct mirror_report *r, int64_t until_us)
 {
-    const int64_t soonest_us = clock_mono_us() + LOOK_US;
+    const int64_t soonest_us = clock_mono_us() + POLL_INTERVAL_US;
 
     lock_acquire(&r->lock);
-    while (!r->stop && cond_wait_until(&r->wake, &r->lock, soonest_us))
+    while (!r->should_stop && cond_wait_until(&r->wake, &r->lock, soonest_us))
         continue;
-    while (!r->stop && !r->has_news && until_us == INT64_MAX)
+    while (!r->should_stop && !r->has_event && until_us == INT64_MAX)
         cond_wait(&r->wake, &r->lock);
-    while (!r->stop && !r->has_news && cond_wait_until(&r->wake, &r->lock, until_us))
+    while (!r->should_stop && !r->has_event && cond_wait_until(&r->wake, &r->lock, until_us))
         continue;
-    r->has_news = false;
-    const bool goes_on = !r->stop;
+    r->has_event = false;
+    const bool should_continue = !r->should_stop;
     lock_release(&r->lock);
-    return goes_on;
+    return should_continue;
 }
 
-static void follow_queue(void *arg)
+static void queue_report_main(void *arg)
 {
     struct mirror_report *r = arg;
-    char noted[MIRROR_SENTENCE_SIZE] = "";
+    char saved[MIRROR_SENTENCE_SIZE] = "";
     struct peer_status s;
 
-    while (rest(r, INT64_MAX)) {
+    while (wait_for_event(r, INT64_MAX)) {
         char sentence[MIRROR_SENTENCE_SIZE] = "";
 
-        peer_status(r->own->peer, &s);
+        peer_status(r->own_peer->peer, &s);
         if (s.is_library_away)
             (void)snprintf(sentence, sizeof(sentence),
                            "waiting for the library to become available");
         else if (s.pending > 0)
             (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s", s.pending,
                            plural(s.pending), s.load.paused != 0 ? "; downloads are paused" : "");
-        note(r, sentence, noted);
+        save_status(r, sentence, saved);
     }
 }
 
-static void run(void *arg)
+static void mirror_report_main(void *arg)
 {
     struct mirror_report *r = arg;
-    char seen[MIRROR_SENTENCE_SIZE] = "", told[MIRROR_SENTENCE_SIZE] = "",
-         noted[MIRROR_SENTENCE_SIZE] = "";
-    int64_t until_us = 0, progress_us = clock_mono_us() + PROGRESS_US;
+    char seen[MIRROR_SENTENCE_SIZE] = "", reported[MIRROR_SENTENCE_SIZE] = "",
+         saved[MIRROR_SENTENCE_SIZE] = "";
+    int64_t until_us = 0, progress_us = clock_mono_us() + PROGRESS_INTERVAL_US;
     struct mirror_status s;
     struct buf text;
 
     buf_init(&text, MIRROR_SENTENCE_SIZE);
-    while (rest(r, until_us)) {
+    while (wait_for_event(r, until_us)) {
         const int64_t now_us = clock_mono_us();
-        peer_mirror_status(r->own->peer, &s);
+        peer_mirror_status(r->own_peer->peer, &s);
         buf_clear(&text);
-        const enum phase phase = describe(&s, options_flag(r->where->options, OPT_UNLISTED), &text);
+        const enum phase phase =
+            describe_mirror(&s, options_flag(r->context->options, OPT_UNLISTED), &text);
         const struct slice sentence = buf_slice(&text);
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
         const bool is_due = now_us >= progress_us;
-        const bool is_worth_telling = is_steady || (phase == PHASE_WORKING && is_due);
+        const bool should_report = is_steady || (phase == PHASE_WORKING && is_due);
 
         (void)text_clean(seen, sizeof(seen), sentence);
         if (is_steady || s.pending > 0 || is_due)
-            note(r, seen, noted);
-        if (buf_status(&text) == DI_OK && strcmp(seen, told) != 0 && is_worth_telling) {
-            tell(r, &s, phase, seen);
-            memcpy(told, seen, sizeof(told));
+            save_status(r, seen, saved);
+        if (buf_status(&text) == DI_OK && strcmp(seen, reported) != 0 && should_report) {
+            print_status(r, &s, phase, seen);
+            memcpy(reported, seen, sizeof(reported));
         }
         if (is_due || is_steady)
-            progress_us = now_us + PROGRESS_US;
+            progress_us = now_us + PROGRESS_INTERVAL_US;
         if (!is_steady)
             until_us = 0;
         else if (phase == PHASE_COMPLETE)
@@ -216,37 +224,38 @@ static void run(void *arg)
 
 void mirror_report_init(struct mirror_report *r, const struct cmd_context *w, struct events *e)
 {
-    *r = (struct mirror_report){.where = w, .events = e};
+    *r = (struct mirror_report){.context = w, .events = e};
     lock_init(&r->lock);
     cond_init(&r->wake);
 }
 
-void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors)
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool is_mirror)
 {
-    r->mirrors = mirrors;
-    r->own = own;
-    if (thread_start(&r->thread, "report", mirrors ? run : follow_queue, r) != DI_OK)
+    r->is_mirror = is_mirror;
+    r->own_peer = own;
+    if (thread_start(&r->thread, "report", is_mirror ? mirror_report_main : queue_report_main, r) !=
+        DI_OK)
         log_write(LOG_WARN, "cannot report progress: failed to start a thread");
 }
 
-void mirror_report_on_news(struct mirror_report *r)
+void mirror_report_notify(struct mirror_report *r)
 {
     lock_acquire(&r->lock);
-    if (!r->has_news)
+    if (!r->has_event)
         cond_signal(&r->wake);
-    r->has_news = true;
+    r->has_event = true;
     lock_release(&r->lock);
 }
 
 void mirror_report_stop(struct mirror_report *r)
 {
     lock_acquire(&r->lock);
-    r->stop = true;
+    r->should_stop = true;
     cond_signal(&r->wake);
     lock_release(&r->lock);
     thread_join(&r->thread);
-    if (r->mirrors)
-        (void)user_library_remember(r->where);
+    if (r->is_mirror)
+        (void)user_library_remember(r->context);
 }
 
 void mirror_report_fini(struct mirror_report *r)

@@ -5,27 +5,27 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/setup/setup.h"
 
-#define MIRROR_NOTE "mirror"
-#define QUEUE_NOTE "downloads"
+#define MIRROR_STATE_FILE "mirror"
+#define QUEUE_STATE_FILE "downloads"
 #define MIRROR_SENTENCE_SIZE 400
 
 struct mirror_report {
-    const struct cmd_context *where;
+    const struct cmd_context *context;
     struct events *events;
-    const struct setup_peer *own;
-    bool mirrors; /* false: only the state of the download queue is saved, for `p2pdi status` */
+    const struct setup_peer *own_peer;
+    bool is_mirror; /* if false, only saves the download queue's state for `p2pdi status` */
     struct thread thread;
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct cond wake;
-    bool has_news, stop;
+    bool has_event, should_stop;
 };
 
 void mirror_report_init(struct mirror_report *r, const struct cmd_context *w, struct events *e);
-/* Starts the thread "report". The peer must keep running until mirror_report_stop. */
-void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors);
-/* Wakes the thread after an event of the peer. Any thread may call it between init and fini. */
-void mirror_report_on_news(struct mirror_report *r);
+/* Starts the "report" thread. The peer must keep running until mirror_report_stop. */
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool is_mirror);
+/* Wakes the thread after a peer event. May be called from any thread between init and fini. */
+void mirror_report_notify(struct mirror_report *r);
 void mirror_report_stop(struct mirror_report *r);
 void mirror_report_fini(struct mirror_report *r);
 
