@@ -1,4 +1,4 @@
-/* `p2pdi key`: makes, adds, shows and drops the keys in the user's file. Main thread. */
+/* `p2pdi key`: creates, adds, shows and removes the keys in the user's key file. Main thread. */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
@@ -25,76 +25,77 @@
 struct key_command {
     struct events *events;
     const char *path;
-    char target[PATH_MAX]; /* `path` with links resolved, so that writing keeps a symbolic link */
-    const char *name;      /* the name of the key to drop */
+    char resolved_path[PATH_MAX]; /* `path` resolved, so that writing preserves a symlink */
+    const char *name;             /* the name of the key to drop */
     struct key_list list;
 };
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
-/* Makes the directories above a file, as far as they are missing. */
+/* Creates any missing parent directories of a file. */
 static void make_directories(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        /* An error shows when the file is created. */
+        /* Any error will surface when the file is created. */
         enum di_err ignored = state_make_directory(path, 0700);
         (void)ignored;
         *slash = '/';
     }
 }
 
-/* Fills the new file. It gets the owner, group and mode of the old one: a service may read it. */
-static bool fill(int fd, const char *old, const struct buf *text)
+/* Writes the new file, copying the old one's owner, group and mode, since a service may read it. */
+static bool write_new_file(int fd, const char *old, const struct buf *text)
 {
     struct stat st;
 
     if (stat(old, &st) == 0 &&
         (fchown(fd, st.st_uid, st.st_gid) != 0 || fchmod(fd, st.st_mode & 0660) != 0))
         return false;
-    errno = ENOSPC; /* a short write sets no errno, and means a full disk */
+    errno = ENOSPC; /* a short write means a full disk, but does not set errno */
     return write(fd, buf_bytes(text), text->len) == (ssize_t)text->len &&
            disk_sync(fd, fsync, NULL) == DI_OK;
 }
 
-/* Replaces the file in one step, since running programs read it at any time. */
-static enum di_err replace(const char *path, const char *unfinished, const struct buf *text)
+/* Replaces the file atomically, since running processes may read it at any time. */
+static enum di_err replace_atomically(const char *path, const char *temp_path,
+                                      const struct buf *text)
 {
-    const int fd = open(unfinished, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    const int fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0)
         return di_err_from_errno(errno);
 
-    const bool is_done = fill(fd, path, text) && rename(unfinished, path) == 0;
+    const bool is_done = write_new_file(fd, path, text) && rename(temp_path, path) == 0;
     const enum di_err err = is_done ? DI_OK : di_err_from_errno(errno);
 
     close(fd);
     if (!is_done)
-        (void)unlink(unfinished);
+        (void)unlink(temp_path);
     return err;
 }
 
 /*
  * Replaces the key file, or removes it if the text is empty. The temporary file has a fixed name,
- * so the next change deletes any keys that a killed program left in it. The lock on the directory
- * protects the temporary file of a program that still runs.
+ * so the next change deletes any keys that a killed process left in it. The lock on the directory
+ * protects the temporary file of a process that is still running.
  */
-static enum di_err change(const struct key_command *k, const struct buf *text)
+static enum di_err update_key_file(const struct key_command *k, const struct buf *text)
 {
-    char unfinished[PATH_MAX + 16], dir[PATH_MAX];
+    char temp_path[PATH_MAX + 16], dir[PATH_MAX];
     enum di_err err = DI_OK;
 
-    snprintf(unfinished, sizeof(unfinished), "%s.unfinished", k->target);
-    snprintf(dir, sizeof(dir), "%s", k->target);
+    snprintf(temp_path, sizeof(temp_path), "%s.unfinished", k->resolved_path);
+    snprintf(dir, sizeof(dir), "%s", k->resolved_path);
     make_directories(dir);
 
     const int dir_fd = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd >= 0)
-        (void)flock(dir_fd, LOCK_EX); /* some disks have no locks */
-    (void)unlink(unfinished);
+        (void)flock(dir_fd, LOCK_EX); /* some file systems do not support locks */
+    (void)unlink(temp_path);
     if (text->len > 0)
-        err = replace(k->target, unfinished, text);
+        err = replace_atomically(k->resolved_path, temp_path, text);
     else if (unlink(k->path) != 0)
         err = di_err_from_errno(errno);
     if (dir_fd >= 0) {
@@ -105,8 +106,8 @@ static enum di_err change(const struct key_command *k, const struct buf *text)
     return err;
 }
 
-/* Writes the list. An empty one removes the file. */
-static enum cli_exit save(const struct key_command *k)
+/* Saves the key list. An empty list removes the file. */
+static enum cli_exit save_keys(const struct key_command *k)
 {
     struct buf text;
 
@@ -116,7 +117,7 @@ static enum cli_exit save(const struct key_command *k)
     enum di_err err = buf_status(&text);
 
     if (err == DI_OK)
-        err = change(k, &text);
+        err = update_key_file(k, &text);
     buf_fini(&text);
     if (err == DI_OK)
         return CLI_EXIT_OK;
@@ -124,27 +125,27 @@ static enum cli_exit save(const struct key_command *k)
                        "cannot write %.200s", k->path);
 }
 
-/* ---- what is printed ------------------------------------------------------------------------- */
+/* ---- output ---------------------------------------------------------------------------------- */
 
-enum shown { NAMES, SECRETS };
+enum key_output { KEY_OUTPUT_NAMES, KEY_OUTPUT_SECRETS };
 
-static void print(struct events *e, const struct key_list *list, enum shown what)
+static void print_keys(struct events *e, const struct key_list *list, enum key_output output)
 {
     char text[KEY_TEXT_SIZE];
     struct buf out;
 
     buf_init(&out, KEY_FILE_MAX);
-    if (!e->json && what == SECRETS)
+    if (!e->json && output == KEY_OUTPUT_SECRETS)
         key_list_format(list, &out);
     for (size_t i = 0; i < list->count; i++) {
         if (e->json) {
             key_format(&list->key[i], text);
             event_json_begin(&out, "key", events_since_start_us(e));
             json_text(&out, "name", list->key[i].name);
-            if (what == SECRETS)
+            if (output == KEY_OUTPUT_SECRETS)
                 json_text(&out, "key", text);
             event_json_end(&out);
-        } else if (what == NAMES) {
+        } else if (output == KEY_OUTPUT_NAMES) {
             buf_printf(&out, "%s\n", list->key[i].name);
         }
     }
@@ -152,7 +153,7 @@ static void print(struct events *e, const struct key_list *list, enum shown what
     buf_fini(&out);
 }
 
-static enum cli_exit fail_none(const struct key_command *k)
+static enum cli_exit fail_no_key(const struct key_command *k)
 {
     return events_fail(
         k->events, CLI_EXIT_OPEN,
@@ -162,23 +163,23 @@ static enum cli_exit fail_none(const struct key_command *k)
 
 static enum cli_exit run_names(struct key_command *k)
 {
-    print(k->events, &k->list, NAMES);
-    return k->list.count > 0 ? CLI_EXIT_OK : fail_none(k);
+    print_keys(k->events, &k->list, KEY_OUTPUT_NAMES);
+    return k->list.count > 0 ? CLI_EXIT_OK : fail_no_key(k);
 }
 
 static enum cli_exit run_show(struct key_command *k)
 {
-    print(k->events, &k->list, SECRETS);
-    return k->list.count > 0 ? CLI_EXIT_OK : fail_none(k);
+    print_keys(k->events, &k->list, KEY_OUTPUT_SECRETS);
+    return k->list.count > 0 ? CLI_EXIT_OK : fail_no_key(k);
 }
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
-/* Adds the new keys of `more` to the front of the list, and saves the list. */
-static enum cli_exit put(struct key_command *k, const struct key_list *more)
+/* Prepends the keys in `more` that are not yet in the list, and saves the list. */
+static enum cli_exit add_keys(struct key_command *k, const struct key_list *more)
 {
     struct key_list *list = &k->list;
-    const size_t had = list->count;
+    const size_t old_count = list->count;
 
     for (size_t i = more->count; i-- > 0;) {
         if (key_list_find(list, slice_of(more->key[i].name)) != NULL)
@@ -191,15 +192,15 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
         list->key[0] = more->key[i];
     }
 
-    enum cli_exit code = list->count > had ? save(k) : CLI_EXIT_OK;
+    enum cli_exit code = list->count > old_count ? save_keys(k) : CLI_EXIT_OK;
 
     if (code != CLI_EXIT_OK)
         return code;
     events_say(k->events, "key %s is %s in %s", more->key[0].name,
-               list->count == had ? "already" : "now", k->path);
-    if (had == 0)
+               list->count == old_count ? "already" : "now", k->path);
+    if (old_count == 0)
         events_say(k->events, "p2pdi will use this key the next time it starts");
-    else if (list->count > had)
+    else if (list->count > old_count)
         events_say(
             k->events,
             "once all members have the new key, run this on each machine%s: p2pdi key drop %s",
@@ -215,16 +216,16 @@ static enum cli_exit run_new(struct key_command *k)
     if (err != DI_OK)
         return events_fail(k->events, CLI_EXIT_OPEN, "", di_err_text(err), "cannot generate a key");
 
-    enum cli_exit code = put(k, &made);
+    enum cli_exit code = add_keys(k, &made);
 
     if (code == CLI_EXIT_OK) {
         events_say(k->events, "on the other machines, run `p2pdi key add` and enter this key:");
-        print(k->events, &made, SECRETS);
+        print_keys(k->events, &made, KEY_OUTPUT_SECRETS);
     }
     return code;
 }
 
-/* Reads one line from a terminal, or all that a pipe or file has. */
+/* Reads one line from a terminal, or everything from a pipe or file. */
 static void read_input(struct events *e, struct buf *out)
 {
     const bool is_typed = isatty(STDIN_FILENO) == 1;
@@ -266,25 +267,25 @@ static enum cli_exit run_add(struct key_command *k)
             "compare what you entered with the output of `p2pdi key show` on a member's machine",
             why, "invalid key");
 
-    enum cli_exit code = put(k, &given);
+    enum cli_exit code = add_keys(k, &given);
 
     if (code == CLI_EXIT_OK && k->events->json)
-        print(k->events, &given, NAMES);
+        print_keys(k->events, &given, KEY_OUTPUT_NAMES);
     return code;
 }
 
 /*
- * Names the files beside the key file that still have the dropped key. An editor or an earlier release
- * may have left them, but so may the user: they are not deleted.
+ * Warns about files next to the key file that still contain the dropped key. They are not deleted:
+ * an editor or an earlier release may have left them, but so may the user.
  */
-static void tell_of_copies(const struct key_command *k)
+static void warn_about_copies(const struct key_command *k)
 {
     char pattern[2 * PATH_MAX], why[KEY_WHY_SIZE];
     size_t len = 0;
     struct key_list copy;
     glob_t found;
 
-    for (const char *c = k->target; *c != '\0'; c++) {
+    for (const char *c = k->resolved_path; *c != '\0'; c++) {
         if (strchr("*?[\\", *c) != NULL)
             pattern[len++] = '\\';
         pattern[len++] = *c;
@@ -314,7 +315,7 @@ static enum cli_exit run_drop(struct key_command *k)
     k->list.count--;
     memmove(k->list.key + at, found + 1, (k->list.count - at) * sizeof(*found));
 
-    enum cli_exit code = save(k);
+    enum cli_exit code = save_keys(k);
 
     if (code == CLI_EXIT_OK)
         events_say(k->events, "removed key %s: %s", k->name,
@@ -322,18 +323,18 @@ static enum cli_exit run_drop(struct key_command *k)
                                      : "no keys remain, so p2pdi will accept connections from "
                                        "anyone the next time it starts");
     if (code == CLI_EXIT_OK)
-        tell_of_copies(k);
+        warn_about_copies(k);
     return code;
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static const struct action {
-    const char *word;
+static const struct subcommand {
+    const char *name;
     int arg_count;
     enum cli_exit (*run)(struct key_command *k);
-    const char *misused; /* the message for a wrong number of arguments */
-} actions[] = {
+    const char *usage_error; /* the message for a wrong number of arguments */
+} subcommands[] = {
     {"", 0, run_names, "the subcommand is empty"},
     {"new", 1, run_new, "`key new` takes no arguments; keys are always generated randomly"},
     {"add", 1, run_add,
@@ -342,28 +343,29 @@ static const struct action {
     {"drop", 2, run_drop, "specify exactly one key name; `p2pdi key` lists the names"},
 };
 
-/* No message repeats an argument: it may be a key. */
+/* Messages never echo an argument, since it may be a key. */
 enum cli_exit cmd_key(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     struct key_command k = {.events = e, .path = options_text(o, OPT_KEY)};
-    const struct action *a = NULL;
+    const struct subcommand *a = NULL;
     char why[KEY_WHY_SIZE];
 
-    for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
-        if (strcmp(o->arg_count > 0 ? o->args[0] : "", actions[i].word) == 0)
-            a = &actions[i];
+    for (size_t i = 0; i < sizeof(subcommands) / sizeof(subcommands[0]); i++)
+        if (strcmp(o->arg_count > 0 ? o->args[0] : "", subcommands[i].name) == 0)
+            a = &subcommands[i];
     if (a == NULL)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help",
                            "unknown subcommand; expected new, add, show or drop", "key");
     if (o->arg_count != a->arg_count)
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help", a->misused, "key %s", a->word);
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help", a->usage_error, "key %s",
+                           a->name);
     if (k.path == NULL || strcmp(k.path, OPTION_NO_KEY) == 0)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
                            k.path == NULL ? "HOME is not set" : "`key` is set to none",
                            "no key file is configured");
-    if (realpath(k.path, k.target) == NULL)
-        snprintf(k.target, sizeof(k.target), "%s", k.path);
+    if (realpath(k.path, k.resolved_path) == NULL)
+        snprintf(k.resolved_path, sizeof(k.resolved_path), "%s", k.path);
     k.name = o->arg_count > 1 ? o->args[1] : NULL;
 
     enum di_err err = key_list_load(k.path, &k.list, why);

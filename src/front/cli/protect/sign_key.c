@@ -1,6 +1,6 @@
 /*
- * Has ssh-keygen sign a list, and finds out why it could not. p2pdi reads only the first bytes of the
- * key's file, which have no secret. Main thread.
+ * Signs a list with ssh-keygen, and diagnoses its failures. p2pdi itself reads only the first bytes
+ * of the key file, which contain no secret. Main thread.
  */
 #include "sign_key.h"
 
@@ -19,12 +19,14 @@
 #include <unistd.h>
 
 #define HEAD_BYTES 80
-#define SECRET_KEY "-----BEGIN OPENSSH PRIVATE KEY-----"
-#define NO_CIPHER "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU" /* how a key without a passphrase begins */
+#define PRIVATE_KEY_HEADER "-----BEGIN OPENSSH PRIVATE KEY-----"
+#define UNENCRYPTED_KEY_PREFIX                                                                     \
+    "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU" /* start of a key without a passphrase */
 
-/* ---- causes and advice ----------------------------------------------------------------------- */
+/* ---- diagnosing failures --------------------------------------------------------------------- */
 
-static void fail(const struct sign_key *key, const char *why, const char *hint, struct problem *p)
+static void set_key_problem(const struct sign_key *key, const char *why, const char *hint,
+                            struct problem *p)
 {
     problem_set(p, hint, why, "cannot sign with %.150s", key->path);
 }
@@ -33,22 +35,22 @@ static void fail(const struct sign_key *key, const char *why, const char *hint, 
 static void fail_with_fix(const struct sign_key *key, const char *why, const char *command,
                           struct problem *p)
 {
-    fail(key, why, "", p);
+    set_key_problem(key, why, "", p);
     problem_hint(p, "%s %s", command, shell_path(key->path, "FILE").text);
 }
 
 /*
- * Describes a failure that needs another key. A new key would cut off the peers that trust the last
- * signer, so it is advised only for a first list.
+ * Describes a failure that requires a different key. A new key would cut off the peers that trust
+ * the previous signer, so creating one is suggested only for the first list.
  */
-static void fail_other_key(const struct sign_key *key, const char *why, struct problem *p)
+static void fail_needs_other_key(const struct sign_key *key, const char *why, struct problem *p)
 {
     char signer[SSHSIG_SIGNER_SIZE];
 
-    fail(key, why, "ssh-keygen -t ed25519 -f FILE, then p2pdi sign --with FILE", p);
-    if (key->usual == NULL)
+    set_key_problem(key, why, "ssh-keygen -t ed25519 -f FILE, then p2pdi sign --with FILE", p);
+    if (key->previous_signer == NULL)
         return;
-    sshsig_format_signer(key->usual, signer);
+    sshsig_format_signer(key->previous_signer, signer);
     problem_hint(p,
                  "pass the key that signed the previous list to --with; `ssh-keygen -lf FILE` "
                  "should print %s",
@@ -60,19 +62,21 @@ bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
     if (access(key->path, R_OK) == 0)
         return true;
     if (errno == ENOENT)
-        fail_other_key(key, strerror(errno), p);
+        fail_needs_other_key(key, strerror(errno), p);
     else
         fail_with_fix(key, strerror(errno), "ls -l", p);
     return false;
 }
 
-static bool has(struct slice s, const char *text)
+static bool contains(struct slice s, const char *text)
 {
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
 }
 
-/* Finds out from the key file why ssh-keygen failed: its exit status is the same for all causes. */
-static void find_cause(const struct sign_key *key, struct problem *p)
+/*
+ * Infers from the key file why ssh-keygen failed, since its exit status is the same for all causes.
+ */
+static void diagnose_key_file(const struct sign_key *key, struct problem *p)
 {
     char bytes[HEAD_BYTES];
     struct content_check seen = {0};
@@ -85,40 +89,43 @@ static void find_cause(const struct sign_key *key, struct problem *p)
         (void)close(fd);
     content_check_add(&seen, raw);
 
-    const struct slice head = {seen.head, seen.head_len}; /* readable also if the file is UTF-16 */
+    const struct slice head = {seen.head, seen.head_len}; /* readable even if the file is UTF-16 */
 
     if (S_ISDIR(st.st_mode))
         fail_with_fix(key, "it is a directory, but --with requires a key file", "ls", p);
-    else if (has(head, "PuTTY-User-Key-File"))
+    else if (contains(head, "PuTTY-User-Key-File"))
         fail_with_fix(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
-    else if (has(head, "ssh-ed25519 "))
-        fail(key, "it is a public key, and no SSH agent could sign with it",
-             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
-    else if (strncmp(seen.head, SECRET_KEY, strlen(SECRET_KEY)) != 0)
-        fail_other_key(key,
-                       content_check_why(&seen) != NULL
-                           ? content_check_why(&seen)
-                           : "it is not a private key in OpenSSH format",
-                       p);
+    else if (contains(head, "ssh-ed25519 "))
+        set_key_problem(
+            key, "it is a public key, and no SSH agent could sign with it",
+            "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
+    else if (strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
+        fail_needs_other_key(key,
+                             content_check_why(&seen) != NULL
+                                 ? content_check_why(&seen)
+                                 : "it is not a private key in OpenSSH format",
+                             p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         fail_with_fix(key, "other users can read or modify it", "chmod 600", p);
     else if (memchr(raw.p, '\0', raw.n) != NULL)
         fail_with_fix(key, "it was saved as UTF-16", "dos2unix", p);
-    else if (has(raw, "\r"))
+    else if (contains(raw, "\r"))
         fail_with_fix(key, "it has CRLF line endings", "dos2unix", p);
-    else if (has(raw, "\xef\xbb\xbf"))
+    else if (contains(raw, "\xef\xbb\xbf"))
         fail_with_fix(key, "it has a byte order mark", "dos2unix", p);
-    else if (has(head, NO_CIPHER))
-        fail(key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
-             "make a fresh copy of the original key file", p);
+    else if (contains(head, UNENCRYPTED_KEY_PREFIX))
+        set_key_problem(
+            key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
+            "make a fresh copy of the original key file", p);
     else
-        fail(key, "the passphrase is incorrect or missing, or the file is damaged",
-             "run the same command in a terminal, or load the key with ssh-add first", p);
+        set_key_problem(key, "the passphrase is incorrect or missing, or the file is damaged",
+                        "run the same command in a terminal, or load the key with ssh-add first",
+                        p);
 }
 
 /* ---- ssh-keygen ------------------------------------------------------------------------------ */
 
-/* Runs ssh-keygen, which keeps the terminal to ask for a passphrase. Returns whether it has signed. */
+/* Runs ssh-keygen, leaving it the terminal to prompt for a passphrase. Returns true on success. */
 static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct problem *p)
 {
     const char *const words[] = {"ssh-keygen", "-q",      "-Y", "sign", "-n", SUMS_NAMESPACE,
@@ -139,13 +146,13 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
     }
     program_reap(pid, &status);
     if (!WIFEXITED(status))
-        fail(key, "ssh-keygen was killed by a signal", "run the same command again", p);
+        set_key_problem(key, "ssh-keygen was killed by a signal", "run the same command again", p);
     else if (WEXITSTATUS(status) != 0)
-        find_cause(key, p);
+        diagnose_key_file(key, p);
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static void fail_temporary(const char *tmp, enum di_err err, struct problem *p)
+static void fail_temp_directory(const char *tmp, enum di_err err, struct problem *p)
 {
     problem_set(p, "run the same command with TMPDIR=OTHER-DIR", di_err_text(err),
                 "cannot write to %.150s", tmp);
@@ -174,7 +181,7 @@ struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct
         tmp = "/tmp";
     snprintf(dir, sizeof(dir), "%s/p2pdi-sign.XXXXXX", tmp);
     if (mkdtemp(dir) == NULL) {
-        fail_temporary(tmp, di_err_from_errno(errno), p);
+        fail_temp_directory(tmp, di_err_from_errno(errno), p);
         return NULL;
     }
     snprintf(file, sizeof(file), "%s/" SUMS_FILE, dir);
@@ -183,9 +190,9 @@ struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct
     const enum di_err err = write_file(file, text);
 
     if (err != DI_OK)
-        fail_temporary(tmp, err, p);
+        fail_temp_directory(tmp, err, p);
     else if (run_ssh_keygen(key, file, p) && (why = sums_read(fd, &list)) != NULL)
-        fail_other_key(key, why, p);
+        fail_needs_other_key(key, why, p);
     (void)unlinkat(fd, SUMS_FILE, 0);
     (void)unlinkat(fd, SUMS_SIGNATURE_FILE, 0);
     (void)close(fd);

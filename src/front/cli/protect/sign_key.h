@@ -1,4 +1,4 @@
-/* The librarian's SSH key, as `p2pdi sign` uses it. Main thread. */
+/* The SSH key with which `p2pdi sign` signs a library. Main thread. */
 #ifndef P2PDI_CLI_SIGN_KEY_H
 #define P2PDI_CLI_SIGN_KEY_H
 
@@ -8,14 +8,14 @@
 
 struct sign_key {
     const char *path;
-    const struct sha256 *usual; /* the signer of the library's last list; NULL: there is none */
+    const struct sha256 *previous_signer; /* of the library's previous list, or NULL */
 };
 
-/* Can the file be read? If not, *p has the cause and the advice. */
+/* Is the key file readable? If not, fills *p with the cause and a hint. */
 bool sign_key_is_readable(const struct sign_key *key, struct problem *p);
 /*
- * Has ssh-keygen sign the text of a list. Returns the signed list, to be released with sums_unref.
- * On failure returns NULL, and *p says why.
+ * Signs the text of a list with ssh-keygen. Returns the signed list, to be released with
+ * sums_unref. On failure returns NULL and fills *p.
  */
 struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct problem *p);
 
