@@ -1,4 +1,4 @@
-/* Talks with the user who leads an experiment on several computers. Main thread. */
+/* Interacts with the user who leads a multi-computer experiment. Main thread. */
 #include "classroom.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -7,15 +7,16 @@
 
 #include <string.h>
 
-#define LOOK_US (100 * CLOCK_US_PER_MS)
-#define ANSWER_S 120
+#define POLL_INTERVAL_US (100 * CLOCK_US_PER_MS)
+#define PROMPT_TIMEOUT_S 120
 
-struct roll {
-    struct experiment_computer guest[EXPERIMENT_COMPUTERS_MAX];
+struct guest_list {
+    struct experiment_computer computers[EXPERIMENT_COMPUTERS_MAX];
     size_t count;
 };
 
-static size_t count_named(const struct experiment_computer *list, size_t count, const char *name)
+static size_t count_with_name(const struct experiment_computer *list, size_t count,
+                              const char *name)
 {
     size_t n = 0;
 
@@ -26,59 +27,60 @@ static size_t count_named(const struct experiment_computer *list, size_t count, 
 }
 
 /* Is guest i of list `a` missing from list `b`? Several guests may have the same name. */
-static bool is_missing(const struct roll *a, size_t i, const struct roll *b)
+static bool is_missing(const struct guest_list *a, size_t i, const struct guest_list *b)
 {
-    const char *name = a->guest[i].name;
+    const char *name = a->computers[i].name;
 
-    return count_named(a->guest, i + 1, name) > count_named(b->guest, b->count, name);
+    return count_with_name(a->computers, i + 1, name) >
+           count_with_name(b->computers, b->count, name);
 }
 
-static void tell_changes(struct events *e, const struct roll *before, const struct roll *now,
-                         size_t machines)
+static void report_guest_changes(struct events *e, const struct guest_list *before,
+                                 const struct guest_list *now, size_t machines)
 {
-    size_t here = 1 + before->count;
+    size_t present = 1 + before->count;
 
     for (size_t i = 0; i < before->count; i++) {
         if (is_missing(before, i, now))
-            events_say(e, "%s has left (%zu of %zu computers present)", before->guest[i].name,
-                       --here, machines);
+            events_say(e, "%s has left (%zu of %zu computers present)", before->computers[i].name,
+                       --present, machines);
     }
     for (size_t i = 0; i < now->count; i++) {
         if (is_missing(now, i, before))
-            events_say(e, "%s has joined (%zu of %zu computers present)", now->guest[i].name,
-                       ++here, machines);
+            events_say(e, "%s has joined (%zu of %zu computers present)", now->computers[i].name,
+                       ++present, machines);
     }
 }
 
 /* Updates the list of guest computers, and prints those that have joined or left. */
-static void call_roll(struct experiment_runner *lab, size_t machines, struct roll *roll,
-                      struct events *e)
+static void refresh_guests(struct experiment_runner *runner, size_t machines,
+                           struct guest_list *guests, struct events *e)
 {
-    struct roll now;
+    struct guest_list now;
 
-    now.count = experiment_guests(lab, now.guest);
-    tell_changes(e, roll, &now, machines);
-    *roll = now;
+    now.count = experiment_guests(runner, now.computers);
+    report_guest_changes(e, guests, &now, machines);
+    *guests = now;
 }
 
 /*
- * Prints the command by which other computers join. It is essential, so -q and --json do not hide
- * it.
+ * Prints the command that other computers run to join. It is essential, so -q and --json do not
+ * suppress it.
  */
-static void invite(struct experiment_runner *lab, size_t machines, struct events *e)
+static void print_invitation(struct experiment_runner *runner, size_t machines, struct events *e)
 {
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (e->json) {
         event_json_begin(&out, "invitation", events_since_start_us(e));
-        json_text(&out, "join", experiment_invitation(lab));
+        json_text(&out, "join", experiment_invitation(runner));
         event_json_end(&out);
     } else {
         buf_printf(&out,
                    "On each of the other computers, run:\n\n"
                    "    p2pdi experiment --join %s\n\n",
-                   shell_word(experiment_invitation(lab), "INVITATION").text);
+                   shell_word(experiment_invitation(runner), "INVITATION").text);
     }
     events_result(e, &out);
     buf_fini(&out);
@@ -86,26 +88,26 @@ static void invite(struct experiment_runner *lab, size_t machines, struct events
                machines);
 }
 
-bool classroom_wait(struct experiment_runner *lab, size_t machines, struct events *e,
+bool classroom_wait(struct experiment_runner *runner, size_t machines, struct events *e,
                     struct input *in)
 {
-    struct roll roll = {0};
+    struct guest_list guests = {0};
     enum input_event ev = INPUT_TIMEOUT;
     struct slice line;
 
-    invite(lab, machines, e);
+    print_invitation(runner, machines, e);
     for (;;) {
-        call_roll(lab, machines, &roll, e);
-        if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + roll.count == machines)
+        refresh_guests(runner, machines, &guests, e);
+        if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + guests.count == machines)
             return ev != INPUT_SIGNAL;
         if (ev == INPUT_END || ev == INPUT_TOO_LONG)
-            ev = input_sleep(LOOK_US);
+            ev = input_sleep(POLL_INTERVAL_US);
         else
-            ev = input_line_within(in, LOOK_US, &line);
+            ev = input_line_within(in, POLL_INTERVAL_US, &line);
     }
 }
 
-void classroom_tell_carried(const struct experiment_progress *p, struct events *e)
+void classroom_report_tunnelled(const struct experiment_progress *p, struct events *e)
 {
     for (size_t i = 0; i < p->peers; i++) {
         bool is_new = p->peer[i].is_relayed;
@@ -119,10 +121,10 @@ void classroom_tell_carried(const struct experiment_progress *p, struct events *
     }
 }
 
-void classroom_word_command(const struct options *o, struct experiment *x)
+void classroom_format_fair_command(const struct options *o, struct experiment *x)
 {
-    static const enum option_id kept[] = {OPT_MACHINES, OPT_LISTEN, OPT_PEERS, OPT_FILES,
-                                          OPT_TASK,     OPT_REPEAT, OPT_SEED};
+    static const enum option_id copied_options[] = {OPT_MACHINES, OPT_LISTEN, OPT_PEERS, OPT_FILES,
+                                                    OPT_TASK,     OPT_REPEAT, OPT_SEED};
     const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
     struct buf line;
 
@@ -130,11 +132,11 @@ void classroom_word_command(const struct options *o, struct experiment *x)
         return;
     buf_init(&line, sizeof(x->fair_repeat.command));
     buf_append_str(&line, "p2pdi experiment");
-    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
-        const struct setting *s = &o->set[kept[i]];
+    for (size_t i = 0; i < sizeof(copied_options) / sizeof(copied_options[0]); i++) {
+        const struct setting *s = &o->set[copied_options[i]];
 
         if (s->source == SOURCE_LINE)
-            buf_printf(&line, " --%s %s", option_info(kept[i])->name,
+            buf_printf(&line, " --%s %s", option_info(copied_options[i])->name,
                        shell_word(s->value, "VALUE").text);
     }
     buf_printf(&line, " --up %juk --size %juk --out up-%juk", up_kb,
@@ -144,7 +146,7 @@ void classroom_word_command(const struct options *o, struct experiment *x)
     buf_fini(&line);
 }
 
-static void offer_repeat(const struct experiment *x, struct events *e)
+static void print_repeat_prompt(const struct experiment *x, struct events *e)
 {
     const int64_t least_us =
         x->lost_computer != 0 ? x->without_lost_us : x->fair_repeat.min_duration_us;
@@ -164,12 +166,12 @@ static void offer_repeat(const struct experiment *x, struct events *e)
         events_say(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
 }
 
-bool classroom_ask_to_repeat(struct experiment_runner *lab, size_t machines,
+bool classroom_ask_to_repeat(struct experiment_runner *runner, size_t machines,
                              const struct experiment *x, struct events *e, struct input *in)
 {
-    const int64_t until_us = clock_mono_us() + ANSWER_S * CLOCK_US_PER_S;
+    const int64_t until_us = clock_mono_us() + PROMPT_TIMEOUT_S * CLOCK_US_PER_S;
     enum input_event ev = INPUT_TIMEOUT;
-    struct roll roll = {0};
+    struct guest_list guests = {0};
     struct slice line = {0};
     bool yes = true;
 
@@ -177,13 +179,13 @@ bool classroom_ask_to_repeat(struct experiment_runner *lab, size_t machines,
         return false;
     for (size_t c = 1; c < x->computers; c++) {
         if (c != x->lost_computer)
-            roll.guest[roll.count++] = x->computer[c];
+            guests.computers[guests.count++] = x->computer[c];
     }
-    call_roll(lab, machines, &roll, e);
-    offer_repeat(x, e);
+    refresh_guests(runner, machines, &guests, e);
+    print_repeat_prompt(x, e);
     while (ev == INPUT_TIMEOUT && clock_mono_us() < until_us) {
-        ev = input_line_within(in, LOOK_US, &line);
-        call_roll(lab, machines, &roll, e);
+        ev = input_line_within(in, POLL_INTERVAL_US, &line);
+        refresh_guests(runner, machines, &guests, e);
     }
     if (ev != INPUT_LINE)
         return false;
