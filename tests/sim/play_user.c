@@ -46,7 +46,7 @@ void play_on_event(void *arg, const struct peer_event *ev)
 
     if (task_proc() != w.host[PEER].proc)
         return;
-    events_peer(&events, ev);
+    events_on_peer_event(&events, ev);
     if (ev->kind == PEER_EV_DONE)
         last_done = *ev;
     if (ev->kind == PEER_EV_DROPPED) {
@@ -87,7 +87,7 @@ void play_begin(void)
     set_mark();
     scene_tap = w.tap;
     w.tap = on_segment;
-    events.line = on_line;
+    events.on_line = on_line;
     log_set_sink(on_log, NULL);
 }
 

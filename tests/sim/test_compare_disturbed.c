@@ -52,7 +52,7 @@ static void tell_line(void *arg, enum log_level level, struct slice line)
 
 static enum cli_exit run_script(const char *text)
 {
-    static struct events events = {.line = tell_line};
+    static struct events events = {.on_line = tell_line};
     struct batch_session s = {.peer = task_proc()->peer, .events = &events};
 
     return batch_exit_code(&s, script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text)));

@@ -95,7 +95,7 @@ static json_t *run_ls(struct question *q)
     struct lookup_holders h = {.pattern = slice_of(q->pattern),
                                .servers = &server,
                                .server_count = 1,
-                               .begin = index_table_share,
+                               .begin = index_table_set_holders,
                                .visit = index_table_add,
                                .arg = &table};
     struct lookup *c = NULL;

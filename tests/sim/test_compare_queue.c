@@ -67,7 +67,7 @@ static void ignore_line(void *arg, enum log_level level, struct slice line)
 
 static void run_typed(void *text)
 {
-    static struct events events = {.line = ignore_line};
+    static struct events events = {.on_line = ignore_line};
     struct batch_session s = {.peer = peer, .events = &events, .at_prompt = true};
 
     (void)!script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));

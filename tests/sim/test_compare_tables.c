@@ -2,7 +2,7 @@
  * The batch tables `peers`, `index` and `transfers` say what the JSON events of the same run say,
  * before, during and after downloads. Seeded, in virtual time (scene.h).
  */
-/* ld: @tests/sim/flat_library.ld -Wl,--wrap=output_columns,--wrap=output_cut */
+/* ld: @tests/sim/flat_library.ld -Wl,--wrap=output_columns,--wrap=output_truncate */
 #include "compare.h"
 #include "shelves.h"
 
@@ -23,7 +23,7 @@ static struct buf peer_events; /* as JSON */
 static bool is_narrow;         /* the output is a terminal of 80 columns, or else a pipe */
 
 __typeof__(output_columns) count_columns __asm__("__wrap_output_columns");
-__typeof__(output_cut) append_whole __asm__("__wrap_output_cut");
+__typeof__(output_truncate) append_whole __asm__("__wrap_output_cut");
 
 size_t count_columns(void)
 {
@@ -45,7 +45,7 @@ static void add_line(void *out, enum log_level level, struct slice line)
 static struct buf run(const char *command, bool json)
 {
     struct buf out;
-    struct events events = {.json = json, .line = add_line, .line_arg = &out};
+    struct events events = {.json = json, .on_line = add_line, .line_arg = &out};
     struct batch_session s = {.peer = peer, .events = &events};
 
     buf_init(&out, SIZE_MAX);
@@ -243,7 +243,7 @@ static void register_again(void *holder)
 
 static void start_peers(void)
 {
-    static struct events events = {.json = true, .line = add_line, .line_arg = &peer_events};
+    static struct events events = {.json = true, .on_line = add_line, .line_arg = &peer_events};
     const int count = LAST_HOLDER - HOLDER + 1, shift = seeded_between(0, count - 1);
 
     for (int i = 0; i < count; i++) { /* the ids differ from the order of the addresses */
@@ -257,7 +257,7 @@ static void start_peers(void)
             scene_run_on(host, register_again, holder);
     }
     buf_init(&peer_events, SIZE_MAX);
-    peer = scene_join(PEER, (struct peer_config){.on_event = events_peer, .arg = &events});
+    peer = scene_join(PEER, (struct peer_config){.on_event = events_on_peer_event, .arg = &events});
     (void)run("pquery; rfcquery", true);
 }
 

@@ -173,7 +173,7 @@ static enum di_err parse_end(struct batch_parser *p)
     const struct batch_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
-        return syntax_error(p, "unexpected argument '%.*s'; usage: %s%s%s", shown(word), word.p,
+        return syntax_error(p, "unexpected argument '%.*s'; usage: %s%s%s", quote_len(word), word.p,
                             info->word, *info->arguments == '\0' ? "" : " ", info->arguments);
     return DI_OK;
 }
@@ -233,7 +233,7 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
         return c->from.n > 0 ? DI_OK : syntax_error(p, "'from' requires a peer ID or HOST:PORT");
     }
     if ((c->count > 0 || c->is_all) && find_verb(word, &next))
-        return syntax_error(p, "missing ';' or newline before '%.*s'", shown(word), word.p);
+        return syntax_error(p, "missing ';' or newline before '%.*s'", quote_len(word), word.p);
     const char *nearest = nearest_word(word, words, gets ? 4 : 1);
     for (size_t i = 0; i < 4 && nearest != NULL; i++)
         if (words[i] == nearest)
@@ -242,8 +242,8 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
         *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */
-    return syntax_error(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s", shown(word),
-                        word.p, gets ? ", 'all' or 'missing'" : " or 'all'");
+    return syntax_error(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s",
+                        quote_len(word), word.p, gets ? ", 'all' or 'missing'" : " or 'all'");
 }
 
 /* Parses the arguments of `get` or `cancel`. `cancel` without numbers means all downloads. */
@@ -293,12 +293,12 @@ static enum di_err parse_wait(struct batch_parser *p)
         return syntax_error(
             p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
     if (!text_parse_u64(number, UINT32_MAX, &c->number))
-        return syntax_error(p, "'wait %.*s' requires a number", shown(noun), noun.p);
+        return syntax_error(p, "'wait %.*s' requires a number", quote_len(noun), noun.p);
     struct slice word = user_text_next_word(&p->rest);
     if (word.n == 0)
         return DI_OK;
     if (!user_text_equals(word, "timeout"))
-        return syntax_error(p, "expected 'timeout', but found '%.*s'", shown(word), word.p);
+        return syntax_error(p, "expected 'timeout', but found '%.*s'", quote_len(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
         return syntax_error(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
     return parse_end(p);
@@ -310,7 +310,7 @@ static enum di_err parse_switch(struct batch_parser *p)
     bool on = true;
 
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
-        return syntax_error(p, "expected 'on' or 'off', but found '%.*s'", shown(word), word.p);
+        return syntax_error(p, "expected 'on' or 'off', but found '%.*s'", quote_len(word), word.p);
     p->out->is_off = !on;
     return parse_end(p);
 }
@@ -328,7 +328,7 @@ static enum di_err parse_limit(struct batch_parser *p)
         return syntax_error(p,
                             "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
                             "(bits), or 'off' for no limit; the minimum is 1k",
-                            shown(rate), rate.p);
+                            quote_len(rate), rate.p);
     return DI_OK;
 }
 
@@ -399,7 +399,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
         *hint = nearest;
     else if (rfc_set_next(&all, WIRE_RFC_MAX, &range, &part) == RFC_SET_RANGE)
         *hint = "get N...";
-    return syntax_error(&p, "unknown batch command '%.*s'", shown(word), word.p);
+    return syntax_error(&p, "unknown batch command '%.*s'", quote_len(word), word.p);
 }
 
 void batch_command_fini(struct batch_command *c)

@@ -71,9 +71,9 @@ void script_linger(const struct batch_session *s)
         return;
     signals_keep_exit_code();
     stop_downloads(s->peer);
-    events_say(s->events, "still serving other peers; exiting in at most %d minutes",
-               LINGER_MAX_S / 60);
+    events_info(s->events, "still serving other peers; exiting in at most %d minutes",
+                LINGER_MAX_S / 60);
     if (!wait_until_idle(s->peer))
-        events_say(s->events, "time limit reached; any remaining uploads may be interrupted (use "
-                              "`hold` to keep serving)");
+        events_info(s->events, "time limit reached; any remaining uploads may be interrupted (use "
+                               "`hold` to keep serving)");
 }

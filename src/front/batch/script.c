@@ -29,11 +29,11 @@ static bool find_next_command(const struct batch_session *s, struct batch_iter *
                               struct slice *command)
 {
     const int64_t until_us = clock_mono_us() + NEXT_LINE_TIMEOUT_US;
-    const bool has_input = s->input != NULL && s->input->keep && isatty(STDIN_FILENO) != 1;
+    const bool has_input = s->input != NULL && s->input->should_buffer && isatty(STDIN_FILENO) != 1;
 
     while (!batch_iter_next(t, command))
         if (!has_input ||
-            input_line_within(s->input, until_us - clock_mono_us(), &t->rest) != INPUT_LINE)
+            input_line_timeout(s->input, until_us - clock_mono_us(), &t->rest) != INPUT_LINE)
             return false;
     return true;
 }
@@ -45,10 +45,11 @@ static void report_skipped(const struct batch_session *s, struct batch_iter *t)
 
     if (s->peer != NULL && !s->at_prompt && signals_exit_code() == 0 &&
         find_next_command(s, t, &next))
-        events_say(s->events,
-                   "skipped '%.*s' and any later commands; prefix a command with '-' to ignore its "
-                   "failure",
-                   shown(next), next.p);
+        events_info(
+            s->events,
+            "skipped '%.*s' and any later commands; prefix a command with '-' to ignore its "
+            "failure",
+            quote_len(next), next.p);
 }
 
 enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigned line,
@@ -70,9 +71,9 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
                                        *why != '\0' ? why : di_err_text(err), hint);
         /* Print this after running the command, since a dashboard shows only the last message. */
         if (t.suspect_comment.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
-            events_say(s->events,
-                       "'%.*s' was treated as a comment; to specify RFC numbers, omit the '#'",
-                       shown(t.suspect_comment), t.suspect_comment.p);
+            events_info(s->events,
+                        "'%.*s' was treated as a comment; to specify RFC numbers, omit the '#'",
+                        quote_len(t.suspect_comment), t.suspect_comment.p);
         batch_command_fini(&c);
     }
     if (code != CLI_EXIT_OK)

@@ -129,7 +129,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     enum di_err err =
         options_load(&o, c, argc, argv, user_file,
                      text_file_system_path(SYSTEM_CONFIG, system_file), batch_is_script, &p);
-    events_keep_options(e, append_same_options, &o);
+    events_set_reminder(e, append_same_options, &o);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);
@@ -152,7 +152,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         events_configure(e, options_flag(&o, OPT_JSON), verbosity_level(&o));
         code = run_with_options(run, &o, user_file, e);
     }
-    events_keep_options(e, NULL, NULL);
+    events_set_reminder(e, NULL, NULL);
     options_fini(&o);
     return code;
 }

@@ -13,18 +13,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_US (50 * CLOCK_US_PER_MS)   /* a waiting caller checks for a signal this often */
-#define GRACE_US (500 * CLOCK_US_PER_MS) /* time left for writing after a terminating signal */
+#define SIGNAL_POLL_US (50 * CLOCK_US_PER_MS) /* a waiting caller checks for a signal this often */
+#define GRACE_US (500 * CLOCK_US_PER_MS)      /* time left for writing after a terminating signal */
 #define KICK_US (20 * CLOCK_US_PER_MS)
 #define KICK_SIGNAL SIGUSR2
 /* Text that is not urgent waits this long after the last write, so that lines are batched. */
-#define GATHER_US (100 * CLOCK_US_PER_MS)
-#define PIECE_BYTES ((size_t)64 << 10)
+#define BATCH_DELAY_US (100 * CLOCK_US_PER_MS)
+#define CHUNK_BYTES ((size_t)64 << 10)
 
 /* Returns 0 or an errno. */
 static int write_all(struct event_writer *w, int fd, const char *bytes, size_t len)
 {
-    while (len > 0 && !w->gave_up) {
+    while (len > 0 && !w->is_aborted) {
         ssize_t n = write(fd, bytes, len);
         if (n < 0 && errno == EINTR)
             continue;
@@ -36,15 +36,15 @@ static int write_all(struct event_writer *w, int fd, const char *bytes, size_t l
     return 0;
 }
 
-static void note_error_locked(struct event_writer *w, int fd, int errnum)
+static void record_error_locked(struct event_writer *w, int fd, int errnum)
 {
-    if (errnum == 0 || fd != STDOUT_FILENO || w->broken)
+    if (errnum == 0 || fd != STDOUT_FILENO || w->has_stdout_failed)
         return;
-    w->broken = true;
-    w->gone = errnum == EPIPE;
+    w->has_stdout_failed = true;
+    w->is_stdout_closed = errnum == EPIPE;
 }
 
-/* Takes all queued text and writes it. Each written piece makes room in the queue. */
+/* Dequeues and writes all queued text. Each chunk written frees space in the queue. */
 static void write_locked(struct event_writer *w)
 {
     struct buf text = w->text;
@@ -54,20 +54,20 @@ static void write_locked(struct event_writer *w)
     buf_init(&w->text, SIZE_MAX);
     w->runs = NULL;
     w->run_count = w->run_cap = 0;
-    w->hurry = false;
+    w->is_urgent = false;
     for (size_t i = 0; i < count;) {
-        size_t len = DI_MIN(runs[i].len, PIECE_BYTES);
+        size_t len = DI_MIN(runs[i].len, CHUNK_BYTES);
         int errnum = 0;
-        if (runs[i].fd != STDOUT_FILENO || !w->broken) {
+        if (runs[i].fd != STDOUT_FILENO || !w->has_stdout_failed) {
             lock_release(&w->lock);
             errnum = write_all(w, runs[i].fd, buf_bytes(&text) + at, len);
             lock_acquire(&w->lock);
         }
-        note_error_locked(w, runs[i].fd, errnum);
+        record_error_locked(w, runs[i].fd, errnum);
         at += len;
         runs[i].len -= len;
-        w->bytes -= len;
-        cond_broadcast(&w->less);
+        w->queued_bytes -= len;
+        cond_broadcast(&w->text_written);
         if (runs[i].len == 0)
             i++;
     }
@@ -75,7 +75,7 @@ static void write_locked(struct event_writer *w)
     free(runs);
 }
 
-static void run(void *arg)
+static void writer_main(void *arg)
 {
     struct event_writer *w = arg;
     sigset_t kick;
@@ -85,24 +85,24 @@ static void run(void *arg)
     (void)pthread_sigmask(SIG_UNBLOCK, &kick, NULL);
     int64_t due_us = 0;
     lock_acquire(&w->lock);
-    while (!w->gave_up && (w->run_count > 0 || !w->closing)) {
+    while (!w->is_aborted && (w->run_count > 0 || !w->is_closing)) {
         if (w->run_count == 0) {
-            cond_wait(&w->more, &w->lock);
-        } else if (!w->hurry && !w->closing && clock_mono_us() < due_us) {
-            (void)cond_wait_until(&w->more, &w->lock, due_us);
+            cond_wait(&w->text_queued, &w->lock);
+        } else if (!w->is_urgent && !w->is_closing && clock_mono_us() < due_us) {
+            (void)cond_wait_until(&w->text_queued, &w->lock, due_us);
         } else {
             write_locked(w);
-            due_us = clock_mono_us() + GATHER_US;
+            due_us = clock_mono_us() + BATCH_DELAY_US;
         }
     }
-    w->ended = true;
-    cond_broadcast(&w->less);
+    w->has_exited = true;
+    cond_broadcast(&w->text_written);
     lock_release(&w->lock);
 }
 
 /*
  * Waits briefly for the thread to write. *until_us starts as 0, and becomes a deadline once a
- * terminating signal has come. Returns false after that deadline.
+ * terminating signal has arrived. Returns false after that deadline.
  */
 static bool wait_locked(struct event_writer *w, int64_t *until_us)
 {
@@ -111,57 +111,60 @@ static bool wait_locked(struct event_writer *w, int64_t *until_us)
     if (*until_us == 0 && signals_exit_code() != 0)
         *until_us = now_us + GRACE_US;
     if (*until_us != 0 && now_us >= *until_us)
-        w->gave_up = true;
-    if (w->gave_up)
+        w->is_aborted = true;
+    if (w->is_aborted)
         return false;
-    w->hurry = true;
-    cond_signal(&w->more);
-    (void)cond_wait_until(&w->less, &w->lock, now_us + LOOK_US);
+    w->is_urgent = true;
+    cond_signal(&w->text_queued);
+    (void)cond_wait_until(&w->text_written, &w->lock, now_us + SIGNAL_POLL_US);
     return true;
 }
 
-static void append_locked(struct event_writer *w, int fd, const char *text, size_t len, bool hurry)
+static void append_locked(struct event_writer *w, int fd, const char *text, size_t len,
+                          bool is_urgent)
 {
     bool is_first = w->run_count == 0;
 
     if (is_first || w->runs[w->run_count - 1].fd != fd) {
         if (!ARRAY_ROOM(w->runs, w->run_count, w->run_cap)) {
-            note_error_locked(w, fd, ENOMEM);
+            record_error_locked(w, fd, ENOMEM);
             return;
         }
         w->runs[w->run_count++] = (struct event_run){.fd = fd};
     }
     buf_append(&w->text, text, len);
     if (buf_status(&w->text) != DI_OK) {
-        note_error_locked(w, fd, ENOMEM);
+        record_error_locked(w, fd, ENOMEM);
         return;
     }
     w->runs[w->run_count - 1].len += len;
-    w->bytes += len;
-    if (is_first || (hurry && !w->hurry))
-        cond_signal(&w->more);
-    w->hurry = w->hurry || hurry;
+    w->queued_bytes += len;
+    if (is_first || (is_urgent && !w->is_urgent))
+        cond_signal(&w->text_queued);
+    w->is_urgent = w->is_urgent || is_urgent;
 }
 
-void event_writer_put(struct event_writer *w, int fd, const char *text, size_t len, bool hurry)
+void event_writer_enqueue(struct event_writer *w, int fd, const char *text, size_t len,
+                          bool is_urgent)
 {
     int64_t until_us = 0;
 
     lock_acquire(&w->lock);
-    while (w->bytes > 0 && w->bytes + len > EVENT_WRITER_MAX && wait_locked(w, &until_us))
+    while (w->queued_bytes > 0 && w->queued_bytes + len > EVENT_WRITER_MAX &&
+           wait_locked(w, &until_us))
         ;
-    bool is_wanted = len > 0 && !w->gave_up && !(fd == STDOUT_FILENO && w->broken);
+    bool is_wanted = len > 0 && !w->is_aborted && !(fd == STDOUT_FILENO && w->has_stdout_failed);
     if (is_wanted && w->thread.started)
-        append_locked(w, fd, text, len, hurry);
+        append_locked(w, fd, text, len, is_urgent);
     else if (is_wanted)
-        note_error_locked(w, fd, write_all(w, fd, text, len));
+        record_error_locked(w, fd, write_all(w, fd, text, len));
     lock_release(&w->lock);
 }
 
-void event_writer_break(struct event_writer *w)
+void event_writer_set_failed(struct event_writer *w)
 {
     lock_acquire(&w->lock);
-    note_error_locked(w, STDOUT_FILENO, ENOMEM);
+    record_error_locked(w, STDOUT_FILENO, ENOMEM);
     lock_release(&w->lock);
 }
 
@@ -170,7 +173,7 @@ void event_writer_flush(struct event_writer *w)
     int64_t until_us = 0;
 
     lock_acquire(&w->lock);
-    while (w->bytes > 0 && wait_locked(w, &until_us))
+    while (w->queued_bytes > 0 && wait_locked(w, &until_us))
         ;
     lock_release(&w->lock);
 }
@@ -180,30 +183,30 @@ void event_writer_init(struct event_writer *w)
     *w = (struct event_writer){.runs = NULL};
     buf_init(&w->text, SIZE_MAX);
     lock_init(&w->lock);
-    cond_init(&w->more);
-    cond_init(&w->less);
-    if (thread_start(&w->thread, "output", run, w) != DI_OK)
+    cond_init(&w->text_queued);
+    cond_init(&w->text_written);
+    if (thread_start(&w->thread, "output", writer_main, w) != DI_OK)
         w->thread.started = false;
 }
 
-static void wake(int sig)
+static void on_kick_signal(int sig)
 {
     (void)sig;
 }
 
 /*
- * Interrupts a write that is stuck because nobody reads. The signal is sent again and again, since
- * the first one may come just before the write begins.
+ * Interrupts a write that is blocked because nobody is reading. The signal is sent repeatedly,
+ * since the first one may arrive just before the write begins.
  */
 static void kick_locked(struct event_writer *w)
 {
-    struct sigaction a = {.sa_handler = wake};
+    struct sigaction a = {.sa_handler = on_kick_signal};
 
     sigemptyset(&a.sa_mask);
     (void)sigaction(KICK_SIGNAL, &a, NULL);
-    while (!w->ended) {
+    while (!w->has_exited) {
         (void)pthread_kill(w->thread.id, KICK_SIGNAL);
-        (void)cond_wait_until(&w->less, &w->lock, clock_mono_us() + KICK_US);
+        (void)cond_wait_until(&w->text_written, &w->lock, clock_mono_us() + KICK_US);
     }
 }
 
@@ -212,18 +215,18 @@ bool event_writer_fini(struct event_writer *w)
     int64_t until_us = 0;
 
     lock_acquire(&w->lock);
-    w->closing = true;
-    cond_signal(&w->more);
-    while (w->thread.started && !w->ended && wait_locked(w, &until_us))
+    w->is_closing = true;
+    cond_signal(&w->text_queued);
+    while (w->thread.started && !w->has_exited && wait_locked(w, &until_us))
         ;
-    if (w->thread.started && !w->ended)
+    if (w->thread.started && !w->has_exited)
         kick_locked(w);
     lock_release(&w->lock);
     thread_join(&w->thread);
     buf_fini(&w->text);
     free(w->runs);
-    cond_fini(&w->less);
-    cond_fini(&w->more);
+    cond_fini(&w->text_written);
+    cond_fini(&w->text_queued);
     lock_fini(&w->lock);
-    return !w->broken || w->gone || w->gave_up;
+    return !w->has_stdout_failed || w->is_stdout_closed || w->is_aborted;
 }

@@ -16,26 +16,26 @@
 
 #define READ_BYTES ((size_t)64 << 10)
 #define POLL_MAX_MS 3600000
-#define BACKGROUND_LOOK_MS 1000 /* how often to look whether the process is in the foreground */
+#define BACKGROUND_POLL_MS 1000 /* how often to check for a return to the foreground */
 
-void input_init(struct input *in, bool keep)
+void input_init(struct input *in, bool should_buffer)
 {
-    *in = (struct input){.keep = keep};
+    *in = (struct input){.should_buffer = should_buffer};
     /* Detecting the encoding takes two bytes, but a lone Enter on a terminal is one byte. */
     if (isatty(STDIN_FILENO) == 1)
         in->decoder.form = TEXT_FORM_BYTES;
     buf_init(&in->raw, INPUT_MAX);
-    buf_init(&in->held, INPUT_MAX);
+    buf_init(&in->decoded, INPUT_MAX);
 }
 
 void input_fini(struct input *in)
 {
     buf_fini(&in->raw);
-    buf_fini(&in->held);
+    buf_fini(&in->decoded);
 }
 
-/* Waits for a signal, the deadline or, if input is set, something to read (INPUT_LINE). */
-static enum input_event wait_readable(bool input, int64_t deadline_us)
+/* Waits for a signal, the deadline or, if `wants_input` is set, readable input (INPUT_LINE). */
+static enum input_event wait_readable(bool wants_input, int64_t deadline_us)
 {
     for (;;) {
         struct pollfd fds[2] = {{.fd = signals_fd(), .events = POLLIN},
@@ -49,14 +49,14 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
             timeout_ms = (int)DI_MIN(left_ms, POLL_MAX_MS);
         }
         /* In the background, reading from the terminal would stop the process. */
-        const bool is_in_background = input && signals_in_background(STDIN_FILENO);
-        const bool polls_input = input && !is_in_background;
-        if (is_in_background && (timeout_ms < 0 || timeout_ms > BACKGROUND_LOOK_MS))
-            timeout_ms = BACKGROUND_LOOK_MS;
+        const bool is_in_background = wants_input && signals_in_background(STDIN_FILENO);
+        const bool polls_input = wants_input && !is_in_background;
+        if (is_in_background && (timeout_ms < 0 || timeout_ms > BACKGROUND_POLL_MS))
+            timeout_ms = BACKGROUND_POLL_MS;
         int n = system_poll(fds, polls_input ? 2 : 1, timeout_ms * CLOCK_US_PER_MS);
         /*
-         * A failed poll is not the end of the input, or the batch command `hold` would return at
-         * once.
+         * Do not treat a failed poll as the end of the input, or the batch command `hold` would
+         * return immediately.
          */
         if (n < 0 && signals_exit_code() != 0)
             return INPUT_SIGNAL;
@@ -81,28 +81,29 @@ static enum input_event read_more(struct input *in, int64_t deadline_us)
     ssize_t n = read(STDIN_FILENO, room, READ_BYTES);
     if (n < 0 && (errno == EINTR || errno == EAGAIN))
         return INPUT_LINE;
-    in->ended = n <= 0;
+    in->is_eof = n <= 0;
     buf_commit(&in->raw, n > 0 ? (size_t)n : 0);
-    if (in->keep)
-        buf_consume(&in->raw, text_decode(&in->decoder, buf_slice(&in->raw), in->ended, &in->held));
+    if (in->should_buffer)
+        buf_consume(&in->raw,
+                    text_decode(&in->decoder, buf_slice(&in->raw), in->is_eof, &in->decoded));
     else
         buf_clear(&in->raw);
-    if (buf_status(&in->held) != DI_OK)
+    if (buf_status(&in->decoded) != DI_OK)
         return INPUT_TOO_LONG;
-    return in->ended ? INPUT_END : INPUT_LINE;
+    return in->is_eof ? INPUT_END : INPUT_LINE;
 }
 
 static enum input_event next_line(struct input *in, int64_t deadline_us, struct slice *line)
 {
     for (;;) {
-        struct slice held = {buf_bytes(&in->held), in->held.len};
-        const char *end = memchr(held.p, '\n', held.n);
-        if (end != NULL || (in->ended && held.n > 0)) {
-            *line = (struct slice){held.p, end == NULL ? held.n : (size_t)(end - held.p)};
-            buf_consume(&in->held, line->n + (end == NULL ? 0 : 1));
+        struct slice decoded = {buf_bytes(&in->decoded), in->decoded.len};
+        const char *end = memchr(decoded.p, '\n', decoded.n);
+        if (end != NULL || (in->is_eof && decoded.n > 0)) {
+            *line = (struct slice){decoded.p, end == NULL ? decoded.n : (size_t)(end - decoded.p)};
+            buf_consume(&in->decoded, line->n + (end == NULL ? 0 : 1));
             return INPUT_LINE;
         }
-        if (in->ended)
+        if (in->is_eof)
             return INPUT_END;
         enum input_event ev = read_more(in, deadline_us);
         if (ev != INPUT_LINE && ev != INPUT_END)
@@ -115,7 +116,7 @@ enum input_event input_line(struct input *in, struct slice *line)
     return next_line(in, INT64_MAX, line);
 }
 
-enum input_event input_line_within(struct input *in, int64_t us, struct slice *line)
+enum input_event input_line_timeout(struct input *in, int64_t us, struct slice *line)
 {
     return next_line(in, clock_mono_us() + us, line);
 }
@@ -131,7 +132,7 @@ enum input_event input_wait_end(struct input *in)
 {
     if (is_dev_null())
         return wait_readable(false, INT64_MAX);
-    while (!in->ended) {
+    while (!in->is_eof) {
         enum input_event ev = read_more(in, INT64_MAX);
         if (ev == INPUT_SIGNAL || ev == INPUT_TOO_LONG)
             return ev;
@@ -145,7 +146,7 @@ enum input_event input_sleep(int64_t us)
     return wait_readable(false, now_us + DI_MIN(us, INT64_MAX - 1 - now_us));
 }
 
-bool input_agrees(bool by_default)
+bool input_confirm(bool by_default)
 {
     struct input in;
     struct slice line;

@@ -1,4 +1,4 @@
-/* Reports servers and peers that did not answer. Any thread. */
+/* Reports servers and peers that did not respond. Any thread. */
 #include "p2pdi/front/console/no_response.h"
 
 #include "p2pdi/front/console/event_format.h"
@@ -29,7 +29,7 @@ void no_response_warn_server(struct events *e, const char *name, enum di_err why
     (void)snprintf(sentence, sizeof sentence,
                    "results may be incomplete: no response from the server %.300s: %.100s", name,
                    di_err_text(why));
-    events_gap(e, sentence);
+    events_notice(e, sentence);
     no_response_print_event(e, "server", name);
 }
 

@@ -1,4 +1,4 @@
-/* Styles, cuts and wraps text for the terminal. Any thread. */
+/* Styles, truncates and wraps text for the terminal. Any thread. */
 #include "p2pdi/front/console/output.h"
 
 #include "p2pdi/ui/widget/cells.h"
@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #define LINE_SIZE 2048
-#define ROOM_MIN 10 /* with fewer free columns, a text is neither cut nor wrapped */
-#define DOTS "..."
+#define FREE_COLUMNS_MIN 10 /* with fewer free columns, text is not truncated or wrapped */
+#define ELLIPSIS "..."
 
-static struct winsize size_of_terminal(int fd)
+static struct winsize get_winsize(int fd)
 {
     struct winsize size;
 
@@ -23,12 +23,12 @@ static struct winsize size_of_terminal(int fd)
 
 size_t output_columns(void)
 {
-    return size_of_terminal(STDOUT_FILENO).ws_col;
+    return get_winsize(STDOUT_FILENO).ws_col;
 }
 
 size_t output_rows(void)
 {
-    return size_of_terminal(STDOUT_FILENO).ws_row;
+    return get_winsize(STDOUT_FILENO).ws_row;
 }
 
 /*
@@ -47,7 +47,7 @@ bool output_is_journal(void)
     return strcmp(journal, stream) == 0;
 }
 
-static bool shows_styles(void)
+static bool supports_styles(void)
 {
     const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
 
@@ -58,11 +58,11 @@ static bool shows_styles(void)
 
 void output_styled(struct buf *out, enum output_style style, struct slice text)
 {
-    /* Red and magenta can be read on light and on dark backgrounds. */
+    /* Red and magenta are legible on both light and dark backgrounds. */
     static const char *const codes[] = {
-        [OUTPUT_BOLD] = "1", [OUTPUT_DIM] = "2", [OUTPUT_BAD] = "31", [OUTPUT_MATCH] = "1;35"};
+        [OUTPUT_BOLD] = "1", [OUTPUT_DIM] = "2", [OUTPUT_ERROR] = "31", [OUTPUT_MATCH] = "1;35"};
 
-    if (style == OUTPUT_PLAIN || text.n == 0 || !shows_styles())
+    if (style == OUTPUT_PLAIN || text.n == 0 || !supports_styles())
         buf_append(out, text.p, text.n);
     else
         buf_printf(out, "\033[%sm%.*s\033[m", codes[style], (int)text.n, text.p);
@@ -81,16 +81,16 @@ size_t output_fit(struct slice text, size_t cells)
     return n;
 }
 
-void output_cut(struct buf *out, size_t used, struct slice text)
+void output_truncate(struct buf *out, size_t used, struct slice text)
 {
     const size_t columns = output_columns();
 
-    if (columns < used + ROOM_MIN || output_fit(text, columns - used) == text.n) {
+    if (columns < used + FREE_COLUMNS_MIN || output_fit(text, columns - used) == text.n) {
         buf_append(out, text.p, text.n);
         return;
     }
-    buf_append(out, text.p, output_fit(text, columns - used - strlen(DOTS)));
-    buf_append_str(out, DOTS);
+    buf_append(out, text.p, output_fit(text, columns - used - strlen(ELLIPSIS)));
+    buf_append_str(out, ELLIPSIS);
 }
 
 void output_wrap(struct buf *out, size_t used, struct slice text)
@@ -98,7 +98,8 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
     const size_t columns = output_columns();
 
     while (text.n > 0) {
-        const size_t n = columns < used + ROOM_MIN ? text.n : output_fit(text, columns - used);
+        const size_t n =
+            columns < used + FREE_COLUMNS_MIN ? text.n : output_fit(text, columns - used);
 
         buf_append(out, text.p, n);
         text = slice_trim((struct slice){text.p + n, text.n - n});
@@ -108,8 +109,8 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
 }
 
 /*
- * Returns the length in bytes of the first word, or 1 for a blank. A word of shell_word is one
- * word, also behind "<" or "=". *cells gets the width on the terminal.
+ * Returns the length in bytes of the first word, or 1 for a space. Text quoted by shell_word counts
+ * as one word, even after "<" or "=". Stores the display width in *cells.
  */
 static size_t measure_word(struct slice text, size_t *cells)
 {
@@ -141,7 +142,7 @@ static void fold_line(struct buf *out, size_t columns, struct slice line)
     while (line.n > 0) {
         size_t cells = 0;
         const size_t n = measure_word(line, &cells);
-        /* The blank after the word must fit too, or the next row would begin with it. */
+        /* The space after the word must fit too, or the next row would begin with it. */
         const size_t needed = n < line.n ? cells + 1 : cells;
         const bool moves_to_next_row =
             *line.p != ' ' && used + needed > columns && needed <= columns;
@@ -155,7 +156,7 @@ static void fold_line(struct buf *out, size_t columns, struct slice line)
 
 void output_fold(struct buf *out, int fd, struct slice text)
 {
-    const size_t columns = size_of_terminal(fd).ws_col;
+    const size_t columns = get_winsize(fd).ws_col;
 
     while (columns > 0 && text.n > 0) {
         fold_line(out, columns, slice_split(text, '\n', &text));

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define LOOK_US CLOCK_US_PER_S /* interval of the checks for a stall, if no bar is drawn */
+#define STALL_CHECK_US CLOCK_US_PER_S /* interval between stall checks if no bar is drawn */
 
-bool progress_is_wanted(void)
+bool progress_is_supported(void)
 {
     const char *term = getenv("TERM");
     return isatty(STDERR_FILENO) == 1 && term != NULL && strcmp(term, "dumb") != 0;
@@ -39,11 +39,12 @@ static void format_eta(char out[TEXT_HUMAN_SIZE], int64_t left_us)
         text_human_duration_us(left_s * CLOCK_US_PER_S, out);
 }
 
-static uint64_t rate_of(const struct progress_state *s)
+static uint64_t average_rate(const struct progress_state *s)
 {
     double seconds = s->elapsed_us > 0 ? (double)s->elapsed_us / 1e6 : 1e-6;
-    uint64_t came = s->here.bytes > s->before.bytes ? s->here.bytes - s->before.bytes : 0;
-    return (uint64_t)((double)came / seconds);
+    uint64_t new_bytes =
+        s->received.bytes > s->resumed.bytes ? s->received.bytes - s->resumed.bytes : 0;
+    return (uint64_t)((double)new_bytes / seconds);
 }
 
 /*
@@ -56,15 +57,15 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], line[PROGRESS_LINE_SIZE];
     int used = 0;
     if (s->total > 0) {
-        text_human_bytes(s->here.bytes, size);
-        text_human_bytes(rate_of(s), rate);
+        text_human_bytes(s->received.bytes, size);
+        text_human_bytes(average_rate(s), rate);
         used = snprintf(line, sizeof(line), "%zu of at least %zu file%s  %s  %s/s  ", s->finished,
                         s->total, s->total == 1 ? "" : "s", size, rate);
     }
     size_t at = used > 0 ? (size_t)used : 0;
-    if (s->outlook.list_bytes > 0) {
-        text_human_bytes(s->outlook.list_here, size);
-        text_human_bytes(s->outlook.list_bytes, rate);
+    if (s->growth.list_bytes > 0) {
+        text_human_bytes(s->growth.list_here, size);
+        text_human_bytes(s->growth.list_bytes, rate);
         snprintf(line + at, sizeof(line) - at, "receiving metadata: %s of %s", size, rate);
     } else {
         snprintf(line + at, sizeof(line) - at, "looking for holders");
@@ -72,7 +73,10 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     snprintf(out, PROGRESS_LINE_SIZE, "%.*s", columns > 1 ? (int)columns - 1 : 0, line);
 }
 
-/* Returns the most bytes of a line. The last column stays free, so that the line does not wrap. */
+/*
+ * Returns the maximum line length in bytes. The last column stays empty, so that the line does not
+ * wrap.
+ */
 static size_t line_limit(size_t columns)
 {
     return columns > 0 && columns < PROGRESS_LINE_SIZE ? columns - 1 : 79;
@@ -83,10 +87,10 @@ static void format_stalled(char out[PROGRESS_LINE_SIZE], size_t columns,
 {
     char size[TEXT_HUMAN_SIZE], silent[TEXT_HUMAN_SIZE];
 
-    text_human_bytes(s->here.bytes, size);
-    format_eta(silent, s->silent_us);
+    text_human_bytes(s->received.bytes, size);
+    format_eta(silent, s->stalled_us);
     snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: no data for %s",
-             s->finished, s->total, size, s->awaited, silent);
+             s->finished, s->total, size, s->stalled_holder, silent);
     out[line_limit(columns)] = '\0';
 }
 
@@ -94,45 +98,45 @@ static void format_bar(char out[PROGRESS_LINE_SIZE], size_t columns, const struc
 {
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], eta[TEXT_HUMAN_SIZE] = "-";
     double total = (double)s->total;
-    double here = DI_MIN(s->here.documents, total);
-    double came = here - s->before.documents;
-    text_human_bytes(s->here.bytes, size);
-    text_human_bytes(rate_of(s), rate);
-    if (came > 0)
-        format_eta(eta, (int64_t)((double)s->elapsed_us * (total - here) / came));
+    double received = DI_MIN(s->received.documents, total);
+    double new_documents = received - s->resumed.documents;
+    text_human_bytes(s->received.bytes, size);
+    text_human_bytes(average_rate(s), rate);
+    if (new_documents > 0)
+        format_eta(eta, (int64_t)((double)s->elapsed_us * (total - received) / new_documents));
     int used = snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  %s/s  eta %s  ", s->finished,
                         s->total, size, rate, eta);
     size_t end = used < 0 ? 0 : (size_t)used;
-    size_t most = line_limit(columns);
-    if (end + 12 <= most) {
-        size_t room = most - end - 2;
-        size_t filled = (size_t)((double)room * here / total);
+    size_t max_len = line_limit(columns);
+    if (end + 12 <= max_len) {
+        size_t room = max_len - end - 2;
+        size_t filled = (size_t)((double)room * received / total);
         out[end++] = '[';
         memset(out + end, '#', filled);
         memset(out + end + filled, '.', room - filled);
         end += room;
         out[end++] = ']';
     }
-    out[DI_MIN(end, most)] = '\0';
+    out[DI_MIN(end, max_len)] = '\0';
 }
 
 void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s)
 {
-    if (s->awaited[0] != '\0')
+    if (s->stalled_holder[0] != '\0')
         format_stalled(out, columns, s);
-    else if (s->total == 0 || s->outlook.grows)
+    else if (s->total == 0 || s->growth.grows)
         format_growing(out, columns, s);
     else
         format_bar(out, columns, s);
 }
 
 /* Sums over the downloads in progress. */
-struct running {
-    struct progress_sum here, before;
+struct running_totals {
+    struct progress_sum received, resumed;
     struct addr holder; /* the source of one of the downloads in progress */
 };
 
-static void add(struct progress_sum *sum, uint64_t bytes, uint64_t size_bytes)
+static void add_to_sum(struct progress_sum *sum, uint64_t bytes, uint64_t size_bytes)
 {
     sum->bytes += bytes;
     if (size_bytes > 0)
@@ -141,11 +145,11 @@ static void add(struct progress_sum *sum, uint64_t bytes, uint64_t size_bytes)
 
 static bool add_running(void *arg, const struct peer_transfer *t)
 {
-    struct running *running = arg;
+    struct running_totals *running = arg;
     if (t->done)
         return true;
-    add(&running->here, t->have_bytes, t->size_bytes);
-    add(&running->before, t->before_bytes, t->size_bytes);
+    add_to_sum(&running->received, t->have_bytes, t->size_bytes);
+    add_to_sum(&running->resumed, t->before_bytes, t->size_bytes);
     running->holder = t->holder;
     return true;
 }
@@ -155,86 +159,86 @@ uint64_t progress_bytes(struct progress *p, uint64_t running)
     lock_acquire(&p->lock);
     uint64_t bytes = p->bytes + running;
     lock_release(&p->lock);
-    if (bytes > p->shown)
-        p->shown = bytes;
-    return p->shown;
+    if (bytes > p->shown_bytes)
+        p->shown_bytes = bytes;
+    return p->shown_bytes;
 }
 
 /*
- * Puts the awaited holder into s if no data has arrived for a while. Without a bar, prints that
- * once for each stall.
+ * Sets s->stalled_holder if no data has arrived for a while. Without a bar, prints one message per
+ * stall.
  */
-static void look_for_silence(struct progress *p, const struct running *running,
-                             struct progress_state *s)
+static void detect_stall(struct progress *p, const struct running_totals *running,
+                         struct progress_state *s)
 {
     struct sched_tried silent = {.holder = running->holder};
-    uint64_t came = s->here.bytes + s->outlook.list_here + s->finished;
+    uint64_t activity_count = s->received.bytes + s->growth.list_here + s->finished;
     int64_t now_us = clock_mono_us();
-    if (came != p->came || p->moved_us == 0) {
-        p->came = came;
-        p->moved_us = now_us;
-        p->is_told = false;
+    if (activity_count != p->activity_count || p->last_data_us == 0) {
+        p->activity_count = activity_count;
+        p->last_data_us = now_us;
+        p->is_stall_reported = false;
     }
-    s->silent_us = now_us - p->moved_us;
-    bool is_coming = running->holder.port != 0;
-    if (s->silent_us < timeout_scaled(WAIT_TELL_SILENT) ||
-        (!is_coming && peer_silent(p->peer, &silent, 1) == 0))
+    s->stalled_us = now_us - p->last_data_us;
+    bool is_downloading = running->holder.port != 0;
+    if (s->stalled_us < timeout_scaled(WAIT_TELL_SILENT) ||
+        (!is_downloading && peer_silent(p->peer, &silent, 1) == 0))
         return;
-    addr_format(&silent.holder, s->awaited);
-    if (!p->has_bar && is_coming && !p->is_told)
-        events_say(p->events, "waiting for %s: no data received for %d s", s->awaited,
-                   (int)(s->silent_us / CLOCK_US_PER_S));
-    p->is_told = true;
+    addr_format(&silent.holder, s->stalled_holder);
+    if (!p->has_bar && is_downloading && !p->is_stall_reported)
+        events_info(p->events, "waiting for %s: no data received for %d s", s->stalled_holder,
+                    (int)(s->stalled_us / CLOCK_US_PER_S));
+    p->is_stall_reported = true;
 }
 
 static void draw(struct progress *p)
 {
     char line[PROGRESS_LINE_SIZE];
     struct peer_status status;
-    struct running running = {0};
+    struct running_totals running = {0};
     size_t columns = 0, rows = 0;
 
     peer_status(p->peer, &status);
     peer_walk_transfers(p->peer, add_running, &running);
-    uint64_t shown = p->shown;
-    running.here.bytes = progress_bytes(p, running.here.bytes);
+    uint64_t shown = p->shown_bytes;
+    running.received.bytes = progress_bytes(p, running.received.bytes);
     lock_acquire(&p->lock);
     size_t finished = p->finished;
     lock_release(&p->lock);
-    running.here.documents += (double)finished;
+    running.received.documents += (double)finished;
     /* After a broken connection, bytes from this same run must not count as resumed. */
-    if (running.before.bytes > p->before.bytes && running.before.bytes > shown)
-        p->before = running.before;
+    if (running.resumed.bytes > p->resumed.bytes && running.resumed.bytes > shown)
+        p->resumed = running.resumed;
     /* A document that is being stored is neither finished nor pending, so keep the largest sum. */
     if (finished + status.pending > p->total)
         p->total = finished + status.pending;
     struct progress_state state = {.finished = finished,
                                    .total = p->total,
-                                   .here = running.here,
-                                   .before = p->before,
+                                   .received = running.received,
+                                   .resumed = p->resumed,
                                    .elapsed_us = clock_mono_us() - p->start_us,
-                                   .outlook =
+                                   .growth =
                                        downloads_queue_growth(peer_modules(p->peer).downloads)};
-    look_for_silence(p, &running, &state);
+    detect_stall(p, &running, &state);
     if (!p->has_bar)
         return;
     progress_terminal_size(&columns, &rows);
     progress_format(line, columns, &state);
-    events_bar(p->events, slice_of(line));
+    events_set_bar(p->events, slice_of(line));
 }
 
-static void run(void *arg)
+static void progress_main(void *arg)
 {
     struct progress *p = arg;
     bool stop = false;
 
     while (!stop) {
         draw(p);
-        int64_t next_us = clock_mono_us() + (p->has_bar ? REDRAW_US : LOOK_US);
+        int64_t next_us = clock_mono_us() + (p->has_bar ? REDRAW_US : STALL_CHECK_US);
         lock_acquire(&p->lock);
-        while (!p->stop && cond_wait_until(&p->wake, &p->lock, next_us))
+        while (!p->should_stop && cond_wait_until(&p->wake, &p->lock, next_us))
             ;
-        stop = p->stop;
+        stop = p->should_stop;
         lock_release(&p->lock);
     }
 }
@@ -249,27 +253,27 @@ void progress_init(struct progress *p, struct events *e)
 enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar)
 {
     lock_acquire(&p->lock); /* p may have been used for an earlier download */
-    p->stop = p->is_told = false;
+    p->should_stop = p->is_stall_reported = false;
     p->finished = p->total = 0;
-    p->bytes = p->shown = p->came = 0;
+    p->bytes = p->shown_bytes = p->activity_count = 0;
     lock_release(&p->lock);
-    p->before = (struct progress_sum){0};
-    p->moved_us = 0;
+    p->resumed = (struct progress_sum){0};
+    p->last_data_us = 0;
     p->peer = peer;
     p->has_bar = has_bar;
     p->start_us = clock_mono_us();
-    return thread_start(&p->thread, "progress", run, p);
+    return thread_start(&p->thread, "progress", progress_main, p);
 }
 
 void progress_stop(struct progress *p)
 {
     lock_acquire(&p->lock);
-    p->stop = true;
+    p->should_stop = true;
     cond_signal(&p->wake);
     lock_release(&p->lock);
     thread_join(&p->thread);
     if (p->has_bar)
-        events_bar(p->events, (struct slice){"", 0});
+        events_set_bar(p->events, (struct slice){"", 0});
 }
 
 void progress_fini(struct progress *p)

@@ -13,28 +13,28 @@
 #include <unistd.h>
 
 /*
- * timeout(1) and others send a signal to the process and to its group. So a signal that repeats
- * within this time counts only once.
+ * timeout(1) and others signal both the process and its group, so a signal that is repeated within
+ * this time counts only once.
  */
-#define SAME_US (100 * CLOCK_US_PER_MS)
+#define DUPLICATE_WINDOW_US (100 * CLOCK_US_PER_MS)
 
-static sigset_t awaited;
-static struct thread waiter;
-static struct wake_fd came = {-1, -1};
+static sigset_t handled_signals;
+static struct thread signal_thread;
+static struct wake_fd signal_wake = {-1, -1};
 static _Atomic(int) exit_code;
 static atomic_bool keeps_exit_code;
-static atomic_bool is_over;
+static atomic_bool is_stopping;
 
 /* A function that the signal thread calls while it holds `lock`. */
 struct callback {
     struct lock lock;
-    void (*fn)(void *arg); /* NULL: none */
+    void (*fn)(void *arg); /* may be NULL */
     void *arg;
 };
-static struct callback first = {.lock = LOCK_INITIALIZER}; /* for the first signal */
-static struct callback ready = {.lock = LOCK_INITIALIZER};
+static struct callback first_signal_callback = {.lock = LOCK_INITIALIZER};
+static struct callback sigio_callback = {.lock = LOCK_INITIALIZER};
 
-static void set(struct callback *c, void (*fn)(void *arg), void *arg)
+static void set_callback(struct callback *c, void (*fn)(void *arg), void *arg)
 {
     lock_acquire(&c->lock);
     c->fn = fn;
@@ -42,7 +42,7 @@ static void set(struct callback *c, void (*fn)(void *arg), void *arg)
     lock_release(&c->lock);
 }
 
-static void call(struct callback *c, bool once)
+static void run_callback(struct callback *c, bool once)
 {
     lock_acquire(&c->lock);
     if (c->fn != NULL)
@@ -60,17 +60,17 @@ static void wait_for_signals(void *arg)
     (void)arg;
     for (;;) {
         int sig = 0;
-        if (sigwait(&awaited, &sig) != 0)
+        if (sigwait(&handled_signals, &sig) != 0)
             continue;
-        if (sig == SIGUSR1 && is_over)
+        if (sig == SIGUSR1 && is_stopping)
             return;
         if (sig == SIGUSR1)
             continue; /* this SIGUSR1 is not from signals_stop */
         if (sig == SIGIO) {
-            call(&ready, false);
+            run_callback(&sigio_callback, false);
             continue;
         }
-        if (sig == first_sig && clock_mono_us() - first_us < SAME_US)
+        if (sig == first_sig && clock_mono_us() - first_us < DUPLICATE_WINDOW_US)
             continue;
         int code = sig == SIGINT ? 130 : 143;
         int none = 0;
@@ -81,12 +81,12 @@ static void wait_for_signals(void *arg)
         first_sig = sig;
         first_us = clock_mono_us();
         terminal_end_soon();
-        wake_fd_signal(came);
-        call(&first, true);
+        wake_fd_signal(signal_wake);
+        run_callback(&first_signal_callback, true);
     }
 }
 
-static void never_called(int sig)
+static void noop_handler(int sig)
 {
     (void)sig;
 }
@@ -99,26 +99,28 @@ enum di_err signals_start(void)
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond ulimit -f then fails, as on a full disk */
     if (signals_in_background(STDOUT_FILENO) || signals_in_background(STDERR_FILENO))
         (void)signal(SIGTTOU, SIG_IGN); /* with `stty tostop`, each write would stop the process */
-    sigemptyset(&awaited);
-    sigaddset(&awaited, SIGINT);
-    sigaddset(&awaited, SIGTERM);
-    sigaddset(&awaited, SIGUSR1);
-    sigaddset(&awaited, SIGIO);
+    sigemptyset(&handled_signals);
+    sigaddset(&handled_signals, SIGINT);
+    sigaddset(&handled_signals, SIGTERM);
+    sigaddset(&handled_signals, SIGUSR1);
+    sigaddset(&handled_signals, SIGIO);
     /*
      * Background jobs start with SIGINT ignored, but `kill -INT` must still end the program. Only
      * an ignored SIGHUP (nohup) stays ignored.
      */
     if (sigaction(SIGHUP, NULL, &hup) == 0 && hup.sa_handler != SIG_IGN)
-        sigaddset(&awaited, SIGHUP);
-    if (pthread_sigmask(SIG_BLOCK, &awaited, NULL) != 0)
+        sigaddset(&handled_signals, SIGHUP);
+    if (pthread_sigmask(SIG_BLOCK, &handled_signals, NULL) != 0)
         return DI_INVALID;
-    /* The system may drop an ignored signal before sigwait sees it. These are blocked already. */
+    /*
+     * The system may discard an ignored signal before sigwait sees it. These are already blocked.
+     */
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    (void)signal(SIGIO, never_called); /* macOS ignores it by default */
-    if (wake_fd_open(&came) != 0)
+    (void)signal(SIGIO, noop_handler); /* macOS ignores it by default */
+    if (wake_fd_open(&signal_wake) != 0)
         return di_err_from_errno(errno);
-    return thread_start(&waiter, "signals", wait_for_signals, NULL);
+    return thread_start(&signal_thread, "signals", wait_for_signals, NULL);
 }
 
 bool signals_in_background(int fd)
@@ -130,13 +132,13 @@ bool signals_in_background(int fd)
 
 void signals_stop(void)
 {
-    is_over = true;
-    if (waiter.started)
-        (void)pthread_kill(waiter.id, SIGUSR1);
-    thread_join(&waiter);
-    is_over = false;
-    wake_fd_close(came);
-    came = (struct wake_fd){-1, -1};
+    is_stopping = true;
+    if (signal_thread.started)
+        (void)pthread_kill(signal_thread.id, SIGUSR1);
+    thread_join(&signal_thread);
+    is_stopping = false;
+    wake_fd_close(signal_wake);
+    signal_wake = (struct wake_fd){-1, -1};
 }
 
 int signals_exit_code(void)
@@ -157,17 +159,17 @@ void signals_keep_exit_code(void)
 
 int signals_fd(void)
 {
-    return came.fd;
+    return signal_wake.fd;
 }
 
 void signals_notify(void (*fn)(void *arg), void *arg)
 {
-    set(&first, fn, arg);
+    set_callback(&first_signal_callback, fn, arg);
     if (signals_exit_code() != 0)
-        call(&first, true);
+        run_callback(&first_signal_callback, true);
 }
 
 void signals_on_ready(void (*fn)(void *arg), void *arg)
 {
-    set(&ready, fn, arg);
+    set_callback(&sigio_callback, fn, arg);
 }

@@ -1,4 +1,4 @@
-/* Formats the tables of peers and of documents. One thread. */
+/* Formats the tables of peers and documents. Not thread-safe. */
 #include "p2pdi/front/console/table.h"
 
 #include "p2pdi/front/console/event_format.h"
@@ -14,12 +14,12 @@
 #include <string.h>
 #include <time.h>
 
-#define PEERS_WIDTH 88  /* columns of the full table of peers, without host and version */
-#define FACTS_WIDTH 64  /* the narrowest terminal that gets year and status */
-#define INDEX_WIDTH 120 /* the narrowest terminal that gets the wide table of documents */
-#define PRINT_BYTES ((size_t)1 << 20) /* a table with a printer keeps no more of its events */
+#define PEERS_WIDTH 88                /* width of the full peer table, without host and version */
+#define METADATA_WIDTH 64             /* minimum terminal width for year and status */
+#define INDEX_WIDTH 120               /* minimum terminal width for the wide index layout */
+#define FLUSH_BYTES ((size_t)1 << 20) /* flush events to the printer beyond this size */
 
-/* Is the output a terminal with fewer columns? */
+/* Is standard output a terminal narrower than `width`? */
 static bool is_narrow(size_t width)
 {
     return output_columns() > 0 && output_columns() < width;
@@ -43,7 +43,7 @@ void peer_table_fini(struct peer_table *t)
     *t = (struct peer_table){0};
 }
 
-static int by_peer(const void *a, const void *b)
+static int compare_peers(const void *a, const void *b)
 {
     const struct wire_peer_row *x = a, *y = b;
     if (x->peer == y->peer)
@@ -66,7 +66,7 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 
 #define LAST_COLUMNS_SIZE (WIRE_VERSION_SIZE + sizeof("  Tunnel"))
 
-/* What the columns Version and Tunnel of one table look like. */
+/* Layout of the Version and Tunnel columns. */
 struct last_columns {
     int version_width;
     bool has_tunnels; /* some peer allows tunnels */
@@ -84,7 +84,7 @@ static struct last_columns measure_last_columns(const struct peer_table *t)
     return columns;
 }
 
-/* Formats the column Version, and perhaps Tunnel, of a row. NULL stands for the heading. */
+/* Formats a row's Version column and, if shown, its Tunnel column. Pass NULL for the heading. */
 static void format_last_columns(const struct wire_peer_row *r, struct last_columns columns,
                                 char out[LAST_COLUMNS_SIZE])
 {
@@ -109,7 +109,7 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
     format_last_columns(NULL, columns, last);
     snprintf(text, sizeof(text), "Registered    %s", last);
     buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
-    output_cut(out, (size_t)widest + 28, slice_of(text));
+    output_truncate(out, (size_t)widest + 28, slice_of(text));
     buf_append_char(out, '\n');
     for (const struct wire_peer_row *r = t->rows; r < t->rows + t->count; r++) {
         char host[ADDR_HOST_SIZE], ttl[16] = "ended";
@@ -123,7 +123,7 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
                    (unsigned)r->addr.port, r->peer, ttl, r->registrations);
         format_last_columns(r, columns, last);
         snprintf(text, sizeof(text), "%s  %s", when, last);
-        output_cut(out, out->len - start, slice_of(text));
+        output_truncate(out, out->len - start, slice_of(text));
         buf_append_char(out, '\n');
     }
 }
@@ -136,7 +136,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
     char last[LAST_COLUMNS_SIZE];
 
     if (t->count > 1)
-        qsort(t->rows, t->count, sizeof(t->rows[0]), by_peer);
+        qsort(t->rows, t->count, sizeof(t->rows[0]), compare_peers);
     if (e->json) {
         struct peer_event ev = {
             .kind = PEER_EV_PEERS, .at_us = clock_mono_us(), .rows = t->rows, .count = t->count};
@@ -182,29 +182,29 @@ void index_table_fini(struct index_table *t)
     for (size_t i = 0; i < t->count; i++)
         free(t->rows[i].title);
     free(t->rows);
-    while (t->shared != NULL) {
-        struct index_holders *next = t->shared->next;
+    while (t->holder_sets != NULL) {
+        struct index_holders *next = t->holder_sets->next;
 
-        free(t->shared);
-        t->shared = next;
+        free(t->holder_sets);
+        t->holder_sets = next;
     }
     *t = (struct index_table){0};
 }
 
-bool index_table_share(void *arg, const struct addr *holders, size_t count)
+bool index_table_set_holders(void *arg, const struct addr *holders, size_t count)
 {
     struct index_table *t = arg;
-    struct index_holders *h = malloc(sizeof(*h) + count * sizeof(h->at[0]));
+    struct index_holders *h = malloc(sizeof(*h) + count * sizeof(h->addrs[0]));
 
     if (h == NULL) {
         t->failed = true;
         return false;
     }
-    h->next = t->shared;
+    h->next = t->holder_sets;
     h->count = count;
     for (size_t i = 0; i < count; i++)
-        h->at[i] = holders[i];
-    t->shared = h;
+        h->addrs[i] = holders[i];
+    t->holder_sets = h;
     return true;
 }
 
@@ -216,8 +216,8 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
         return true;
     struct index_row row = {.entry = *e, .title = strdup(e->title)};
     row.entry.title = row.title;
-    if (t->shared != NULL && t->shared->count > 1)
-        row.holders = t->shared;
+    if (t->holder_sets != NULL && t->holder_sets->count > 1)
+        row.holders = t->holder_sets;
     t->failed = t->failed || row.title == NULL || !ARRAY_ROOM(t->rows, t->count, t->cap);
     if (!t->failed)
         t->rows[t->count++] = row;
@@ -226,7 +226,7 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
     return !t->failed;
 }
 
-static int by_document(const void *a, const void *b)
+static int compare_documents(const void *a, const void *b)
 {
     const struct index_row *row_a = a, *row_b = b;
     const struct rfc_entry *x = &row_a->entry, *y = &row_b->entry;
@@ -251,7 +251,7 @@ size_t index_table_grade(struct index_table *t, struct slice words)
         t->rows[i].grade = pattern_grade(words, t->rows[i].entry.rfc, t->rows[i].title);
     if (output_columns() == 0 || t->count == 0)
         return 0;
-    qsort(t->rows, t->count, sizeof(t->rows[0]), by_document);
+    qsort(t->rows, t->count, sizeof(t->rows[0]), compare_documents);
     for (; t->rows[t->count - 1].grade != t->rows[0].grade; t->count--) {
         struct index_row *last = &t->rows[t->count - 1];
 
@@ -273,11 +273,11 @@ struct edition {
     struct copy {
         const struct index_row *row;
         const struct addr *holder;
-    } * copies; /* the first holders, in the order of by_document; owned */
+    } * copies; /* owned; the first holders, in compare_documents order */
     size_t count, cap;
 };
 
-static int by_holder(const void *a, const void *b)
+static int compare_holders(const void *a, const void *b)
 {
     const struct copy *x = a, *y = b;
 
@@ -291,19 +291,23 @@ static int by_holder(const void *a, const void *b)
     return x->row < y->row ? -1 : 1;
 }
 
-/* Counts the rows and holders of the edition that begins in row i, and lists up to `most` holders. */
-static void read_edition(struct index_table *t, size_t i, size_t most, struct edition *out)
+/*
+ * Counts the rows and holders of the edition that starts at row i, and lists up to `limit` holders.
+ */
+static void read_edition(struct index_table *t, size_t i, size_t limit, struct edition *out)
 {
     const struct index_row *first = &t->rows[i], *end = t->rows + t->count;
 
     out->row_count = out->holder_count = out->count = 0;
     for (const struct index_row *r = first; r < end && is_same_edition(&r->entry, &first->entry);
          r++) {
-        const struct addr *holders = r->holders != NULL ? r->holders->at : &r->entry.holder;
+        const struct addr *holders = r->holders != NULL ? r->holders->addrs : &r->entry.holder;
         const size_t count = r->holders != NULL ? r->holders->count : 1;
 
-        /* The rows are sorted by their first holders, so later rows have none of the first `most`. */
-        for (size_t k = 0; out->row_count < most && k < DI_MIN(count, most) && !t->failed; k++) {
+        /*
+         * Rows are sorted by first holder, so later rows cannot contain any of the first `limit`.
+         */
+        for (size_t k = 0; out->row_count < limit && k < DI_MIN(count, limit) && !t->failed; k++) {
             t->failed = !ARRAY_ROOM(out->copies, out->count, out->cap);
             if (!t->failed)
                 out->copies[out->count++] = (struct copy){r, &holders[k]};
@@ -312,8 +316,8 @@ static void read_edition(struct index_table *t, size_t i, size_t most, struct ed
         out->holder_count += count;
     }
     if (out->row_count > 1 && out->count > 1)
-        qsort(out->copies, out->count, sizeof(out->copies[0]), by_holder);
-    out->count = DI_MIN(out->count, most);
+        qsort(out->copies, out->count, sizeof(out->copies[0]), compare_holders);
+    out->count = DI_MIN(out->count, limit);
 }
 
 /* Appends the id of a holder, or its address if it is not in the list of peers. */
@@ -369,42 +373,43 @@ static void append_holders(struct buf *out, const struct edition *e, const struc
 }
 
 /* The layouts of the table of documents, for wide and for narrow terminals. */
-static const struct index_form {
-    int number, holders; /* widths of the columns for the RFC number and the holders */
+static const struct index_layout {
+    int number_width, holders_width;
     size_t holders_shown;
     const char *holders_title;
-} wide_form = {8, 14, 6, "Held by peers"}, narrow_form = {5, 7, 2, "Held by"};
+} wide_layout = {8, 14, 6, "Held by peers"}, narrow_layout = {5, 7, 2, "Held by"};
 
 /* Appends the heading, and one line for each edition of a document. */
 static void format_lines(struct index_table *t, const struct peer_table *peers, struct buf *out)
 {
-    const struct index_form *form = is_narrow(INDEX_WIDTH) ? &narrow_form : &wide_form;
-    const bool has_facts = t->briefs != NULL && t->briefs->count > 0 && !is_narrow(FACTS_WIDTH);
+    const struct index_layout *layout = is_narrow(INDEX_WIDTH) ? &narrow_layout : &wide_layout;
+    const bool has_metadata =
+        t->briefs != NULL && t->briefs->count > 0 && !is_narrow(METADATA_WIDTH);
     struct edition edition = {0};
     struct buf title;
 
     buf_init(&title, EVENTS_RESULT_MAX);
-    buf_printf(out, "%*s  %5s  %-*s  %sTitle\n", form->number, "RFC", "Size", form->holders,
-               form->holders_title, has_facts ? "Year  Status  " : "");
+    buf_printf(out, "%*s  %5s  %-*s  %sTitle\n", layout->number_width, "RFC", "Size",
+               layout->holders_width, layout->holders_title, has_metadata ? "Year  Status  " : "");
     for (size_t i = 0; i < t->count; i += edition.row_count) {
         const struct rfc_entry *first = &t->rows[i].entry;
         const size_t line = out->len;
         char size[TEXT_HUMAN_SIZE];
 
         text_short_bytes(first->size_bytes, size);
-        buf_printf(out, "%*" PRIu32 "  %5s  ", form->number, first->rfc, size);
+        buf_printf(out, "%*" PRIu32 "  %5s  ", layout->number_width, first->rfc, size);
         size_t start = out->len;
-        read_edition(t, i, form->holders_shown, &edition);
+        read_edition(t, i, layout->holders_shown, &edition);
         append_holders(out, &edition, peers);
         int used = (int)(out->len - start);
-        buf_printf(out, "%*s  ", DI_MAX(form->holders - used, 0), "");
-        if (has_facts) {
+        buf_printf(out, "%*s  ", DI_MAX(layout->holders_width - used, 0), "");
+        if (has_metadata) {
             struct brief b = briefs_get(t->briefs, first->rfc);
             buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
         }
         buf_clear(&title);
-        append_title(&title, t->briefs, first, form == &narrow_form);
-        output_cut(out, out->len - line, buf_slice(&title));
+        append_title(&title, t->briefs, first, layout == &narrow_layout);
+        output_truncate(out, out->len - line, buf_slice(&title));
         buf_append_char(out, '\n');
     }
     buf_fini(&title);
@@ -426,7 +431,7 @@ static size_t format_entries(struct index_table *t, const struct events *e, stru
             event_format_entry(out, &(struct listed){&entry, t->briefs}, events_since_start_us(e));
         }
         entries += edition.count;
-        if (t->printer != NULL && out->len > PRINT_BYTES && buf_status(out) == DI_OK) {
+        if (t->printer != NULL && out->len > FLUSH_BYTES && buf_status(out) == DI_OK) {
             events_result(t->printer, out);
             buf_clear(out);
         }
@@ -441,7 +446,7 @@ size_t index_table_format(struct index_table *t, const struct peer_table *peers,
     struct peer_event ev = {.kind = PEER_EV_INDEX, .at_us = clock_mono_us()};
 
     if (t->count > 1)
-        qsort(t->rows, t->count, sizeof(t->rows[0]), by_document);
+        qsort(t->rows, t->count, sizeof(t->rows[0]), compare_documents);
     for (size_t i = 0; i < t->count; i++)
         if (i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc)
             ev.documents++;

@@ -81,14 +81,14 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
     if (s->hidden)
-        events_peer(s->events, ev);
+        events_on_peer_event(s->events, ev);
     const bool has_screen = !s->hidden || atomic_load(&s->watched);
     /* There may be thousands of start and done events, and the table of transfers shows them. */
     if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
         return;
     if (has_screen && ev->kind == PEER_EV_COMPLETE && !peer_view_summarise(s->view, &shown))
         return;
-    events_peer(s->hidden ? &s->lines : s->events, &shown);
+    events_on_peer_event(s->hidden ? &s->lines : s->events, &shown);
 }
 
 void screen_on_queue(struct screen *s)
@@ -292,11 +292,11 @@ static void take_lines(struct screen *s, const char *dir)
 
     events_redirect(s->events, on_line, s);
     if (err == DI_OK)
-        events_say(s->events, "this log is saved in %s", s->log.path);
+        events_info(s->events, "this log is saved in %s", s->log.path);
     else
         log_write(LOG_WARN, "cannot open a log file in %s: %s", dir, di_err_text(err));
     if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
-        events_say(s->events, "%s", note);
+        events_info(s->events, "%s", note);
 }
 
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root)
@@ -494,11 +494,11 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
     if (err == DI_OK) {
         s->events = e;
         s->hidden = hidden;
-        s->lines = (struct events){.line = on_line,
+        s->lines = (struct events){.on_line = on_line,
                                    .line_arg = s,
                                    .level = EVENTS_NORMAL,
-                                   .peers = SIZE_MAX,
-                                   .rfcs = SIZE_MAX,
+                                   .peer_count = SIZE_MAX,
+                                   .rfc_count = SIZE_MAX,
                                    .start_us = e->start_us};
         lock_init(&s->lines.lock);
         s->root = options_text(o, OPT_STATE);

@@ -425,7 +425,7 @@ static enum di_err answer_search(struct answer *a)
         close_rfc(a);
     }
     if (results.remark[0] != '\0')
-        events_gap(a->in->events, results.remark);
+        events_notice(a->in->events, results.remark);
     free(results.hits);
     return err;
 }

@@ -136,7 +136,7 @@ bool options_parse_typed_flag(struct slice word, bool *out)
 {
     char text[32];
 
-    snprintf(text, sizeof(text), "%.*s", shown(word), word.p);
+    snprintf(text, sizeof(text), "%.*s", quote_len(word), word.p);
     tidy(text, true);
     return options_parse_flag(text, out);
 }

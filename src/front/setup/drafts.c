@@ -72,7 +72,7 @@ static void tell_difference(struct lookup_session *in, const struct lookup_rfc *
     if (doc->gaps.is_unchecked)
         buf_append_str(&b, " (unchecked)");
     buf_append_char(&b, '\0');
-    events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is not an RFC");
+    events_notice(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is not an RFC");
     buf_fini(&b);
 }
 
@@ -103,7 +103,7 @@ static enum di_err compare_file(struct lookup_session *in, void *argument)
         (void)snprintf(sentence, sizeof sentence,
                        "cannot read the file (%s); using the RFC with the same number instead",
                        why_unread(err));
-        events_gap(in->events, sentence);
+        events_notice(in->events, sentence);
         return DI_OK;
     }
     struct lookup_rfc doc = {.rfc = place.rfc};

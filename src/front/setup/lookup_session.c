@@ -36,7 +36,7 @@ static void on_waiting(void *arg, const char *sentence)
     if (q->screen != NULL)
         q->screen->tell_wait(sentence);
     else if (q->is_cancelled == NULL)
-        events_say(q->events, "%s; press Ctrl-C to stop", sentence);
+        events_info(q->events, "%s; press Ctrl-C to stop", sentence);
 }
 
 static bool is_cancelled(void *arg)
@@ -58,23 +58,23 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
         return;
     if (q->start_us == 0) {
         q->start_us = now_us;
-        events_say(q->events, "indexing %zu RFCs in %s; later searches will reuse the index", total,
-                   q->where->second != NULL ? "your libraries" : q->where->library);
+        events_info(q->events, "indexing %zu RFCs in %s; later searches will reuse the index",
+                    total, q->where->second != NULL ? "your libraries" : q->where->library);
     }
     if (done == total)
-        events_bar(q->events, SLICE(""));
+        events_set_bar(q->events, SLICE(""));
     if (done == total || now_us < q->draw_us || q->events->level == EVENTS_QUIET ||
-        !progress_is_wanted())
+        !progress_is_supported())
         return;
     const struct progress_state state = {.finished = done,
                                          .total = total,
-                                         .here = {bytes, (double)done},
+                                         .received = {bytes, (double)done},
                                          .elapsed_us = now_us - q->start_us};
     char line[PROGRESS_LINE_SIZE];
     size_t columns = 0, rows = 0;
     progress_terminal_size(&columns, &rows);
     progress_format(line, columns, &state);
-    events_bar(q->events, slice_of(line));
+    events_set_bar(q->events, slice_of(line));
     q->draw_us = now_us + REDRAW_US;
 }
 
@@ -103,7 +103,7 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
     if (q->has_server)
         q->server.what[0] = '\0';
     else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted())
-        events_say(q->events, "p2pdi: not querying peers: %s: %s", q->server.what, q->server.why);
+        events_info(q->events, "p2pdi: not querying peers: %s: %s", q->server.what, q->server.why);
 }
 
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
@@ -189,7 +189,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
     if (err == DI_OK)
         err = ask(&q, arg);
     if (q.start_us != 0)
-        events_bar(e, SLICE(""));
+        events_set_bar(e, SLICE(""));
     char name[ADDR_TEXT_SIZE];
     for (size_t i = 0; err == DI_OK && lookup_next_unheard(q.consult, &i, name); i++)
         no_response_print_event(e, "peer", name);
@@ -219,11 +219,11 @@ enum di_err lookup_session_series(struct lookup_session *q, enum rfc_series seri
         return err != DI_OK ? err : DI_CANCELLED;
     }
     if (parts.count > RFC_RELATIVES_MAX) {
-        events_say(q->events, "p2pdi: %s %u consists of %zu RFCs; using only the first %d",
-                   rfc_series_text(series), number, parts.count, RFC_RELATIVES_MAX);
+        events_info(q->events, "p2pdi: %s %u consists of %zu RFCs; using only the first %d",
+                    rfc_series_text(series), number, parts.count, RFC_RELATIVES_MAX);
     } else if (parts.count == 0 && q->server.what[0] != '\0') {
-        events_say(q->events, "p2pdi: cannot find %s %u in any local copy of rfc-index.txt",
-                   rfc_series_text(series), number);
+        events_info(q->events, "p2pdi: cannot find %s %u in any local copy of rfc-index.txt",
+                    rfc_series_text(series), number);
         events_problem(q->events, &q->server);
         *code = q->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
     } else if (parts.count == 0) {
@@ -269,15 +269,15 @@ void lookup_session_close(struct lookup_session *q, struct lookup_rfc *doc)
 static void tell_caveat(struct lookup_session *q, const char *caveat)
 {
     if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
-        events_gap(q->events, caveat);
+        events_notice(q->events, caveat);
     else
-        events_say(q->events, "(%s)", caveat);
+        events_info(q->events, "(%s)", caveat);
 }
 
 void lookup_session_report_gaps(struct lookup_session *q)
 {
     for (const char *gap = NULL; !is_interrupted() && (gap = next_gap(q, gap)) != NULL;)
-        events_gap(q->events, gap);
+        events_notice(q->events, gap);
     buf_clear(&q->gaps);
     if (is_interrupted())
         return;
@@ -303,8 +303,8 @@ void lookup_session_report_updated(struct events *e, struct number_set *rfcs)
         number_set_format(rfcs, &names);
     }
     if (rfcs->count > 0 && !e->json && output_columns() == 0)
-        events_say(e, "(%.*s %s been updated by later RFCs%s)", (int)names.len, buf_bytes(&names),
-                   is_one ? "has" : "have", is_many ? "; use --json for details" : "");
+        events_info(e, "(%.*s %s been updated by later RFCs%s)", (int)names.len, buf_bytes(&names),
+                    is_one ? "has" : "have", is_many ? "; use --json for details" : "");
     buf_fini(&names);
     number_set_fini(rfcs);
 }
@@ -334,8 +334,8 @@ enum cli_exit lookup_session_nobody(struct lookup_session *q, const struct looku
     if (!gaps->has_texts)
         unusable_tell(q->events, library);
     if (has_nothing(q, gaps)) {
-        events_say(q->events, "p2pdi: %s contains no RFCs; use --share to choose another library",
-                   library);
+        events_info(q->events, "p2pdi: %s contains no RFCs; use --share to choose another library",
+                    library);
         events_problem(q->events, &q->server);
         return CLI_EXIT_RS;
     }

@@ -40,17 +40,18 @@ static void ask_network(struct found *out)
 static bool agrees_to_words(const struct cmd_context *w, struct events *e, const char *rs)
 {
     if (!w->facts->can_ask) {
-        events_say(e,
-                   "found a registration server on the local network; use --rs %s or --discover to "
-                   "search its peers (they will see your search terms)",
-                   shell_word(rs, "HOST").text);
+        events_info(
+            e,
+            "found a registration server on the local network; use --rs %s or --discover to "
+            "search its peers (they will see your search terms)",
+            shell_word(rs, "HOST").text);
         return false;
     }
-    events_say(e,
-               "Found a registration server on the local network: %s\n"
-               "Send your search terms to its peers (--discover skips this question)? [y/N]",
-               rs);
-    return input_agrees(false);
+    events_info(e,
+                "Found a registration server on the local network: %s\n"
+                "Send your search terms to its peers (--discover skips this question)? [y/N]",
+                rs);
+    return input_confirm(false);
 }
 
 static void name_others(struct events *e, const struct found *f)
@@ -65,7 +66,7 @@ static void name_others(struct events *e, const struct found *f)
     }
     buf_append_char(&text, '\0');
     if (f->count > 1 && buf_status(&text) == DI_OK)
-        events_say(e, "other servers also responded (select one with --rs): %s", buf_bytes(&text));
+        events_info(e, "other servers also responded (select one with --rs): %s", buf_bytes(&text));
     buf_fini(&text);
 }
 
@@ -89,16 +90,16 @@ static bool agrees_to_offer(const struct cmd_context *w, struct events *e, const
 {
     const char *user_file = w->options->path[0];
 
-    events_say(e,
-               "Found a registration server on the local network: %s\n"
-               "Share the documents in %s with everyone who uses this server? [y/N]",
-               rs, w->library);
-    if (!input_agrees(false)) {
-        events_say(e, "using the server for downloads only");
+    events_info(e,
+                "Found a registration server on the local network: %s\n"
+                "Share the documents in %s with everyone who uses this server? [y/N]",
+                rs, w->library);
+    if (!input_confirm(false)) {
+        events_info(e, "using the server for downloads only");
         return false;
     }
-    events_say(e, "to make this permanent, add the line `rs = %s` to %s", rs,
-               user_file != NULL ? user_file : "~/.config/p2pdi/config");
+    events_info(e, "to make this permanent, add the line `rs = %s` to %s", rs,
+                user_file != NULL ? user_file : "~/.config/p2pdi/config");
     return true;
 }
 
@@ -111,7 +112,7 @@ static void tell_found(const struct cmd_context *w, struct events *e)
     else if (!w->wants_found && w->needs->sends_words)
         f->has_agreed = agrees_to_words(w, e, f->found);
     else
-        events_say(e, "using the registration server %s, found on the local network", f->found);
+        events_info(e, "using the registration server %s, found on the local network", f->found);
 }
 
 void nearby_server(struct cmd_context *w, struct events *e)
@@ -122,10 +123,10 @@ void nearby_server(struct cmd_context *w, struct events *e)
     if (!w->may_look || one_runs_here(w))
         return;
     if (w->needs->peer.is_own && !w->wants_found && !f->can_ask) {
-        events_say(e,
-                   "no registration server is running at %s; specify one with --rs HOST:PORT, or "
-                   "use --discover to find one on the local network",
-                   w->servers);
+        events_info(e,
+                    "no registration server is running at %s; specify one with --rs HOST:PORT, or "
+                    "use --discover to find one on the local network",
+                    w->servers);
         return;
     }
     ask_network(&found);
@@ -134,13 +135,13 @@ void nearby_server(struct cmd_context *w, struct events *e)
         addr_format(&found.at[0], f->found);
         tell_found(w, e);
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
-        events_say(e,
-                   "no registration server found on this machine or the local network (tried %s "
-                   "and discovery); start "
-                   "one with `p2pdi rs`, or specify one with --rs.\n"
-                   "If a server is running, a firewall at either end may be blocking discovery; "
-                   "in that case, use --rs.",
-                   w->servers);
+        events_info(e,
+                    "no registration server found on this machine or the local network (tried %s "
+                    "and discovery); start "
+                    "one with `p2pdi rs`, or specify one with --rs.\n"
+                    "If a server is running, a firewall at either end may be blocking discovery; "
+                    "in that case, use --rs.",
+                    w->servers);
     }
     /* The peer keeps searching, since a server may start later or change its address. */
     if (w->needs->peer.is_own && w->wants_found)

@@ -73,8 +73,8 @@ static enum di_err expand(struct lookup_session *in, void *arg)
         for (size_t i = 0; i < parts.count; i++)
             buf_printf(x->out, "%u%s", parts.numbers[i], i + 1 < parts.count ? ", " : " ");
         if (x->out->len > start)
-            events_say(in->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
-                       (int)(x->out->len - start - 1), buf_bytes(x->out) + start);
+            events_info(in->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
+                        (int)(x->out->len - start - 1), buf_bytes(x->out) + start);
         number_set_fini(&parts);
     }
     buf_append(x->out, rest.p, rest.n);
@@ -167,7 +167,7 @@ static void tell_cited(struct events *e, size_t count, enum references which, bo
     if (is_undivided)
         hint = "; some references are not classified as normative or informative: use "
                "--with-references=all to include them";
-    events_say(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
+    events_info(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
 }
 
 enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
@@ -285,9 +285,9 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->numbers[i]);
-        events_say(e, "RFC %u is obsolete%s; run `p2pdi get%.*s`%s to download its replacement",
-                   rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
-                   events_same_options(e, "p2pdi get").text);
+        events_info(e, "RFC %u is obsolete%s; run `p2pdi get%.*s`%s to download its replacement",
+                    rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
+                    events_same_options(e, "p2pdi get").text);
     }
     buf_fini(&out);
 }

@@ -55,8 +55,8 @@ enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
     trust_begin(&cfg);
     signed_list_look(w);
     if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)
-        events_say(e, "there is no local signed list yet; nothing will be downloaded until a peer "
-                      "provides one");
+        events_info(e, "there is no local signed list yet; nothing will be downloaded until a peer "
+                       "provides one");
     return CLI_EXIT_OK;
 }
 

@@ -35,21 +35,21 @@ void unusable_tell(struct events *e, const char *dir)
     const enum di_err err = library_review(dir, NULL, note_left_out, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
-        events_say(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
+        events_info(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
     if (err != DI_OK || offer.texts > 0)
         return;
     if (offer.documents > 0 && !library_is_updating(dir))
-        events_say(e,
-                   "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
-                   "such as rfc8609.txt; run `p2pdi update`%s to download them",
-                   dir, events_same_options(e, "p2pdi update").text);
+        events_info(e,
+                    "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
+                    "such as rfc8609.txt; run `p2pdi update`%s to download them",
+                    dir, events_same_options(e, "p2pdi update").text);
     if (r.left_out == 1)
-        events_say(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
+        events_info(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
     else if (r.left_out > 1)
-        events_say(e,
-                   "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
-                   "  try: p2pdi library --share %s to list them",
-                   dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
+        events_info(e,
+                    "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
+                    "  try: p2pdi library --share %s to list them",
+                    dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
 }
 
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])

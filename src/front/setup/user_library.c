@@ -122,9 +122,9 @@ bool user_library_remember_partial(const struct cmd_context *w, bool was_empty)
 static void warn_of_unfit_disk(struct events *e)
 {
     if (state_unsupported_disk() != NULL)
-        events_say(e,
-                   "p2pdi: warning: " STATE_UNSUPPORTED_FORMAT "\n  try: " STATE_UNSUPPORTED_HINT,
-                   state_unsupported_disk());
+        events_info(e,
+                    "p2pdi: warning: " STATE_UNSUPPORTED_FORMAT "\n  try: " STATE_UNSUPPORTED_HINT,
+                    state_unsupported_disk());
 }
 
 enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct options *o,
@@ -182,23 +182,23 @@ static void warn_of_second(const struct cmd_context *w, const char *user_file, s
     struct buf value;
     buf_init(&value, (size_t)2 * STATE_PATH_SIZE);
     config_append_value(&value, w->facts->remembered);
-    events_say(e,
-               "p2pdi: creating a second library in %s, in addition to %s\n"
-               "  To use only the existing library, add this line to %s:\n"
-               "  share = %.*s",
-               w->library, w->facts->remembered,
-               user_file != NULL ? user_file : "the configuration file", (int)value.len,
-               buf_bytes(&value));
+    events_info(e,
+                "p2pdi: creating a second library in %s, in addition to %s\n"
+                "  To use only the existing library, add this line to %s:\n"
+                "  share = %.*s",
+                w->library, w->facts->remembered,
+                user_file != NULL ? user_file : "the configuration file", (int)value.len,
+                buf_bytes(&value));
     buf_fini(&value);
 }
 
 static void offer_remembered(struct cmd_context *w, struct events *e)
 {
-    events_say(e,
-               "Your library is %s.\n"
-               "Use it instead of creating a second library in %s? [Y/n]",
-               w->facts->remembered, w->library);
-    w->facts->takes_remembered = input_agrees(true);
+    events_info(e,
+                "Your library is %s.\n"
+                "Use it instead of creating a second library in %s? [Y/n]",
+                w->facts->remembered, w->library);
+    w->facts->takes_remembered = input_confirm(true);
     cmd_context_update(w);
 }
 
@@ -210,10 +210,10 @@ static void remark(struct cmd_context *w, const char *user_file, struct events *
     else if (w->remark == CMD_CONTEXT_BEGINS_SECOND)
         warn_of_second(w, user_file, e);
     else if (w->remark == CMD_CONTEXT_REMEMBERED_IS_GONE)
-        events_say(e, "p2pdi: your library %s is missing or contains no RFCs", f->remembered);
+        events_info(e, "p2pdi: your library %s is missing or contains no RFCs", f->remembered);
     else if (w->remark == CMD_CONTEXT_CHECKS_REMEMBERED)
-        events_say(e, "%s does not exist; checking %s instead", options_text(w->options, OPT_SHARE),
-                   f->remembered);
+        events_info(e, "%s does not exist; checking %s instead",
+                    options_text(w->options, OPT_SHARE), f->remembered);
     if (f->missing_variable == NULL)
         return;
     char sentence[160];
@@ -221,7 +221,7 @@ static void remark(struct cmd_context *w, const char *user_file, struct events *
         sentence, sizeof sentence,
         "warning: %.20s is not set, so p2pdi cannot find your network key or `trust` setting%s",
         f->missing_variable, w->needs->library == LIBRARY_READ ? "; no peers will be queried" : "");
-    events_gap(e, sentence);
+    events_notice(e, sentence);
 }
 
 struct cmd_context user_library_choose(const struct cmd_needs *n, const struct options *o,
@@ -229,7 +229,7 @@ struct cmd_context user_library_choose(const struct cmd_needs *n, const struct o
                                        struct events *e)
 {
     const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
-    *f = (struct host_state){.has_key = net_keys_are_used(), .can_ask = events_can_ask(e)};
+    *f = (struct host_state){.has_key = net_keys_are_used(), .can_ask = events_can_prompt(e)};
     f->missing_variable = state_moved_missing(o);
     if (state != NULL)
         find_libraries(o, state, f);
@@ -250,11 +250,11 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
     if (!writes || !setup_disk_is_away(w, &disk, &p))
         return CLI_EXIT_OK;
     if (w->facts->can_ask) {
-        events_say(e,
-                   "The library %s was on a disk at %s, which is not mounted.\n"
-                   "Treat the disk as permanently removed and create a new library here? [y/N]",
-                   w->library, disk.mount_point);
-        if (input_agrees(false) && unlink(disk.record_path) == 0)
+        events_info(e,
+                    "The library %s was on a disk at %s, which is not mounted.\n"
+                    "Treat the disk as permanently removed and create a new library here? [y/N]",
+                    w->library, disk.mount_point);
+        if (input_confirm(false) && unlink(disk.record_path) == 0)
             return CLI_EXIT_OK;
     }
     if (w->needs->peer.mirrors || options_flag(w->options, OPT_MIRROR)) {

@@ -252,7 +252,7 @@ static enum cli_exit explain(struct events *e, const struct daemon *what, enum d
     const char *name = what->is_rs ? "registration server" : "peer";
 
     if (end == DI_CLOSED) {
-        events_say(e, "the %s has exited", name);
+        events_info(e, "the %s has exited", name);
         return CLI_EXIT_OK;
     }
     return events_fail(e, CLI_EXIT_OPEN, "p2pdi top", di_err_text(end), "cannot monitor the %s",

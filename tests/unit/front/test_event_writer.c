@@ -92,7 +92,7 @@ TEST_WITH(a_single_line_comes_out, start, NULL)
     struct peer_event done = {.kind = PEER_EV_DONE};
     char byte;
 
-    events_peer(&e, &done);
+    events_on_peer_event(&e, &done);
     ssize_t n = read(read_fd, &byte, 1);
     bool good = events_fini(&e);
     put_back();
@@ -105,7 +105,7 @@ TEST_WITH(a_pipe_that_nobody_reads_blocks_no_thread, start, NULL)
     struct peer_event left = {.kind = PEER_EV_LEFT};
 
     for (int i = 0; i < 10000; i++)
-        events_peer(&e, &left);
+        events_on_peer_event(&e, &left);
     close(read_fd);
     bool good = events_fini(&e);
     put_back();
@@ -151,7 +151,7 @@ static void wait_until_full(void)
     while (bytes + LINE_BYTES <= EVENT_WRITER_MAX && clock_mono_us() < deadline_us) {
         (void)poll(NULL, 0, 1);
         lock_acquire(&e.writer.lock);
-        bytes = e.writer.bytes;
+        bytes = e.writer.queued_bytes;
         lock_release(&e.writer.lock);
     }
     assert_true(bytes + LINE_BYTES > EVENT_WRITER_MAX);

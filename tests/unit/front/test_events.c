@@ -192,19 +192,19 @@ TEST(events_go_to_the_right_stream)
     struct addr from = addr_ipv4(127, 0, 0, 1, 40001);
 
     start(false, EVENTS_NORMAL);
-    events_peer(&e, &left);
-    events_say(&e, "%s", "nobody has \033[1mthis\nor that"); /* harmless for the terminal */
+    events_on_peer_event(&e, &left);
+    events_info(&e, "%s", "nobody has \033[1mthis\nor that"); /* harmless for the terminal */
     events_configure(&e, false, EVENTS_QUIET);
-    events_peer(&e, &left);
-    events_say(&e, "not said");
-    events_peer(&e, &error);
+    events_on_peer_event(&e, &left);
+    events_info(&e, "not said");
+    events_on_peer_event(&e, &error);
     finish();
     assert_string_equal(out, "");
     assert_string_equal(err, "left\nnobody has  [1mthis\nor that\np2pdi: w: y\n  try: h\n");
 
     start(true, EVENTS_NORMAL);
-    events_peer(&e, &left);
-    events_peer(&e, &error);
+    events_on_peer_event(&e, &left);
+    events_on_peer_event(&e, &error);
     events_trace(&e, true, &from, "x", 1);
     log_write(LOG_WARN, "%s", "a warning");
     finish();
@@ -221,7 +221,7 @@ TEST(an_unchanged_number_of_peers_is_printed_once)
 
     start(false, EVENTS_NORMAL);
     for (size_t i = 0; i < 4; i++)
-        events_peer(&e, &(struct peer_event){.kind = PEER_EV_PEERS, .count = counts[i]});
+        events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_PEERS, .count = counts[i]});
     finish();
     assert_string_equal(err, "no active peers\n2 peers are active\nno active peers\n");
 }
@@ -232,11 +232,11 @@ static void fail_many(uint32_t count, enum sched_why why, int64_t at_us, int64_t
     struct sched_tried tried = {addr_ipv4(10, 0, 0, 1, 1), why};
 
     for (uint32_t rfc = 1; rfc <= count; rfc++)
-        events_peer(&e, &(struct peer_event){.kind = PEER_EV_FAILED,
-                                             .rfc = rfc,
-                                             .at_us = at_us + rfc * step_us,
-                                             .tried = &tried,
-                                             .count = 1});
+        events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_FAILED,
+                                                      .rfc = rfc,
+                                                      .at_us = at_us + rfc * step_us,
+                                                      .tried = &tried,
+                                                      .count = 1});
 }
 
 /* A holder that goes with a hundred documents unsent makes a few lines, not a hundred. */
@@ -251,9 +251,9 @@ TEST(failures_beyond_the_first_are_counted)
 
     start(false, EVENTS_NORMAL);
     fail_many(91, SCHED_REFUSED, 1000, 0);
-    events_peer(&e, &(struct peer_event){.kind = PEER_EV_PEERS, .at_us = 1000});
+    events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_PEERS, .at_us = 1000});
     fail_many(2, SCHED_NOT_FOUND, 1000, 0); /* another reason is printed */
-    events_peer(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE, .at_us = 2000});
+    events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE, .at_us = 2000});
     fail_many(6, SCHED_REFUSED, 3000, 0); /* another row, which ends with the program */
     finish();
     snprintf(want, sizeof(want),
@@ -271,13 +271,13 @@ TEST(the_time_of_a_summary_ends_with_its_last_rfc)
     const int64_t s = 1000000;
 
     start(false, EVENTS_NORMAL);
-    events_peer(&e, &(struct peer_event){.kind = PEER_EV_DONE, .rfc = 5, .at_us = 73 * s});
-    events_peer(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE,
-                                         .at_us = 100 * s,
-                                         .us = 90 * s,
-                                         .files = 1,
-                                         .bytes = 500,
-                                         .ok = true});
+    events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_DONE, .rfc = 5, .at_us = 73 * s});
+    events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE,
+                                                  .at_us = 100 * s,
+                                                  .us = 90 * s,
+                                                  .files = 1,
+                                                  .bytes = 500,
+                                                  .ok = true});
     finish();
     assert_non_null(strstr(err, "\n1 file, 500 B, in 1m03s\n"));
 }
@@ -296,9 +296,9 @@ TEST(each_failure_is_printed_if_they_are_rare_or_with_v_or_json)
 TEST(lines_go_above_the_bar)
 {
     start(false, EVENTS_NORMAL);
-    events_bar(&e, slice_of("one\ntwo"));
-    events_bar(&e, slice_of("one\ntwo"));
-    events_peer(&e, &(struct peer_event){.kind = PEER_EV_LEFT});
+    events_set_bar(&e, slice_of("one\ntwo"));
+    events_set_bar(&e, slice_of("one\ntwo"));
+    events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_LEFT});
     finish();
     assert_string_equal(err, "one\ntwo\r\033[1A\033[Jleft\none\ntwo\r\033[1A\033[J");
 }
@@ -380,30 +380,30 @@ TEST(the_progress_line_fits)
 {
     char line[PROGRESS_LINE_SIZE];
     struct progress_state s = {
-        .finished = 15, .total = 60, .here = {1000000, 15}, .elapsed_us = 500000};
+        .finished = 15, .total = 60, .received = {1000000, 15}, .elapsed_us = 500000};
 
     progress_format(line, 80, &s);
     assert_non_null(strstr(line, "15/60 files"));
     assert_non_null(strstr(line, "/s  eta 2s  [#"));
     /* Three quarters of a document are here, half since two seconds ago: the rest is no speed. */
     s = (struct progress_state){
-        .total = 1, .here = {300000, 0.75}, .before = {100000, 0.25}, .elapsed_us = 2000000};
+        .total = 1, .received = {300000, 0.75}, .resumed = {100000, 0.25}, .elapsed_us = 2000000};
     progress_format(line, 80, &s);
     assert_non_null(strstr(line, "0/1 files  300 kB  100 kB/s  eta 1s  [##"));
     progress_format(line, 80, &(struct progress_state){0});
     assert_string_equal(line, "looking for holders");
     /* A total of the documents that are known so far would mislead. */
-    s = (struct progress_state){.outlook = {true, 640000, 320000}, .elapsed_us = 1000000};
+    s = (struct progress_state){.growth = {true, 640000, 320000}, .elapsed_us = 1000000};
     progress_format(line, 80, &s);
     assert_string_equal(line, "receiving metadata: 320 kB of 640 kB");
     s.total = 60;
     s.finished = 2;
-    s.here = (struct progress_sum){1000, 2};
+    s.received = (struct progress_sum){1000, 2};
     progress_format(line, 100, &s);
     assert_string_equal(
         line, "2 of at least 60 files  1.0 kB  1.0 kB/s  receiving metadata: 320 kB of 640 kB");
     s = (struct progress_state){
-        .finished = 7, .total = 9, .here = {UINT64_MAX, 7}, .elapsed_us = 1};
+        .finished = 7, .total = 9, .received = {UINT64_MAX, 7}, .elapsed_us = 1};
     for (size_t columns = 2; columns < 400; columns++) {
         progress_format(line, columns, &s);
         assert_true(strlen(line) < (columns < 256 ? columns : 256));

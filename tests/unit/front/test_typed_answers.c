@@ -13,7 +13,7 @@ void empty_status(struct peer *p, struct peer_status *out) __asm__("__wrap_peer_
 
 static void tell_peers(void *arg)
 {
-    events_peer(arg, &(struct peer_event){.kind = PEER_EV_PEERS});
+    events_on_peer_event(arg, &(struct peer_event){.kind = PEER_EV_PEERS});
 }
 
 /* The long poll of another thread brings the same list first. */

@@ -11,11 +11,11 @@
 #define INPUT_MAX ((size_t)16 << 20)
 
 struct input {
-    struct buf raw;  /* bytes that are not decoded yet */
-    struct buf held; /* decoded text that the caller has not taken yet */
+    struct buf raw;     /* bytes that are not decoded yet */
+    struct buf decoded; /* decoded text that the caller has not read yet */
     struct text_decoder decoder;
-    bool keep; /* keep the lines for the caller; otherwise they are discarded */
-    bool ended;
+    bool should_buffer; /* buffer lines for the caller instead of discarding them */
+    bool is_eof;
 };
 
 enum input_event {
@@ -26,23 +26,23 @@ enum input_event {
     INPUT_TOO_LONG /* more than INPUT_MAX bytes are buffered */
 };
 
-void input_init(struct input *in, bool keep);
+void input_init(struct input *in, bool should_buffer);
 void input_fini(struct input *in);
 /* Waits for the next line and returns it without its newline. It is valid until the next call. */
 enum input_event input_line(struct input *in, struct slice *line);
 /* Works like input_line, but waits at most `us` microseconds. */
-enum input_event input_line_within(struct input *in, int64_t us, struct slice *line);
+enum input_event input_line_timeout(struct input *in, int64_t us, struct slice *line);
 /*
- * Waits for the end of the input or a signal; /dev/null never ends. Buffers the lines if in->keep.
- * The terminal is not read while the process is in the background.
+ * Waits for the end of the input or a signal; /dev/null never ends. Buffers the lines if
+ * in->should_buffer is set. The terminal is not read while the process is in the background.
  */
 enum input_event input_wait_end(struct input *in);
 /* Waits for a terminating signal, at most `us` microseconds. */
 enum input_event input_sleep(int64_t us);
 /*
- * Reads the user's answer to a question. An empty line or no line means the default. Any other
- * answer than "y" or "yes" means no.
+ * Reads the answer to a yes/no prompt. An empty line or the end of input selects the default.
+ * Anything other than "y" or "yes" means no.
  */
-bool input_agrees(bool by_default);
+bool input_confirm(bool by_default);
 
 #endif

@@ -1,4 +1,4 @@
-/* Writes the log of a dashboard to a file, too. The caller holds one lock for all calls. */
+/* Copies a dashboard's log to a file. The caller must serialise all calls with a lock. */
 #ifndef P2PDI_CONSOLE_LOG_FILE_H
 #define P2PDI_CONSOLE_LOG_FILE_H
 
@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#define LOG_FILE_MAX ((size_t)1 << 20) /* a full log is renamed to PATH.1, and a new one begins */
+#define LOG_FILE_MAX ((size_t)1 << 20) /* at this size, the log is rotated to PATH.1 */
 
 struct log_file {
     int fd; /* -1: no file is open */
@@ -19,7 +19,7 @@ struct log_file {
 /* Opens DIR/log for appending. After an error log_file_write does nothing. */
 enum di_err log_file_open(struct log_file *f, const char *dir) DI_MUST_CHECK;
 void log_file_close(struct log_file *f);
-/* Writes one line with time and level, without control characters. An error goes unreported. */
+/* Writes one line with time and level, without control characters. Errors are ignored. */
 void log_file_write(struct log_file *f, enum log_level level, struct slice line);
 
 #endif

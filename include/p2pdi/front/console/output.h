@@ -8,10 +8,10 @@
 /* The size of the terminal; 0 if there is none. */
 size_t output_columns(void);
 size_t output_rows(void);
-/* Does standard error lead to systemd's journal? */
+/* Is standard error connected to the systemd journal? */
 bool output_is_journal(void);
 
-enum output_style { OUTPUT_PLAIN, OUTPUT_BOLD, OUTPUT_DIM, OUTPUT_BAD, OUTPUT_MATCH };
+enum output_style { OUTPUT_PLAIN, OUTPUT_BOLD, OUTPUT_DIM, OUTPUT_ERROR, OUTPUT_MATCH };
 
 /* Appends the text, in that style if the terminal can show it and NO_COLOR is not set. */
 void output_styled(struct buf *out, enum output_style style, struct slice text);
@@ -21,15 +21,15 @@ void output_styled(struct buf *out, enum output_style style, struct slice text);
  */
 size_t output_fit(struct slice text, size_t cells);
 /*
- * Appends a text without control characters to a line that has `used` cells. What does not fit
- * becomes "...".
+ * Appends text without control characters to a line on which `used` cells are taken. Truncates it
+ * with "..." if it does not fit.
  */
-void output_cut(struct buf *out, size_t used, struct slice text);
-/* Works like output_cut, but wraps the text. Further lines are indented by `used` cells. */
+void output_truncate(struct buf *out, size_t used, struct slice text);
+/* Works like output_truncate, but wraps the text. Further lines are indented by `used` cells. */
 void output_wrap(struct buf *out, size_t used, struct slice text);
 /*
- * Appends lines so that the terminal at fd, if it is one, wraps them only between words. It pads
- * each wrapped row with blanks: after a line feed, the user could not copy a command in one piece.
+ * Appends lines so that the terminal on fd, if any, wraps them only between words. Wrapped rows are
+ * padded with spaces, because a newline would stop the user from copying a command in one piece.
  */
 void output_fold(struct buf *out, int fd, struct slice text);
 

@@ -1,4 +1,4 @@
-/* What all commands share: exit codes, and how a problem is described to the user. */
+/* Exit codes and error descriptions, shared by all commands. */
 #ifndef P2PDI_CONSOLE_PROBLEM_H
 #define P2PDI_CONSOLE_PROBLEM_H
 
@@ -42,24 +42,21 @@ struct problem {
     char hint[SHELL_ADVICE_SIZE];
 };
 
-/* Fills p. fmt and its arguments say what failed. */
+/* Fills in `p`. `fmt` and its arguments describe what failed. */
 void problem_set(struct problem *p, const char *hint, const char *why, const char *fmt, ...)
     DI_PRINTF(4, 5);
 void problem_hint(struct problem *p, const char *fmt, ...) DI_PRINTF(2, 3);
 
-/* How many bytes of a word a message shows, for "%.*s". */
-static inline int shown(struct slice word)
+/* Returns how many bytes of a word to quote in a message, as the precision for "%.*s". */
+static inline int quote_len(struct slice word)
 {
     return (int)(word.n < 80 ? word.n : 80);
 }
 
 /* Returns the message for an error of text_file_read. */
-const char *cli_unreadable(enum di_err err);
+const char *cli_read_error_text(enum di_err err);
 
-/*
- * Returns the candidate that differs least from a word, and so was probably meant; NULL if all
- * differ too much.
- */
+/* Returns the candidate closest to a misspelt word, or NULL if none is close enough. */
 const char *nearest_word(struct slice word, const char *const *candidates, size_t count);
 
 #endif

@@ -15,8 +15,8 @@
 #include <stdint.h>
 
 /* Is standard error a terminal that can redraw a line? */
-bool progress_is_wanted(void);
-/* Gives the size of the terminal of standard error, or 80 x 24 if it is unknown. */
+bool progress_is_supported(void);
+/* Gets the size of the terminal on standard error, or 80 x 24 if it is unknown. */
 void progress_terminal_size(size_t *columns, size_t *rows);
 
 struct progress_sum {
@@ -26,18 +26,18 @@ struct progress_sum {
 
 struct progress {
     struct thread thread;
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct cond wake;
-    bool stop;
+    bool should_stop;
     size_t finished; /* downloads that have succeeded or failed */
     uint64_t bytes;
     /* Only the drawing thread uses the fields from here to has_bar. */
     size_t total;
-    uint64_t shown;             /* the highest count of bytes shown so far */
-    struct progress_sum before; /* the largest amount that was resumed from earlier attempts */
-    uint64_t came;              /* a counter that changes whenever data arrives */
-    int64_t moved_us;           /* when data last arrived */
-    bool is_told;               /* the current stall has been reported */
+    uint64_t shown_bytes;        /* the highest byte count shown so far */
+    struct progress_sum resumed; /* the largest amount that was resumed from earlier attempts */
+    uint64_t activity_count;     /* a counter that changes whenever data arrives */
+    int64_t last_data_us;        /* when data last arrived */
+    bool is_stall_reported;      /* the current stall has been reported */
     bool has_bar;
     struct events *events; /* this field and those below are constant */
     struct peer *peer;
@@ -45,27 +45,28 @@ struct progress {
 };
 
 void progress_init(struct progress *p, struct events *e);
-/* Starts the thread that draws. */
+/* Starts the drawing thread. */
 enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar) DI_MUST_CHECK;
-/* Takes the bar away. Call it before peer_stop. */
+/* Removes the bar. Must be called before peer_stop. */
 void progress_stop(struct progress *p);
 void progress_fini(struct progress *p);
 /* Counts finished documents. Any thread. */
 void progress_on_event(struct progress *p, const struct peer_event *ev);
 /*
- * Returns the byte count to show; `running` is the bytes received of unfinished documents. The
- * result never falls, even if a partial download fails. Only the drawing thread may call it.
+ * Returns the byte count to show; `running` is the number of bytes received for unfinished
+ * documents. The result never decreases, even if a partial download fails. Drawing thread only.
  */
 uint64_t progress_bytes(struct progress *p, uint64_t running);
 
 struct progress_state {
     size_t finished, total;
-    /* `here` is all that was received; `before` is the part from earlier attempts. */
-    struct progress_sum here, before;
+    /* `received` includes `resumed`, the part from earlier attempts. */
+    struct progress_sum received, resumed;
     int64_t elapsed_us;
-    struct queue_growth outlook;
-    char awaited[ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
-    int64_t silent_us;
+    struct queue_growth growth;
+    char stalled_holder
+        [ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
+    int64_t stalled_us;
 };
 /* Formats the progress line, narrower than `columns`. Any thread. */
 #define PROGRESS_LINE_SIZE 256

@@ -1,7 +1,7 @@
 /*
- * The tables that `peers`, `index`, `p2pdi peers` and `p2pdi ls` print, as text and as events. Rows
- * are collected first, then formatted at once. The functions *_format append text, or events if
- * e->json is set. One thread.
+ * The tables that `peers`, `index`, `p2pdi peers` and `p2pdi ls` print. Rows are collected first,
+ * then formatted together. The *_format functions append text, or events if e->json is set. Not
+ * thread-safe.
  */
 #ifndef P2PDI_CONSOLE_TABLE_H
 #define P2PDI_CONSOLE_TABLE_H
@@ -21,7 +21,7 @@
 struct peer_table {
     struct wire_peer_row *rows; /* owned */
     size_t count, cap;
-    bool failed; /* rows are missing for want of memory */
+    bool failed; /* out of memory: rows are missing */
 };
 /* Adds a row. A visitor for peer_walk_peers and the like; arg is the table. */
 bool peer_table_add(void *arg, const struct wire_peer_row *row);
@@ -38,13 +38,14 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
 struct index_holders {
     struct index_holders *next;
     size_t count;
-    struct addr at[];
+    struct addr addrs[];
 };
 
 struct index_row {
     struct rfc_entry entry;
-    char *title;                         /* owned; entry.title points to it */
-    const struct index_holders *holders; /* begin with entry.holder; NULL: that is the only one */
+    char *title; /* owned; entry.title points to it */
+    /* the first is entry.holder; NULL if there are no others */
+    const struct index_holders *holders;
     enum pattern_grade grade;
 };
 
@@ -56,15 +57,15 @@ struct index_table {
     struct events *printer;
     struct index_row *rows; /* owned */
     size_t count, cap;
-    struct index_holders *shared; /* an owned list; the first is for the rows that are added next */
+    struct index_holders *holder_sets; /* owned list; the head applies to rows added next */
     bool failed;
 };
 void index_table_fini(struct index_table *t);
 /*
- * Makes each row that is added next stand for all these holders. They are in ascending order, and
- * the rows name the first. Copies them. arg is the table. false: no memory.
+ * Sets the holders of the rows that are added next. The holders must be in ascending order, and the
+ * rows must name the first. Copies the array; `arg` is the table. Returns false if out of memory.
  */
-bool index_table_share(void *arg, const struct addr *holders, size_t count);
+bool index_table_set_holders(void *arg, const struct addr *holders, size_t count);
 /* Adds a row if the entry matches the pattern. A visitor for a walk of the index; arg is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
 /*
@@ -73,10 +74,10 @@ bool index_table_add(void *arg, const struct rfc_entry *e);
  */
 size_t index_table_grade(struct index_table *t, struct slice words);
 /*
- * Sorts, and returns how many different documents there are. The text has a line for each edition
- * of a document, with the ids of its holders, or their addresses if peers does not have them; it is
- * empty if there are no rows. The events are an `entry` for each holder of each document, then
- * `index`.
+ * Sorts and appends the table, and returns the number of distinct documents. The text has a line
+ * for each edition of a document, with its holders' IDs, or their addresses if they are not in
+ * `peers`; it is empty if there are no rows. The events are an `entry` for each holder of each
+ * document, then `index`.
  */
 size_t index_table_format(struct index_table *t, const struct peer_table *peers,
                           const struct events *e, struct buf *out);

@@ -32,7 +32,7 @@ void screen_free(struct screen *s);
 
 /* Wakes the dashboard after a change. A callback for rs_config; arg is the screen. */
 void screen_on_news(void *arg);
-/* For setup_peer_open, in place of events_peer and events_trace. arg: the screen. */
+/* For setup_peer_open, in place of events_on_peer_event and events_trace. arg: the screen. */
 void screen_on_event(void *arg, const struct peer_event *ev);
 void screen_on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                      size_t len);

@@ -72,7 +72,7 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
                                 .documents = offer.documents,
                                 .files = l.count};
         events_result(e, &out);
-        events_peer(e, &ev);
+        events_on_peer_event(e, &ev);
     } else {
         struct problem p;
         setup_library_failed(w, "read", err, &p);

@@ -21,7 +21,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
                    const char *fmt, ...)
 {
     const char *word = result_word(result);
-    const struct whole_hint full_hint = events_whole_hint(d->events, hint);
+    const struct full_hint full_hint = events_full_hint(d->events, hint);
     struct buf out;
     char finding[1024];
     va_list ap;

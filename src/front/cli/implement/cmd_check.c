@@ -407,9 +407,9 @@ static void report_unused_baseline(struct check_state *c, const struct options *
     for (int i = 0; i < o->arg_count && c->baseline.lines.count > 0; i++)
         count += baseline_count_unused(&c->baseline, relative_name(o->args[i], absolute));
     if (count > 0)
-        events_say(c->events, "%zu %s any finding; use --format baseline to create a new baseline",
-                   count,
-                   count == 1 ? "baseline entry does not match" : "baseline entries do not match");
+        events_info(c->events, "%zu %s any finding; use --format baseline to create a new baseline",
+                    count,
+                    count == 1 ? "baseline entry does not match" : "baseline entries do not match");
 }
 
 static enum cli_exit print_results(struct check_state *c, const struct options *o)
@@ -423,13 +423,15 @@ static enum cli_exit print_results(struct check_state *c, const struct options *
     const bool fails = found > 0 && c->format != FORMAT_BASELINE;
 
     if (c->is_index_missing)
-        events_gap(e, "results may be incomplete: rfc-index.txt is missing or damaged, so obsolete "
+        events_notice(e,
+                      "results may be incomplete: rfc-index.txt is missing or damaged, so obsolete "
                       "RFCs may go undetected");
     if (c->is_errata_missing)
-        events_gap(e, "results may be incomplete: errata.json is missing or damaged, so errata may "
+        events_notice(e,
+                      "results may be incomplete: errata.json is missing or damaged, so errata may "
                       "go undetected");
     if (c->is_unchecked)
-        events_gap(
+        events_notice(
             e,
             "some citations were checked against metadata that is not covered by the signed list");
     if (code != CLI_EXIT_OK)
@@ -437,13 +439,13 @@ static enum cli_exit print_results(struct check_state *c, const struct options *
     if (c->code == CLI_EXIT_RS)
         return CLI_EXIT_RS;
     if (fails)
-        events_say(e, FINDING_HELP);
+        events_info(e, FINDING_HELP);
     if (is_complete)
         report_unused_baseline(c, o);
-    events_say(e,
-               "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
-               c->files.read, c->files.skipped, c->count + c->ignored_count, c->rfc_count,
-               c->ignored_count + c->accepted_count, found);
+    events_info(e,
+                "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
+                c->files.read, c->files.skipped, c->count + c->ignored_count, c->rfc_count,
+                c->ignored_count + c->accepted_count, found);
     if (c->code != CLI_EXIT_OK)
         return c->code;
     if (fails)
@@ -464,7 +466,7 @@ static enum cli_exit load_baseline(struct check_state *c, const char *path)
         return events_fail(c->events, CLI_EXIT_USAGE, hint, "invalid baseline line", "%.200s:%zu",
                            path, line);
     if (err != DI_OK)
-        return events_fail(c->events, CLI_EXIT_OPEN, hint, cli_unreadable(err),
+        return events_fail(c->events, CLI_EXIT_OPEN, hint, cli_read_error_text(err),
                            "cannot read %.200s", path);
     return CLI_EXIT_OK;
 }

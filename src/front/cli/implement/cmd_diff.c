@@ -23,7 +23,7 @@ struct diff_request {
 static void append_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
 {
     static const enum output_style styles[] = {[RFC_DIFF_PLAIN] = OUTPUT_PLAIN,
-                                               [RFC_DIFF_WENT] = OUTPUT_BAD,
+                                               [RFC_DIFF_WENT] = OUTPUT_ERROR,
                                                [RFC_DIFF_CAME] = OUTPUT_MATCH};
 
     if (mark == RFC_DIFF_PLAIN)

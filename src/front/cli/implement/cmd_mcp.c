@@ -36,9 +36,9 @@ static void pump_io(struct mcp_server *s, bool should_wait)
                            {.fd = STDOUT_FILENO}, /* detects a close by the client */
                            {.fd = signals_fd(), .events = POLLIN}};
     if (buf_status(out) != DI_OK)
-        event_writer_break(&s->events->writer);
+        event_writer_set_failed(&s->events->writer);
     else if (out->len > 0)
-        event_writer_put(&s->events->writer, STDOUT_FILENO, buf_bytes(out), out->len, true);
+        event_writer_enqueue(&s->events->writer, STDOUT_FILENO, buf_bytes(out), out->len, true);
     s->should_exit |= buf_status(out) != DI_OK;
     buf_clear(out);
     if (s->should_exit || poll(fds, 3, should_wait && should_read ? -1 : 0) <= 0)
@@ -76,8 +76,8 @@ static void on_line(void *arg, enum log_level level, struct slice line)
         buf_printf(&s->diagnostics, "%.*s\n", (int)line.n, line.p);
         return;
     }
-    event_writer_put(&s->events->writer, STDERR_FILENO, line.p, line.n, false);
-    event_writer_put(&s->events->writer, STDERR_FILENO, "\n", 1, true);
+    event_writer_enqueue(&s->events->writer, STDERR_FILENO, line.p, line.n, false);
+    event_writer_enqueue(&s->events->writer, STDERR_FILENO, "\n", 1, true);
 }
 
 static enum di_err execute_call(struct lookup_session *lookup, void *arg)
@@ -129,8 +129,8 @@ enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
 {
     struct mcp_server s = {.events = e};
     if (isatty(STDIN_FILENO) == 1)
-        events_say(e, "p2pdi mcp is waiting for JSON-RPC messages from a coding assistant; press "
-                      "Ctrl-D to exit");
+        events_info(e, "p2pdi mcp is waiting for JSON-RPC messages from a coding assistant; press "
+                       "Ctrl-D to exit");
     events_configure(e, false, e->level); /* standard output is reserved for JSON-RPC */
     mcp_session_init(&s.session);
     while (!s.should_exit) {

@@ -53,7 +53,7 @@ static void skip_path(struct tree_walk *w, const char *path, const char *why)
     if (w->events->level != EVENTS_VERBOSE)
         return;
     (void)text_clean(clean, sizeof(clean), slice_of(path));
-    events_say(w->events, "skipped %s: %s", clean, why);
+    events_info(w->events, "skipped %s: %s", clean, why);
 }
 
 /* ---- files ----------------------------------------------------------------------------------- */
@@ -221,7 +221,7 @@ static void query_git(struct tree_walk *w, const char *dir, struct checkout *out
              "`git ls-files` failed in %s%s, so hidden directories and git-ignored files will also "
              "be checked",
              clean, err == DI_NOT_FOUND ? " (git is not installed)" : "");
-    events_gap(w->events, sentence);
+    events_notice(w->events, sentence);
 }
 
 /*

@@ -55,9 +55,10 @@ enum cli_exit checklist_print(struct lookup_session *session, const struct looku
              "requirements differently",
              s != NULL ? "this section of " : "", rfc_name(t->rfc).text);
     if (code == CLI_EXIT_OK && c.out.len == 0)
-        events_gap(session->events, none);
+        events_notice(session->events, none);
     else if (!notes->has_errata)
-        events_gap(session->events, "results may be incomplete: errata.json is missing or damaged");
+        events_notice(session->events,
+                      "results may be incomplete: errata.json is missing or damaged");
     buf_fini(&c.out);
     return code;
 }

@@ -141,8 +141,8 @@ static enum cli_exit print_hits_to_terminal(struct lookup_session *session,
     if (shown < r->count)
         (void)snprintf(more, sizeof more, " Use -n %zu to list more.", r->count);
     const struct same_options same = events_same_options(session->events, "p2pdi read");
-    events_say(session->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
-               section[0] != '\0' ? "#" : "", section, same.text, more);
+    events_info(session->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
+                section[0] != '\0' ? "#" : "", section, same.text, more);
     return code;
 }
 
@@ -167,7 +167,7 @@ static enum di_err run_search(struct lookup_session *session, void *arg)
         else
             s->code = print_hits_to_terminal(session, &results, &gaps);
         if (results.remark[0] != '\0' && !is_absent)
-            events_gap(session->events, results.remark);
+            events_notice(session->events, results.remark);
         lookup_session_note(session, &gaps);
         lookup_session_report_gaps(session);
     }

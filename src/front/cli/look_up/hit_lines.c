@@ -109,8 +109,8 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
     /* with the gap before the first attribute, this forms the margin */
     buf_append_str(s->out, GAP);
     s->cells_left -= (int)strlen(GAP);
-    append_cell(s, GAP, OUTPUT_BAD, false, hit->is_unchecked ? "unchecked" : "");
-    append_cell(s, GAP, OUTPUT_BAD, false, text);
+    append_cell(s, GAP, OUTPUT_ERROR, false, hit->is_unchecked ? "unchecked" : "");
+    append_cell(s, GAP, OUTPUT_ERROR, false, text);
     append_cell(s, GAP, OUTPUT_DIM, false, hit->standing == RFC_STANDING_UPDATED ? "updated" : "");
     if (hit->status != RFC_STATUS_UNKNOWN)
         append_cell(s, GAP, OUTPUT_DIM, false,
@@ -142,7 +142,7 @@ static void append_updates(struct row_writer *s, const struct hit_section *secti
     char text[HIT_UPDATES_SIZE];
 
     if (hit_updates_describe(section, true, text)) {
-        append_cell(s, MARGIN RFC_NOTE_MARK, OUTPUT_BAD, false, text);
+        append_cell(s, MARGIN RFC_NOTE_MARK, OUTPUT_ERROR, false, text);
         end_row(s);
     }
     if (hit_updates_describe(section, false, text)) {

@@ -55,8 +55,8 @@ static enum cli_exit list_daemons(struct events *e, const struct daemons *all)
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
     if (code == CLI_EXIT_OK && !e->json)
-        events_say(e, "run `p2pdi top PORT`%s to monitor one of them",
-                   events_same_options(e, "p2pdi top").text);
+        events_info(e, "run `p2pdi top PORT`%s to monitor one of them",
+                    events_same_options(e, "p2pdi top").text);
     return code;
 }
 

@@ -115,7 +115,7 @@ static void print_status(const struct mirror_report *r, const struct mirror_stat
 
     (void)user_library_remember(r->context);
     if (!r->events->json) {
-        events_say(r->events, "the mirror %s", sentence);
+        events_info(r->events, "the mirror %s", sentence);
         return;
     }
     buf_init(&line, EVENTS_RESULT_MAX);

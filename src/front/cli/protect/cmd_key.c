@@ -196,12 +196,12 @@ static enum cli_exit add_keys(struct key_command *k, const struct key_list *more
 
     if (code != CLI_EXIT_OK)
         return code;
-    events_say(k->events, "key %s is %s in %s", more->key[0].name,
-               list->count == old_count ? "already" : "now", k->path);
+    events_info(k->events, "key %s is %s in %s", more->key[0].name,
+                list->count == old_count ? "already" : "now", k->path);
     if (old_count == 0)
-        events_say(k->events, "p2pdi will use this key the next time it starts");
+        events_info(k->events, "p2pdi will use this key the next time it starts");
     else if (list->count > old_count)
-        events_say(
+        events_info(
             k->events,
             "once all members have the new key, run this on each machine%s: p2pdi key drop %s",
             events_same_options(k->events, "p2pdi key").text, list->key[list->count - 1].name);
@@ -219,7 +219,7 @@ static enum cli_exit run_new(struct key_command *k)
     enum cli_exit code = add_keys(k, &made);
 
     if (code == CLI_EXIT_OK) {
-        events_say(k->events, "on the other machines, run `p2pdi key add` and enter this key:");
+        events_info(k->events, "on the other machines, run `p2pdi key add` and enter this key:");
         print_keys(k->events, &made, KEY_OUTPUT_SECRETS);
     }
     return code;
@@ -233,8 +233,8 @@ static void read_input(struct events *e, struct buf *out)
     struct slice line;
 
     if (is_typed)
-        events_say(e,
-                   "enter the network key (run `p2pdi key show` on a member's machine to see it):");
+        events_info(
+            e, "enter the network key (run `p2pdi key show` on a member's machine to see it):");
     input_init(&in, true);
     while (buf_status(out) == DI_OK && !(is_typed && out->len > 0) &&
            input_line(&in, &line) == INPUT_LINE) {
@@ -318,10 +318,10 @@ static enum cli_exit run_drop(struct key_command *k)
     enum cli_exit code = save_keys(k);
 
     if (code == CLI_EXIT_OK)
-        events_say(k->events, "removed key %s: %s", k->name,
-                   k->list.count > 0 ? "running p2pdi processes will close connections that use it"
-                                     : "no keys remain, so p2pdi will accept connections from "
-                                       "anyone the next time it starts");
+        events_info(k->events, "removed key %s: %s", k->name,
+                    k->list.count > 0 ? "running p2pdi processes will close connections that use it"
+                                      : "no keys remain, so p2pdi will accept connections from "
+                                        "anyone the next time it starts");
     if (code == CLI_EXIT_OK)
         warn_about_copies(k);
     return code;

@@ -42,13 +42,13 @@ static void report_guest_changes(struct events *e, const struct guest_list *befo
 
     for (size_t i = 0; i < before->count; i++) {
         if (is_missing(before, i, now))
-            events_say(e, "%s has left (%zu of %zu computers present)", before->computers[i].name,
-                       --present, machines);
+            events_info(e, "%s has left (%zu of %zu computers present)", before->computers[i].name,
+                        --present, machines);
     }
     for (size_t i = 0; i < now->count; i++) {
         if (is_missing(now, i, before))
-            events_say(e, "%s has joined (%zu of %zu computers present)", now->computers[i].name,
-                       ++present, machines);
+            events_info(e, "%s has joined (%zu of %zu computers present)", now->computers[i].name,
+                        ++present, machines);
     }
 }
 
@@ -84,8 +84,8 @@ static void print_invitation(struct experiment_runner *runner, size_t machines, 
     }
     events_result(e, &out);
     buf_fini(&out);
-    events_say(e, "Waiting for %zu computers, including this one. Press Enter to start early.",
-               machines);
+    events_info(e, "Waiting for %zu computers, including this one. Press Enter to start early.",
+                machines);
 }
 
 bool classroom_wait(struct experiment_runner *runner, size_t machines, struct events *e,
@@ -103,7 +103,7 @@ bool classroom_wait(struct experiment_runner *runner, size_t machines, struct ev
         if (ev == INPUT_END || ev == INPUT_TOO_LONG)
             ev = input_sleep(POLL_INTERVAL_US);
         else
-            ev = input_line_within(in, POLL_INTERVAL_US, &line);
+            ev = input_line_timeout(in, POLL_INTERVAL_US, &line);
     }
 }
 
@@ -116,8 +116,8 @@ void classroom_report_tunnelled(const struct experiment_progress *p, struct even
             if (p->peer[k].is_relayed && p->peer[k].computer == p->peer[i].computer)
                 is_new = false;
         if (is_new)
-            events_say(e, "%s cannot be reached directly, so the leader will relay its documents",
-                       p->peer[i].computer);
+            events_info(e, "%s cannot be reached directly, so the leader will relay its documents",
+                        p->peer[i].computer);
     }
 }
 
@@ -154,16 +154,16 @@ static void print_repeat_prompt(const struct experiment *x, struct events *e)
     char time[EXPERIMENT_TIME_SIZE];
 
     if (least_us > 0)
-        events_say(e, "Repeating the experiment will take at least %s.",
-                   experiment_time_text(least_us, time));
+        events_info(e, "Repeating the experiment will take at least %s.",
+                    experiment_time_text(least_us, time));
     if (x->lost_computer != 0)
-        events_say(e, "Repeat the experiment without %s? [Y/n]",
-                   x->computer[x->lost_computer].name);
+        events_info(e, "Repeat the experiment without %s? [Y/n]",
+                    x->computer[x->lost_computer].name);
     else if (x->fair_repeat.size_bytes != 0)
-        events_say(e, "Repeat the experiment with --up %juk --size %juk? [Y/n]", up_kb,
-                   (uintmax_t)x->fair_repeat.size_bytes / 1000);
+        events_info(e, "Repeat the experiment with --up %juk --size %juk? [Y/n]", up_kb,
+                    (uintmax_t)x->fair_repeat.size_bytes / 1000);
     else
-        events_say(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
+        events_info(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
 }
 
 bool classroom_ask_to_repeat(struct experiment_runner *runner, size_t machines,
@@ -184,7 +184,7 @@ bool classroom_ask_to_repeat(struct experiment_runner *runner, size_t machines,
     refresh_guests(runner, machines, &guests, e);
     print_repeat_prompt(x, e);
     while (ev == INPUT_TIMEOUT && clock_mono_us() < until_us) {
-        ev = input_line_within(in, POLL_INTERVAL_US, &line);
+        ev = input_line_timeout(in, POLL_INTERVAL_US, &line);
         refresh_guests(runner, machines, &guests, e);
     }
     if (ev != INPUT_LINE)
