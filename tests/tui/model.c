@@ -331,7 +331,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .ctx = &child,
         .snapshot = child_snapshot,
         .stopping = child_stopping,
-        .read_line = screen_read_line,
+        .read_line = screen_classify_line,
         .command = child_command,
         .cancel = child_cancel,
         .choose = child_choose,

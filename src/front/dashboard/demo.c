@@ -1,7 +1,7 @@
 /*
- * The demo on a terminal. The thread "lab" runs the experiment and reports its progress; the main
- * thread draws. The thread stays until the end, because the peers' processes die with the thread
- * that started them.
+ * Shows the demo on a terminal. The "experiment" thread runs the experiment and reports its
+ * progress; the main thread draws. The thread must live until the end, because the peer processes
+ * die with the thread that started them.
  */
 #include "p2pdi/front/dashboard/demo.h"
 
@@ -17,10 +17,10 @@
 #include <unistd.h>
 
 /*
- * A rate is the average over this many samples. Documents count when they are safe on the disk, and
- * several get there at once: over a shorter time an even sender would seem to exceed its limit.
+ * Rates are averaged over this many samples. Documents count once they are safely on disk, which
+ * happens in batches, so over a shorter time a steady sender would seem to exceed its limit.
  */
-#define SAMPLES 6
+#define RATE_SAMPLES 6
 #define SAMPLE_US (500 * CLOCK_US_PER_MS)
 
 /* The bytes that each peer had received and sent at the time at_us. */
@@ -30,8 +30,8 @@ struct sample {
 };
 
 struct demo_run {
-    struct top_screen screen; /* the first member: it is the context of all callbacks */
-    struct experiment_runner *lab;
+    struct top_screen screen; /* must be first: it is the context of all callbacks */
+    struct experiment_runner *runner;
     enum demo_kind kind;
     struct experiment *out;
     char *why;
@@ -39,13 +39,13 @@ struct demo_run {
     struct wake_fd interrupt; /* signalled to interrupt the experiment */
     struct thread thread;
     /* Guarded by the screen's lock. */
-    struct sample sample[SAMPLES]; /* a ring buffer of the latest samples */
-    size_t samples;                /* the number of samples taken in this run */
+    struct sample sample[RATE_SAMPLES]; /* a ring buffer of the latest samples */
+    size_t sample_count;                /* the number of samples taken in this run */
 };
 
-/* ---- the lab's thread ------------------------------------------------------------------------ */
+/* ---- experiment thread ----------------------------------------------------------------------- */
 
-/* Clears the board for a new run, except for the times that earlier runs took. */
+/* Clears the board for a new run, but keeps the durations of earlier runs. */
 static void begin_run_locked(struct demo_run *d, const struct experiment_progress *p)
 {
     struct snap_demo *s = &d->screen.board.content.demo;
@@ -55,7 +55,7 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     d->screen.board.content.peer.run_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
     s->start_us = 0;
-    s->duration_us[p->task] = 0; /* forgets the time of an earlier run of the same task */
+    s->duration_us[p->task] = 0; /* discard the time of an earlier run of the same task */
     s->task = p->task;
     s->run = p->run;
     s->runs = p->runs;
@@ -71,29 +71,30 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
 }
 
 /* Adds a point to the peer's curve for each new document. */
-static void put_documents_locked(struct demo_run *d, size_t peer, size_t more, int64_t at_us)
+static void add_documents_locked(struct demo_run *d, size_t peer, size_t count, int64_t at_us)
 {
     lock_assert_held(&d->screen.lock);
-    for (; more > 0; more--) {
+    for (; count > 0; count--) {
         struct snap_transfer *t = rows_append(&d->screen.board.content.transfers);
 
         if (t == NULL)
-            return; /* out of memory; the curve merely lacks a point */
+            return; /* out of memory; the curve just misses a point */
         t->from_peer = (uint32_t)peer;
         t->state = SNAP_TRANSFER_DONE;
         t->end_us = at_us;
     }
 }
 
-static void put_rates_locked(struct demo_run *d, const struct experiment_progress *p,
-                             int64_t now_us)
+static void update_rates_locked(struct demo_run *d, const struct experiment_progress *p,
+                                int64_t now_us)
 {
-    const struct sample *old = &d->sample[d->samples < SAMPLES ? 0 : d->samples % SAMPLES];
+    const struct sample *old =
+        &d->sample[d->sample_count < RATE_SAMPLES ? 0 : d->sample_count % RATE_SAMPLES];
     struct sample now = {.at_us = now_us};
     uint64_t us = (uint64_t)(now_us - old->at_us);
 
     lock_assert_held(&d->screen.lock);
-    if (now_us - d->sample[(d->samples - 1) % SAMPLES].at_us < SAMPLE_US)
+    if (now_us - d->sample[(d->sample_count - 1) % RATE_SAMPLES].at_us < SAMPLE_US)
         return;
     for (size_t i = 0; i < p->peers; i++) {
         struct snap_demo_peer *to = &d->screen.board.content.demo.peer[i];
@@ -103,7 +104,7 @@ static void put_rates_locked(struct demo_run *d, const struct experiment_progres
         to->down_bps = (now.down[i] - old->down[i]) * CLOCK_US_PER_S / us;
         to->up_bps = (now.up[i] - old->up[i]) * CLOCK_US_PER_S / us;
     }
-    d->sample[d->samples++ % SAMPLES] = now;
+    d->sample[d->sample_count++ % RATE_SAMPLES] = now;
 }
 
 static void on_progress(void *arg, const struct experiment_progress *p)
@@ -122,12 +123,12 @@ static void on_progress(void *arg, const struct experiment_progress *p)
         s->start_us = now_us - p->elapsed_us;
         d->screen.board.content.peer.run_start_us = s->start_us;
         d->sample[0] = (struct sample){.at_us = s->start_us};
-        d->samples = 1;
+        d->sample_count = 1;
     }
     for (size_t i = 0; i < p->peers; i++) {
         struct snap_demo_peer *to = &s->peer[i];
 
-        put_documents_locked(d, i, p->peer[i].done_count - to->done_count,
+        add_documents_locked(d, i, p->peer[i].done_count - to->done_count,
                              s->start_us + p->elapsed_us);
         to->is_downloader = p->peer[i].is_downloader;
         to->is_relayed = p->peer[i].is_relayed;
@@ -140,31 +141,31 @@ static void on_progress(void *arg, const struct experiment_progress *p)
             to->down_bps = to->up_bps = 0;
     }
     if (s->is_running)
-        put_rates_locked(d, p, now_us);
+        update_rates_locked(d, p, now_us);
     snap_board_touch(&d->screen.board);
-    top_screen_tell_locked(&d->screen);
+    top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
 
-static void run_lab(void *arg)
+static void experiment_main(void *arg)
 {
     struct demo_run *d = arg;
     struct buf text;
 
-    d->err = experiment_execute(d->lab, d->out, d->why);
-    bool stays = d->err == DI_OK && d->kind == DEMO_ALONE;
+    d->err = experiment_execute(d->runner, d->out, d->why);
+    bool stays_open = d->err == DI_OK && d->kind == DEMO_STANDALONE;
 
     buf_init(&text, (size_t)64 << 10);
-    if (stays)
+    if (stays_open)
         report_demo(&text, d->out, host_program_name());
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
-    if (stays)
+    if (stays_open)
         s->comparison = shared_text_new(buf_slice(&text));
     s->is_running = false;
-    d->screen.over = !stays; /* an error or the report is printed once the screen is gone */
+    d->screen.is_finished = !stays_open; /* an error or the report is printed after closing */
     snap_board_touch(&d->screen.board);
-    top_screen_tell_locked(&d->screen);
+    top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
     buf_fini(&text);
 }
@@ -177,41 +178,41 @@ static void on_signal(void *arg)
 
     wake_fd_signal(d->interrupt);
     lock_acquire(&d->screen.lock);
-    top_screen_tell_locked(&d->screen);
+    top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
 
-enum di_err demo_show(struct experiment_runner *lab, enum demo_kind kind, struct experiment *out,
-                      bool *goes_on, char why[DI_LONG_WHY_SIZE])
+enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, struct experiment *out,
+                      bool *should_continue, char why[DI_LONG_WHY_SIZE])
 {
     struct demo_run *d = calloc(1, sizeof(*d));
     struct tui_config tui = {.kind = TUI_DEMO};
-    char trouble[256] = "";
+    char tui_why[256] = "";
 
     if (d == NULL)
         return DI_NOMEM;
-    d->lab = lab;
+    d->runner = runner;
     d->kind = kind;
     d->out = out;
     d->why = why;
-    tui.goes_on = goes_on;
+    tui.goes_on = should_continue;
     (void)wake_fd_open(&d->interrupt);
-    experiment_set_observer(lab, d->interrupt.fd, on_progress, d);
+    experiment_set_observer(runner, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
-    d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
+    d->screen.board.content.demo.is_experiment = kind == DEMO_LEADER;
     if (err == DI_OK && d->interrupt.fd < 0)
         err = DI_LIMIT;
     if (err == DI_OK)
-        err = thread_start(&d->thread, "lab", run_lab, d);
+        err = thread_start(&d->thread, "lab", experiment_main, d);
     if (err == DI_OK) {
-        top_screen_connect(&d->screen, &tui);
+        top_screen_configure(&d->screen, &tui);
         signals_notify(on_signal, d);
-        err = tui_run(&tui, trouble);
+        err = tui_run(&tui, tui_why);
         signals_notify(NULL, NULL);
         wake_fd_signal(d->interrupt); /* the user has quit */
         thread_join(&d->thread);
         if (err == DI_INVALID)
-            snprintf(why, DI_LONG_WHY_SIZE, "%s", trouble);
+            snprintf(why, DI_LONG_WHY_SIZE, "%s", tui_why);
         else
             err = d->err;
     }

@@ -1,6 +1,6 @@
 /*
- * Downloads the RFCs that the user opens in the reader, each in a thread "reading", and explains
- * failures.
+ * Downloads the RFCs that the user opens in the reader, each in its own "reader-fetch" thread, and
+ * explains failures.
  */
 #include "reader_fetch.h"
 
@@ -17,51 +17,51 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READER_FETCH_MAX 32 /* the most downloads for the reader at the same time */
+#define READER_FETCH_MAX 32 /* maximum number of concurrent downloads */
 /* At most this many peers are asked whether they have the RFC in another format. */
-#define ASKED_MAX 16
+#define FORMAT_QUERY_PEERS_MAX 16
 
-struct fetch {
-    struct reader_fetch *all;
+struct fetch_slot {
+    struct reader_fetch *owner;
     struct thread thread;
     /*
-     * The state that the screen gets; told.rfc is 0 in a free slot. all->lock guards this and what
-     * follows.
+     * The status reported to the dashboard; status.rfc is 0 in a free slot. owner->lock guards this
+     * and the fields below.
      */
-    struct tui_fetch told;
+    struct tui_fetch status;
     bool is_planned;
-    char local_why[128]; /* why the RFC could not be stored on this machine; else "" */
+    char local_why[128]; /* why the RFC could not be saved locally, or "" */
 };
 
 struct reader_fetch {
     struct peer *peer;
-    struct oneshot *asker;
+    struct oneshot *client;
     struct lock lock;
     struct cond planned;
-    struct fetch fetch[READER_FETCH_MAX];
+    struct fetch_slot slots[READER_FETCH_MAX];
 };
 
-static struct fetch *find(struct reader_fetch *f, uint32_t rfc)
+static struct fetch_slot *find_slot(struct reader_fetch *f, uint32_t rfc)
 {
     for (size_t i = 0; i < READER_FETCH_MAX; i++)
-        if (f->fetch[i].told.rfc == rfc)
-            return &f->fetch[i];
+        if (f->slots[i].status.rfc == rfc)
+            return &f->slots[i];
     return NULL;
 }
 
-/* ---- the result of a download ---------------------------------------------------------------- */
+/* ---- download results ------------------------------------------------------------------------ */
 
 void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
 {
     if (ev->kind != PEER_EV_FAILED)
         return;
     lock_acquire(&f->lock);
-    struct fetch *t = find(f, ev->rfc);
+    struct fetch_slot *t = find_slot(f, ev->rfc);
     if (t != NULL) {
         snprintf(t->local_why, sizeof(t->local_why), "%s", ev->why != NULL ? ev->why : "");
-        t->told.asked_count = DI_MIN(ev->count, (size_t)TUI_ASKED_MAX);
-        for (size_t i = 0; i < t->told.asked_count; i++) {
-            struct tui_asked *to = &t->told.asked[i];
+        t->status.asked_count = DI_MIN(ev->count, (size_t)TUI_ASKED_MAX);
+        for (size_t i = 0; i < t->status.asked_count; i++) {
+            struct tui_asked *to = &t->status.asked[i];
 
             to->addr = ev->tried[i].holder;
             snprintf(to->why, sizeof(to->why), "%s", sched_why_text(ev->tried[i].why));
@@ -71,40 +71,40 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
 }
 
 /* Copies of an RFC in formats other than text. */
-struct copies {
+struct other_formats {
     uint32_t rfc;
-    size_t n;
-    char list[1024]; /* a line for each copy */
+    size_t len;
+    char list[1024]; /* one line per copy */
 };
 
-static void add_copy(struct copies *c, const char *format, const struct addr *holder)
+static void add_copy(struct other_formats *c, const char *format, const struct addr *holder)
 {
     char name[ADDR_TEXT_SIZE];
-    char *to = c->list + c->n;
-    size_t room = sizeof(c->list) - c->n;
+    char *to = c->list + c->len;
+    size_t room = sizeof(c->list) - c->len;
 
     if (holder == NULL) {
-        c->n += (size_t)snprintf(to, room, "\n  %s, in your own library", format);
+        c->len += (size_t)snprintf(to, room, "\n  %s, in your own library", format);
     } else {
         addr_format(holder, name);
-        c->n += (size_t)snprintf(to, room, "\n  http://%s/rfc/%u.%s", name, c->rfc, format);
+        c->len += (size_t)snprintf(to, room, "\n  http://%s/rfc/%u.%s", name, c->rfc, format);
     }
-    if (c->n >= sizeof(c->list))
-        c->n = sizeof(c->list) - 1;
+    if (c->len >= sizeof(c->list))
+        c->len = sizeof(c->list) - 1;
 }
 
-static bool see_own(void *arg, const struct rfc_entry *e)
+static bool visit_local_entry(void *arg, const struct rfc_entry *e)
 {
-    struct copies *c = arg;
+    struct other_formats *c = arg;
 
     if (e->rfc == c->rfc && e->format != LIBRARY_TXT)
         add_copy(c, library_format_suffix((enum library_format)e->format), NULL);
     return e->rfc < c->rfc;
 }
 
-static bool see_row(void *arg, const struct wire_index_row *row)
+static bool visit_remote_row(void *arg, const struct wire_index_row *row)
 {
-    struct copies *c = arg;
+    struct other_formats *c = arg;
     const enum library_format f = library_format_of_title(row->title);
 
     if (row->rfc == c->rfc && f != LIBRARY_TXT)
@@ -112,40 +112,45 @@ static bool see_row(void *arg, const struct wire_index_row *row)
     return row->rfc < c->rfc;
 }
 
-/* Looks for the RFC in other formats, in this library and at the peers that were asked for the text. */
-static void find_copies(struct fetch *t, struct copies *c)
+/*
+ * Looks for the RFC in other formats, in the library and on the peers that were asked for the text.
+ */
+static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
 {
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_ROUND);
-    enum di_err err = DI_OK; /* a peer that does not answer just adds nothing */
-    struct tui_fetch told;
+    enum di_err err = DI_OK; /* unresponsive peers are simply skipped */
+    struct tui_fetch status;
 
-    catalog_walk(peer_modules(t->all->peer).catalog, RFC_SCOPE_OWN, NULL, see_own, c);
-    lock_acquire(&t->all->lock);
-    told = t->told;
-    lock_release(&t->all->lock);
-    for (size_t i = 0; i < told.asked_count && i < ASKED_MAX && err != DI_CANCELLED; i++)
-        err = oneshot_index(t->all->asker, &told.asked[i].addr, deadline_us, see_row, c);
+    catalog_walk(peer_modules(t->owner->peer).catalog, RFC_SCOPE_OWN, NULL, visit_local_entry, c);
+    lock_acquire(&t->owner->lock);
+    status = t->status;
+    lock_release(&t->owner->lock);
+    for (size_t i = 0; i < status.asked_count && i < FORMAT_QUERY_PEERS_MAX && err != DI_CANCELLED;
+         i++)
+        err = oneshot_index(t->owner->client, &status.asked[i].addr, deadline_us, visit_remote_row,
+                            c);
 }
 
-static void explain_locked(struct fetch *t, const struct peer_result *r, const struct copies *c)
+static void explain_locked(struct fetch_slot *t, const struct peer_result *r,
+                           const struct other_formats *c)
 {
-    char *why = t->told.why;
-    size_t size = sizeof(t->told.why);
+    char *why = t->status.why;
+    size_t size = sizeof(t->status.why);
 
-    lock_assert_held(&t->all->lock);
+    lock_assert_held(&t->owner->lock);
     if (r->failed == 0) {
         snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
     } else if (r->local > 0) {
         snprintf(why, size, "This RFC could not be saved%s%s.", t->local_why[0] != '\0' ? ": " : "",
                  t->local_why);
-        t->told.asked_count = 0; /* the peers are not at fault, so they are not listed */
+        t->status.asked_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->nobody == 0) {
         snprintf(why, size, "This RFC could not be downloaded.");
     } else {
-        const char *no_peers = t->told.asked_count == 0 ? " No other peers are active." : "";
-        const char *heading = c->n > 0 ? "\n\n"
-                                         "You can open these formats in a browser or viewer:"
-                                       : "";
+        const char *no_peers = t->status.asked_count == 0 ? " No other peers are active." : "";
+        const char *heading = c->len > 0 ? "\n\n"
+                                           "You can open these formats in a browser or viewer:"
+                                         : "";
 
         snprintf(why, size, "No peer has this RFC as plain text.%s%s%s", no_peers, heading,
                  c->list);
@@ -153,64 +158,64 @@ static void explain_locked(struct fetch *t, const struct peer_result *r, const s
 }
 
 /* Explains that no peer was asked, because the RS could not be reached. */
-static void explain_silence_locked(struct fetch *t, const struct addr *rs, enum di_err err)
+static void explain_no_server_locked(struct fetch_slot *t, const struct addr *rs, enum di_err err)
 {
     char name[ADDR_TEXT_SIZE];
 
-    lock_assert_held(&t->all->lock);
+    lock_assert_held(&t->owner->lock);
     addr_format(rs, name);
-    snprintf(t->told.why, sizeof(t->told.why),
+    snprintf(t->status.why, sizeof(t->status.why),
              "No other peers are known, and the registration server %s cannot be queried: %s.",
              name, di_err_text(err));
 }
 
 static void on_planned(void *arg)
 {
-    struct fetch *t = arg;
+    struct fetch_slot *t = arg;
 
-    lock_acquire(&t->all->lock);
+    lock_acquire(&t->owner->lock);
     t->is_planned = true;
-    cond_signal(&t->all->planned);
-    lock_release(&t->all->lock);
+    cond_signal(&t->owner->planned);
+    lock_release(&t->owner->lock);
 }
 
-static void run(void *arg)
+static void fetch_main(void *arg)
 {
-    struct fetch *t = arg;
-    struct peer *peer = t->all->peer;
-    struct rfc_range range = {t->told.rfc, t->told.rfc};
+    struct fetch_slot *t = arg;
+    struct peer *peer = t->owner->peer;
+    struct rfc_range range = {t->status.rfc, t->status.rfc};
     struct get_request get = {
         .ranges = &range, .count = 1, .origin = GET_SCREEN, .on_planned = on_planned, .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
-    struct copies copies = {.rfc = t->told.rfc};
+    struct other_formats copies = {.rfc = t->status.rfc};
 
     peer_status(peer, &status);
-    /* The RFC moves to the front of the queue, or else gets a connection of its own. */
+    /* Move the RFC to the front of the queue, or else give it its own connection. */
     get.serial = !peer_promote(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.nobody > 0)
-        find_copies(t, &copies);
-    lock_acquire(&t->all->lock);
+        find_other_formats(t, &copies);
+    lock_acquire(&t->owner->lock);
     if (err == DI_OK)
         explain_locked(t, &result, &copies);
     else
-        explain_silence_locked(t, &status.rs, err);
-    t->told.over = true;
-    lock_release(&t->all->lock);
+        explain_no_server_locked(t, &status.rs, err);
+    t->status.over = true;
+    lock_release(&t->owner->lock);
 }
 
-/* ---- for the screen -------------------------------------------------------------------------- */
+/* ---- called by the dashboard ----------------------------------------------------------------- */
 
-/* Returns a free slot, or else one whose download has ended. NULL: all are in use. */
-static struct fetch *find_free_locked(struct reader_fetch *f)
+/* Returns a free slot, or else one whose download has finished, or NULL if all are in use. */
+static struct fetch_slot *find_free_locked(struct reader_fetch *f)
 {
-    struct fetch *t = find(f, 0);
+    struct fetch_slot *t = find_slot(f, 0);
 
     lock_assert_held(&f->lock);
     for (size_t i = 0; t == NULL && i < READER_FETCH_MAX; i++)
-        if (f->fetch[i].told.over)
-            t = &f->fetch[i];
+        if (f->slots[i].status.over)
+            t = &f->slots[i];
     return t;
 }
 
@@ -218,36 +223,36 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
 {
     const bool is_cancelled = downloads_is_cancelled(peer_modules(f->peer).downloads, rfc);
     lock_acquire(&f->lock);
-    struct fetch *t = find(f, rfc);
-    /* The thread of a cancelled download has yet to end, so the new download takes another slot. */
-    if (t != NULL && !t->told.over && is_cancelled) {
-        t->told.rfc = UINT32_MAX;
+    struct fetch_slot *t = find_slot(f, rfc);
+    /* The thread of a cancelled download is still running, so use another slot. */
+    if (t != NULL && !t->status.over && is_cancelled) {
+        t->status.rfc = UINT32_MAX;
         t = NULL;
     }
-    bool runs = t != NULL && !t->told.over;
+    bool is_running = t != NULL && !t->status.over;
     if (t == NULL)
         t = find_free_locked(f);
     lock_release(&f->lock);
-    if (runs || t == NULL)
+    if (is_running || t == NULL)
         return;
     thread_join(&t->thread); /* the slot's previous thread has finished its work */
     lock_acquire(&f->lock);
-    *t = (struct fetch){.all = f, .told = {.rfc = rfc}};
+    *t = (struct fetch_slot){.owner = f, .status = {.rfc = rfc}};
     lock_release(&f->lock);
-    enum di_err err = thread_start(&t->thread, "reading", run, t);
+    enum di_err err = thread_start(&t->thread, "reading", fetch_main, t);
     lock_acquire(&f->lock);
-    /* Waits until the scheduler knows the download, since the next key may cancel it. */
+    /* Wait until the download is scheduled, since the next key press may cancel it. */
     while (err == DI_OK && !t->is_planned)
         cond_wait(&f->planned, &f->lock);
     if (err != DI_OK) {
-        snprintf(t->told.why, sizeof(t->told.why), "Cannot download this RFC: %s.",
+        snprintf(t->status.why, sizeof(t->status.why), "Cannot download this RFC: %s.",
                  di_err_text(err));
-        t->told.over = true;
+        t->status.over = true;
     }
     lock_release(&f->lock);
 }
 
-static bool see_transfer(void *arg, const struct peer_transfer *t)
+static bool visit_transfer(void *arg, const struct peer_transfer *t)
 {
     struct tui_fetch *out = arg;
 
@@ -260,8 +265,11 @@ static bool see_transfer(void *arg, const struct peer_transfer *t)
     return false;
 }
 
-/* Returns what keeps the document from coming. "": nothing does, or a holder is being looked for. */
-static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
+/*
+ * Returns what is blocking the download, or "" if nothing is, or if holders are still being
+ * searched for.
+ */
+static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiving)
 {
     static const char *const sentences[] = {
         [SCHED_WAIT_TURN] = "Waiting for the peer to finish sending another RFC.",
@@ -281,19 +289,19 @@ static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
         return "Downloads are paused. Press P to resume them.";
     struct sched_queued *queue = downloads_queue(peer_modules(peer).downloads, &count);
     for (size_t i = 0; i < count; i++)
-        if (queue[i].rfc == rfc && (!comes || queue[i].wait == SCHED_WAIT_SILENT))
+        if (queue[i].rfc == rfc && (!is_receiving || queue[i].wait == SCHED_WAIT_SILENT))
             found = sentences[queue[i].wait];
     free(queue);
     return found;
 }
 
-void reader_fetch_look(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out)
+void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out)
 {
     *out = (struct tui_fetch){.rfc = rfc, .over = true};
     lock_acquire(&f->lock);
-    const struct fetch *t = find(f, rfc);
+    const struct fetch_slot *t = find_slot(f, rfc);
     if (t != NULL)
-        *out = t->told;
+        *out = t->status;
     else
         snprintf(out->why, sizeof(out->why),
                  "You are already waiting for %d other documents to download. Cancel some of them "
@@ -302,11 +310,11 @@ void reader_fetch_look(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *o
     lock_release(&f->lock);
     if (out->over)
         return;
-    peer_walk_transfers(f->peer, see_transfer, out);
-    snprintf(out->why, sizeof(out->why), "%s", find_obstacle(f->peer, rfc, out->comes));
+    peer_walk_transfers(f->peer, visit_transfer, out);
+    snprintf(out->why, sizeof(out->why), "%s", describe_wait(f->peer, rfc, out->comes));
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
 enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out)
 {
@@ -315,7 +323,7 @@ enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out)
     *out = NULL;
     if (f == NULL)
         return DI_NOMEM;
-    enum di_err err = oneshot_new(NULL, NULL, &f->asker);
+    enum di_err err = oneshot_new(NULL, NULL, &f->client);
     if (err != DI_OK) {
         free(f);
         return err;
@@ -329,16 +337,16 @@ enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out)
 
 void reader_fetch_stop(struct reader_fetch *f)
 {
-    oneshot_cancel(f->asker);
+    oneshot_cancel(f->client);
     for (size_t i = 0; i < READER_FETCH_MAX; i++)
-        thread_join(&f->fetch[i].thread);
+        thread_join(&f->slots[i].thread);
 }
 
 void reader_fetch_free(struct reader_fetch *f)
 {
     if (f == NULL)
         return;
-    oneshot_free(f->asker);
+    oneshot_free(f->client);
     cond_fini(&f->planned);
     lock_fini(&f->lock);
     free(f);

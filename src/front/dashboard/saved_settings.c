@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void on_kept(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
+static void load_setting(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
 {
     const struct saved_settings *k = ctx;
     struct slice rest = slice_of(k->text == NULL ? "" : k->text), key, set;
@@ -18,7 +18,7 @@ static void on_kept(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
             snprintf(value, TUI_KEPT_SIZE, "%.*s", (int)set.n, set.p);
 }
 
-static void on_keep(void *ctx, const char *name, const char *value)
+static void save_setting(void *ctx, const char *name, const char *value)
 {
     struct saved_settings *k = ctx;
     enum di_err err = k->root == NULL ? DI_OK : screen_file_set(k->root, name, value);
@@ -26,7 +26,7 @@ static void on_keep(void *ctx, const char *name, const char *value)
     if (err == DI_OK)
         return;
     log_write(LOG_WARN, "cannot save the dashboard settings in %s: %s", k->root, di_err_text(err));
-    k->root = NULL; /* stops saving, so that the warning appears only once */
+    k->root = NULL; /* stop saving, so that the warning appears only once */
 }
 
 void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg)
@@ -38,8 +38,8 @@ void saved_settings_open(struct saved_settings *k, const char *root, struct tui_
     if (err != DI_OK && err != DI_NOT_FOUND)
         log_write(LOG_WARN, "cannot read %s/screen: %s; using the default dashboard settings", root,
                   di_err_text(err));
-    cfg->kept = on_kept;
-    cfg->keep = on_keep;
+    cfg->kept = load_setting;
+    cfg->keep = save_setting;
     cfg->keeper = k;
 }
 

@@ -6,12 +6,12 @@
 
 struct saved_settings {
     const char *root; /* the state directory; NULL: settings are not saved */
-    char *text;       /* the file as it was when the dashboard began; NULL: there was none */
+    char *text;       /* the file's contents at start-up; NULL if there was none */
 };
 
 /*
- * Reads the settings, and sets kept, keep and keeper in cfg. root is the state directory, and must
- * outlive k. A damaged file is logged and ignored.
+ * Reads the settings, and installs the callbacks that load and save them in `cfg`. `root` is the
+ * state directory, and must outlive `k`. A damaged file is logged and ignored.
  */
 void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg);
 void saved_settings_close(struct saved_settings *k);

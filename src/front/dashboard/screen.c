@@ -1,8 +1,8 @@
 /*
  * Connects a peer or RS to its dashboard. The main thread draws; other threads wake it after a
- * change. Everything the program prints meanwhile goes to the log on the screen and to a file.
- * Without a terminal, other processes draw (viewers.h); the output then goes to the streams and to
- * their log.
+ * change. Meanwhile, all output goes to the dashboard's log and to a file. Without a terminal,
+ * other processes draw (viewers.h), and output goes to the standard streams and to the viewers'
+ * log.
  */
 #include "p2pdi/front/dashboard/screen.h"
 
@@ -29,41 +29,41 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static const char unshown[] = "cannot show the dashboard";
+static const char cannot_show_message[] = "cannot show the dashboard";
 
 struct screen {
     const char *key; /* the --key of the command line, passed on to `p2pdi top`; may be NULL */
     struct events *events;
-    struct peer_view *view; /* makes the snapshots of a peer */
-    struct peer *peer;      /* NULL: the dashboard of a server */
+    struct peer_view *view; /* builds the snapshots of a peer */
+    struct peer *peer;      /* NULL for a server's dashboard */
     struct rs *rs;
-    struct screen_commands *commands; /* NULL unless the screen shows a peer */
+    struct screen_commands *commands; /* NULL unless the dashboard shows a peer */
     _Atomic(struct reader_fetch *) fetches;
-    const char *root; /* the state directory (--state) */
+    const char *state_root; /* the state directory (--state) */
     const char *library;
-    bool has_index; /* the texts are indexed for full-text search */
-    bool bell;      /* rings when a long download ends */
-    bool is_manual; /* --manual: the peer sends requests only on the user's command */
+    bool has_index;        /* the texts are indexed for full-text search */
+    bool should_ring_bell; /* ring the bell when a long download ends */
+    bool is_manual;        /* --manual: the peer sends requests only on the user's command */
     struct wake_fd wake;
     struct wake_fd wake_viewers; /* wakes the viewers if a terminal uses `wake` */
-    _Atomic(bool) quit;          /* a `quit` command has run */
+    _Atomic(bool) should_quit;   /* a `quit` command has run */
     struct log_file log;         /* guarded by the lock of events */
-    bool hidden;                 /* the dashboard is not on a terminal; only `p2pdi top` shows it */
+    bool is_hidden;              /* not on a terminal; only `p2pdi top` shows it */
     struct viewers *viewers;
-    _Atomic(bool) watched; /* a viewer is watching */
-    struct events lines;   /* has no streams, but gives all lines to the viewers' log */
-    char place[512];       /* the directory by which the user knows this peer or server */
-    char *state;           /* the absolute path of the directory for the viewers' socket */
+    _Atomic(bool) has_viewer;
+    struct events viewer_events; /* sends all lines to the viewers' log, not to a stream */
+    char display_dir[512];       /* the directory that identifies this peer or server */
+    char *socket_dir;            /* the absolute path of the directory for the viewers' socket */
 };
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-void screen_on_news(void *arg)
+void screen_on_change(void *arg)
 {
     struct screen *s = arg;
 
     wake_fd_signal(s->wake);
-    if (!s->hidden)
+    if (!s->is_hidden)
         wake_fd_signal(s->wake_viewers);
 }
 
@@ -80,15 +80,15 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     /* JSON output reports each cancelled document. Text output gives only their number. */
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
-    if (s->hidden)
+    if (s->is_hidden)
         events_on_peer_event(s->events, ev);
-    const bool has_screen = !s->hidden || atomic_load(&s->watched);
+    const bool has_screen = !s->is_hidden || atomic_load(&s->has_viewer);
     /* There may be thousands of start and done events, and the table of transfers shows them. */
     if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
         return;
     if (has_screen && ev->kind == PEER_EV_COMPLETE && !peer_view_summarise(s->view, &shown))
         return;
-    events_on_peer_event(s->hidden ? &s->lines : s->events, &shown);
+    events_on_peer_event(s->is_hidden ? &s->viewer_events : s->events, &shown);
 }
 
 void screen_on_queue(struct screen *s)
@@ -125,39 +125,39 @@ static void on_signal(void *arg)
 
     if (s->peer != NULL)
         peer_cancel(s->peer);
-    screen_on_news(s);
+    screen_on_change(s);
 }
 
 static void on_quit(void *arg)
 {
     struct screen *s = arg;
 
-    atomic_store(&s->quit, true);
-    screen_on_news(s);
+    atomic_store(&s->should_quit, true);
+    screen_on_change(s);
 }
 
-/* ---- what the screen asks for ---------------------------------------------------------------- */
+/* ---- dashboard callbacks --------------------------------------------------------------------- */
 
-static struct snapshot *peer_screen(void *ctx)
+static struct snapshot *get_peer_snapshot(void *ctx)
 {
     struct screen *s = ctx;
 
     return peer_view_snapshot(s->view, s->peer);
 }
 
-static struct snapshot *rs_screen(void *ctx)
+static struct snapshot *get_rs_snapshot(void *ctx)
 {
     return rs_snapshot(((struct screen *)ctx)->rs);
 }
 
 static bool is_stopping(void *ctx)
 {
-    return signals_exit_code() != 0 || atomic_load(&((struct screen *)ctx)->quit);
+    return signals_exit_code() != 0 || atomic_load(&((struct screen *)ctx)->should_quit);
 }
 
 static void on_command(void *ctx, const char *text)
 {
-    screen_commands_put(((struct screen *)ctx)->commands, text, true);
+    screen_commands_submit(((struct screen *)ctx)->commands, text, true);
 }
 
 static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
@@ -183,12 +183,12 @@ static void on_fetch(void *ctx, uint32_t rfc)
     reader_fetch_begin(((struct screen *)ctx)->fetches, rfc);
 }
 
-static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
 {
-    reader_fetch_look(((struct screen *)ctx)->fetches, rfc, out);
+    reader_fetch_status(((struct screen *)ctx)->fetches, rfc, out);
 }
 
-/* Runs `p2pdi top` for this address. Returns whether that has succeeded. */
+/* Runs `p2pdi top` for this address. Returns true on success. */
 static bool run_top(struct screen *s, const char *rs)
 {
     pid_t pid = 0;
@@ -196,7 +196,7 @@ static bool run_top(struct screen *s, const char *rs)
                           "top",
                           rs,
                           "--state",
-                          s->root,
+                          s->state_root,
                           s->key != NULL ? "--key" : NULL,
                           s->key,
                           NULL};
@@ -234,20 +234,20 @@ static const char *const arguments[] = {"all",     "missing", "from", "serial", 
 static const char *const rs_commands[] = {"peers", "quit", NULL};
 
 static const struct tui_config rs_config = {
-    .kind = TUI_RS, .snapshot = rs_screen, .commands = rs_commands};
+    .kind = TUI_RS, .snapshot = get_rs_snapshot, .commands = rs_commands};
 static const struct tui_config peer_config = {.kind = TUI_PEER,
-                                              .snapshot = peer_screen,
+                                              .snapshot = get_peer_snapshot,
                                               .command = on_command,
                                               .cancel = on_cancel,
                                               .show_server = on_show_server,
                                               .choose = on_choose,
                                               .open = on_open,
                                               .fetch = on_fetch,
-                                              .fetched = on_fetched,
+                                              .fetched = on_fetch_status,
                                               .commands = peer_commands,
                                               .arguments = arguments};
 
-void screen_complete_words(struct tui_config *cfg)
+void screen_set_completions(struct tui_config *cfg)
 {
     const struct tui_config *from = cfg->kind == TUI_RS ? &rs_config : &peer_config;
 
@@ -255,7 +255,7 @@ void screen_complete_words(struct tui_config *cfg)
     cfg->arguments = from->arguments;
 }
 
-struct tui_line screen_read_line(const char *line)
+struct tui_line screen_classify_line(const char *line)
 {
     struct tui_line out = {0};
     struct batch_iter text = {.rest = slice_of(line)};
@@ -266,7 +266,7 @@ struct tui_line screen_read_line(const char *line)
         if (v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS)
             out.prints = true;
     }
-    rest = slice_of(line); /* starts over, keeping "#" comments: a filter may be "#8609" */
+    rest = slice_of(line); /* start again, keeping "#" comments: a filter may be "#8609" */
     enum batch_verb verb = batch_parse_verb(&rest);
     bool is_q = user_text_equals(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
     bool is_single = strchr(line, ';') == NULL;
@@ -284,8 +284,8 @@ struct tui_line screen_read_line(const char *line)
 
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
-/* Sends all lines to the screen and, if it can be opened, to the log file. */
-static void take_lines(struct screen *s, const char *dir)
+/* Redirects all output to the dashboard and, if it can be opened, to the log file. */
+static void redirect_output(struct screen *s, const char *dir)
 {
     enum di_err err = log_file_open(&s->log, dir);
     char note[DI_WHY_SIZE];
@@ -306,7 +306,7 @@ enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *r
 
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
-    cfg->read_line = screen_read_line;
+    cfg->read_line = screen_classify_line;
     saved_settings_open(&saved_settings, root, cfg);
     enum di_err err = tui_run(cfg, why);
     saved_settings_close(&saved_settings);
@@ -315,39 +315,40 @@ enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *r
         return CLI_EXIT_INTERRUPTED;
     if (err == DI_OK || err == DI_CLOSED)
         return signals_exit_or(CLI_EXIT_OK);
-    return events_fail(e, CLI_EXIT_USAGE, "", why, "%s", unshown);
+    return events_fail(e, CLI_EXIT_USAGE, "", why, "%s", cannot_show_message);
 }
 
-static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
+static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *callbacks)
 {
     struct tui_config cfg = *callbacks;
 
     cfg.wake_fd = s->wake.fd;
     cfg.ctx = s;
     cfg.stopping = is_stopping;
-    cfg.bell = s->bell;
-    const struct search_worker_config with = {.state = s->root,
-                                              .library = s->library,
-                                              .has_index = s->has_index,
-                                              .peer = s->peer,
-                                              .wake = s->wake};
-    struct search_worker *search_worker = s->peer != NULL ? search_worker_new(&with, &cfg) : NULL;
+    cfg.bell = s->should_ring_bell;
+    const struct search_worker_config worker_config = {.state = s->state_root,
+                                                       .library = s->library,
+                                                       .has_index = s->has_index,
+                                                       .peer = s->peer,
+                                                       .wake = s->wake};
+    struct search_worker *search_worker =
+        s->peer != NULL ? search_worker_new(&worker_config, &cfg) : NULL;
     signals_notify(on_signal, s);
-    enum cli_exit code = screen_run(s->events, &cfg, s->root);
+    enum cli_exit code = screen_run(s->events, &cfg, s->state_root);
     search_worker_free(search_worker);
     return code;
 }
 
 enum cli_exit screen_run_rs(struct screen *s, const char *state)
 {
-    take_lines(s, state);
-    enum cli_exit code = run(s, &rs_config);
+    redirect_output(s, state);
+    enum cli_exit code = run_dashboard(s, &rs_config);
     signals_notify(NULL, NULL);
     return code;
 }
 
 enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *state,
-                              const char *first)
+                              const char *startup_commands)
 {
     s->peer = peer;
     struct reader_fetch *fetches = NULL;
@@ -356,15 +357,16 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     if (err == DI_OK)
         err = screen_commands_start(s->events, peer, on_quit, s, &s->commands);
     if (err != DI_OK)
-        return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s", unshown);
-    take_lines(s, state);
+        return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s",
+                           cannot_show_message);
+    redirect_output(s, state);
     peer_view_log_messages(s->view, peer, true);
-    screen_commands_resume(s->commands, first == NULL);
-    if (first != NULL) {
-        screen_commands_put(s->commands, first, false);
+    screen_commands_resume(s->commands, startup_commands == NULL);
+    if (startup_commands != NULL) {
+        screen_commands_submit(s->commands, startup_commands, false);
         peer_watch(peer); /* the server may start later than this peer */
     }
-    enum cli_exit code = run(s, &peer_config);
+    enum cli_exit code = run_dashboard(s, &peer_config);
     screen_commands_stop(s->commands);
     reader_fetch_stop(fetches);
     return code;
@@ -372,8 +374,8 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 
 /* ---- without a terminal ---------------------------------------------------------------------- */
 
-/* Starts what only viewers need, when the first one subscribes. In the thread "viewers". */
-static bool on_begin(void *ctx)
+/* Starts what only viewers need, when the first one subscribes. Runs on the "viewers" thread. */
+static bool on_first_viewer(void *ctx)
 {
     struct screen *s = ctx;
     struct reader_fetch *fetches = s->fetches;
@@ -385,49 +387,51 @@ static bool on_begin(void *ctx)
         err = reader_fetch_new(s->peer, &fetches);
     s->fetches = fetches;
     if (err == DI_OK)
-        err = screen_commands_start(&s->lines, s->peer, screen_on_news, s, &s->commands);
+        err = screen_commands_start(&s->viewer_events, s->peer, screen_on_change, s, &s->commands);
     if (err == DI_OK && !s->is_manual)
         peer_watch(s->peer);
     peer_view_log_messages(s->view, s->peer, err == DI_OK);
-    atomic_store(&s->watched, err == DI_OK);
+    atomic_store(&s->has_viewer, err == DI_OK);
     return err == DI_OK;
 }
 
-static bool on_end(void *ctx)
+static bool on_last_viewer(void *ctx)
 {
     struct screen *s = ctx;
 
     if (s->peer == NULL) {
-        if (s->hidden)
+        if (s->is_hidden)
             rs_snapshot_end(s->rs);
         return true;
     }
-    if (!screen_commands_end(s->commands))
+    if (!screen_commands_try_stop(s->commands))
         return false;
     s->commands = NULL;
-    atomic_store(&s->watched, false);
+    atomic_store(&s->has_viewer, false);
     peer_view_log_messages(s->view, s->peer, false);
     peer_watch_end(s->peer);
     return true;
 }
 
-static void serve(struct screen *s, const struct tui_config *callbacks, const struct addr *addr,
-                  const char *state, const char *place)
+static void serve_viewers(struct screen *s, const struct tui_config *callbacks,
+                          const struct addr *addr, const char *state, const char *display_dir)
 {
-    s->state = realpath(state, NULL); /* `top` reads this path from the system's list of sockets */
-    struct viewers_config cfg = {.screen = *callbacks,
-                                 .begin = on_begin,
-                                 .end = on_end,
-                                 .state = s->state != NULL ? s->state : state,
+    s->socket_dir =
+        realpath(state, NULL); /* `top` reads this path from the system's list of sockets */
+    struct viewers_config cfg = {.tui = *callbacks,
+                                 .on_first_viewer = on_first_viewer,
+                                 .on_last_viewer = on_last_viewer,
+                                 .state_dir = s->socket_dir != NULL ? s->socket_dir : state,
                                  .addr = *addr,
-                                 .place = s->place};
-    char *whole = realpath(place, NULL);
+                                 .display_dir = s->display_dir};
+    char *absolute = realpath(display_dir, NULL);
 
-    (void)text_clean(s->place, sizeof(s->place), slice_of(whole != NULL ? whole : place));
-    free(whole);
-    cfg.screen.ctx = s;
-    cfg.wake = s->hidden ? s->wake : s->wake_viewers;
-    if (s->hidden)
+    (void)text_clean(s->display_dir, sizeof(s->display_dir),
+                     slice_of(absolute != NULL ? absolute : display_dir));
+    free(absolute);
+    cfg.tui.ctx = s;
+    cfg.wake = s->is_hidden ? s->wake : s->wake_viewers;
+    if (s->is_hidden)
         log_set_listener(on_log, s);
     enum di_err err = viewers_start(&cfg, &s->viewers);
     if (err != DI_OK)
@@ -439,13 +443,13 @@ static void serve(struct screen *s, const struct tui_config *callbacks, const st
 void screen_serve_rs(struct screen *s, struct rs *rs, const char *state)
 {
     s->rs = rs;
-    serve(s, &rs_config, rs_addr(rs), state, state);
+    serve_viewers(s, &rs_config, rs_addr(rs), state, state);
 }
 
 void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, const char *library)
 {
     s->peer = peer;
-    serve(s, &peer_config, peer_addr(peer), state, library);
+    serve_viewers(s, &peer_config, peer_addr(peer), state, library);
 }
 
 void screen_serve_end(struct screen *s)
@@ -461,7 +465,7 @@ void screen_serve_end(struct screen *s)
     }
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
 /* Checks that the terminal can show a dashboard, and reports it if not. */
 static enum cli_exit check_terminal(const struct options *o, struct events *e)
@@ -471,7 +475,7 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
 
     if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return CLI_EXIT_OK;
-    problem_set(&p, "", why, "%s", unshown);
+    problem_set(&p, "", why, "%s", cannot_show_message);
     problem_hint(&p, "run without the dashboard: p2pdi %s </dev/null",
                  command_info(o->command)->name);
     events_problem(e, &p);
@@ -479,52 +483,53 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
 }
 
 enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
-                          bool wanted, struct screen **out)
+                          bool should_show, struct screen **out)
 {
-    bool hidden = !wanted || e->json || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1;
-    enum cli_exit code = hidden ? CLI_EXIT_OK : check_terminal(o, e);
+    bool is_hidden =
+        !should_show || e->json || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1;
+    enum cli_exit code = is_hidden ? CLI_EXIT_OK : check_terminal(o, e);
 
     *out = NULL;
     if (code != CLI_EXIT_OK)
         return code;
-    if (!hidden) /* now, because setenv is not safe once the peer's threads are running */
-        (void)setenv(SCREEN_NESTED, "1", 1);
+    if (!is_hidden) /* do this early: setenv is unsafe once the peer's threads run */
+        (void)setenv(SCREEN_NESTED_ENV, "1", 1);
     struct screen *s = calloc(1, sizeof(*s));
     enum di_err err = s == NULL ? DI_NOMEM : DI_OK;
     if (err == DI_OK) {
         s->events = e;
-        s->hidden = hidden;
-        s->lines = (struct events){.on_line = on_line,
-                                   .line_arg = s,
-                                   .level = EVENTS_NORMAL,
-                                   .peer_count = SIZE_MAX,
-                                   .rfc_count = SIZE_MAX,
-                                   .start_us = e->start_us};
-        lock_init(&s->lines.lock);
-        s->root = options_text(o, OPT_STATE);
+        s->is_hidden = is_hidden;
+        s->viewer_events = (struct events){.on_line = on_line,
+                                           .line_arg = s,
+                                           .level = EVENTS_NORMAL,
+                                           .peer_count = SIZE_MAX,
+                                           .rfc_count = SIZE_MAX,
+                                           .start_us = e->start_us};
+        lock_init(&s->viewer_events.lock);
+        s->state_root = options_text(o, OPT_STATE);
         s->library = library;
         s->key = o->set[OPT_KEY].source == SOURCE_LINE ? options_text(o, OPT_KEY) : NULL;
         s->has_index = options_flag(o, OPT_SEARCH);
-        s->bell = options_flag(o, OPT_BELL);
+        s->should_ring_bell = options_flag(o, OPT_BELL);
         s->is_manual = options_flag(o, OPT_MANUAL);
         s->wake_viewers = (struct wake_fd){-1, -1};
         s->log.fd = -1;
-        if (wake_fd_open(&s->wake) != 0 || (!hidden && wake_fd_open(&s->wake_viewers) != 0))
+        if (wake_fd_open(&s->wake) != 0 || (!is_hidden && wake_fd_open(&s->wake_viewers) != 0))
             err = di_err_from_errno(errno);
         else
-            err = peer_view_new(screen_on_news, s, &s->view);
+            err = peer_view_new(screen_on_change, s, &s->view);
     }
     if (err == DI_OK) {
         *out = s;
         return CLI_EXIT_OK;
     }
     screen_free(s);
-    return events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "%s", unshown);
+    return events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "%s", cannot_show_message);
 }
 
 bool screen_is_hidden(const struct screen *s)
 {
-    return s->hidden;
+    return s->is_hidden;
 }
 
 void screen_free(struct screen *s)
@@ -534,9 +539,9 @@ void screen_free(struct screen *s)
     log_file_close(&s->log);
     reader_fetch_free(s->fetches);
     peer_view_free(s->view);
-    free(s->state);
+    free(s->socket_dir);
     wake_fd_close(s->wake);
     wake_fd_close(s->wake_viewers);
-    lock_fini(&s->lines.lock);
+    lock_fini(&s->viewer_events.lock);
     free(s);
 }

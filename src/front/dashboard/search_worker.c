@@ -1,7 +1,6 @@
 /*
- * Runs searches and looks up years and statuses for a dashboard. The screen leaves its requests
- * under the lock, and takes the results from there. The thread "search" starts with the first
- * request.
+ * Runs searches and looks up years and statuses for a dashboard. The dashboard posts requests and
+ * collects results under the lock. The "search" thread starts with the first request.
  */
 #include "p2pdi/front/dashboard/search_worker.h"
 
@@ -13,145 +12,145 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define HITS 50
-/* The least pause between two look-ups of years and statuses. */
-#define AGAIN_US (3 * CLOCK_US_PER_S)
+#define HITS_MAX 50
+/* Minimum interval between two lookups of years and statuses. */
+#define REFRESH_INTERVAL_US (3 * CLOCK_US_PER_S)
 
 struct search_worker {
-    struct search_worker_config with;
+    struct search_worker_config config;
     /* Only the worker thread uses these two. */
-    struct briefs heard;     /* the years and statuses that other peers have sent */
-    struct number_set asked; /* the RFCs about which other peers were asked already */
+    struct briefs remote_briefs; /* years and statuses received from other peers */
+    struct number_set queried;   /* RFCs that peers were already asked about */
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct cond changed;
     struct thread thread;
-    bool stop;
-    bool has_query; /* `query` waits to be searched */
+    bool should_stop;
+    bool has_query; /* `query` is pending */
     struct search_query query;
-    bool asks_peers;
-    bool has_found; /* `found` has results that the screen has not taken yet */
+    bool should_query_peers;
+    bool has_found; /* `found` has not been collected yet */
     struct tui_found found;
-    size_t documents, looked_at; /* the screen's count of documents: now, and at the last look-up */
-    bool has_briefs;             /* `briefs` has results that the screen has not taken yet */
+    size_t documents, documents_at_lookup; /* document count: current, and at the last lookup */
+    bool has_briefs;                       /* `briefs` has not been collected yet */
     struct briefs briefs;
 };
 
-/* ---- the thread ------------------------------------------------------------------------------ */
+/* ---- worker thread --------------------------------------------------------------------------- */
 
 static bool is_superseded(void *arg)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
-    bool is = l->stop || l->has_query;
+    bool result = l->should_stop || l->has_query;
     lock_release(&l->lock);
-    return is;
+    return result;
 }
 
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
-    peer_walk_peers(((const struct search_worker *)arg)->with.peer, walk->visit, walk->arg);
+    peer_walk_peers(((const struct search_worker *)arg)->config.peer, walk->visit, walk->arg);
     return true;
 }
 
 static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
 {
-    return peer_walk_search_peers(((const struct search_worker *)arg)->with.peer, walk->visit,
+    return peer_walk_search_peers(((const struct search_worker *)arg)->config.peer, walk->visit,
                                   walk->arg);
 }
 
-/* Returns the configuration that all look-ups of the dashboard share. */
-static struct lookup_config config_of(struct search_worker *l)
+/* Returns the configuration that all of the dashboard's lookups share. */
+static struct lookup_config make_lookup_config(struct search_worker *l)
 {
-    return (struct lookup_config){.library = l->with.library,
-                                  .second = l->with.second,
-                                  .state = l->with.state,
+    return (struct lookup_config){.library = l->config.library,
+                                  .second = l->config.fallback_library,
+                                  .state = l->config.state,
                                   .arg = l,
-                                  .walk_peers = l->with.peer != NULL ? walk_peers : NULL};
+                                  .walk_peers = l->config.peer != NULL ? walk_peers : NULL};
 }
 
-struct unasked {
-    const struct number_set *asked;
+struct unqueried_rfcs {
+    const struct number_set *queried;
     struct number_set rfcs;
 };
 
-static bool see_entry(void *arg, const struct rfc_entry *e)
+static bool collect_unqueried(void *arg, const struct rfc_entry *e)
 {
-    struct unasked *unasked = arg;
-    if (!number_set_has(unasked->asked, e->rfc))
+    struct unqueried_rfcs *unasked = arg;
+    if (!number_set_has(unasked->queried, e->rfc))
         (void)number_set_add(&unasked->rfcs, e->rfc);
     return true;
 }
 
 /*
- * Asks the peers once for each RFC's year and status. Asks again after unchecked answers, since a
- * signed index may yet come.
+ * Asks the peers once for each RFC's year and status. Asks again after unverified results, since a
+ * signed index may still arrive.
  */
-static void ask_for_briefs(struct search_worker *l, struct lookup *c)
+static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 {
-    struct unasked unasked = {.asked = &l->asked};
+    struct unqueried_rfcs unasked = {.queried = &l->queried};
     const struct briefs_question q = {.rfcs = &unasked.rfcs};
     struct lookup_gaps gaps;
-    if (l->heard.is_unchecked) {
-        briefs_fini(&l->heard);
-        number_set_fini(&l->asked);
+    if (l->remote_briefs.is_unchecked) {
+        briefs_fini(&l->remote_briefs);
+        number_set_fini(&l->queried);
     }
-    peer_walk_index(l->with.peer, see_entry, &unasked);
-    if (unasked.rfcs.count > 0 && lookup_briefs(c, &q, &l->heard, &gaps) == DI_OK)
-        number_set_add_all(&l->asked, &unasked.rfcs);
+    peer_walk_index(l->config.peer, collect_unqueried, &unasked);
+    if (unasked.rfcs.count > 0 && lookup_briefs(c, &q, &l->remote_briefs, &gaps) == DI_OK)
+        number_set_add_all(&l->queried, &unasked.rfcs);
     number_set_fini(&unasked.rfcs);
 }
 
-static void look_at_cards(struct search_worker *l)
+static void refresh_briefs(struct search_worker *l)
 {
     const struct briefs_question all = {.first = 1, .last = RFC_NUMBER_MAX};
-    struct lookup_config cfg = config_of(l);
+    struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct briefs b = {0};
     struct lookup_gaps gaps;
     cfg.is_cancelled = is_superseded;
     if (lookup_new(&cfg, &c) == DI_OK && lookup_briefs(c, &all, &b, &gaps) != DI_CANCELLED &&
-        l->with.peer != NULL)
-        ask_for_briefs(l, c);
+        l->config.peer != NULL)
+        query_remote_briefs(l, c);
     lookup_free(c);
-    briefs_add_all(&b, &l->heard);
+    briefs_add_all(&b, &l->remote_briefs);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;
-    if (l->has_query) /* a search has interrupted the look-up, so it is repeated later */
-        l->looked_at = 0;
+    if (l->has_query) /* a search interrupted the lookup, so repeat it later */
+        l->documents_at_lookup = 0;
     briefs_fini(&l->briefs);
     l->briefs = b;
     lock_release(&l->lock);
 }
 
-/* Hands the state of the search to the screen. Takes the hits of f. */
-static void tell(struct search_worker *l, const struct tui_found *f)
+/* Publishes the search status to the dashboard. Takes ownership of the hits in `f`. */
+static void publish(struct search_worker *l, const struct tui_found *f)
 {
     lock_acquire(&l->lock);
     free(l->found.results.hits);
     l->found = *f;
     l->has_found = !l->has_query;
     lock_release(&l->lock);
-    wake_fd_signal(l->with.wake);
+    wake_fd_signal(l->config.wake);
 }
 
-static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
+static void on_index_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct tui_found f = {0};
     (void)bytes;
     (void)snprintf(f.note, sizeof f.note, "building the search index: %zu of %zu", done, total);
     if (done % 64 == 63)
-        tell(arg, &f);
+        publish(arg, &f);
 }
 
-static void tell_waiting(void *arg, const char *sentence)
+static void on_waiting(void *arg, const char *sentence)
 {
     struct tui_found f = {0};
     (void)snprintf(f.note, sizeof f.note, "%s", sentence);
-    tell(arg, &f);
+    publish(arg, &f);
 }
 
-static void write_note(const struct lookup_gaps *gaps, struct tui_found *f)
+static void format_search_note(const struct lookup_gaps *gaps, struct tui_found *f)
 {
     const char *note = gaps->has_asked_peers ? "" : "local library only";
     if (gaps->count > 0)
@@ -166,8 +165,11 @@ static void write_note(const struct lookup_gaps *gaps, struct tui_found *f)
                        *note != '\0' ? "; " : "");
 }
 
-/* Makes the last word of the query a prefix: "retr" becomes "retr*". false: that is impossible. */
-static bool extend_word(struct search_query *q)
+/*
+ * Turns the last word of the query into a prefix: "retr" becomes "retr*". Returns false if it
+ * cannot.
+ */
+static bool make_last_word_prefix(struct search_query *q)
 {
     char typed[QUERY_BYTES_MAX + 2];
     const int n = snprintf(typed, sizeof typed, "%s*", q->typed);
@@ -175,79 +177,81 @@ static bool extend_word(struct search_query *q)
            query_parse(slice_of(typed), q) == DI_OK;
 }
 
-static void search_texts(struct search_worker *l, const struct search_query *q, bool asks_peers)
+static void search_texts(struct search_worker *l, const struct search_query *q,
+                         bool should_query_peers)
 {
-    struct search_request request = {.query = *q, .limit = HITS};
+    struct search_request request = {.query = *q, .limit = HITS_MAX};
     struct tui_found f = {.is_over = true};
-    struct lookup_config cfg = config_of(l);
+    struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
-    cfg.may_index = l->with.has_index;
-    if (!asks_peers)
+    cfg.may_index = l->config.has_index;
+    if (!should_query_peers)
         cfg.walk_peers = NULL;
     cfg.walk_search_peers = cfg.walk_peers != NULL ? walk_search_peers : NULL;
     cfg.is_cancelled = is_superseded;
-    cfg.waiting = tell_waiting;
-    cfg.progress = tell_progress;
+    cfg.waiting = on_waiting;
+    cfg.progress = on_index_progress;
     enum di_err err = lookup_new(&cfg, &c);
     if (err == DI_OK)
         err = lookup_search(c, &request, &f.results, &gaps);
-    if (err == DI_OK && f.results.count == 0 && extend_word(&request.query)) {
+    if (err == DI_OK && f.results.count == 0 && make_last_word_prefix(&request.query)) {
         free(f.results.hits);
         f.results = (struct search_results){0};
         err = lookup_search(c, &request, &f.results, &gaps);
     }
     if (err == DI_OK)
-        write_note(&gaps, &f);
+        format_search_note(&gaps, &f);
     else
         (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
     lookup_free(c);
-    tell(l, &f);
+    publish(l, &f);
 }
 
-static void run(void *arg)
+static void worker_main(void *arg)
 {
     struct search_worker *l = arg;
-    int64_t again_us = 0;
+    int64_t next_refresh_us = 0;
     lock_acquire(&l->lock);
-    while (!l->stop) {
+    while (!l->should_stop) {
         if (l->has_query) {
             const struct search_query q = l->query;
-            const bool asks_peers = l->asks_peers;
+            const bool should_query_peers = l->should_query_peers;
             l->has_query = false;
             lock_release(&l->lock);
-            search_texts(l, &q, asks_peers);
+            search_texts(l, &q, should_query_peers);
             lock_acquire(&l->lock);
-        } else if (l->documents == l->looked_at) {
+        } else if (l->documents == l->documents_at_lookup) {
             cond_wait(&l->changed, &l->lock);
-        } else if (clock_mono_us() < again_us) {
-            (void)cond_wait_until(&l->changed, &l->lock, again_us);
+        } else if (clock_mono_us() < next_refresh_us) {
+            (void)cond_wait_until(&l->changed, &l->lock, next_refresh_us);
         } else {
-            l->looked_at = l->documents;
+            l->documents_at_lookup = l->documents;
             lock_release(&l->lock);
-            look_at_cards(l);
-            wake_fd_signal(l->with.wake);
-            again_us = clock_mono_us() + AGAIN_US;
+            refresh_briefs(l);
+            wake_fd_signal(l->config.wake);
+            next_refresh_us = clock_mono_us() + REFRESH_INTERVAL_US;
             lock_acquire(&l->lock);
         }
     }
     lock_release(&l->lock);
 }
 
-/* ---- for the screen -------------------------------------------------------------------------- */
+/* ---- called by the dashboard ----------------------------------------------------------------- */
 
 static bool wake_locked(struct search_worker *l)
 {
     cond_signal(&l->changed);
-    return l->stop || l->thread.started || thread_start(&l->thread, "search", run, l) == DI_OK;
+    return l->should_stop || l->thread.started ||
+           thread_start(&l->thread, "search", worker_main, l) == DI_OK;
 }
 
-static void on_find(void *arg, const struct search_query *q, bool asks_peers)
+static void on_find(void *arg, const struct search_query *q, bool should_query_peers)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
     l->query = *q;
-    l->asks_peers = asks_peers;
+    l->should_query_peers = should_query_peers;
     l->has_query = true;
     l->has_found = !wake_locked(l);
     if (l->has_found)
@@ -289,27 +293,30 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
     return is_new;
 }
 
-/* Looks up the notes of an RFC. The screen waits, so this takes the old errata while new ones load. */
+/*
+ * Looks up the notes of an RFC. This blocks the dashboard, so it uses the old errata while new ones
+ * load.
+ */
 static void on_look_up(void *arg, unsigned parts, struct lookup_rfc *doc)
 {
-    struct lookup_config cfg = config_of(arg);
+    struct lookup_config cfg = make_lookup_config(arg);
     struct lookup *c = NULL;
     cfg.takes_earlier = true;
     cfg.stake = URGENCY_HINT;
-    if (doc->shown == NULL) /* the download that follows asks the peers, and can be cancelled */
+    if (doc->shown == NULL) /* the download that follows queries the peers, and can be cancelled */
         cfg.walk_peers = NULL;
     if (lookup_new(&cfg, &c) == DI_OK)
         (void)!lookup_open(c, parts, doc); /* the text is shown in any case */
     lookup_free(c);
 }
 
-struct search_worker *search_worker_new(const struct search_worker_config *with,
+struct search_worker *search_worker_new(const struct search_worker_config *config,
                                         struct tui_config *cfg)
 {
     struct search_worker *l = calloc(1, sizeof *l);
     if (l == NULL)
         return NULL;
-    l->with = *with;
+    l->config = *config;
     lock_init(&l->lock);
     cond_init(&l->changed);
     cfg->library = l;
@@ -325,14 +332,14 @@ void search_worker_free(struct search_worker *l)
     if (l == NULL)
         return;
     lock_acquire(&l->lock);
-    l->stop = true;
+    l->should_stop = true;
     (void)wake_locked(l);
     lock_release(&l->lock);
     thread_join(&l->thread);
     free(l->found.results.hits);
     briefs_fini(&l->briefs);
-    briefs_fini(&l->heard);
-    number_set_fini(&l->asked);
+    briefs_fini(&l->remote_briefs);
+    number_set_fini(&l->queried);
     cond_fini(&l->changed);
     lock_fini(&l->lock);
     free(l);

@@ -1,12 +1,12 @@
 /*
- * Encodes and decodes the changes between two snapshots. A message has, in this order:
+ * Encodes and decodes the changes between two snapshots. A message contains, in this order:
  *
- *     each status     0, or 1 and its bytes
- *     each table      the permanent number of its first row, how many there are, then runs of rows:
- *                     where it begins, its length, its rows. The last run has none.
+ *      each status     0, or 1 and its bytes
+ *      each table      the permanent number of its first row, the row count, then runs of rows:
+ *                      start, length, rows. An empty run ends the table.
  *
- * The bytes of a row or status are followed by its texts, each with its length. The row of an RFC
- * has an enum library_format in place of the pointer `format`.
+ * The bytes of a row or status are followed by its strings, each prefixed with its length. In an
+ * RFC's row, the pointer `format` is replaced with an enum library_format.
  */
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
@@ -16,8 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096      /* a longer text is cut to this many bytes */
-#define NO_TEXT UINT32_MAX /* the length that stands for a NULL text */
+#define TEXT_MAX 4096            /* longer strings are truncated */
+#define NULL_TEXT_LEN UINT32_MAX /* the length that encodes a NULL string */
 
 /* As large as the largest status. */
 union any_row {
@@ -66,9 +66,9 @@ union any_row {
     X(snap_rs_status_type, snap_rs_status, error_rate.count, SNAP_SAMPLES)                         \
     X(snap_rs_status_type, snap_rs_status, registrations.count, SNAP_SAMPLES)
 
-static const struct limit {
+static const struct field_limit {
     const struct rows_type *type;
-    size_t at, size;
+    size_t offset, size;
     uint64_t max;
 } limits[] = {
 #define X(type, row, member, max)                                                                  \
@@ -81,32 +81,32 @@ static const struct limit {
         SNAP_REQUEST_MAP(X)
 #undef X
 };
-#define LIMITS (sizeof(limits) / sizeof(limits[0]))
+#define LIMIT_COUNT (sizeof(limits) / sizeof(limits[0]))
 
-/* FNV-1a, with whole numbers in place of bytes. */
-static void mix(uint32_t *hash, uint64_t n)
+/* FNV-1a, applied to integers instead of bytes. */
+static void hash_mix(uint32_t *hash, uint64_t n)
 {
     *hash = (*hash ^ (uint32_t)n) * UINT32_C(16777619);
 }
 
-static void mix_type(uint32_t *hash, const struct rows_type *t)
+static void hash_row_type(uint32_t *hash, const struct rows_type *t)
 {
-    mix(hash, t->size);
+    hash_mix(hash, t->size);
     for (size_t i = 0; i < t->text_count; i++)
-        mix(hash, t->text_offsets[i]);
+        hash_mix(hash, t->text_offsets[i]);
 }
 
 uint32_t snapshot_codec_layout(void)
 {
     uint32_t hash = UINT32_C(2166136261);
 
-#define X(member, type) mix_type(&hash, &(type));
+#define X(member, type) hash_row_type(&hash, &(type));
     SNAP_STATUS_MAP(X)
     SNAP_TABLE_MAP(X)
 #undef X
-    for (size_t i = 0; i < LIMITS; i++) {
-        mix(&hash, limits[i].at);
-        mix(&hash, limits[i].max);
+    for (size_t i = 0; i < LIMIT_COUNT; i++) {
+        hash_mix(&hash, limits[i].offset);
+        hash_mix(&hash, limits[i].max);
     }
     return hash;
 }
@@ -138,13 +138,13 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
         return;
     memcpy(to, row, t->size);
     for (size_t i = 0; i < t->text_count; i++)
-        row_set_text(t, to, i, NULL); /* does not reveal this process's pointers */
+        row_set_text(t, to, i, NULL); /* do not leak this process's pointers */
     if (t == &snap_rfc_type)
         encode_format(to, row);
     buf_commit(out, t->size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
-        uint32_t len = text == NULL ? NO_TEXT : DI_MIN(text->len, (uint32_t)TEXT_MAX);
+        uint32_t len = text == NULL ? NULL_TEXT_LEN : DI_MIN(text->len, (uint32_t)TEXT_MAX);
 
         buf_append(out, &len, sizeof(len));
         if (text != NULL)
@@ -163,8 +163,8 @@ static void write_status(struct buf *out, const struct rows_type *t, const void 
 }
 
 /*
- * Counts the receiver's known rows of chunk i. The writer clones a chunk before it changes a row that
- * a snapshot has. So if both snapshots share a chunk, only rows behind the old ones are new.
+ * Returns how many rows of chunk i the receiver already has. Chunks are copy-on-write, so if both
+ * snapshots share a chunk, only the appended rows are new.
  */
 static size_t known_rows(const struct rows *before, const struct rows *now, size_t i)
 {
@@ -212,7 +212,7 @@ void snapshot_codec_write(struct buf *out, const struct snapshot *before, const 
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
-static bool take(struct slice *in, void *to, size_t n)
+static bool read_bytes(struct slice *in, void *to, size_t n)
 {
     if (in->n < n)
         return false;
@@ -223,9 +223,9 @@ static bool take(struct slice *in, void *to, size_t n)
 
 static bool is_within_limits(const struct rows_type *t, const char *row)
 {
-    for (size_t i = 0; i < LIMITS; i++) {
+    for (size_t i = 0; i < LIMIT_COUNT; i++) {
         uint64_t value = 0;
-        const char *at = row + limits[i].at;
+        const char *at = row + limits[i].offset;
 
         if (limits[i].type != t)
             continue;
@@ -237,16 +237,16 @@ static bool is_within_limits(const struct rows_type *t, const char *row)
     return true;
 }
 
-/* Reads a text and sanitizes it. *out is NULL with DI_OK if the sender's text was NULL. */
+/* Reads a string and sanitises it. Sets *out to NULL and returns DI_OK if the sender's was NULL. */
 static enum di_err read_text(struct slice *in, struct shared_text **out)
 {
     char clean[TEXT_MAX + 1];
     uint32_t len = 0;
 
     *out = NULL;
-    if (!take(in, &len, sizeof(len)))
+    if (!read_bytes(in, &len, sizeof(len)))
         return DI_PROTOCOL;
-    if (len == NO_TEXT)
+    if (len == NULL_TEXT_LEN)
         return DI_OK;
     if (len > TEXT_MAX || len > in->n)
         return DI_PROTOCOL;
@@ -269,13 +269,13 @@ static void decode_format(char *raw)
     memcpy(member, &format, sizeof(format));
 }
 
-/* Replaces a row, texts included. */
+/* Replaces a row, including its strings. */
 static enum di_err read_row(struct slice *in, const struct rows_type *t, void *row)
 {
     char raw[sizeof(union any_row)];
     enum di_err err = DI_OK;
 
-    if (t->size > sizeof(raw) || !take(in, raw, t->size) || !is_within_limits(t, raw))
+    if (t->size > sizeof(raw) || !read_bytes(in, raw, t->size) || !is_within_limits(t, raw))
         return DI_PROTOCOL;
     for (size_t i = 0; i < t->text_count; i++) {
         struct shared_text *text = NULL;
@@ -295,13 +295,16 @@ static enum di_err read_status(struct slice *in, const struct rows_type *t, void
 {
     char changed = 0;
 
-    if (!take(in, &changed, 1))
+    if (!read_bytes(in, &changed, 1))
         return DI_PROTOCOL;
     return changed == 0 ? DI_OK : read_row(in, t, status);
 }
 
-/* Drops rows at the front or at the end, so that at most count are left from number first on. */
-static bool cut_table(struct rows *r, uint64_t first, uint64_t count)
+/*
+ * Drops rows at either end, so that the table starts at row number `first` and has at most `count`
+ * rows.
+ */
+static bool trim_table(struct rows *r, uint64_t first, uint64_t count)
 {
     uint64_t dropped = first - r->first;
 
@@ -320,12 +323,13 @@ static enum di_err read_table(struct slice *in, struct rows *r)
 {
     uint64_t first = 0, count = 0, begin = 0, len = 0;
 
-    if (!take(in, &first, sizeof(first)) || !take(in, &count, sizeof(count)))
+    if (!read_bytes(in, &first, sizeof(first)) || !read_bytes(in, &count, sizeof(count)))
         return DI_PROTOCOL;
-    if (!cut_table(r, first, count))
+    if (!trim_table(r, first, count))
         return DI_NOMEM;
     for (;;) {
-        if (!take(in, &begin, sizeof(begin)) || !take(in, &len, sizeof(len)) || begin > r->count)
+        if (!read_bytes(in, &begin, sizeof(begin)) || !read_bytes(in, &len, sizeof(len)) ||
+            begin > r->count)
             return DI_PROTOCOL;
         if (len == 0)
             return r->count == count ? DI_OK : DI_PROTOCOL;

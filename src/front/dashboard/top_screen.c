@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* The longest wait for the first snapshot. A server with a million records takes seconds. */
-#define FIRST_US (30 * CLOCK_US_PER_S)
+/* How long to wait for the first snapshot. A server with a million records takes seconds. */
+#define FIRST_SNAPSHOT_TIMEOUT_US (30 * CLOCK_US_PER_S)
 
 enum di_err top_screen_init(struct top_screen *s)
 {
@@ -31,7 +31,7 @@ void top_screen_fini(struct top_screen *s)
     wake_fd_close(s->wake);
 }
 
-void top_screen_tell_locked(struct top_screen *s)
+void top_screen_notify_locked(struct top_screen *s)
 {
     lock_assert_held(&s->lock);
     cond_broadcast(&s->changed);
@@ -43,11 +43,11 @@ static void on_signal(void *arg)
     struct top_screen *s = arg;
 
     lock_acquire(&s->lock);
-    top_screen_tell_locked(s);
+    top_screen_notify_locked(s);
     lock_release(&s->lock);
 }
 
-static struct snapshot *snapshot(void *ctx)
+static struct snapshot *get_snapshot(void *ctx)
 {
     struct top_screen *s = ctx;
 
@@ -62,18 +62,18 @@ static bool is_stopping(void *ctx)
     struct top_screen *s = ctx;
 
     lock_acquire(&s->lock);
-    bool over = s->over;
+    bool is_finished = s->is_finished;
     lock_release(&s->lock);
-    return over || signals_exit_code() != 0;
+    return is_finished || signals_exit_code() != 0;
 }
 
-void top_screen_connect(struct top_screen *s, struct tui_config *cfg)
+void top_screen_configure(struct top_screen *s, struct tui_config *cfg)
 {
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
     cfg->wake_fd = s->wake.fd;
     cfg->ctx = s;
-    cfg->snapshot = snapshot;
+    cfg->snapshot = get_snapshot;
     cfg->stopping = is_stopping;
 }
 
@@ -81,28 +81,28 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
 {
     char root[STATE_PATH_SIZE];
     const bool has_root = state_default_root(root) == DI_OK && access(root, W_OK) == 0;
-    bool waits = true;
-    int64_t until_us = clock_mono_us() + FIRST_US;
+    bool is_in_time = true;
+    int64_t until_us = clock_mono_us() + FIRST_SNAPSHOT_TIMEOUT_US;
     enum cli_exit code = CLI_EXIT_OK;
 
-    top_screen_connect(s, cfg);
+    top_screen_configure(s, cfg);
     cfg->elsewhere = true;
-    cfg->is_nested = getenv(SCREEN_NESTED) != NULL;
-    screen_complete_words(cfg);
+    cfg->is_nested = getenv(SCREEN_NESTED_ENV) != NULL;
+    screen_set_completions(cfg);
     signals_notify(on_signal, s);
     lock_acquire(&s->lock);
-    while (waits && !s->filled && !s->over && signals_exit_code() == 0)
-        waits = cond_wait_until(&s->changed, &s->lock, until_us);
-    bool shows = s->filled && !s->over;
+    while (is_in_time && !s->has_data && !s->is_finished && signals_exit_code() == 0)
+        is_in_time = cond_wait_until(&s->changed, &s->lock, until_us);
+    bool should_show = s->has_data && !s->is_finished;
     lock_release(&s->lock);
-    if (!waits)
+    if (!is_in_time)
         code = events_fail(e, CLI_EXIT_USAGE, "", "the peer or server is not responding",
                            "cannot show the dashboard");
-    else if (!shows || signals_exit_code() != 0)
+    else if (!should_show || signals_exit_code() != 0)
         code = signals_exit_or(code);
     else {
-        if (s->line != NULL)
-            events_redirect(e, s->line, s);
+        if (s->on_line != NULL)
+            events_redirect(e, s->on_line, s);
         code = screen_run(e, cfg, has_root ? root : NULL);
     }
     signals_notify(NULL, NULL);

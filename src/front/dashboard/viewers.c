@@ -1,6 +1,6 @@
 /*
- * Sends snapshots to `p2pdi top` over a local socket, and answers its requests. Runs in the thread
- * "viewers"; the main thread and the thread "signals" start and stop it.
+ * Sends snapshots to `p2pdi top` over a local socket, and handles its requests. Runs on the
+ * "viewers" thread, which the main thread and the "signals" thread start and stop.
  */
 #include "p2pdi/front/dashboard/viewers.h"
 
@@ -27,39 +27,39 @@
 
 struct viewer {
     int fd;
-    bool watches;          /* the viewer has subscribed to snapshots */
-    struct buf in;         /* the part of a request that has come */
-    struct buf out;        /* the bytes that wait for room in the socket */
-    struct snapshot *seen; /* the last snapshot that was sent; NULL: none yet */
+    bool is_subscribed;
+    struct buf in;              /* partially received request */
+    struct buf out;             /* bytes not yet sent */
+    struct snapshot *last_sent; /* the last snapshot that was sent; NULL: none yet */
 };
 
 struct viewers {
     struct viewers_config cfg;
     int listener;
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct thread thread;
-    bool running, stop;
+    bool is_running, should_stop;
 
     /* Only the thread "viewers" uses the rest. */
     struct viewer viewer[VIEWERS_MAX];
     size_t count;
-    bool begun;        /* cfg.begin was called, and cfg.end has not succeeded */
-    int64_t looked_us; /* when the last snapshot was taken */
-    bool news;         /* something has changed since the last snapshot */
-    bool busy;         /* downloads are running; their progress causes no wake-up */
+    bool is_attached;         /* on_first_viewer was called, and on_last_viewer has not succeeded */
+    int64_t last_snapshot_us; /* when the last snapshot was taken */
+    bool has_changes;         /* something has changed since the last snapshot */
+    bool is_downloading;      /* downloads are running; their progress causes no wake-up */
 };
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-static void greet(const struct viewers *v, struct viewer *w)
+static void send_greeting(const struct viewers *v, struct viewer *w)
 {
     char address[ADDR_TEXT_SIZE];
 
     addr_format(&v->cfg.addr, address);
     buf_printf(&w->out, "%s %s %08" PRIx32 " %s %s %s\n", VIEWERS_GREETING, p2pdi_version(),
-               snapshot_codec_layout(), v->cfg.screen.kind == TUI_RS ? "rs" : "peer", address,
-               v->cfg.place);
+               snapshot_codec_layout(), v->cfg.tui.kind == TUI_RS ? "rs" : "peer", address,
+               v->cfg.display_dir);
 }
 
 static void send_snapshot(struct viewer *w, struct snapshot *s)
@@ -68,18 +68,18 @@ static void send_snapshot(struct viewer *w, struct snapshot *s)
     size_t at = w->out.len;
 
     buf_append(&w->out, &head, sizeof(head));
-    snapshot_codec_write(&w->out, w->seen, s);
+    snapshot_codec_write(&w->out, w->last_sent, s);
     if (buf_status(&w->out) != DI_OK)
-        return; /* send_to closes the connection */
+        return; /* flush_viewer closes the connection */
     head.len = w->out.len - at - sizeof(head);
     memcpy(w->out.data + w->out.start + at, &head, sizeof(head));
-    snapshot_unref(w->seen);
+    snapshot_unref(w->last_sent);
     atomic_fetch_add(&s->refs, 1);
-    w->seen = s;
+    w->last_sent = s;
 }
 
-static void answer(struct viewer *w, const struct viewer_message *request, enum di_err err,
-                   const void *bytes, size_t len)
+static void respond(struct viewer *w, const struct viewer_message *request, enum di_err err,
+                    const void *bytes, size_t len)
 {
     struct viewer_message head = *request;
 
@@ -91,79 +91,79 @@ static void answer(struct viewer *w, const struct viewer_message *request, enum 
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static void answer_cancel(const struct tui_config *screen, struct viewer *w,
-                          const struct viewer_message *m, const char *sent)
+static void handle_cancel(const struct tui_config *screen, struct viewer *w,
+                          const struct viewer_message *m, const char *body)
 {
     const size_t len = (size_t)m->len;
     void *ranges = malloc(len + 1);
 
     if (ranges == NULL)
         return;
-    memcpy(ranges, sent, len); /* `sent` may be misaligned */
+    memcpy(ranges, body, len); /* `body` may be misaligned */
     const struct tui_cancelled c =
         screen->cancel(screen->ctx, ranges, len / sizeof(struct rfc_range));
-    /* The `top` of 1.6.0 reads any answer that is longer than the count as 0. */
-    answer(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
+    /* `top` in 1.6.0 reads any response that is longer than the count as 0. */
+    respond(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
     free(ranges);
 }
 
-static void answer_open(const struct tui_config *screen, struct viewer *w,
+static void handle_open(const struct tui_config *screen, struct viewer *w,
                         const struct viewer_message *m)
 {
     char *bytes = NULL;
     size_t len = 0;
     const enum di_err err = screen->open(screen->ctx, m->number, &bytes, &len);
 
-    answer(w, m, err, bytes, err == DI_OK ? len : 0);
+    respond(w, m, err, bytes, err == DI_OK ? len : 0);
     free(bytes);
 }
 
-/* Handles a viewer's request. An RS answers only VIEWER_WATCH, since it lacks the other callbacks. */
+/* Handles a viewer's request. An RS supports only VIEWER_WATCH, since it has no other callbacks. */
 static void on_request(struct viewers *v, struct viewer *w, const struct viewer_message *m,
-                       const char *sent)
+                       const char *body)
 {
-    const struct tui_config *screen = &v->cfg.screen;
+    const struct tui_config *screen = &v->cfg.tui;
 
     if (m->request == VIEWER_WATCH) {
-        if (!v->begun)
-            v->begun = v->cfg.begin(screen->ctx);
-        w->watches = v->begun;
-        if (!v->begun)
+        if (!v->is_attached)
+            v->is_attached = v->cfg.on_first_viewer(screen->ctx);
+        w->is_subscribed = v->is_attached;
+        if (!v->is_attached)
             net_local_hang_up(w->fd);
-    } else if (!v->begun || screen->kind != TUI_PEER) {
+    } else if (!v->is_attached || screen->kind != TUI_PEER) {
         return;
-    } else if (m->request == VIEWER_COMMAND && m->len > 0 && sent[m->len - 1] == '\0') {
-        screen->command(screen->ctx, sent);
+    } else if (m->request == VIEWER_COMMAND && m->len > 0 && body[m->len - 1] == '\0') {
+        screen->command(screen->ctx, body);
     } else if (m->request == VIEWER_CHOOSE) {
         screen->choose(screen->ctx, m->number);
     } else if (m->request == VIEWER_FETCH) {
         screen->fetch(screen->ctx, m->number);
     } else if (m->request == VIEWER_CANCEL) {
-        answer_cancel(screen, w, m, sent);
+        handle_cancel(screen, w, m, body);
     } else if (m->request == VIEWER_OPEN) {
-        answer_open(screen, w, m);
-    } else if (m->request == VIEWER_FETCHED) {
+        handle_open(screen, w, m);
+    } else if (m->request == VIEWER_FETCH_STATUS) {
         struct tui_fetch fetch;
 
         screen->fetched(screen->ctx, m->number, &fetch);
-        answer(w, m, DI_OK, &fetch, sizeof(fetch));
+        respond(w, m, DI_OK, &fetch, sizeof(fetch));
     }
 }
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
-static void drop(struct viewers *v, size_t i)
+static void drop_viewer(struct viewers *v, size_t i)
 {
     struct viewer *w = &v->viewer[i];
 
     close(w->fd);
     buf_fini(&w->in);
     buf_fini(&w->out);
-    snapshot_unref(w->seen);
+    snapshot_unref(w->last_sent);
     *w = v->viewer[--v->count];
 }
 
-/* Reads from a viewer, and handles its complete requests. false: the viewer is gone. */
+/* Reads from a viewer, and handles its complete requests. Returns false if it has disconnected. */
 static bool receive(struct viewers *v, struct viewer *w)
 {
     struct viewer_message m;
@@ -185,8 +185,8 @@ static bool receive(struct viewers *v, struct viewer *w)
     return true;
 }
 
-/* Sends as much as the socket takes. false: the viewer is gone, or there is no memory. */
-static bool send_to(struct viewer *w)
+/* Sends as much as the socket accepts. Returns false on disconnection or if out of memory. */
+static bool flush_viewer(struct viewer *w)
 {
     while (w->out.len > 0 && buf_status(&w->out) == DI_OK) {
         ssize_t n = write(w->fd, buf_bytes(&w->out), w->out.len);
@@ -202,15 +202,15 @@ static bool send_to(struct viewer *w)
 }
 
 /*
- * Accepts new viewers. false: the thread should end. If a viewer connects after that, a signal
- * starts the thread again.
+ * Accepts new viewers. Returns false if the thread should exit. If a viewer connects after that, a
+ * signal restarts the thread.
  */
-static bool take_viewers(struct viewers *v)
+static bool accept_viewers(struct viewers *v)
 {
     int fd = -1;
 
     lock_acquire(&v->lock);
-    while (!v->stop && (fd = net_local_accept(v->listener)) >= 0) {
+    while (!v->should_stop && (fd = net_local_accept(v->listener)) >= 0) {
         if (v->count == VIEWERS_MAX) {
             close(fd);
             continue;
@@ -219,50 +219,51 @@ static bool take_viewers(struct viewers *v)
         *w = (struct viewer){.fd = fd};
         buf_init(&w->in, REQUEST_MAX);
         buf_init(&w->out, MESSAGE_MAX);
-        greet(v, w);
+        send_greeting(v, w);
     }
-    if (v->count == 0 && v->begun)
-        v->begun = !v->cfg.end(v->cfg.screen.ctx);
-    v->running = !v->stop && (v->count > 0 || v->begun);
-    bool goes_on = v->running;
+    if (v->count == 0 && v->is_attached)
+        v->is_attached = !v->cfg.on_last_viewer(v->cfg.tui.ctx);
+    v->is_running = !v->should_stop && (v->count > 0 || v->is_attached);
+    bool should_continue = v->is_running;
     lock_release(&v->lock);
-    return goes_on;
+    return should_continue;
 }
 
-/* ---- the thread ------------------------------------------------------------------------------ */
+/* ---- viewers thread -------------------------------------------------------------------------- */
 
 /* Returns when the next snapshot is due; INT64_MAX while no viewer is ready for one. */
-static int64_t next_look_us(const struct viewers *v)
+static int64_t next_snapshot_us(const struct viewers *v)
 {
     bool ready = false;
 
     for (size_t i = 0; i < v->count; i++) {
         const struct viewer *w = &v->viewer[i];
 
-        if (!w->watches || w->out.len > 0)
+        if (!w->is_subscribed || w->out.len > 0)
             continue;
-        if (w->seen == NULL)
+        if (w->last_sent == NULL)
             return 0;
         ready = true;
     }
     if (!ready)
         return INT64_MAX;
-    return v->looked_us + (v->news || v->busy ? FRAME_US : CLOCK_US_PER_S);
+    return v->last_snapshot_us + (v->has_changes || v->is_downloading ? FRAME_US : CLOCK_US_PER_S);
 }
 
 /* Sends a new snapshot to each viewer that has read the last one. */
-static void look(struct viewers *v)
+static void broadcast_snapshot(struct viewers *v)
 {
-    v->looked_us = clock_mono_us();
-    v->news = false;
-    struct snapshot *s = v->cfg.screen.snapshot(v->cfg.screen.ctx);
+    v->last_snapshot_us = clock_mono_us();
+    v->has_changes = false;
+    struct snapshot *s = v->cfg.tui.snapshot(v->cfg.tui.ctx);
     if (s == NULL)
         return;
-    v->busy = s->content.peer.active > 0;
+    v->is_downloading = s->content.peer.active > 0;
     for (size_t i = 0; i < v->count; i++) {
         struct viewer *w = &v->viewer[i];
 
-        if (w->watches && w->out.len == 0 && (w->seen == NULL || w->seen->version != s->version))
+        if (w->is_subscribed && w->out.len == 0 &&
+            (w->last_sent == NULL || w->last_sent->version != s->version))
             send_snapshot(w, s);
     }
     snapshot_unref(s);
@@ -270,7 +271,7 @@ static void look(struct viewers *v)
 
 static int poll_timeout_ms(const struct viewers *v)
 {
-    const int64_t next_us = next_look_us(v);
+    const int64_t next_us = next_snapshot_us(v);
     const int64_t left_us = next_us - clock_mono_us();
 
     if (v->count == 0) /* the viewers are gone, but one of their commands still runs */
@@ -281,7 +282,7 @@ static int poll_timeout_ms(const struct viewers *v)
 }
 
 /* Waits for the sockets, a wake-up, or the time of the next snapshot. Then reads and writes. */
-static void wait_and_answer(struct viewers *v)
+static void poll_viewers(struct viewers *v)
 {
     struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listener, .events = POLLIN},
                                           {.fd = v->cfg.wake.fd, .events = POLLIN}};
@@ -294,27 +295,27 @@ static void wait_and_answer(struct viewers *v)
         clock_retry_sleep();
     if (fds[1].revents != 0) {
         wake_fd_clear(v->cfg.wake);
-        v->news = true;
+        v->has_changes = true;
     }
     for (size_t i = v->count; i-- > 0;) {
         bool readable = (fds[i + 2].revents & ~POLLOUT) != 0;
 
-        if ((readable && !receive(v, &v->viewer[i])) || !send_to(&v->viewer[i]))
-            drop(v, i);
+        if ((readable && !receive(v, &v->viewer[i])) || !flush_viewer(&v->viewer[i]))
+            drop_viewer(v, i);
     }
 }
 
-static void serve(void *arg)
+static void viewers_main(void *arg)
 {
     struct viewers *v = arg;
 
-    while (take_viewers(v)) {
-        if (clock_mono_us() >= next_look_us(v))
-            look(v);
-        wait_and_answer(v);
+    while (accept_viewers(v)) {
+        if (clock_mono_us() >= next_snapshot_us(v))
+            broadcast_snapshot(v);
+        poll_viewers(v);
     }
     while (v->count > 0)
-        drop(v, v->count - 1);
+        drop_viewer(v, v->count - 1);
 }
 
 /* Called when a viewer connects. Starts the thread, unless it is running already. */
@@ -323,14 +324,14 @@ static void on_ready(void *arg)
     struct viewers *v = arg;
 
     lock_acquire(&v->lock);
-    if (!v->running && !v->stop) {
+    if (!v->is_running && !v->should_stop) {
         thread_join(&v->thread); /* the previous thread has ended, or is about to */
-        v->running = thread_start(&v->thread, "viewers", serve, v) == DI_OK;
+        v->is_running = thread_start(&v->thread, "viewers", viewers_main, v) == DI_OK;
     }
     lock_release(&v->lock);
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
 enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out)
 {
@@ -342,7 +343,7 @@ enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out
     lock_init(&v->lock);
     signals_on_ready(on_ready, v);
     lock_acquire(&v->lock); /* on_ready waits until the socket is known */
-    enum di_err err = net_local_listen(cfg->state, VIEWERS_SOCKET, &v->listener);
+    enum di_err err = net_local_listen(cfg->state_dir, VIEWERS_SOCKET, &v->listener);
     lock_release(&v->lock);
     if (err == DI_OK) {
         *out = v;
@@ -360,11 +361,11 @@ void viewers_stop(struct viewers *v)
         return;
     signals_on_ready(NULL, NULL);
     lock_acquire(&v->lock);
-    v->stop = true;
+    v->should_stop = true;
     lock_release(&v->lock);
     wake_fd_signal(v->cfg.wake);
     thread_join(&v->thread);
-    net_local_close(v->listener, v->cfg.state, VIEWERS_SOCKET);
+    net_local_close(v->listener, v->cfg.state_dir, VIEWERS_SOCKET);
     lock_fini(&v->lock);
     free(v);
 }

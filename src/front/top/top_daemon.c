@@ -73,8 +73,8 @@ static enum di_err take_messages(struct top_daemon *d)
         else
             err = take_answer_locked(d, &head, bytes);
         if (err == DI_OK && head.request == VIEWER_WATCH)
-            d->screen.filled = true;
-        top_screen_tell_locked(&d->screen);
+            d->screen.has_data = true;
+        top_screen_notify_locked(&d->screen);
         lock_release(&d->screen.lock);
         buf_consume(&d->in, sizeof(head) + (size_t)head.len);
     }
@@ -101,9 +101,9 @@ static void receive(void *arg)
             err = DI_IO;
     }
     lock_acquire(&d->screen.lock);
-    d->screen.over = true;
+    d->screen.is_finished = true;
     d->end = err;
-    top_screen_tell_locked(&d->screen);
+    top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
 
@@ -151,7 +151,7 @@ static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t 
     *answer_len = 0;
     lock_acquire(&d->screen.lock);
     while (err == DI_OK && d->answer.serial != d->serial)
-        if (d->screen.over)
+        if (d->screen.is_finished)
             err = DI_CLOSED;
         else if (!cond_wait_until(&d->screen.changed, &d->screen.lock, until_us))
             err = DI_TIMEOUT;
@@ -195,7 +195,7 @@ static void on_command(void *ctx, const char *line)
     if (!says_quit(line))
         return;
     lock_acquire(&d->screen.lock);
-    d->screen.over = true;
+    d->screen.is_finished = true;
     lock_release(&d->screen.lock);
 }
 
@@ -234,7 +234,7 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     size_t len = 0;
 
     *out = (struct tui_fetch){.rfc = rfc};
-    enum di_err err = ask(ctx, VIEWER_FETCHED, rfc, NULL, 0, &bytes, &len);
+    enum di_err err = ask(ctx, VIEWER_FETCH_STATUS, rfc, NULL, 0, &bytes, &len);
     /* Checks the two bool members before copying: a byte other than 0 or 1 would be invalid. */
     if (err == DI_OK && len == sizeof(*out) &&
         (bytes[offsetof(struct tui_fetch, over)] & ~1) == 0 &&

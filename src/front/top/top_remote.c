@@ -161,8 +161,8 @@ static void show_next(struct top_far *f)
     c->peer.known = c->rfcs.count;
     c->peer.held = next->peer.held;
     snap_board_touch(&f->screen.board);
-    f->screen.filled = true;
-    top_screen_tell_locked(&f->screen);
+    f->screen.has_data = true;
+    top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
 }
 
@@ -199,7 +199,7 @@ static void say(struct top_far *f, enum snap_level level, struct slice text)
 {
     lock_acquire(&f->screen.lock);
     snap_board_log(&f->screen.board, level, clock_wall_s(), text);
-    top_screen_tell_locked(&f->screen);
+    top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
 }
 
@@ -282,7 +282,7 @@ static void end_text_locked(struct top_far *f, enum di_err err)
 {
     f->text.err = err;
     f->text.over = true;
-    top_screen_tell_locked(&f->screen);
+    top_screen_notify_locked(&f->screen);
 }
 
 static bool walk_peer(void *arg, const struct lookup_walk *walk)
@@ -492,14 +492,14 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     if (err == DI_OK)
         err = thread_start(&f->thread, "look", keep_looking, f);
     if (err == DI_OK) {
-        f->screen.line = on_line;
+        f->screen.on_line = on_line;
         code = top_screen_run(&f->screen, e, &cfg);
     } else {
         code = signals_exit_or(fail(e, o->args[0], err, !addr_is_any(&f->addr)));
     }
     lock_acquire(&f->screen.lock);
     f->stop = true;
-    top_screen_tell_locked(&f->screen);
+    top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
     if (f->asker != NULL)
         oneshot_cancel(f->asker);

@@ -85,5 +85,5 @@ TEST(no_peer_seems_to_exceed_its_limit)
 
     assert_int_equal(sem_init(&started, 0, 0), 0);
     assert_int_equal(sem_init(&watched, 0, 0), 0);
-    assert_int_equal(demo_show(NULL, DEMO_ALONE, &out, NULL, why), DI_CANCELLED);
+    assert_int_equal(demo_show(NULL, DEMO_STANDALONE, &out, NULL, why), DI_CANCELLED);
 }

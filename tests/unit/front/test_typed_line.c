@@ -23,9 +23,9 @@ TEST(a_line_is_a_pane_the_end_or_work_for_the_peer)
         {"xyzzy", TUI_LINE_OTHER, false},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        struct tui_line line = screen_read_line(rows[i].line);
+        struct tui_line line = screen_classify_line(rows[i].line);
         if (line.kind != rows[i].kind || line.prints != rows[i].prints)
             fail_msg("%s", rows[i].line);
     }
-    assert_string_equal(screen_read_line("ls #8609").arguments.p, " #8609");
+    assert_string_equal(screen_classify_line("ls #8609").arguments.p, " #8609");
 }

@@ -6,16 +6,17 @@
 #include "p2pdi/experiment/report/report.h"
 
 enum demo_kind {
-    DEMO_ALONE,   /* `p2pdi demo`: the screen shows the comparison, until the user quits */
-    DEMO_LEADING, /* `p2pdi experiment --machines`: the screen ends with the last run */
+    DEMO_STANDALONE, /* `p2pdi demo`: shows the comparison until the user quits */
+    DEMO_LEADER,     /* `p2pdi experiment --machines`: closes after the last run */
 };
 
 /*
- * Calls experiment_execute while the screen shows it. Replaces what experiment_set_observer sets. Returns what experiment_execute
- * returns, DI_CANCELLED if the user quit before the end, or DI_INVALID and why if the terminal
- * cannot show it. goes_on (may be NULL) is set if the user leaves by Enter. Main thread.
+ * Runs experiment_execute and shows its progress, replacing any observer set with
+ * experiment_set_observer. Returns the result of experiment_execute, DI_CANCELLED if the user quit
+ * early, or DI_INVALID (with `why`) if the terminal is unsuitable. *should_continue is set if the
+ * user leaves with Enter; the pointer may be NULL. Main thread.
  */
-enum di_err demo_show(struct experiment_runner *lab, enum demo_kind kind, struct experiment *out,
-                      bool *goes_on, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, struct experiment *out,
+                      bool *should_continue, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

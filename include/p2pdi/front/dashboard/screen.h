@@ -16,36 +16,39 @@
 #include <stdbool.h>
 
 /* A dashboard sets this environment variable, so that a `p2pdi top` that it starts labels q "back". */
-#define SCREEN_NESTED "P2PDI_IN_DASHBOARD"
+#define SCREEN_NESTED_ENV "P2PDI_IN_DASHBOARD"
 
 struct screen;
 
 /*
- * Makes a dashboard. It is visible only if `wanted` is set, the program runs on a terminal, and
- * --json is off. Call this before rs_start or peer_start, whose events the dashboard gets. Reports
- * its own failure.
+ * Creates a dashboard. It is visible only if `should_show` is set, the program runs on a terminal,
+ * and --json is off. Call this before rs_start or peer_start, whose events the dashboard receives.
+ * Reports its own errors.
  */
 enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
-                          bool wanted, struct screen **out) DI_MUST_CHECK;
+                          bool should_show, struct screen **out) DI_MUST_CHECK;
 bool screen_is_hidden(const struct screen *s);
 void screen_free(struct screen *s);
 
-/* Wakes the dashboard after a change. A callback for rs_config; arg is the screen. */
-void screen_on_news(void *arg);
-/* For setup_peer_open, in place of events_on_peer_event and events_trace. arg: the screen. */
+/* Wakes the dashboard after a change. A callback for rs_config; `arg` is the struct screen. */
+void screen_on_change(void *arg);
+/*
+ * Replacements for events_on_peer_event and events_trace, for setup_peer_open. `arg` is the struct
+ * screen.
+ */
 void screen_on_event(void *arg, const struct peer_event *ev);
 void screen_on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                      size_t len);
 
-/* Shows the dashboard until the user quits or a signal comes. state: the directory of the log file. */
+/* Shows the dashboard until the user quits or a signal arrives. The log file is kept in `state`. */
 enum cli_exit screen_run_rs(struct screen *s, const char *state) DI_MUST_CHECK;
-/* Like screen_run_rs, for a peer. first: the commands to begin with; may be NULL. */
+/* Like screen_run_rs, for a peer. `startup_commands` may be NULL. */
 enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *state,
-                              const char *first) DI_MUST_CHECK;
+                              const char *startup_commands) DI_MUST_CHECK;
 
 /*
- * Let `p2pdi top` show the dashboard, through a socket in the directory `state`. The peer or RS
- * also works without the socket, so a failure is only logged.
+ * Makes the dashboard available to `p2pdi top` through a socket in the directory `state`. The peer
+ * or RS also works without the socket, so a failure is only logged.
  */
 void screen_serve_rs(struct screen *s, struct rs *rs, const char *state);
 void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, const char *library);
@@ -58,11 +61,11 @@ void screen_serve_end(struct screen *s);
  */
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
 /* Sets the words that a dashboard of cfg->kind completes. */
-void screen_complete_words(struct tui_config *cfg);
+void screen_set_completions(struct tui_config *cfg);
 /* Classifies a line that was typed after `:`. screen_run sets this as tui_config.read_line. */
-struct tui_line screen_read_line(const char *line);
+struct tui_line screen_classify_line(const char *line);
 
-/* The queue of downloads has changed. Any thread. */
+/* Notifies the dashboard that the download queue has changed. Any thread. */
 void screen_on_queue(struct screen *s);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * Looks things up for a peer's dashboard: years and statuses for the index, searches of the texts, and
- * notes for the reader. The first two run in a thread of their own, so the screen does not wait.
+ * Performs lookups for a peer's dashboard: years and statuses for the index, full-text searches,
+ * and notes for the reader. The first two run in a separate thread, so that the dashboard never
+ * blocks on them.
  */
 #ifndef P2PDI_DASHBOARD_SEARCH_WORKER_H
 #define P2PDI_DASHBOARD_SEARCH_WORKER_H
@@ -14,14 +15,17 @@ struct peer;
 struct search_worker_config {
     const char *state; /* the state directory (--state); may be NULL */
     const char *library;
-    bool has_index;      /* false: the texts here are neither indexed nor searched */
-    struct peer *peer;   /* knows the other peers; NULL: none are asked */
-    struct wake_fd wake; /* wakes the screen when there are new results */
-    const char *second;  /* a second library, for what the first lacks; may be NULL */
+    bool has_index;               /* false: local texts are neither indexed nor searched */
+    struct peer *peer;            /* source of the peer list; NULL: no peers are queried */
+    struct wake_fd wake;          /* wakes the dashboard when there are new results */
+    const char *fallback_library; /* searched for RFCs that are not in `library`; may be NULL */
 };
 
-/* Sets the callbacks of cfg that take `library`. NULL: there is no memory, and they stay NULL. */
-struct search_worker *search_worker_new(const struct search_worker_config *with,
+/*
+ * Creates the worker, and installs the lookup callbacks in `cfg`. Returns NULL if out of memory;
+ * the callbacks then stay NULL.
+ */
+struct search_worker *search_worker_new(const struct search_worker_config *config,
                                         struct tui_config *cfg);
 void search_worker_free(struct search_worker *l);
 

@@ -1,5 +1,5 @@
 /*
- * A dashboard of something that other processes run: `p2pdi top` and the demo. Another thread fills
+ * A dashboard for work that runs in other processes: `p2pdi top` and the demo. Another thread fills
  * the board; the main thread draws.
  */
 #ifndef P2PDI_DASHBOARD_TOP_SCREEN_H
@@ -16,25 +16,25 @@
 
 struct top_screen {
     struct wake_fd wake;
-    /* Gets the lines that are printed while the screen is shown; may be NULL. */
-    events_line_fn *line;
-    struct lock lock; /* guards what follows */
+    /* Receives the lines that are printed while the dashboard is shown; may be NULL. */
+    events_line_fn *on_line;
+    struct lock lock; /* guards the fields below */
     struct cond changed;
     struct snap_board board;
-    bool filled; /* there is something to show */
-    bool over;   /* no more updates will come, so the screen ends */
+    bool has_data;
+    bool is_finished; /* no more updates will arrive, so the dashboard closes */
 };
 
 enum di_err top_screen_init(struct top_screen *s) DI_MUST_CHECK;
 void top_screen_fini(struct top_screen *s);
 
-/* Wakes the screen after a change of `board` or `over`. The caller holds the lock. */
-void top_screen_tell_locked(struct top_screen *s);
-/* Sets what a dashboard needs: the terminal, the snapshots of the board, and s as the context. */
-void top_screen_connect(struct top_screen *s, struct tui_config *cfg);
+/* Wakes the dashboard after `board` or `is_finished` has changed. The caller holds the lock. */
+void top_screen_notify_locked(struct top_screen *s);
+/* Fills in the terminal descriptors and the snapshot callback of `cfg`, with `s` as the context. */
+void top_screen_configure(struct top_screen *s, struct tui_config *cfg);
 /*
- * Waits until there is something to show, and shows it until the user quits, a signal comes or it
- * is over. cfg has the kind and the callbacks for commands, whose ctx is s. Main thread.
+ * Waits for data, and shows it until the user quits, a signal arrives or `is_finished` is set.
+ * `cfg` supplies the kind and the command callbacks, whose ctx is `s`. Main thread.
  */
 enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_config *cfg)
     DI_MUST_CHECK;

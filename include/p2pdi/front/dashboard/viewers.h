@@ -1,12 +1,13 @@
 /*
- * Shows a peer or RS that has no terminal to `p2pdi top` (top_daemon.c), which runs in other
- * processes of the same user or of root. They connect to a socket in the state directory:
+ * Serves the dashboard of a peer or RS that has no terminal to `p2pdi top` (top_daemon.c), run by
+ * the same user or root. Viewers connect to a socket in the state directory:
  *
- *     service   a line: "p2pdi-top", version, layout (dashboard/snapshot_codec.h), kind, address, directory
- *     both      messages: struct viewer_message and its bytes
+ *    service  one line: "p2pdi-top", version, layout (snapshot_codec.h), kind, address, directory
+ *    both     messages: struct viewer_message and its body
  *
- * At rest this costs no thread and no wake-up. The thread "viewers" begins with the first viewer. A
- * viewer gets the next snapshot when it has read the last one, so a slow one holds up nobody.
+ * While idle, this needs no thread and no wake-ups: the "viewers" thread starts with the first
+ * viewer. A viewer is sent the next snapshot only after reading the previous one, so a slow viewer
+ * blocks nothing.
  */
 #ifndef P2PDI_DASHBOARD_VIEWERS_H
 #define P2PDI_DASHBOARD_VIEWERS_H
@@ -24,47 +25,52 @@
 #define VIEWERS_GREETING "p2pdi-top"
 #define VIEWERS_GREETING_MAX 8192
 
-/* The requests of a viewer. All but VIEWER_WATCH stand for callbacks of struct tui_config. */
+/* Requests from a viewer. All except VIEWER_WATCH correspond to callbacks of struct tui_config. */
 enum viewer_request {
     VIEWER_WATCH,   /* subscribes to snapshots */
     VIEWER_COMMAND, /* the body is a command line, with its NUL */
     VIEWER_CHOOSE,
     VIEWER_FETCH,
     /*
-     * The body has the ranges. The answer has the count, followed by the byte ends_get_all if the
-     * count is 0.
+     * The body holds the ranges. The response holds the count, followed by the byte ends_get_all if
+     * the count is 0.
      */
     VIEWER_CANCEL,
-    VIEWER_OPEN,   /* the answer has the text of the document */
-    VIEWER_FETCHED /* the answer has a struct tui_fetch */
+    VIEWER_OPEN,        /* the response holds the text of the document */
+    VIEWER_FETCH_STATUS /* the response holds a struct tui_fetch */
 };
 
 struct viewer_message {
-    uint32_t request; /* enum viewer_request; an answer repeats request, number and serial */
+    uint32_t request; /* enum viewer_request; a response echoes the first three fields */
     uint32_t number;  /* the RFC number or the peer id */
-    uint32_t serial;  /* numbers the requests, so that a late answer can be recognized */
-    uint32_t err;     /* enum di_err; only in an answer */
+    uint32_t serial;  /* sequence number, to recognise late responses */
+    uint32_t err;     /* enum di_err; responses only */
     uint64_t len;     /* the length of the body that follows */
 };
 
-/* What the viewers see. */
 struct viewers_config {
-    struct tui_config screen; /* its callbacks are called by the thread "viewers" */
-    struct wake_fd wake;      /* is signalled when there is a new snapshot */
-    /* Called by the thread "viewers" when the first viewer subscribes. false: out of memory. */
-    bool (*begin)(void *ctx);
-    /* Called when the last viewer has gone. false: work is still running, so call again later. */
-    bool (*end)(void *ctx);
-    const char *state; /* the locked directory for the socket */
-    struct addr addr;  /* the address of the peer or RS */
-    const char *place; /* the directory by which `p2pdi top` names this peer or RS */
+    struct tui_config tui; /* its callbacks run on the "viewers" thread */
+    struct wake_fd wake;   /* signalled when there is a new snapshot */
+    /*
+     * Called on the "viewers" thread when the first viewer subscribes. Returns false if out of
+     * memory.
+     */
+    bool (*on_first_viewer)(void *ctx);
+    /*
+     * Called when the last viewer has left. Returns false if work is still running; it is then
+     * called again later.
+     */
+    bool (*on_last_viewer)(void *ctx);
+    const char *state_dir;   /* the locked directory for the socket */
+    struct addr addr;        /* the address of the peer or RS */
+    const char *display_dir; /* the directory that identifies this peer or RS in `p2pdi top` */
 };
 
 struct viewers;
 
 /* Copies cfg, but not its strings. Main thread. */
 enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out) DI_MUST_CHECK;
-/* Disconnects the viewers, and frees v. NULL is fine. */
+/* Disconnects the viewers, and frees `v`, which may be NULL. */
 void viewers_stop(struct viewers *v);
 
 #endif
