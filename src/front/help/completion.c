@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* The words that an option's value may be; NULL: any text. */
-static const char *words_of(enum option_kind k)
+/* Returns the space-separated values that an option accepts, or NULL if it accepts any text. */
+static const char *allowed_values(enum option_kind k)
 {
     if (k == KIND_WEB)
         return "local all off";
@@ -20,12 +20,12 @@ static const char *words_of(enum option_kind k)
     return NULL;
 }
 
-static bool is_optional(enum option_kind k)
+static bool has_optional_value(enum option_kind k)
 {
     return k == KIND_FILE || k == KIND_REFERENCES || k == KIND_RULE;
 }
 
-static bool is_file(enum option_kind k)
+static bool has_file_value(enum option_kind k)
 {
     return k == KIND_FILE || k == KIND_KEY || k == KIND_SSH_KEY || k == KIND_BASELINE ||
            k == KIND_GLOBS;
@@ -43,15 +43,15 @@ static bool takes_files(enum command c)
     return ((ON(PEER) | ON(CHECK) | ON(READ) | ON(INFO) | ON(DIFF)) >> c & 1U) != 0;
 }
 
-#define PLACE_PATTERN "^([Rr][Ff][Cc])?[0-9]"
+#define LOCATION_PATTERN "^([Rr][Ff][Cc])?[0-9]"
 
 /*
- * The bash code that completes RFC numbers and sections. Readline inserts whatever it is given, so the
- * code drops errors in JSON. It keeps the titles only while readline lists the candidates, which is
- * when COMP_TYPE is '?' (63).
+ * The bash code that completes RFC numbers and sections. Readline inserts whatever it is given, so
+ * the code filters out JSON errors. It keeps the titles only while readline lists the candidates,
+ * which is when COMP_TYPE is '?' (63).
  */
-static const char bash_places[] =
-    "    if [[ ${cur#[\\'\\\"]} =~ " PLACE_PATTERN " ]]; then\n"
+static const char bash_location_code[] =
+    "    if [[ ${cur#[\\'\\\"]} =~ " LOCATION_PATTERN " ]]; then\n"
     "        local word title line=()\n"
     "        for word in \"${COMP_WORDS[@]:1:COMP_CWORD}\"; do\n"
     "            [[ $word == = ]] || line+=(\"${word//[\\\\\\'\\\"]/}\")\n        done\n"
@@ -61,16 +61,17 @@ static const char bash_places[] =
     "        [[ ${COMP_TYPE-} == 63 ]] || COMPREPLY=(\"${COMPREPLY[@]%% *}\")\n"
     "        ((${#COMPREPLY[@]})) && { compopt -o nosort 2>/dev/null; return 0; }\n    fi\n";
 
-static const char zsh_places[] = "if [[ $PREFIX == ([Rr][Ff][Cc]|)[0-9]* ]]; then\n"
-                                 "  local -a places=(${(f)\"$(${(Q)words[1]} completion places \\\n"
-                                 "    ${(Q)words[2,CURRENT-1]} ${(Q)PREFIX} 2>/dev/null)\"})\n"
-                                 "  places=(${places/$'\\t'/:})\n"
-                                 "  _describe -V place places && return\nfi\n";
+static const char zsh_location_code[] =
+    "if [[ $PREFIX == ([Rr][Ff][Cc]|)[0-9]* ]]; then\n"
+    "  local -a places=(${(f)\"$(${(Q)words[1]} completion places \\\n"
+    "    ${(Q)words[2,CURRENT-1]} ${(Q)PREFIX} 2>/dev/null)\"})\n"
+    "  places=(${places/$'\\t'/:})\n"
+    "  _describe -V place places && return\nfi\n";
 
-static const char fish_places[] =
+static const char fish_location_code[] =
     "function __p2pdi_places\n"
     "    set -l line (commandline -opc) (commandline -ct | string unescape)\n"
-    "    string match -qr '" PLACE_PATTERN "' -- $line[-1]\n"
+    "    string match -qr '" LOCATION_PATTERN "' -- $line[-1]\n"
     "    and $line[1] completion places $line[2..-1] 2>/dev/null\nend\n"
     "complete -c p2pdi -f -k -a '(__p2pdi_places)'\n";
 
@@ -84,17 +85,17 @@ static const char *command_pattern(const struct option_info *o)
 }
 
 /*
- * Names of files and directories are left to readline, since it knows "~", quotes and names with
- * blanks, and puts no blank behind a directory. "--share=DIR" arrives as three words.
+ * File and directory names are left to readline, which handles "~", quotes and spaces, and does not
+ * add a space after a directory. "--share=DIR" arrives as three words.
  */
-static void complete_bash(struct buf *out)
+static void write_bash_script(struct buf *out)
 {
     buf_append_str(out, "# bash completion for p2pdi\n_p2pdi()\n{\n"
                         "    local cur=${COMP_WORDS[COMP_CWORD]} words=''\n"
                         "    local -i at=COMP_CWORD-1\n    COMPREPLY=()\n"
                         "    [[ $cur == = ]] && cur='' at+=1\n"
                         "    [[ ${COMP_WORDS[at]} == = ]] && at+=-1\n");
-    buf_append_str(out, bash_places);
+    buf_append_str(out, bash_location_code);
     buf_append_str(out, "    if ((COMP_CWORD == 1)); then\n        words='");
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         buf_printf(out, "%s ", command_info(c)->name);
@@ -103,14 +104,15 @@ static void complete_bash(struct buf *out)
                    "        return\n    fi\n    case ${COMP_WORDS[1]},${COMP_WORDS[at]} in\n");
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
-        if (o->value == NULL && words_of(o->kind) == NULL)
+        if (o->value == NULL && allowed_values(o->kind) == NULL)
             continue;
         buf_printf(out, "    %s,--%s) ", command_pattern(o), o->name);
         if (o->kind == KIND_DIR)
             buf_append_str(out, "compopt -o dirnames; ");
-        else if (words_of(o->kind) != NULL)
-            buf_printf(out, "COMPREPLY=($(compgen -W '%s' -- \"$cur\")); ", words_of(o->kind));
-        else if (is_file(o->kind))
+        else if (allowed_values(o->kind) != NULL)
+            buf_printf(out, "COMPREPLY=($(compgen -W '%s' -- \"$cur\")); ",
+                       allowed_values(o->kind));
+        else if (has_file_value(o->kind))
             buf_append_str(out, "compopt -o default; ");
         buf_append_str(out, "return ;;\n");
     }
@@ -128,8 +130,8 @@ static void complete_bash(struct buf *out)
                         "complete -F _p2pdi p2pdi\n");
 }
 
-/* Appends a field of zsh's completions, inside '...'. Each character in `special` gets a backslash. */
-static void put_zsh_field(struct buf *out, const char *text, const char *special)
+/* Appends a field of a single-quoted zsh completion, escaping each character in `special`. */
+static void append_zsh_field(struct buf *out, const char *text, const char *special)
 {
     for (; *text != '\0'; text++) {
         if (*text == '\'')
@@ -140,41 +142,42 @@ static void put_zsh_field(struct buf *out, const char *text, const char *special
     }
 }
 
-static void put_zsh_value(struct buf *out, const struct option_info *o)
+static void append_zsh_value(struct buf *out, const struct option_info *o)
 {
-    buf_append_str(out, is_optional(o->kind) ? "::" : ":");
-    put_zsh_field(out, o->value, "[]:\\");
+    buf_append_str(out, has_optional_value(o->kind) ? "::" : ":");
+    append_zsh_field(out, o->value, "[]:\\");
     buf_append_char(out, ':');
-    if (words_of(o->kind) != NULL)
-        buf_printf(out, "(%s)", words_of(o->kind));
+    if (allowed_values(o->kind) != NULL)
+        buf_printf(out, "(%s)", allowed_values(o->kind));
     else if (o->kind == KIND_DIR)
         buf_append_str(out, "_files -/");
-    else if (is_file(o->kind))
+    else if (has_file_value(o->kind))
         buf_append_str(out, "_files");
 }
 
-static void put_zsh_option(struct buf *out, const struct option_info *o)
+static void append_zsh_option(struct buf *out, const struct option_info *o)
 {
     buf_printf(out, " \\\n  '--%s", o->name);
     /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
-    if (is_optional(o->kind))
+    if (has_optional_value(o->kind))
         buf_append_str(out, "=-");
     else if (o->value != NULL)
         buf_append_char(out, '=');
     buf_append_char(out, '[');
-    put_zsh_field(out, o->help, "[]:\\");
+    append_zsh_field(out, o->help, "[]:\\");
     buf_append_char(out, ']');
     if (o->value != NULL)
-        put_zsh_value(out, o);
+        append_zsh_value(out, o);
     buf_append_char(out, '\'');
 }
 
-static void complete_zsh(struct buf *out)
+static void write_zsh_script(struct buf *out)
 {
-    buf_printf(out, "#compdef p2pdi\n_p2pdi()\n{\n%slocal -a commands\ncommands=(\n", zsh_places);
+    buf_printf(out, "#compdef p2pdi\n_p2pdi()\n{\n%slocal -a commands\ncommands=(\n",
+               zsh_location_code);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "  '%s:", command_info(c)->name);
-        put_zsh_field(out, command_info(c)->summary, ":");
+        append_zsh_field(out, command_info(c)->summary, ":");
         buf_append_str(out, "'\n");
     }
     buf_append_str(out, ")\nif ((CURRENT == 2)); then\n  _describe command commands\n  return\nfi\n"
@@ -183,21 +186,21 @@ static void complete_zsh(struct buf *out)
         buf_printf(out, "%s) _arguments", command_info(c)->name);
         for (enum option_id i = 0; i < OPTION_COUNT; i++)
             if (option_applies(i, c))
-                put_zsh_option(out, option_info(i));
+                append_zsh_option(out, option_info(i));
         if (argument_words[c] != NULL)
             buf_printf(out, " \\\n  '*:word:(%s)'", argument_words[c]);
         else if (takes_files(c))
             buf_append_str(out, " \\\n  '*:file:_files'");
         buf_append_str(out, " ;;\n");
     }
-    /* zsh either autoloads the script from $fpath, or reads it by `source`. */
+    /* The script is either autoloaded from $fpath or read with `source`. */
     buf_append_str(out, "esac\n}\nif [[ $funcstack[1] == _p2pdi ]]; then\n  _p2pdi \"$@\"\nelse\n"
                         "  compdef _p2pdi p2pdi\nfi\n");
 }
 
-static void complete_fish(struct buf *out)
+static void write_fish_script(struct buf *out)
 {
-    buf_printf(out, "# fish completion for p2pdi\n%s", fish_places);
+    buf_printf(out, "# fish completion for p2pdi\n%s", fish_location_code);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "complete -c p2pdi -n __fish_use_subcommand -a %s -d %s\n",
                    command_info(c)->name, shell_word(command_info(c)->summary, "''").text);
@@ -219,10 +222,10 @@ static void complete_fish(struct buf *out)
             buf_printf(out, " -s %c", o->letter);
         if (o->kind == KIND_DIR)
             buf_append_str(out, " -x -a '(__fish_complete_directories)'");
-        else if (is_file(o->kind))
+        else if (has_file_value(o->kind))
             buf_append_str(out, " -r -F");
-        else if (words_of(o->kind) != NULL)
-            buf_printf(out, " -x -a '%s'", words_of(o->kind));
+        else if (allowed_values(o->kind) != NULL)
+            buf_printf(out, " -x -a '%s'", allowed_values(o->kind));
         else if (o->value != NULL)
             buf_append_str(out, " -x");
         buf_printf(out, " -d %s\n", shell_word(o->help, "''").text);
@@ -235,11 +238,11 @@ bool help_completion(struct buf *out, const char *shell)
     const char *name = slash == NULL ? shell : slash + 1;
 
     if (strcasecmp(name, "bash") == 0)
-        complete_bash(out);
+        write_bash_script(out);
     else if (strcasecmp(name, "zsh") == 0)
-        complete_zsh(out);
+        write_zsh_script(out);
     else if (strcasecmp(name, "fish") == 0)
-        complete_fish(out);
+        write_fish_script(out);
     else
         return false;
     return true;

@@ -12,22 +12,23 @@
 #include <string.h>
 #include <unistd.h>
 
-#define COLUMN BATCH_HELP_COLUMN /* where explanations start */
-#define LINE_MOST 79
+#define DESCRIPTION_COLUMN BATCH_HELP_COLUMN
+#define LINE_WIDTH_MAX 79
 
-/* The groups of commands, with the core first. Each ends where the next begins in COMMAND_MAP. */
-static const struct task {
+/* The command groups, most important first. Each ends where the next begins in COMMAND_MAP. */
+static const struct command_group {
     enum command first;
     const char *name;
-} tasks[] = {
+} command_groups[] = {
     {COMMAND_DEMO, "Share"},      {COMMAND_SEARCH, "Read"},  {COMMAND_CHECK, "Develop"},
     {COMMAND_UPDATE, "Download"}, {COMMAND_PEERS, "Manage"}, {COMMAND_EXPERIMENT, "Teach"},
 };
-#define TASK_COUNT (sizeof(tasks) / sizeof(tasks[0]))
+#define COMMAND_GROUP_COUNT (sizeof(command_groups) / sizeof(command_groups[0]))
 
-static void explain_task(struct buf *out, const struct task *t)
+static void list_command_group(struct buf *out, const struct command_group *t)
 {
-    const enum command end = t + 1 < tasks + TASK_COUNT ? t[1].first : COMMAND_COUNT;
+    const enum command end =
+        t + 1 < command_groups + COMMAND_GROUP_COUNT ? t[1].first : COMMAND_COUNT;
 
     for (enum command c = t->first; c < end; c++)
         buf_printf(out, "%-10s%-12s%s\n", c == t->first ? t->name : "", command_info(c)->name,
@@ -38,8 +39,8 @@ void help_program(struct buf *out)
 {
     buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
                         "Share RFCs between computers and read them offline.\n\n");
-    for (size_t i = 0; i < TASK_COUNT; i++)
-        explain_task(out, &tasks[i]);
+    for (size_t i = 0; i < COMMAND_GROUP_COUNT; i++)
+        list_command_group(out, &command_groups[i]);
     buf_append_str(out, "\nExamples:\n"
                         "  p2pdi               Browse the library\n"
                         "  p2pdi 9110#8.3      Read section 8.3 of RFC 9110\n"
@@ -59,17 +60,17 @@ void help_batch(struct buf *out)
                         "  p2pdi peer -c 'register; wait peers 1; get 8609 8620-8650; hold'\n");
 }
 
-#define ON_LOOK_UP (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
+#define ON_LIBRARY_READERS (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
 
-/* A text about an option that applies to some commands. The first matching row of a table counts. */
-struct variant {
+/* An option text that applies only to certain commands. The first matching row of a table wins. */
+struct option_text {
     enum option_id id;
     unsigned commands;
     const char *text; /* NULL ends the table */
 };
 
-/* The descriptions of options that mean something else for one command. */
-static const struct variant effects[] = {
+/* Descriptions of options that have a different meaning for a particular command. */
+static const struct option_text description_overrides[] = {
     {OPT_UP, ON(RS), "limit total tunnel traffic to RATE bytes per second"},
     {OPT_UP, ON(EXPERIMENT), "limit each peer's uploads to RATE bytes per second"},
     {OPT_TUNNEL, ON(RS), "relay connections for peers behind NAT or a firewall"},
@@ -77,15 +78,15 @@ static const struct variant effects[] = {
     {0},
 };
 
-/* How the help describes the defaults that are more than a fixed value. */
-static const struct variant defaults[] = {
-    {OPT_SHARE, ON_LOOK_UP,
+/* Help texts for the defaults that are not simply a fixed value. */
+static const struct option_text default_texts[] = {
+    {OPT_SHARE, ON_LIBRARY_READERS,
      "your running peer's library; otherwise ./rfcs if it contains RFCs; otherwise the library set "
      "up by `update` or `mirror`"},
     {OPT_SHARE, ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY),
      "./rfcs if it exists; otherwise the library set up by `update` or `mirror`"},
     {OPT_RS, ON(STATUS), "the server that your running peer uses"},
-    {OPT_RS, ON_LOOK_UP,
+    {OPT_RS, ON_LIBRARY_READERS,
      "the server that your running peer uses; otherwise a server on this machine or the local "
      "network"},
     {OPT_RS, ON_ALL, "127.0.0.1:65423, or a server found on the local network"},
@@ -115,38 +116,40 @@ static const struct variant defaults[] = {
     {0},
 };
 
-static const char *variant_of(const struct variant *v, enum option_id id, enum command c)
+static const char *find_option_text(const struct option_text *v, enum option_id id, enum command c)
 {
     while (v->text != NULL && (v->id != id || (v->commands >> c & 1U) == 0))
         v++;
     return v->text;
 }
 
-static const char *effect_of(enum option_id id, enum command c)
+static const char *option_description(enum option_id id, enum command c)
 {
-    const char *text = variant_of(effects, id, c);
+    const char *text = find_option_text(description_overrides, id, c);
 
     return text != NULL ? text : option_info(id)->help;
 }
 
-static const char *default_of(enum option_id id, enum command c)
+static const char *option_default_text(enum option_id id, enum command c)
 {
-    const char *text = variant_of(defaults, id, c);
+    const char *text = find_option_text(default_texts, id, c);
 
     return text == NULL && option_info(id)->value != NULL ? option_info(id)->deflt : text;
 }
 
-/* Writes a text that starts at COLUMN, in as many lines as it needs. Returns the last line's length. */
+/*
+ * Writes text starting at DESCRIPTION_COLUMN, wrapping as needed. Returns the last line's length.
+ */
 static size_t wrap_explanation(struct buf *out, struct slice text)
 {
     for (;;) {
-        const size_t n = output_fit(text, LINE_MOST - COLUMN);
+        const size_t n = output_fit(text, LINE_WIDTH_MAX - DESCRIPTION_COLUMN);
 
         buf_append(out, text.p, n);
         text = slice_trim((struct slice){text.p + n, text.n - n});
         if (text.n == 0)
-            return COLUMN + n;
-        buf_printf(out, "\n%*s", COLUMN, "");
+            return DESCRIPTION_COLUMN + n;
+        buf_printf(out, "\n%*s", DESCRIPTION_COLUMN, "");
     }
 }
 
@@ -154,46 +157,46 @@ static size_t wrap_explanation(struct buf *out, struct slice text)
 static void explain_option(struct buf *out, const struct option_info *o, const char *effect,
                            const char *deflt)
 {
-    char letter[8] = "", left[LINE_MOST], label[2 * LINE_MOST];
+    char letter[8] = "", left[LINE_WIDTH_MAX], label[2 * LINE_WIDTH_MAX];
     const char *value = o->value != NULL ? o->value : "";
-    const bool needs_blank = o->value != NULL && strncmp(o->value, "[=", 2) != 0;
+    const bool needs_space = o->value != NULL && strncmp(o->value, "[=", 2) != 0;
 
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
-    snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name, needs_blank ? " " : "", value);
-    buf_printf(out, "  %-*s", COLUMN - 2, left);
+    snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name, needs_space ? " " : "", value);
+    buf_printf(out, "  %-*s", DESCRIPTION_COLUMN - 2, left);
     const size_t used = wrap_explanation(out, slice_of(effect));
 
     if (deflt != NULL) {
         snprintf(label, sizeof(label), "(default: %s)", deflt);
-        if (used + 1 + strlen(label) <= LINE_MOST)
+        if (used + 1 + strlen(label) <= LINE_WIDTH_MAX)
             buf_append_char(out, ' ');
         else
-            buf_printf(out, "\n%*s", COLUMN, "");
+            buf_printf(out, "\n%*s", DESCRIPTION_COLUMN, "");
         (void)wrap_explanation(out, slice_of(label));
     }
     buf_append_char(out, '\n');
 }
 
 /* The groups of options, in the order in which a command's help lists them. */
-enum option_group { GROUP_OWN, GROUP_WHERE, GROUP_RELATED, GROUP_SHARED };
-#define SHARED_BY 10 /* an option of at least this many commands is in GROUP_SHARED */
+enum option_group { GROUP_OWN, GROUP_LOCATION, GROUP_RELATED, GROUP_SHARED };
+#define SHARED_MIN_COMMANDS 10 /* options of at least this many commands are GROUP_SHARED */
 
-static enum option_group group_of(enum option_id id)
+static enum option_group classify_option(enum option_id id)
 {
     size_t commands = 0;
 
     if (id == OPT_SHARE || id == OPT_RS)
-        return GROUP_WHERE;
+        return GROUP_LOCATION;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (option_applies(id, c))
             commands++;
     if (commands == 1)
         return GROUP_OWN;
-    return commands < SHARED_BY ? GROUP_RELATED : GROUP_SHARED;
+    return commands < SHARED_MIN_COMMANDS ? GROUP_RELATED : GROUP_SHARED;
 }
 
-static void name_shared_options(struct buf *out, enum command c)
+static void list_shared_options(struct buf *out, enum command c)
 {
     buf_append_str(out, "\nShared options (see `p2pdi help options`):\n ");
     size_t line = out->len - 1;
@@ -201,11 +204,11 @@ static void name_shared_options(struct buf *out, enum command c)
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
 
-        if (!option_applies(i, c) || group_of(i) != GROUP_SHARED)
+        if (!option_applies(i, c) || classify_option(i) != GROUP_SHARED)
             continue;
         const size_t width = o->letter != 0 ? strlen(" -q") : strlen(" --") + strlen(o->name);
 
-        if (out->len - line + width > LINE_MOST) {
+        if (out->len - line + width > LINE_WIDTH_MAX) {
             line = out->len + 1;
             buf_append_str(out, "\n ");
         }
@@ -222,12 +225,13 @@ void help_shared_options(struct buf *out)
     buf_append_str(out, "These options are shared by many commands.\n"
                         "To turn off a flag, append =no, as in --quiet=no.\n\n");
     for (enum option_id i = 0; i < OPTION_COUNT; i++)
-        if (group_of(i) == GROUP_SHARED)
-            explain_option(out, option_info(i), option_info(i)->help, default_of(i, COMMAND_PEER));
+        if (classify_option(i) == GROUP_SHARED)
+            explain_option(out, option_info(i), option_info(i)->help,
+                           option_default_text(i, COMMAND_PEER));
 }
 
-/* Is the word that name, or its plural? */
-static bool is_name(const char *word, const char *name)
+/* Does `word` equal `name` or its plural? */
+static bool matches_name(const char *word, const char *name)
 {
     const size_t len = strlen(name);
 
@@ -236,8 +240,8 @@ static bool is_name(const char *word, const char *name)
     return word[len] == '\0' || strcasecmp(word + len, "s") == 0;
 }
 
-/* Explains a command of the batch language. Returns false if the word is none. */
-static bool explain_batch_word(struct buf *out, const char *word)
+/* Explains a command of the batch language. Returns false if the word is not one. */
+static bool explain_batch_command(struct buf *out, const char *word)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         const struct batch_info *b = batch_info(i);
@@ -260,7 +264,7 @@ bool help_option(struct buf *out, const char *word)
     bool is_known = false;
 
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
-        if (!is_name(word, option_info(i)->name))
+        if (!matches_name(word, option_info(i)->name))
             continue;
         explain_option(out, option_info(i), option_info(i)->help, NULL);
         output_wrap(out, 0, slice_of(manual_options[i]));
@@ -268,7 +272,7 @@ bool help_option(struct buf *out, const char *word)
         is_known = true;
     }
     if (!is_known)
-        return explain_batch_word(out, word);
+        return explain_batch_command(out, word);
     buf_append_str(out, "See `man p2pdi` for more information.\n");
     return true;
 }
@@ -294,14 +298,15 @@ void help_command(struct buf *out, enum command c)
 
     for (enum option_group group = 0; group < GROUP_SHARED; group++) {
         for (enum option_id i = 0; i < OPTION_COUNT; i++) {
-            if (!option_applies(i, c) || group_of(i) != group)
+            if (!option_applies(i, c) || classify_option(i) != group)
                 continue;
             if (out->len == before_options)
                 buf_append_char(out, '\n');
-            explain_option(out, option_info(i), effect_of(i, c), default_of(i, c));
+            explain_option(out, option_info(i), option_description(i, c),
+                           option_default_text(i, c));
         }
     }
-    name_shared_options(out, c);
+    list_shared_options(out, c);
     buf_printf(out, "\nExamples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 
@@ -313,16 +318,19 @@ void help_settings(struct buf *out, const struct options *o)
 
         if (!option_info(i)->anywhere || s->value == NULL)
             continue;
-        /* `experiment` takes --listen only from the command line. */
+        /* `experiment` accepts --listen only on the command line. */
         if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT)
             continue;
-        /* Leaves out a default key file that does not exist: naming it in a configuration is an error. */
+        /*
+         * Omit a default key file that does not exist, since naming it in a configuration is an
+         * error.
+         */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
         buf_printf(out, "%s = ", option_info(i)->name);
         const bool mirrors = o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR);
         if (i == OPT_PRECOMPRESS && s->source == SOURCE_DEFAULT && mirrors)
-            config_append_value(out, default_of(i, COMMAND_MIRROR));
+            config_append_value(out, option_default_text(i, COMMAND_MIRROR));
         else
             config_append_value(out, s->value);
         buf_append_str(out, "  # ");

@@ -234,7 +234,7 @@ const struct manual_section manual_sections[] = {
 };
 const size_t manual_section_count = sizeof(manual_sections) / sizeof(manual_sections[0]);
 
-/* The pages p2pdi-NAME(7), which the Makefile names, too. */
+/* The pages p2pdi-NAME(7). The Makefile lists them too. */
 const struct manual_topic manual_topics[] = {
     {"batch",
      "scripting language for controlling a peer",
@@ -279,6 +279,6 @@ const struct manual_topic manual_topics[] = {
       "computer allows the other participants to reach its experiment peers through the leader. If "
       "the leader's link then becomes the bottleneck, the report does not declare a winner, but "
       "instead suggests an `--up` limit that would make the comparison fair.",
-      MANUAL_LAB}},
+      MANUAL_EXPERIMENT}},
 };
 const size_t manual_topic_count = sizeof(manual_topics) / sizeof(manual_topics[0]);

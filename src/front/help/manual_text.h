@@ -1,15 +1,15 @@
 /*
- * The text of the manual: its sections, and what it says about each option and example. Literal text
- * is in backquotes, and a newline begins a paragraph. Main thread.
+ * The text of the manual: its sections, and the description of each option and example. Literal
+ * text is in backquotes, and a newline starts a paragraph. Main thread.
  */
 #ifndef P2PDI_HELP_MANUAL_TEXT_H
 #define P2PDI_HELP_MANUAL_TEXT_H
 
 #include "p2pdi/front/options/options.h"
 
-#define HELP_SENTENCES_MAX 1024 /* room for the longest help text of a table */
+#define HELP_SENTENCES_MAX 1024 /* fits the longest help text in any table */
 
-/* The text for each option. The manual adds a sentence that names the commands which take the option. */
+/* The text for each option. The manual appends a sentence listing the commands that accept it. */
 extern const char *const manual_options[OPTION_COUNT];
 /* The explanations of each command's two examples, in the order of COMMAND_MAP. */
 extern const char *const manual_examples[COMMAND_COUNT][2];
@@ -23,7 +23,7 @@ enum manual_list {
     MANUAL_EXITS,
     MANUAL_BATCH,
     MANUAL_EVENTS,
-    MANUAL_LAB
+    MANUAL_EXPERIMENT
 };
 
 struct manual_section {

@@ -1,6 +1,7 @@
 /*
- * Writes what --help, --print-config, `p2pdi completion` and `p2pdi man` print, from the tables of
- * commands, options, batch commands and events. All functions append to a buffer. Main thread.
+ * Generates the output of --help, --print-config, `p2pdi completion` and `p2pdi man` from the
+ * tables of commands, options, batch commands and events. All functions append to a buffer. Main
+ * thread.
  */
 #ifndef P2PDI_HELP_HELP_H
 #define P2PDI_HELP_HELP_H
@@ -11,16 +12,16 @@
 
 /* Writes `p2pdi --help`, which lists the commands. */
 void help_program(struct buf *out);
-/* Writes `p2pdi COMMAND --help`, which fits 80 columns and ends with two examples. */
+/* Writes `p2pdi COMMAND --help`, which fits in 80 columns and ends with two examples. */
 void help_command(struct buf *out, enum command c);
 /* Writes `p2pdi help options`, which explains the options that many commands share. */
 void help_shared_options(struct buf *out);
 /*
- * Writes what the manual says about an option or a batch command, as for `p2pdi help tunnels`. Returns
- * false if the word names neither.
+ * Writes the manual's entry for an option or batch command, as in `p2pdi help tunnels`. Returns
+ * false if the word is neither.
  */
 bool help_option(struct buf *out, const char *word);
-/* Writes `p2pdi help batch`, which lists the batch commands and tells how to give them. */
+/* Writes `p2pdi help batch`, which lists the batch commands and explains how to run them. */
 void help_batch(struct buf *out);
 /* Writes each setting and its source, in the format of a configuration file. */
 void help_settings(struct buf *out, const struct options *o);
