@@ -1,6 +1,6 @@
 /*
- * Writes the answers to the calls of MCP tools. Each quote from an RFC stands below a header that says
- * whether the RFC is still in force. Main thread.
+ * Formats the results of MCP tool calls. Every quotation from an RFC follows a header that shows
+ * whether the RFC is still current. Main thread.
  */
 #include "p2pdi/front/mcp/answers.h"
 
@@ -12,40 +12,42 @@
 #define PAGE_BYTES 8000 /* about 2,000 tokens */
 #define DIFF_COLUMNS 100
 
-struct answer {
-    struct lookup_session *in;
+struct tool_result {
+    struct lookup_session *session;
     const struct mcp_call *call;
     struct buf *out;
     enum cli_exit code;
 
-    /* The RFC that the answer is about. A search opens its hits here, one after another. */
+    /* The RFC being described. A search reuses this field for each hit. */
     struct lookup_rfc doc;
 
     uint32_t page; /* the page that the next line falls on; only the requested page is written */
     size_t page_bytes;
-    const struct rfc_section *named; /* the last section that this answer has named */
+    const struct rfc_section *last_section; /* avoids repeating a heading */
 };
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
 
-static void close_rfc(struct answer *a)
+static void close_rfc(struct tool_result *a)
 {
-    lookup_session_close(a->in, &a->doc);
-    *a = (struct answer){.in = a->in, .call = a->call, .out = a->out, .code = a->code};
+    lookup_session_close(a->session, &a->doc);
+    *a = (struct tool_result){
+        .session = a->session, .call = a->call, .out = a->out, .code = a->code};
 }
 
-static enum di_err open_rfc(struct answer *a, unsigned parts)
+static enum di_err open_rfc(struct tool_result *a, unsigned parts)
 {
-    return lookup_open(a->in->consult, parts, &a->doc);
+    return lookup_open(a->session->consult, parts, &a->doc);
 }
 
-static size_t count_verified(const struct answer *a)
+static size_t count_verified(const struct tool_result *a)
 {
     return a->doc.notes.errata_count - rfc_notes_unverified(&a->doc.notes);
 }
 
-/* Returns the section that an erratum corrects; NULL: that is not known. */
-static const struct rfc_section *home_of(const struct answer *a, const struct rfc_erratum *e)
+/* Returns the section that an erratum corrects, or NULL if unknown. */
+static const struct rfc_section *erratum_section(const struct tool_result *a,
+                                                 const struct rfc_erratum *e)
 {
     const struct rfc_erratum_place *places = a->doc.places;
     for (size_t i = 0; places != NULL && i < a->doc.notes.errata_count; i++)
@@ -54,7 +56,7 @@ static const struct rfc_section *home_of(const struct answer *a, const struct rf
     return NULL;
 }
 
-static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs, size_t count)
+static void write_rfcs(struct tool_result *a, const char *label, const uint32_t *rfcs, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         buf_printf(a->out, "%s%u", i == 0 ? label : ", ", rfcs[i]);
@@ -63,7 +65,7 @@ static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs
 }
 
 /* Is `inner` the section `outer` or one of its subsections? NULL matches only NULL. */
-static bool lies_in(const struct rfc_section *inner, const struct rfc_section *outer)
+static bool is_within(const struct rfc_section *inner, const struct rfc_section *outer)
 {
     if (inner == NULL || outer == NULL)
         return inner == outer;
@@ -71,13 +73,13 @@ static bool lies_in(const struct rfc_section *inner, const struct rfc_section *o
 }
 
 /* Lists the verified errata in section s. If s is NULL, lists the errata whose section is unknown. */
-static void write_errata(struct answer *a, const char *label, const struct rfc_section *s)
+static void write_errata(struct tool_result *a, const char *label, const struct rfc_section *s)
 {
     size_t count = 0;
     for (size_t i = 0; i < a->doc.notes.errata_count; i++) {
         const struct rfc_erratum *e = &a->doc.notes.errata[i];
-        const struct rfc_section *home = home_of(a, e);
-        if (e->state != RFC_ERRATUM_VERIFIED || !lies_in(home, s))
+        const struct rfc_section *home = erratum_section(a, e);
+        if (e->state != RFC_ERRATUM_VERIFIED || !is_within(home, s))
             continue;
         buf_append_str(a->out, count == 0 ? label : ", ");
         count++;
@@ -90,7 +92,7 @@ static void write_errata(struct answer *a, const char *label, const struct rfc_s
         buf_append_char(a->out, '\n');
 }
 
-static void write_head(struct answer *a, const char *title)
+static void write_rfc_header(struct tool_result *a, const char *title)
 {
     const struct rfc_notes *n = &a->doc.notes;
     buf_printf(a->out, "# RFC %u: %s\nStatus: %s", a->doc.rfc, title, rfc_status_text(n->status));
@@ -98,7 +100,7 @@ static void write_head(struct answer *a, const char *title)
         buf_printf(a->out, ", %u", n->year);
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
         write_rfcs(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs, n->current.count);
-    else if (!n->has_index) /* a note after the answer says why rfc-index.txt is missing */
+    else if (!n->has_index) /* a trailing note explains why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index[0] != '\0')
         buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index);
@@ -118,19 +120,19 @@ static void write_head(struct answer *a, const char *title)
         NULL);
 }
 
-/* Writes a section's heading in the form that the tool `read` takes: "9110#8.3". */
-static void write_name(struct answer *a, const char *number, const char *title)
+/* Writes a section heading in the form that the `read` tool accepts: "9110#8.3". */
+static void write_heading(struct tool_result *a, const char *number, const char *title)
 {
     buf_printf(a->out, "## %u#%s%s%s\n", a->doc.rfc, number, number[0] != '\0' ? " " : "", title);
 }
 
 /* Writes a section's heading, its successor and its errata, unless they were just written. */
-static void write_section(struct answer *a, const struct rfc_section *s)
+static void write_section(struct tool_result *a, const struct rfc_section *s)
 {
-    if (s == NULL || s == a->named)
+    if (s == NULL || s == a->last_section)
         return;
-    a->named = s;
-    write_name(a, s->number, s->title);
+    a->last_section = s;
+    write_heading(a, s->number, s->title);
     rfc_notes_describe(a->out, &a->doc.notes, a->doc.text, s);
     if (a->doc.notes.current.count > 0 &&
         rfc_notes_successor(&a->doc.notes, (size_t)(s - a->doc.text->sections)) == NULL)
@@ -142,10 +144,10 @@ static void write_section(struct answer *a, const struct rfc_section *s)
 /* ---- pages ----------------------------------------------------------------------------------- */
 
 /*
- * Counts a line, and returns whether it is on the requested page. Pages end between paragraphs if they
- * can.
+ * Accounts for one line, and returns whether it is on the requested page. Pages break between
+ * paragraphs where possible.
  */
-static bool is_on_page(struct answer *a, size_t bytes, bool begins_paragraph)
+static bool is_on_page(struct tool_result *a, size_t bytes, bool begins_paragraph)
 {
     if (a->page_bytes >= (begins_paragraph ? PAGE_BYTES : 2 * PAGE_BYTES)) {
         a->page++;
@@ -155,11 +157,11 @@ static bool is_on_page(struct answer *a, size_t bytes, bool begins_paragraph)
     return a->page == a->call->page;
 }
 
-static void end_pages(struct answer *a)
+static void write_page_footer(struct tool_result *a)
 {
     const uint32_t page = a->call->page;
     if (page > a->page)
-        a->code = events_fail(a->in->events, CLI_EXIT_USAGE, "", "",
+        a->code = events_fail(a->session->events, CLI_EXIT_USAGE, "", "",
                               "there is no page %u; the last page is %u", page, a->page);
     else if (page < a->page)
         buf_printf(a->out, "\n[Page %u of %u. To continue, repeat the call with page=%u.]\n", page,
@@ -168,7 +170,7 @@ static void end_pages(struct answer *a)
         buf_printf(a->out, "\n[Page %u of %u. This is the last page.]\n", page, page);
 }
 
-static void write_paged(struct answer *a, const struct buf *text)
+static void write_paged(struct tool_result *a, const struct buf *text)
 {
     for (struct slice rest = {buf_bytes(text), text->len}; rest.n > 0;) {
         const struct slice line = slice_split(rest, '\n', &rest);
@@ -179,7 +181,7 @@ static void write_paged(struct answer *a, const struct buf *text)
 
 /* ---- the tools ------------------------------------------------------------------------------- */
 
-static enum di_err write_lines(struct answer *a, const struct rfc_section *within)
+static enum di_err write_lines(struct tool_result *a, const struct rfc_section *within)
 {
     const struct rfc_text *t = a->doc.text;
     const enum di_err err = rfc_notes_insert(a->doc.text, &a->doc.notes, RFC_NOTES_VERIFIED);
@@ -201,14 +203,14 @@ static enum di_err write_lines(struct answer *a, const struct rfc_section *withi
 
 static void write_requirement(void *arg, const struct rfc_requirement *r)
 {
-    struct answer *a = arg;
+    struct tool_result *a = arg;
     if (!is_on_page(a, strlen(r->text), true))
         return;
     write_section(a, r->section);
     rfc_requirement_markdown(a->out, r);
 }
 
-static enum di_err write_requirements(struct answer *a, const struct rfc_section *within)
+static enum di_err write_requirements(struct tool_result *a, const struct rfc_section *within)
 {
     write_section(a, within);
     const enum di_err err =
@@ -220,18 +222,18 @@ static enum di_err write_requirements(struct answer *a, const struct rfc_section
     return err;
 }
 
-static void write_grammar(struct answer *a)
+static void write_grammar(struct tool_result *a)
 {
     const char *rule = a->call->rule;
     if (a->doc.grammar.abnf.len == 0)
         a->code =
-            events_fail(a->in->events, CLI_EXIT_NOBODY, "call the search tool",
+            events_fail(a->session->events, CLI_EXIT_NOBODY, "call the search tool",
                         buf_bytes(&a->doc.grammar.left_out), "RFC %u has no %s%s", a->doc.rfc,
                         rule[0] != '\0' ? "rule named " : "ABNF rules in the requested text", rule);
     write_paged(a, &a->doc.grammar.abnf);
 }
 
-static void write_info(struct answer *a, const struct rfc_info *info)
+static void write_info(struct tool_result *a, const struct rfc_info *info)
 {
     const struct rfc_card *card = &info->card;
     const struct number_set *lists = info->lists;
@@ -266,47 +268,47 @@ static void write_info(struct answer *a, const struct rfc_info *info)
     }
 }
 
-static enum di_err answer_info(struct answer *a)
+static enum di_err run_info(struct tool_result *a)
 {
     const enum di_err err =
         open_rfc(a, LOOKUP_TEXT | LOOKUP_CHANGES | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;
-    /* The facts about an RFC are an answer even without its text; only the contents are missing then. */
+    /* The metadata is useful even without the text; only the table of contents is then missing. */
     if (a->doc.info_err != DI_OK && a->doc.text == NULL) {
-        a->code = lookup_session_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->session, &a->doc);
         return DI_OK;
     }
-    write_head(a, a->doc.info.card.title);
+    write_rfc_header(a, a->doc.info.card.title);
     write_info(a, &a->doc.info);
-    end_pages(a);
+    write_page_footer(a);
     return DI_OK;
 }
 
-/* Answers a call of the tool `read`, `requirements` or `grammar`. */
-static enum di_err answer_section(struct answer *a)
+/* Handles the `read`, `requirements` and `grammar` tools. */
+static enum di_err run_section_tool(struct tool_result *a)
 {
     const char *anchor = a->call->anchor;
     char title[RFC_TITLE_SIZE];
     enum di_err err = open_rfc(a, LOOKUP_TEXT);
     if (err == DI_OK && a->doc.text == NULL)
-        a->code = lookup_session_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->session, &a->doc);
     if (a->doc.text == NULL)
         return err;
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
     if (s == NULL && anchor[0] != '\0') {
-        a->code =
-            events_fail(a->in->events, CLI_EXIT_USAGE, "call the info tool to list the sections",
-                        "", "RFC %u has no section %s", a->doc.rfc, anchor);
+        a->code = events_fail(a->session->events, CLI_EXIT_USAGE,
+                              "call the info tool to list the sections", "",
+                              "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
-    (void)lookup_title(a->in->consult, a->doc.rfc, true, title);
+    (void)lookup_title(a->session->consult, a->doc.rfc, true, title);
     const bool is_grammar = a->call->tool == MCP_GRAMMAR;
     a->doc.grammar = (struct rfc_grammar){.rule = a->call->rule, .within = s};
     err = open_rfc(a, LOOKUP_PLACES | (is_grammar ? LOOKUP_GRAMMAR : LOOKUP_FINDINGS));
     if (err != DI_OK)
         return err;
-    write_head(a, title);
+    write_rfc_header(a, title);
     buf_append_char(a->out, '\n');
     if (is_grammar)
         write_grammar(a);
@@ -314,7 +316,7 @@ static enum di_err answer_section(struct answer *a)
         err = write_lines(a, s);
     else
         err = write_requirements(a, s);
-    end_pages(a);
+    write_page_footer(a);
     return err;
 }
 
@@ -322,7 +324,7 @@ static enum di_err answer_section(struct answer *a)
  * Writes the requested page of the diff. It is paged by lines, since one section may fill several
  * pages.
  */
-static enum di_err write_diff(struct answer *a)
+static enum di_err write_diff(struct tool_result *a)
 {
     struct buf text;
     buf_init(&text, SIZE_MAX / 2);
@@ -331,11 +333,11 @@ static enum di_err write_diff(struct answer *a)
     write_paged(a, &text);
     const enum di_err err = buf_status(&text);
     buf_fini(&text);
-    end_pages(a);
+    write_page_footer(a);
     return err;
 }
 
-static enum di_err answer_diff(struct answer *a)
+static enum di_err run_diff(struct tool_result *a)
 {
     const struct rfc_diff *diff = &a->doc.diff;
     struct rfc_location against = {0};
@@ -344,7 +346,7 @@ static enum di_err answer_diff(struct answer *a)
         (rfc_location_parse(slice_of(a->call->against), &against) == RFC_LOCATION_NONE ||
          against.rfc == 0)) {
         a->code = events_fail(
-            a->in->events, CLI_EXIT_USAGE, "", "",
+            a->session->events, CLI_EXIT_USAGE, "", "",
             "the 'against' argument must be an RFC or section, such as 9110 or 9110#8.3");
         return DI_OK;
     }
@@ -353,16 +355,16 @@ static enum di_err answer_diff(struct answer *a)
     if (err != DI_OK)
         return err;
     if (a->doc.text == NULL)
-        a->code = lookup_session_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->session, &a->doc);
     else if (diff->lacks_text)
-        a->code = lookup_session_nobody(a->in, &a->doc.gaps, diff->failure);
+        a->code = lookup_session_nobody(a->session, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
-        a->code = events_fail(a->in->events, CLI_EXIT_USAGE,
+        a->code = events_fail(a->session->events, CLI_EXIT_USAGE,
                               "call the info tool to list the sections", "", "%s", diff->failure);
     if (diff->count == 0)
         return DI_OK;
-    (void)lookup_title(a->in->consult, a->doc.rfc, true, title);
-    write_head(a, title);
+    (void)lookup_title(a->session->consult, a->doc.rfc, true, title);
+    write_rfc_header(a, title);
     buf_append_str(a->out, "Changes are marked as [-removed-] and {+added+}.\n\n");
     return write_diff(a);
 }
@@ -371,14 +373,14 @@ static enum di_err answer_diff(struct answer *a)
  * Writes one search hit. The best hit has an excerpt for each section, the others only for their
  * first.
  */
-static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
+static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit, bool is_best)
 {
     char updates[HIT_UPDATES_SIZE];
     a->doc.rfc = hit->rfc;
     enum di_err err = open_rfc(a, LOOKUP_NOTES);
     if (hit->is_unchecked)
         a->doc.info.is_unchecked = true;
-    /* The hit also names the RFCs in force, in case the peer that sent it is late with the notes. */
+    /* Fall back on the hit's list of current RFCs, in case its peer is slow to send the notes. */
     if (a->doc.notes.current.count == 0) {
         a->doc.notes.current.count = hit->current_count;
         memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
@@ -388,7 +390,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
         err = open_rfc(a, LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;
-    write_head(a, hit->title);
+    write_rfc_header(a, hit->title);
     for (const struct hit_section *h = hit->sections; h < hit->sections + hit->section_count; h++) {
         const char *anchor = h->number[0] != '\0' ? h->number : h->title;
         const struct rfc_section *s =
@@ -396,7 +398,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
         if (s != NULL)
             write_section(a, s);
         else
-            write_name(a, h->number, h->title);
+            write_heading(a, h->number, h->title);
         if (is_best || h == hit->sections)
             buf_printf(a->out, "> %s\n", h->text);
         if (hit_updates_describe(h, true, updates))
@@ -407,15 +409,15 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
     return DI_OK;
 }
 
-static enum di_err answer_search(struct answer *a)
+static enum di_err run_search(struct tool_result *a)
 {
     struct search_results results = {0};
     struct lookup_gaps gaps;
-    enum di_err err = lookup_search(a->in->consult, &a->call->search, &results, &gaps);
-    lookup_session_note(a->in, &gaps);
+    enum di_err err = lookup_search(a->session->consult, &a->call->search, &results, &gaps);
+    lookup_session_note(a->session, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
-        a->code = lookup_session_nobody(a->in, &gaps, "nothing found");
+        a->code = lookup_session_nobody(a->session, &gaps, "nothing found");
     if (results.has_searched)
         a->code = CLI_EXIT_OK;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
@@ -425,22 +427,23 @@ static enum di_err answer_search(struct answer *a)
         close_rfc(a);
     }
     if (results.remark[0] != '\0')
-        events_notice(a->in->events, results.remark);
+        events_notice(a->session->events, results.remark);
     free(results.hits);
     return err;
 }
 
-enum di_err mcp_answer(struct lookup_session *in, const struct mcp_call *call, struct buf *out,
-                       enum cli_exit *code)
+enum di_err mcp_run_tool(struct lookup_session *session, const struct mcp_call *call,
+                         struct buf *out, enum cli_exit *code)
 {
-    static enum di_err (*const answer[])(struct answer * a) = {
-        [MCP_SEARCH] = answer_search, [MCP_READ] = answer_section,
-        [MCP_INFO] = answer_info,     [MCP_REQUIREMENTS] = answer_section,
-        [MCP_DIFF] = answer_diff,     [MCP_GRAMMAR] = answer_section};
-    struct answer a = {.in = in, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
-    const enum di_err err = answer[call->tool](&a);
+    static enum di_err (*const handlers[])(struct tool_result * a) = {
+        [MCP_SEARCH] = run_search, [MCP_READ] = run_section_tool,
+        [MCP_INFO] = run_info,     [MCP_REQUIREMENTS] = run_section_tool,
+        [MCP_DIFF] = run_diff,     [MCP_GRAMMAR] = run_section_tool};
+    struct tool_result a = {
+        .session = session, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
+    const enum di_err err = handlers[call->tool](&a);
     close_rfc(&a);
-    lookup_session_report_gaps(in);
+    lookup_session_report_gaps(session);
     *code = a.code;
     return err;
 }

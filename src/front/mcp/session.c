@@ -1,8 +1,8 @@
 /*
- * Answers the messages of a client. A request of 2026-07-28 names its revision in params._meta. The
- * earlier revisions differ in nothing that this server sends. So nothing that `initialize` tells
- * changes an answer, and the session does not remember it. In the queue, a JSON true marks the start
- * of a batch of requests, and a JSON false its end.
+ * Handles a client's messages. In revision 2026-07-28, each request names its revision in
+ * params._meta. The earlier revisions do not differ in anything that this server sends, so the
+ * session need not remember the `initialize` parameters. In the queue, a JSON true marks the start
+ * of a batch, and a JSON false marks its end.
  */
 #include "p2pdi/front/mcp/session.h"
 
@@ -14,7 +14,7 @@
 #define MODERN "2026-07-28"
 #define LEGACY "2025-11-25"
 #define META "io.modelcontextprotocol/"
-#define WAITING_MAX 64
+#define QUEUED_MAX 64
 /* How long a client may cache results; the tools change only with the program. */
 #define CACHE_MS 3600000
 #define INSTRUCTIONS                                                                               \
@@ -37,16 +37,16 @@ enum error {
 };
 
 /* Returns the text of a JSON string, or an empty slice for any other value. */
-static struct slice text_of(const json_t *value)
+static struct slice string_slice(const json_t *value)
 {
     if (!json_is_string(value))
         return SLICE("");
     return (struct slice){json_string_value(value), json_string_length(value)};
 }
 
-static bool says(const json_t *value, const char *text)
+static bool string_equals(const json_t *value, const char *text)
 {
-    return slice_equal(text_of(value), slice_of(text));
+    return slice_equal(string_slice(value), slice_of(text));
 }
 
 static json_t *param(const json_t *request, const char *name)
@@ -54,7 +54,7 @@ static json_t *param(const json_t *request, const char *name)
     return json_object_get(json_object_get(request, "params"), name);
 }
 
-static const json_t *revision_of(const json_t *request)
+static const json_t *request_revision(const json_t *request)
 {
     return json_object_get(param(request, "_meta"), META "protocolVersion");
 }
@@ -62,23 +62,23 @@ static const json_t *revision_of(const json_t *request)
 static bool is_supported(const json_t *revision)
 {
     for (const char *const *r = revisions; *r != NULL; r++)
-        if (says(revision, *r))
+        if (string_equals(revision, *r))
             return true;
     return false;
 }
 
-/* ---- answers --------------------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------------------- */
 
-/* MCP allows no null as an id, so an id that cannot be read is left out. */
+/* MCP does not allow a null id, so an invalid id is omitted. */
 static void write_id(struct buf *out, const char *key, const json_t *id)
 {
     if (json_is_string(id))
-        json_slice(out, key, text_of(id));
+        json_slice(out, key, string_slice(id));
     else if (json_is_integer(id))
         json_i64(out, key, json_integer_value(id));
 }
 
-static void begin(struct buf *out, const json_t *request, const char *member)
+static void begin_response(struct buf *out, const json_t *request, const char *member)
 {
     json_object_begin(out, NULL);
     json_text(out, "jsonrpc", "2.0");
@@ -94,21 +94,22 @@ static void write_revisions(struct buf *out, const char *key)
     json_array_end(out);
 }
 
-static void refuse(struct buf *out, const json_t *request, enum error code, const char *message)
+static void write_error(struct buf *out, const json_t *request, enum error code,
+                        const char *message)
 {
-    begin(out, request, "error");
+    begin_response(out, request, "error");
     json_i64(out, "code", code);
     json_text(out, "message", message);
     if (code == UNSUPPORTED_VERSION) {
         json_object_begin(out, "data");
         write_revisions(out, "supported");
-        json_slice(out, "requested", text_of(revision_of(request)));
+        json_slice(out, "requested", string_slice(request_revision(request)));
         json_object_end(out);
     }
     buf_append_str(out, "}}\n");
 }
 
-static void write_identity(struct buf *out, const char *key)
+static void write_server_info(struct buf *out, const char *key)
 {
     json_object_begin(out, key);
     json_text(out, "name", "p2pdi");
@@ -116,7 +117,7 @@ static void write_identity(struct buf *out, const char *key)
     json_object_end(out);
 }
 
-static void write_offer(struct buf *out)
+static void write_capabilities(struct buf *out)
 {
     json_text(out, "instructions", INSTRUCTIONS);
     buf_append_str(out, ",\"capabilities\":{\"tools\":{}}");
@@ -124,14 +125,14 @@ static void write_offer(struct buf *out)
 
 static void end_result(struct buf *out, const json_t *request, bool may_be_cached)
 {
-    if (says(revision_of(request), MODERN)) {
+    if (string_equals(request_revision(request), MODERN)) {
         json_text(out, "resultType", "complete");
         if (may_be_cached) {
             json_u64(out, "ttlMs", CACHE_MS);
             json_text(out, "cacheScope", "public");
         }
         json_object_begin(out, "_meta");
-        write_identity(out, META "serverInfo");
+        write_server_info(out, META "serverInfo");
         json_object_end(out);
     }
     buf_append_str(out, "}}\n");
@@ -143,112 +144,115 @@ static void end_result(struct buf *out, const json_t *request, bool may_be_cache
 static bool check_call(struct buf *out, const json_t *request)
 {
     const json_t *arguments = param(request, "arguments");
-    if (mcp_tool_find(text_of(param(request, "name"))) == MCP_TOOL_COUNT)
-        refuse(out, request, INVALID_PARAMS,
-               "Unknown tool; use tools/list to see the available tools");
+    if (mcp_tool_find(string_slice(param(request, "name"))) == MCP_TOOL_COUNT)
+        write_error(out, request, INVALID_PARAMS,
+                    "Unknown tool; use tools/list to see the available tools");
     else if (arguments != NULL && !json_is_null(arguments) && !json_is_object(arguments))
-        refuse(out, request, INVALID_PARAMS, "The arguments must be an object");
+        write_error(out, request, INVALID_PARAMS, "The arguments must be an object");
     else
         return true;
     return false;
 }
 
-static void cancel(struct mcp_session *s, const json_t *id)
+static void cancel_call(struct mcp_session *s, const json_t *id)
 {
-    for (size_t i = json_array_size(s->waiting); i-- > 0;)
-        if (json_equal(id, json_object_get(json_array_get(s->waiting, i), "id")))
-            (void)json_array_remove(s->waiting, i);
-    if (json_equal(id, json_object_get(s->running, "id"))) {
-        json_decref(s->running);
-        s->running = NULL;
+    for (size_t i = json_array_size(s->queue); i-- > 0;)
+        if (json_equal(id, json_object_get(json_array_get(s->queue, i), "id")))
+            (void)json_array_remove(s->queue, i);
+    if (json_equal(id, json_object_get(s->current_call, "id"))) {
+        json_decref(s->current_call);
+        s->current_call = NULL;
     }
 }
 
-static void answer(struct buf *out, const json_t *request, const json_t *method)
+static void respond(struct buf *out, const json_t *request, const json_t *method)
 {
-    const bool is_modern = says(revision_of(request), MODERN);
-    if (says(method, "tools/list")) {
-        begin(out, request, "result");
+    const bool is_modern = string_equals(request_revision(request), MODERN);
+    if (string_equals(method, "tools/list")) {
+        begin_response(out, request, "result");
         mcp_tools_list(out);
-    } else if (is_modern && says(method, "server/discover")) {
-        begin(out, request, "result");
+    } else if (is_modern && string_equals(method, "server/discover")) {
+        begin_response(out, request, "result");
         write_revisions(out, "supportedVersions");
-        write_offer(out);
-    } else if (!is_modern && says(method, "initialize")) {
-        const json_t *asked = param(request, "protocolVersion");
-        begin(out, request, "result");
+        write_capabilities(out);
+    } else if (!is_modern && string_equals(method, "initialize")) {
+        const json_t *requested = param(request, "protocolVersion");
+        begin_response(out, request, "result");
         json_slice(out, "protocolVersion",
-                   is_supported(asked) && !says(asked, MODERN) ? text_of(asked) : SLICE(LEGACY));
-        write_identity(out, "serverInfo");
-        write_offer(out);
-    } else if (!is_modern && says(method, "ping")) {
-        begin(out, request, "result");
+                   is_supported(requested) && !string_equals(requested, MODERN)
+                       ? string_slice(requested)
+                       : SLICE(LEGACY));
+        write_server_info(out, "serverInfo");
+        write_capabilities(out);
+    } else if (!is_modern && string_equals(method, "ping")) {
+        begin_response(out, request, "result");
     } else {
-        refuse(out, request, METHOD_NOT_FOUND, "Method not found in this protocol version");
+        write_error(out, request, METHOD_NOT_FOUND, "Method not found in this protocol version");
         return;
     }
     end_result(out, request, true);
 }
 
-static bool take_request(struct buf *out, const json_t *request, const json_t *method)
+static bool handle_request(struct buf *out, const json_t *request, const json_t *method)
 {
-    const json_t *revision = revision_of(request);
+    const json_t *revision = request_revision(request);
     const json_t *capabilities =
         json_object_get(param(request, "_meta"), META "clientCapabilities");
     const bool needs_meta =
-        revision != NULL || capabilities != NULL || says(method, "server/discover");
+        revision != NULL || capabilities != NULL || string_equals(method, "server/discover");
     if (json_is_string(revision) && !is_supported(revision))
-        refuse(out, request, UNSUPPORTED_VERSION, "Unsupported protocol version");
+        write_error(out, request, UNSUPPORTED_VERSION, "Unsupported protocol version");
     else if (needs_meta && !(json_is_string(revision) && json_is_object(capabilities)))
-        refuse(out, request, INVALID_PARAMS,
-               "params._meta must contain " META "protocolVersion and " META "clientCapabilities");
-    else if (says(method, "tools/call"))
+        write_error(out, request, INVALID_PARAMS,
+                    "params._meta must contain " META "protocolVersion and " META
+                    "clientCapabilities");
+    else if (string_equals(method, "tools/call"))
         return check_call(out, request);
     else
-        answer(out, request, method);
+        respond(out, request, method);
     return false;
 }
 
 /* Returns true for a valid tool call, which the caller must run. Handles any other message at once. */
-static bool take_message(struct mcp_session *s, struct buf *out, const json_t *message)
+static bool handle_message(struct mcp_session *s, struct buf *out, const json_t *message)
 {
     const json_t *id = json_object_get(message, "id"), *method = json_object_get(message, "method");
     const json_t *params = json_object_get(message, "params");
-    const bool is_json_rpc = says(json_object_get(message, "jsonrpc"), "2.0");
+    const bool is_json_rpc = string_equals(json_object_get(message, "jsonrpc"), "2.0");
     const bool has_bad_id = id != NULL && !json_is_string(id) && !json_is_integer(id);
 
     if (!is_json_rpc || !json_is_string(method) || has_bad_id)
-        refuse(out, message, INVALID_REQUEST, "Not a valid JSON-RPC 2.0 request");
+        write_error(out, message, INVALID_REQUEST, "Not a valid JSON-RPC 2.0 request");
     else if (id != NULL && params != NULL && !json_is_object(params))
-        refuse(out, message, INVALID_PARAMS, "params must be an object");
+        write_error(out, message, INVALID_PARAMS, "params must be an object");
     else if (id != NULL)
-        return take_request(out, message, method);
-    else if (says(method, "notifications/cancelled"))
-        cancel(s, param(message, "requestId"));
+        return handle_request(out, message, method);
+    else if (string_equals(method, "notifications/cancelled"))
+        cancel_call(s, param(message, "requestId"));
     return false;
 }
 
-/* Queues a JSON-RPC batch. The revision 2025-03-26 of MCP demands that a server takes batches. */
+/* Queues a JSON-RPC batch. MCP revision 2025-03-26 requires servers to accept batches. */
 static void queue_batch(struct mcp_session *s, json_t *batch)
 {
     const size_t count = json_array_size(batch);
-    bool is_good = count > 0 && count <= WAITING_MAX;
-    for (size_t i = 0; i < count && is_good; i++)
-        is_good = json_is_object(json_array_get(batch, i));
-    if (!is_good)
-        refuse(&s->out, NULL, INVALID_REQUEST, "A batch must contain between 1 and 64 objects");
+    bool is_valid = count > 0 && count <= QUEUED_MAX;
+    for (size_t i = 0; i < count && is_valid; i++)
+        is_valid = json_is_object(json_array_get(batch, i));
+    if (!is_valid)
+        write_error(&s->out, NULL, INVALID_REQUEST,
+                    "A batch must contain between 1 and 64 objects");
     else if (json_array_insert(batch, 0, json_true()) != 0 ||
-             json_array_append(batch, json_false()) != 0 ||
-             json_array_extend(s->waiting, batch) != 0)
-        refuse(&s->out, NULL, INTERNAL_ERROR, di_err_text(DI_NOMEM));
+             json_array_append(batch, json_false()) != 0 || json_array_extend(s->queue, batch) != 0)
+        write_error(&s->out, NULL, INTERNAL_ERROR, di_err_text(DI_NOMEM));
 }
 
-/* Sends the answers to a batch as one array. A batch of notifications gets nothing. */
+/* Sends the responses to a batch as one array. A batch of only notifications gets no response. */
 static void end_batch(struct mcp_session *s)
 {
     struct slice rest = {buf_bytes(&s->batch), s->batch.len};
     if (buf_status(&s->batch) != DI_OK) {
-        refuse(&s->out, NULL, INTERNAL_ERROR, di_err_text(DI_NOMEM));
+        write_error(&s->out, NULL, INTERNAL_ERROR, di_err_text(DI_NOMEM));
     } else if (rest.n > 0) {
         buf_append_char(&s->out, '[');
         while (rest.n > 0) {
@@ -260,17 +264,17 @@ static void end_batch(struct mcp_session *s)
     buf_clear(&s->batch);
 }
 
-static void take_line(struct mcp_session *s)
+static void handle_line(struct mcp_session *s)
 {
     json_error_t error;
     json_t *message =
         json_loadb(buf_bytes(&s->line), s->line.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (message == NULL)
-        refuse(&s->out, NULL, PARSE_ERROR, error.text);
+        write_error(&s->out, NULL, PARSE_ERROR, error.text);
     else if (json_is_array(message))
         queue_batch(s, message);
-    else if (take_message(s, &s->out, message) && json_array_append(s->waiting, message) != 0)
-        refuse(&s->out, message, INTERNAL_ERROR, di_err_text(DI_NOMEM));
+    else if (handle_message(s, &s->out, message) && json_array_append(s->queue, message) != 0)
+        write_error(&s->out, message, INTERNAL_ERROR, di_err_text(DI_NOMEM));
     json_decref(message);
 }
 
@@ -279,18 +283,18 @@ static void take_line(struct mcp_session *s)
 void mcp_session_init(struct mcp_session *s)
 {
     /* If the queue cannot be allocated, each call is refused. */
-    *s = (struct mcp_session){.waiting = json_array()};
+    *s = (struct mcp_session){.queue = json_array()};
     buf_init(&s->out, SIZE_MAX / 2);
     buf_init(&s->line, MCP_MESSAGE_MAX);
     buf_init(&s->batch, SIZE_MAX / 2);
-    buf_init(&s->notes, MCP_MESSAGE_MAX);
+    buf_init(&s->warnings, MCP_MESSAGE_MAX);
 }
 
 void mcp_session_fini(struct mcp_session *s)
 {
-    json_decref(s->running);
-    json_decref(s->waiting);
-    buf_fini(&s->notes);
+    json_decref(s->current_call);
+    json_decref(s->queue);
+    buf_fini(&s->warnings);
     buf_fini(&s->batch);
     buf_fini(&s->line);
     buf_fini(&s->out);
@@ -304,30 +308,31 @@ void mcp_session_feed(struct mcp_session *s, struct slice bytes)
         if (bytes.p == NULL)
             return;
         if (buf_status(&s->line) != DI_OK)
-            refuse(&s->out, NULL, INVALID_REQUEST, "The message is too large; the limit is 1 MiB");
+            write_error(&s->out, NULL, INVALID_REQUEST,
+                        "The message is too large; the limit is 1 MiB");
         else if (s->line.len > 1 || (s->line.len == 1 && buf_bytes(&s->line)[0] != '\r'))
-            take_line(s);
+            handle_line(s);
         buf_clear(&s->line);
     }
 }
 
 bool mcp_session_is_full(const struct mcp_session *s)
 {
-    return json_array_size(s->waiting) >= WAITING_MAX;
+    return json_array_size(s->queue) >= QUEUED_MAX;
 }
 
 static void start_call(struct mcp_session *s, json_t *request, struct mcp_call *out)
 {
     struct buf why;
     buf_init(&why, MCP_MESSAGE_MAX);
-    buf_clear(&s->notes);
-    s->running = json_incref(request);
+    buf_clear(&s->warnings);
+    s->current_call = json_incref(request);
     s->progress = 0;
-    mcp_call_read(mcp_tool_find(text_of(param(request, "name"))), param(request, "arguments"), out,
-                  &why, &s->notes);
+    mcp_call_parse(mcp_tool_find(string_slice(param(request, "name"))), param(request, "arguments"),
+                   out, &why, &s->warnings);
     /*
-     * Wrong arguments are sent as an error of the tool, so that the assistant can fix its call. The
-     * assistant may never see an error of JSON-RPC.
+     * Report invalid arguments as a tool error, so that the assistant can fix its call. A JSON-RPC
+     * error might never reach the assistant.
      */
     if (why.len > 0 || buf_status(&why) != DI_OK)
         mcp_session_finish(s, &why, true);
@@ -336,26 +341,26 @@ static void start_call(struct mcp_session *s, json_t *request, struct mcp_call *
 
 bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
 {
-    while (s->running == NULL && json_array_size(s->waiting) > 0) {
-        json_t *next = json_incref(json_array_get(s->waiting, 0));
-        (void)json_array_remove(s->waiting, 0);
+    while (s->current_call == NULL && json_array_size(s->queue) > 0) {
+        json_t *next = json_incref(json_array_get(s->queue, 0));
+        (void)json_array_remove(s->queue, 0);
         if (json_is_boolean(next)) {
             s->is_in_batch = json_is_true(next);
             end_batch(s);
-        } else if (!s->is_in_batch || take_message(s, &s->batch, next)) {
+        } else if (!s->is_in_batch || handle_message(s, &s->batch, next)) {
             start_call(s, next, out);
         }
         json_decref(next);
     }
-    return s->running != NULL;
+    return s->current_call != NULL;
 }
 
 void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
 {
-    const json_t *token = json_object_get(param(s->running, "_meta"), "progressToken");
+    const json_t *token = json_object_get(param(s->current_call, "_meta"), "progressToken");
     const bool is_wanted = json_is_string(token) || json_is_integer(token);
 
-    /* MCP demands that the progress value grows with each notification. */
+    /* MCP requires the progress value to increase with each notification. */
     if (!is_wanted || done <= s->progress + total / 100)
         return;
     s->progress = done;
@@ -371,18 +376,19 @@ void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
 void mcp_session_finish(struct mcp_session *s, struct buf *text, bool is_error)
 {
     struct buf *out = s->is_in_batch ? &s->batch : &s->out;
-    if (s->notes.len > 0)
-        buf_printf(text, "\nNotes on this call:\n%.*s", (int)s->notes.len, buf_bytes(&s->notes));
-    if (s->running != NULL && buf_status(text) != DI_OK) {
-        refuse(out, s->running, INTERNAL_ERROR, di_err_text(buf_status(text)));
-    } else if (s->running != NULL) {
-        begin(out, s->running, "result");
+    if (s->warnings.len > 0)
+        buf_printf(text, "\nNotes on this call:\n%.*s", (int)s->warnings.len,
+                   buf_bytes(&s->warnings));
+    if (s->current_call != NULL && buf_status(text) != DI_OK) {
+        write_error(out, s->current_call, INTERNAL_ERROR, di_err_text(buf_status(text)));
+    } else if (s->current_call != NULL) {
+        begin_response(out, s->current_call, "result");
         buf_append_str(out, "\"content\":[{\"type\":\"text\"");
         json_slice(out, "text", buf_slice(text));
         buf_append_str(out, "}]");
         json_bool(out, "isError", is_error);
-        end_result(out, s->running, false);
+        end_result(out, s->current_call, false);
     }
-    json_decref(s->running);
-    s->running = NULL;
+    json_decref(s->current_call);
+    s->current_call = NULL;
 }

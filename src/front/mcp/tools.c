@@ -1,6 +1,6 @@
 /*
- * Describes the MCP tools, and reads the arguments of their calls. An assistant chooses a tool by
- * these descriptions alone. Pure.
+ * Describes the MCP tools and parses their arguments. An assistant chooses a tool from these
+ * descriptions alone. Pure.
  */
 #include "p2pdi/front/mcp/tools.h"
 
@@ -13,7 +13,7 @@
 #define HITS_DEFAULT 5
 #define HITS_MAX 20
 #define DIGITS_SIZE 32
-#define NAMED_MAX 8 /* the notes on a call name at most this many unknown arguments */
+#define UNKNOWN_REPORTED_MAX 8 /* maximum number of unknown arguments reported per call */
 
 static const struct {
     const char *name, *title, *description;
@@ -74,7 +74,7 @@ static const struct {
               "Which page of a long result to return. Pages are numbered from 1."},
 };
 
-static bool takes(enum mcp_tool tool, enum argument a)
+static bool accepts_argument(enum mcp_tool tool, enum argument a)
 {
     return (arguments[a].tools >> tool & 1U) != 0;
 }
@@ -85,7 +85,7 @@ static void write_schema(struct buf *out, enum mcp_tool tool)
     json_text(out, "type", "object");
     json_object_begin(out, "properties");
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++) {
-        if (!takes(tool, a))
+        if (!accepts_argument(tool, a))
             continue;
         json_object_begin(out, arguments[a].name);
         json_text(out, "type", arguments[a].type);
@@ -95,7 +95,7 @@ static void write_schema(struct buf *out, enum mcp_tool tool)
     json_object_end(out);
     json_array_begin(out, "required");
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
-        if (takes(tool, a) && arguments[a].is_required)
+        if (accepts_argument(tool, a) && arguments[a].is_required)
             json_text(out, NULL, arguments[a].name);
     json_array_end(out);
     json_object_end(out);
@@ -130,7 +130,7 @@ enum mcp_tool mcp_tool_find(struct slice name)
     return tool;
 }
 
-static bool take_rfc(struct slice text, struct mcp_call *call)
+static bool parse_rfc(struct slice text, struct mcp_call *call)
 {
     struct rfc_location place;
     const bool is_place = rfc_location_parse(text, &place) == RFC_LOCATION_SURE && place.rfc != 0;
@@ -144,7 +144,7 @@ static bool take_rfc(struct slice text, struct mcp_call *call)
  * Returns an argument's value as text, since assistants mix up 9110, 9110.0 and "9110". The slice's
  * pointer is NULL unless the value is a string, a number or a boolean.
  */
-static struct slice text_of(enum argument a, const json_t *value, char digits[DIGITS_SIZE])
+static struct slice argument_text(enum argument a, const json_t *value, char digits[DIGITS_SIZE])
 {
     struct slice text = {json_string_value(value), json_string_length(value)}, fraction;
     if (json_is_number(value))
@@ -162,7 +162,7 @@ static struct slice text_of(enum argument a, const json_t *value, char digits[DI
  * Is the value a placeholder that clients send for an unused argument, such as "", 0 or false? The
  * string "0" is a real value for `section`, since some RFCs have a section 0.
  */
-static bool is_filler(enum argument a, const json_t *value, struct slice text)
+static bool is_placeholder(enum argument a, const json_t *value, struct slice text)
 {
     if (text.p == NULL)
         return json_array_size(value) + json_object_size(value) == 0;
@@ -172,7 +172,8 @@ static bool is_filler(enum argument a, const json_t *value, struct slice text)
 }
 
 /* Stores an argument's value in the call. Returns false if the value is invalid. */
-static bool take(enum argument a, struct slice text, struct mcp_call *call, struct buf *notes)
+static bool store_argument(enum argument a, struct slice text, struct mcp_call *call,
+                           struct buf *warnings)
 {
     uint64_t limit = 0;
     switch (a) {
@@ -183,7 +184,7 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
         if (!text_parse_u64(text, UINT64_MAX, &limit) || limit == 0)
             return false;
         if (limit > HITS_MAX)
-            buf_printf(notes, "The limit was reduced to the maximum of %d.\n", HITS_MAX);
+            buf_printf(warnings, "The limit was reduced to the maximum of %d.\n", HITS_MAX);
         call->search.limit = limit > HITS_MAX ? HITS_MAX : (uint32_t)limit;
         return true;
     case CURRENT:
@@ -191,7 +192,7 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
             slice_equal_nocase(text, SLICE("true")) || slice_equal(text, SLICE("1"));
         return call->search.only_current || slice_equal_nocase(text, SLICE("false"));
     case RFC:
-        return take_rfc(text, call);
+        return parse_rfc(text, call);
     case SECTION:
         (void)text_clean(call->anchor, sizeof call->anchor, slice_trim(text));
         return true;
@@ -206,65 +207,65 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
     }
 }
 
-static void read_argument(enum argument a, const json_t *value, struct mcp_call *call,
-                          struct buf *why, struct buf *notes)
+static void parse_argument(enum argument a, const json_t *value, struct mcp_call *call,
+                           struct buf *why, struct buf *warnings)
 {
     char digits[DIGITS_SIZE];
     const char *name = arguments[a].name;
-    const struct slice text = text_of(a, value, digits);
+    const struct slice text = argument_text(a, value, digits);
     const bool is_missing = value == NULL || json_is_null(value);
-    if (!arguments[a].is_required && is_filler(a, value, text)) {
+    if (!arguments[a].is_required && is_placeholder(a, value, text)) {
         if (!is_missing && a != CURRENT)
-            buf_printf(notes, "The argument %s was ignored because it is empty or 0.\n", name);
-    } else if (text.p == NULL || !take(a, text, call, notes)) {
+            buf_printf(warnings, "The argument %s was ignored because it is empty or 0.\n", name);
+    } else if (text.p == NULL || !store_argument(a, text, call, warnings)) {
         buf_printf(why, "The argument %s is %s. %s\n", name, is_missing ? "missing" : "invalid",
                    arguments[a].description);
     } else if (a == SECTION && json_is_real(value) && strchr(digits, '.') != NULL) {
         buf_printf(
-            notes,
+            warnings,
             "The section was passed as the number %s. If you meant %s0, pass it as a string.\n",
             digits, digits);
     }
 }
 
-static bool takes_name(enum mcp_tool tool, const char *name)
+static bool accepts_name(enum mcp_tool tool, const char *name)
 {
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
-        if (takes(tool, a) && strcmp(name, arguments[a].name) == 0)
+        if (accepts_argument(tool, a) && strcmp(name, arguments[a].name) == 0)
             return true;
     return false;
 }
 
-static void note_unknown(enum mcp_tool tool, json_t *given, struct buf *notes)
+static void warn_about_unknown(enum mcp_tool tool, json_t *given, struct buf *warnings)
 {
     size_t unknown = 0;
     for (void *at = json_object_iter(given); at != NULL; at = json_object_iter_next(given, at)) {
         const char *key = json_object_iter_key(at);
         char name[48];
 
-        if (takes_name(tool, key))
+        if (accepts_name(tool, key))
             continue;
         unknown++;
-        if (unknown > NAMED_MAX)
+        if (unknown > UNKNOWN_REPORTED_MAX)
             continue;
         (void)text_clean(name, sizeof name, slice_of(key));
-        buf_printf(notes, "The unknown argument \"%s\" was ignored.\n", name);
+        buf_printf(warnings, "The unknown argument \"%s\" was ignored.\n", name);
     }
     if (unknown == 0)
         return;
-    buf_printf(notes, "The %s tool accepts only these arguments:", tools[tool].name);
+    buf_printf(warnings, "The %s tool accepts only these arguments:", tools[tool].name);
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
-        if (takes(tool, a))
-            buf_printf(notes, " %s", arguments[a].name);
-    buf_append_char(notes, '\n');
+        if (accepts_argument(tool, a))
+            buf_printf(warnings, " %s", arguments[a].name);
+    buf_append_char(warnings, '\n');
 }
 
-void mcp_call_read(enum mcp_tool tool, json_t *given, struct mcp_call *out, struct buf *why,
-                   struct buf *notes)
+void mcp_call_parse(enum mcp_tool tool, json_t *given, struct mcp_call *out, struct buf *why,
+                    struct buf *warnings)
 {
     *out = (struct mcp_call){.tool = tool, .search.limit = HITS_DEFAULT, .page = 1};
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
-        if (takes(tool, a))
-            read_argument(a, json_object_get(given, arguments[a].name), out, why, notes);
-    note_unknown(tool, given, notes);
+        if (accepts_argument(tool, a))
+            parse_argument(a, json_object_get(given, arguments[a].name), out, why, warnings);
+    warn_about_unknown(tool, given, warnings);
 }

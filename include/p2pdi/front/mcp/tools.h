@@ -1,4 +1,4 @@
-/* The tools that `p2pdi mcp` offers: how they are described, and what they take. Pure. */
+/* The descriptions and arguments of the tools that `p2pdi mcp` offers. Pure. */
 #ifndef P2PDI_MCP_TOOLS_H
 #define P2PDI_MCP_TOOLS_H
 
@@ -21,21 +21,21 @@ struct mcp_call {
     struct search_request search;
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE]; /* the section, after text_clean; "": the whole RFC */
-    /* The place to compare with, after text_clean; "": the section in force. */
+    /* The location to compare with, after text_clean; "" means the current replacement. */
     char against[RFC_ANCHOR_SIZE];
     char rule[RFC_ANCHOR_SIZE]; /* name of an ABNF rule, after text_clean; "": all rules */
-    uint32_t page;              /* the wanted page of a long answer, counted from 1 */
+    uint32_t page;              /* requested page of a long result, starting at 1 */
 };
 
-/* Appends the member "tools" of the answer to tools/list. */
+/* Appends the "tools" member of the tools/list response. */
 void mcp_tools_list(struct buf *out);
 /* Returns MCP_TOOL_COUNT if there is no tool of that name. */
 enum mcp_tool mcp_tool_find(struct slice name);
 /*
- * Reads the arguments of a call into *out. `given` is a JSON object, JSON null or NULL. Appends a
- * message to `why` for each wrong argument, and to `notes` for each ignored or changed one.
+ * Parses the arguments of a call into *out. `given` is a JSON object, JSON null or NULL. Appends a
+ * message to `why` for each invalid argument, and to `warnings` for each ignored or adjusted one.
  */
-void mcp_call_read(enum mcp_tool tool, struct json_t *given, struct mcp_call *out, struct buf *why,
-                   struct buf *notes);
+void mcp_call_parse(enum mcp_tool tool, struct json_t *given, struct mcp_call *out, struct buf *why,
+                    struct buf *warnings);
 
 #endif

@@ -58,7 +58,7 @@ static bool is_cancelled(void *arg)
 {
     struct mcp_server *s = arg;
     pump_io(s, false);
-    return s->should_exit || s->session.running == NULL;
+    return s->should_exit || s->session.current_call == NULL;
 }
 
 static void on_progress(void *arg, size_t done, size_t total)
@@ -86,7 +86,7 @@ static enum di_err execute_call(struct lookup_session *lookup, void *arg)
     lookup->is_cancelled = is_cancelled;
     lookup->progress = on_progress;
     lookup->cancelled_arg = s;
-    return mcp_answer(lookup, &s->call, &s->response, &s->code);
+    return mcp_run_tool(lookup, &s->call, &s->response, &s->code);
 }
 
 /*
