@@ -239,7 +239,7 @@ DIR *__wrap_opendir(const char *path)
 static enum peers_source find_peers(int purpose)
 {
     static char state[] = "/state";
-    static struct options options = {.set[OPT_STATE] = {.value = state}};
+    static struct options options = {.settings[OPT_STATE] = {.value = state}};
     static struct events events = {.level = EVENTS_QUIET};
     const struct cmd_context where = {.needs = &(struct cmd_needs){.needs_server = true},
                                       .options = &options,

@@ -206,7 +206,7 @@ static enum cli_exit fail_unknown_command(struct events *e, char *const *words)
     problem_set(&p, "", "unknown command", "%.80s", word);
     /* Do not suggest `mcp` for "tcp keepalive": that command takes no arguments. */
     if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
-        command_info(find_command(nearest))->most == 0)
+        command_info(find_command(nearest))->max_args == 0)
         nearest = NULL;
     option_hint_command(words, nearest, batch_is_script, &p);
     events_problem(e, &p);

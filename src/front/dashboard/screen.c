@@ -508,7 +508,8 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         lock_init(&s->viewer_events.lock);
         s->state_root = options_text(o, OPT_STATE);
         s->library = library;
-        s->key = o->set[OPT_KEY].source == SOURCE_LINE ? options_text(o, OPT_KEY) : NULL;
+        s->key =
+            o->settings[OPT_KEY].source == SOURCE_COMMAND_LINE ? options_text(o, OPT_KEY) : NULL;
         s->has_index = options_flag(o, OPT_SEARCH);
         s->should_ring_bell = options_flag(o, OPT_BELL);
         s->is_manual = options_flag(o, OPT_MANUAL);

@@ -104,7 +104,7 @@ static void write_bash_script(struct buf *out)
                    "        return\n    fi\n    case ${COMP_WORDS[1]},${COMP_WORDS[at]} in\n");
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
-        if (o->value == NULL && allowed_values(o->kind) == NULL)
+        if (o->value_name == NULL && allowed_values(o->kind) == NULL)
             continue;
         buf_printf(out, "    %s,--%s) ", command_pattern(o), o->name);
         if (o->kind == KIND_DIR)
@@ -145,7 +145,7 @@ static void append_zsh_field(struct buf *out, const char *text, const char *spec
 static void append_zsh_value(struct buf *out, const struct option_info *o)
 {
     buf_append_str(out, has_optional_value(o->kind) ? "::" : ":");
-    append_zsh_field(out, o->value, "[]:\\");
+    append_zsh_field(out, o->value_name, "[]:\\");
     buf_append_char(out, ':');
     if (allowed_values(o->kind) != NULL)
         buf_printf(out, "(%s)", allowed_values(o->kind));
@@ -161,12 +161,12 @@ static void append_zsh_option(struct buf *out, const struct option_info *o)
     /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
     if (has_optional_value(o->kind))
         buf_append_str(out, "=-");
-    else if (o->value != NULL)
+    else if (o->value_name != NULL)
         buf_append_char(out, '=');
     buf_append_char(out, '[');
     append_zsh_field(out, o->help, "[]:\\");
     buf_append_char(out, ']');
-    if (o->value != NULL)
+    if (o->value_name != NULL)
         append_zsh_value(out, o);
     buf_append_char(out, '\'');
 }
@@ -226,7 +226,7 @@ static void write_fish_script(struct buf *out)
             buf_append_str(out, " -r -F");
         else if (allowed_values(o->kind) != NULL)
             buf_printf(out, " -x -a '%s'", allowed_values(o->kind));
-        else if (o->value != NULL)
+        else if (o->value_name != NULL)
             buf_append_str(out, " -x");
         buf_printf(out, " -d %s\n", shell_word(o->help, "''").text);
     }

@@ -60,7 +60,7 @@ void help_batch(struct buf *out)
                         "  p2pdi peer -c 'register; wait peers 1; get 8609 8620-8650; hold'\n");
 }
 
-#define ON_LIBRARY_READERS (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
+#define ON_LIBRARY_READERS (ON_LOOKUP | ON(LS) | ON(OPEN) | ON(STATUS))
 
 /* An option text that applies only to certain commands. The first matching row of a table wins. */
 struct option_text {
@@ -134,7 +134,8 @@ static const char *option_default_text(enum option_id id, enum command c)
 {
     const char *text = find_option_text(default_texts, id, c);
 
-    return text == NULL && option_info(id)->value != NULL ? option_info(id)->deflt : text;
+    return text == NULL && option_info(id)->value_name != NULL ? option_info(id)->default_value
+                                                               : text;
 }
 
 /*
@@ -158,8 +159,8 @@ static void explain_option(struct buf *out, const struct option_info *o, const c
                            const char *deflt)
 {
     char letter[8] = "", left[LINE_WIDTH_MAX], label[2 * LINE_WIDTH_MAX];
-    const char *value = o->value != NULL ? o->value : "";
-    const bool needs_space = o->value != NULL && strncmp(o->value, "[=", 2) != 0;
+    const char *value = o->value_name != NULL ? o->value_name : "";
+    const bool needs_space = o->value_name != NULL && strncmp(o->value_name, "[=", 2) != 0;
 
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
@@ -313,10 +314,10 @@ void help_command(struct buf *out, enum command c)
 void help_settings(struct buf *out, const struct options *o)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
-        const struct setting *s = &o->set[i];
+        const struct setting *s = &o->settings[i];
         char environment[OPTION_ENVIRONMENT_SIZE];
 
-        if (!option_info(i)->anywhere || s->value == NULL)
+        if (!option_info(i)->is_configurable || s->value == NULL)
             continue;
         /* `experiment` accepts --listen only on the command line. */
         if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT)
@@ -334,13 +335,13 @@ void help_settings(struct buf *out, const struct options *o)
         else
             config_append_value(out, s->value);
         buf_append_str(out, "  # ");
-        if (s->source == SOURCE_LINE) {
+        if (s->source == SOURCE_COMMAND_LINE) {
             buf_printf(out, "--%s\n", option_info(i)->name);
         } else if (s->source == SOURCE_ENVIRONMENT) {
             option_environment_name(i, environment);
             buf_printf(out, "%s\n", environment);
         } else if (s->source == SOURCE_USER || s->source == SOURCE_SYSTEM) {
-            buf_printf(out, "%s:%u\n", o->path[s->source == SOURCE_USER ? 0 : 1], s->line);
+            buf_printf(out, "%s:%u\n", o->config_paths[s->source == SOURCE_USER ? 0 : 1], s->line);
         } else {
             buf_append_str(out, "default\n");
         }

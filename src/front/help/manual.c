@@ -132,7 +132,7 @@ static void begin_item(struct buf *out, const char *macro, const char *name, con
 static void append_commands(struct buf *out, bool for_experiment)
 {
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
-        const bool is_experiment = (ON_LAB >> i & 1U) != 0;
+        const bool is_experiment = (ON_EXPERIMENTS >> i & 1U) != 0;
 
         if (is_experiment != for_experiment)
             continue;
@@ -177,7 +177,7 @@ static void append_options(struct buf *out, bool for_experiment)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
-        const bool is_experiment = (o->commands & ~ON_LAB) == 0;
+        const bool is_experiment = (o->commands & ~ON_EXPERIMENTS) == 0;
         char macro[16] = "Fl", name[32];
         struct buf text;
 
@@ -186,7 +186,7 @@ static void append_options(struct buf *out, bool for_experiment)
         if (o->letter != 0)
             snprintf(macro, sizeof(macro), "Fl %c , Fl", o->letter);
         snprintf(name, sizeof(name), "-%s", o->name);
-        begin_item(out, macro, name, o->value == NULL ? "" : o->value);
+        begin_item(out, macro, name, o->value_name == NULL ? "" : o->value_name);
         append_prose(out, manual_options[i]);
         buf_init(&text, HELP_SENTENCES_MAX);
         append_accepting_commands(&text, i);

@@ -6,33 +6,33 @@
 #include <stdbool.h>
 #include <string.h>
 
-static bool starts_with(struct slice s, const char *set)
+static bool starts_with_any(struct slice s, const char *set)
 {
     size_t len = 0;
 
     return s.n > 0 && strchr(set, user_text_char(s, &len)) != NULL;
 }
 
-/* Leaves out a comment behind a blank, and the blanks at both ends. */
-static struct slice without_comment(struct slice s)
+/* Strips a comment that follows white space, and trims both ends. */
+static struct slice strip_comment(struct slice s)
 {
-    bool after_blank = false;
+    bool after_space = false;
     size_t len = 0;
 
     for (size_t at = 0; at < s.n; at += len) {
         char c = user_text_char((struct slice){s.p + at, s.n - at}, &len);
-        if (after_blank && strchr("#;", c) != NULL)
+        if (after_space && strchr("#;", c) != NULL)
             s.n = at;
-        after_blank = strchr(USER_TEXT_SPACES, c) != NULL;
+        after_space = strchr(USER_TEXT_SPACES, c) != NULL;
     }
     return user_text_trim(s);
 }
 
 /*
- * Sets *out to the text between the quotes. Returns false if the closing quote is missing, or if more
- * than a comment follows it; *behind is then set to that extra text.
+ * Sets *out to the text between the quotes. Returns false if the closing quote is missing, or if
+ * anything but a comment follows it; *trailing is then set to that extra text.
  */
-static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
+static bool find_quoted(struct slice s, struct slice *out, struct slice *trailing)
 {
     size_t first = 0, len = 0;
     char quote = user_text_char(s, &first);
@@ -42,16 +42,16 @@ static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
             continue;
         struct slice after = user_text_trim((struct slice){s.p + at + len, s.n - at - len});
         *out = (struct slice){s.p + first, at - first};
-        if (after.n == 0 || starts_with(after, "#;"))
+        if (after.n == 0 || starts_with_any(after, "#;"))
             return true;
-        after = without_comment(after);
-        *behind = (struct slice){s.p + at + len, (size_t)(after.p + after.n - s.p) - at - len};
+        after = strip_comment(after);
+        *trailing = (struct slice){s.p + at + len, (size_t)(after.p + after.n - s.p) - at - len};
     }
     return false;
 }
 
-/* Writes a NUL after a part of the line, and returns the part as a string. */
-static char *cut(char *line, struct slice part)
+/* NUL-terminates a part of the line, and returns it as a string. */
+static char *terminate_part(char *line, struct slice part)
 {
     char *start = line + (part.p - line);
 
@@ -59,24 +59,24 @@ static char *cut(char *line, struct slice part)
     return start;
 }
 
-/* Reads the text after a line's "=". Changes the text, so that *value is a string inside it. */
-static enum config_line read_value(char *text, char **value)
+/* Parses the text after a line's "=". Modifies the text in place, so that *value points into it. */
+static enum config_line parse_value(char *text, char **value)
 {
     const struct slice trimmed = user_text_trim(slice_of(text));
-    struct slice quoted = trimmed, behind = {0};
+    struct slice quoted = trimmed, trailing = {0};
 
-    if (!starts_with(trimmed, "\"'")) {
-        *value = cut(text, without_comment(slice_of(text)));
+    if (!starts_with_any(trimmed, "\"'")) {
+        *value = terminate_part(text, strip_comment(slice_of(text)));
         return CONFIG_SETTING;
     }
-    const bool is_good = find_quoted(trimmed, &quoted, &behind);
+    const bool is_valid = find_quoted(trimmed, &quoted, &trailing);
 
-    *value = cut(text, quoted);
-    if (is_good)
+    *value = terminate_part(text, quoted);
+    if (is_valid)
         return CONFIG_SETTING;
-    if (behind.n == 0)
+    if (trailing.n == 0)
         return CONFIG_BAD;
-    memmove(*value + quoted.n, cut(text, behind), behind.n + 1);
+    memmove(*value + quoted.n, terminate_part(text, trailing), trailing.n + 1);
     return CONFIG_HALF_QUOTED;
 }
 
@@ -86,20 +86,20 @@ enum config_line config_line_next(char **text, char **key, char **value)
     struct slice all = user_text_trim(slice_of(line));
 
     *value = NULL;
-    if (all.n == 0 || starts_with(all, "#;"))
-        return CONFIG_NOTHING;
-    *key = cut(line, all);
+    if (all.n == 0 || starts_with_any(all, "#;"))
+        return CONFIG_EMPTY;
+    *key = terminate_part(line, all);
     char *equals = strchr(*key, '=');
     if (equals == NULL || equals == *key)
         return CONFIG_BAD;
-    cut(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
-    return read_value(equals + 1, value);
+    terminate_part(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
+    return parse_value(equals + 1, value);
 }
 
 void config_append_value(struct buf *out, const char *value)
 {
     struct slice s = slice_of(value);
-    bool plain = s.n > 0 && !starts_with(s, "\"'#;") && slice_equal(without_comment(s), s);
+    bool plain = s.n > 0 && !starts_with_any(s, "\"'#;") && slice_equal(strip_comment(s), s);
 
     if (plain)
         buf_append_str(out, value);

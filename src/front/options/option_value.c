@@ -1,4 +1,4 @@
-/* Normalises the values of options as people write them, and checks them. Main thread. */
+/* Normalises and validates option values. Main thread. */
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/addr.h"
@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- what people write ----------------------------------------------------------------------- */
+/* ---- normalising ----------------------------------------------------------------------------- */
 
 /*
- * Puts a home in place of the "~", "~USER" or "$HOME" that a path begins with. No shell does that in
- * a file, between quotes, or behind "--share=".
+ * Expands a leading "~", "~USER" or "$HOME" in a path. The shell does not do this in a file, within
+ * quotes, or after "--share=".
  */
 static enum di_err expand_home(const char *path, char **out)
 {
@@ -46,10 +46,10 @@ static enum di_err expand_home(const char *path, char **out)
 }
 
 /*
- * Puts ASCII in place of blanks, dashes and full-width letters that were typed or pasted. With
- * is_word, also drops blanks and changes to lower case.
+ * Converts typed or pasted Unicode spaces, dashes and full-width letters to ASCII. With is_word,
+ * also removes spaces and converts to lower case.
  */
-static void tidy(char *text, bool is_word)
+static void normalise_text(char *text, bool is_word)
 {
     struct slice rest = slice_of(text);
     char *to = text;
@@ -71,10 +71,10 @@ static void tidy(char *text, bool is_word)
 }
 
 /*
- * Takes "http://" and "/" away from each server of a list. A list without them stays as it is: the
- * name of a peer's state directory is made from it.
+ * Strips "http://" and "/" from each server in a list. A list without them is left unchanged,
+ * because the name of a peer's state directory is derived from it.
  */
-static void tidy_servers(char *text)
+static void normalise_servers(char *text)
 {
     struct slice rest = slice_of(text);
     char *to = text;
@@ -104,19 +104,19 @@ enum di_err option_value_copy(enum option_kind kind, const char *text, char **ou
         return DI_NOMEM;
     if (kind == KIND_GLOBS)
         return DI_OK;
-    tidy(*out, is_word);
+    normalise_text(*out, is_word);
     if (kind == KIND_SERVERS)
-        tidy_servers(*out);
+        normalise_servers(*out);
     return DI_OK;
 }
 
-/* ---- checking values ------------------------------------------------------------------------- */
+/* ---- validating ------------------------------------------------------------------------------ */
 
-/* Finds text in a list that ends with NULL. */
-static bool find_word(const char *text, const char *const *words, size_t *at)
+/* Finds text in a NULL-terminated list. */
+static bool find_word(const char *text, const char *const *words, size_t *index)
 {
-    for (*at = 0; words[*at] != NULL; (*at)++)
-        if (strcmp(text, words[*at]) == 0)
+    for (*index = 0; words[*index] != NULL; (*index)++)
+        if (strcmp(text, words[*index]) == 0)
             return true;
     return false;
 }
@@ -137,11 +137,11 @@ bool options_parse_typed_flag(struct slice word, bool *out)
     char text[32];
 
     snprintf(text, sizeof(text), "%.*s", quote_len(word), word.p);
-    tidy(text, true);
+    normalise_text(text, true);
     return options_parse_flag(text, out);
 }
 
-/* The kinds whose value is one word of a list. Each list ends with NULL. */
+/* The allowed words for each enumerated kind. Each list ends with NULL. */
 static const char *const choices[][5] = {
     [KIND_COMPRESS] = {[PEER_COMPRESS_AUTO] = "auto",
                        [PEER_COMPRESS_ALWAYS] = "always",
@@ -175,13 +175,15 @@ bool options_parse_references(const char *text, enum references *out)
     return true;
 }
 
-static bool is_number(const char *text, uint64_t least, uint64_t most)
+static bool is_number_in_range(const char *text, uint64_t min, uint64_t max)
 {
     uint64_t n = 0;
-    return text_parse_u64(slice_trim(slice_of(text)), most, &n) && n >= least;
+    return text_parse_u64(slice_trim(slice_of(text)), max, &n) && n >= min;
 }
 
-/* Refuses limits below 1,000 bytes a second: a peer that receives less takes the sender for dead. */
+/*
+ * Rejects limits below 1,000 bytes per second: a peer that receives less considers the sender dead.
+ */
 bool options_parse_rate(struct slice text, uint64_t *out)
 {
     return text_parse_size(text, out) && (*out == 0 || *out >= 1000);
@@ -194,7 +196,7 @@ static bool is_document_size(const char *text)
            n <= EXPERIMENT_SIZE_MAX;
 }
 
-static bool are_servers(const char *text)
+static bool is_server_list(const char *text)
 {
     struct slice rest = slice_of(text), host = {0};
     size_t count = 0;
@@ -208,7 +210,7 @@ static bool are_servers(const char *text)
     return count <= PEER_RS_MAX;
 }
 
-static bool is_peer(const char *text)
+static bool is_peer_spec(const char *text)
 {
     struct slice host = {0};
     uint16_t port = 0;
@@ -218,9 +220,9 @@ static bool is_peer(const char *text)
     return addr_split(slice_of(text), &host, &port) && host.n > 0 && port != 0;
 }
 
-bool option_value_is_good(enum option_kind kind, const char *text, const char **need)
+bool option_value_is_valid(enum option_kind kind, const char *text, const char **expected)
 {
-    static const char *const needs[] = {
+    static const char *const expectations[] = {
         [KIND_FLAG] = "'yes' or 'no'",
         [KIND_THREADS] = "a number from 1 to 256",
         [KIND_COUNTED] = "a number from 1 to 100000",
@@ -257,30 +259,30 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_SCRIPT] = "", /* a script's commands are checked later, before any of them runs */
     };
 
-    *need = needs[kind];
+    *expected = expectations[kind];
     switch (kind) {
     case KIND_FLAG:
         return options_parse_flag(text, &(bool){false});
     case KIND_THREADS:
-        return is_number(text, 1, 256);
+        return is_number_in_range(text, 1, 256);
     case KIND_COUNTED:
-        return is_number(text, 1, 100000);
+        return is_number_in_range(text, 1, 100000);
     case KIND_RESULTS:
-        return is_number(text, 1, SEARCH_LIMIT_MAX);
+        return is_number_in_range(text, 1, SEARCH_LIMIT_MAX);
     case KIND_PORT:
-        return is_number(text, 0, 0) || is_number(text, 1024, UINT16_MAX);
+        return is_number_in_range(text, 0, 0) || is_number_in_range(text, 1024, UINT16_MAX);
     case KIND_YEAR:
-        return is_number(text, 1000, 9999);
+        return is_number_in_range(text, 1000, 9999);
     case KIND_SEED:
-        return is_number(text, 0, UINT64_MAX);
+        return is_number_in_range(text, 0, UINT64_MAX);
     case KIND_RATE:
         return options_parse_rate(slice_of(text), &(uint64_t){0});
     case KIND_SIZE:
         return is_document_size(text);
     case KIND_SERVERS:
-        return are_servers(text);
+        return is_server_list(text);
     case KIND_PEER:
-        return is_peer(text);
+        return is_peer_spec(text);
     case KIND_LISTEN:
         return *text != '\0' && addr_split(slice_of(text), &(struct slice){0}, &(uint16_t){0});
     case KIND_REFERENCES:

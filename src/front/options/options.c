@@ -10,7 +10,7 @@
 #define ANYWHERE true
 #define LINE false
 
-static const struct command_info commands_[] = {
+static const struct command_info command_table[] = {
 #define X(ID, name, arguments, fewest, most, summary, one, two)                                    \
     {#name, arguments, fewest, most, summary, {one, two}},
     COMMAND_MAP(X)
@@ -20,7 +20,7 @@ static const struct command_info commands_[] = {
 #define WITH_MIRROR(id, commands)                                                                  \
     ((commands) | ((ON(PEER) & (commands)) != 0 && !ONLY_PEER(id) ? ON(MIRROR) : 0))
 
-static const struct option_info options_[] = {
+static const struct option_info option_table[] = {
 #define X(ID, letter, name, kind, value, deflt, where, commands, help)                             \
     {name, letter, KIND_##kind, value, deflt, where, WITH_MIRROR(OPT_##ID, commands), help},
     OPTION_MAP(X)
@@ -29,17 +29,17 @@ static const struct option_info options_[] = {
 
 const struct command_info *command_info(enum command c)
 {
-    return &commands_[c];
+    return &command_table[c];
 }
 
 const struct option_info *option_info(enum option_id o)
 {
-    return &options_[o];
+    return &option_table[o];
 }
 
 void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE])
 {
-    snprintf(out, OPTION_ENVIRONMENT_SIZE, "P2PDI_%s", options_[o].name);
+    snprintf(out, OPTION_ENVIRONMENT_SIZE, "P2PDI_%s", option_table[o].name);
     for (char *c = out; *c != '\0'; c++) {
         if (*c == '-')
             *c = '_';
@@ -52,10 +52,10 @@ void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE]
 
 bool option_applies(enum option_id id, enum command c)
 {
-    return (options_[id].commands >> c & 1U) != 0;
+    return (option_table[id].commands >> c & 1U) != 0;
 }
 
-struct slice options_words(const struct options *o, struct buf *out)
+struct slice options_join_args(const struct options *o, struct buf *out)
 {
     for (int i = 0; i < o->arg_count; i++)
         buf_printf(out, "%s%s", i > 0 ? " " : "", o->args[i]);
@@ -64,17 +64,19 @@ struct slice options_words(const struct options *o, struct buf *out)
 
 const char *options_text(const struct options *o, enum option_id id)
 {
-    return o->set[id].value;
+    return o->settings[id].value;
 }
 
 bool options_flag(const struct options *o, enum option_id id)
 {
     bool yes = false;
-    return o->set[id].value != NULL && options_parse_flag(o->set[id].value, &yes) && yes;
+    return o->settings[id].value != NULL && options_parse_flag(o->settings[id].value, &yes) && yes;
 }
 
 uint64_t options_number(const struct options *o, enum option_id id)
 {
     uint64_t n = 0;
-    return o->set[id].value != NULL && text_parse_size(slice_of(o->set[id].value), &n) ? n : 0;
+    return o->settings[id].value != NULL && text_parse_size(slice_of(o->settings[id].value), &n)
+               ? n
+               : 0;
 }

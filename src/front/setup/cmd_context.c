@@ -62,10 +62,10 @@ static enum library_use use_of(const struct cmd_context *w)
  */
 static bool follows_peer(const struct cmd_context *w)
 {
-    const enum setting_source source = w->options->set[OPT_SHARE].source;
+    const enum setting_source source = w->options->settings[OPT_SHARE].source;
 
     return use_of(w) == LIBRARY_READ && w->facts->peer.library[0] != '\0' &&
-           source != SOURCE_LINE && source != SOURCE_ENVIRONMENT;
+           source != SOURCE_COMMAND_LINE && source != SOURCE_ENVIRONMENT;
 }
 
 static void choose_for_writing(struct cmd_context *w, const struct candidate_library *near)
@@ -105,11 +105,11 @@ static void choose_for_reading(struct cmd_context *w, const struct candidate_lib
 static void choose_libraries(struct cmd_context *w)
 {
     const struct host_state *f = w->facts;
-    const enum setting_source source = w->options->set[OPT_SHARE].source;
+    const enum setting_source source = w->options->settings[OPT_SHARE].source;
     const struct candidate_library *near = follows_peer(w) ? &f->running : &f->share;
 
     w->library = follows_peer(w) ? f->peer.library : options_text(w->options, OPT_SHARE);
-    w->must_exist = follows_peer(w) || source == SOURCE_LINE;
+    w->must_exist = follows_peer(w) || source == SOURCE_COMMAND_LINE;
     if (source != SOURCE_DEFAULT || f->remembered[0] == '\0' || near->is_remembered)
         return;
     if (use_of(w) >= LIBRARY_WRITTEN)
@@ -126,7 +126,8 @@ static void choose_servers(struct cmd_context *w, bool has_agreed)
     const struct cmd_needs *n = w->needs;
 
     w->servers = options_text(w->options, OPT_RS);
-    w->source = w->options->set[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
+    w->source =
+        w->options->settings[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
     /*
      * If the user's key or `trust` is not found, a look-up asks no server. Other commands only
      * warn: the user may have deleted those files on purpose.

@@ -88,7 +88,7 @@ bool nearby_is_alone(const struct cmd_context *w)
 
 static bool agrees_to_offer(const struct cmd_context *w, struct events *e, const char *rs)
 {
-    const char *user_file = w->options->path[0];
+    const char *user_file = w->options->config_paths[0];
 
     events_info(e,
                 "Found a registration server on the local network: %s\n"

@@ -125,9 +125,10 @@ static struct protection protection_of(const struct options *o)
 
     return (struct protection){
         .has_key = key != NULL && strcmp(key, OPTION_NO_KEY) != 0 &&
-                   (o->set[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
+                   (o->settings[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
         .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0,
-        .is_special = !option_applies(OPT_TRUST, o->command) || o->set[OPT_TRUST].for_command};
+        .is_special =
+            !option_applies(OPT_TRUST, o->command) || o->settings[OPT_TRUST].is_command_specific};
 }
 
 /*
@@ -198,8 +199,8 @@ const char *state_moved_begin(enum command c, char out[STATE_PATH_SIZE])
 /* Does the command take that option, and do the command line and the environment leave it out? */
 static bool is_unsaid(const struct options *o, enum option_id id)
 {
-    return option_applies(id, o->command) && o->set[id].source != SOURCE_LINE &&
-           o->set[id].source != SOURCE_ENVIRONMENT;
+    return option_applies(id, o->command) && o->settings[id].source != SOURCE_COMMAND_LINE &&
+           o->settings[id].source != SOURCE_ENVIRONMENT;
 }
 
 /* Returns "the key" or "the `trust` setting" if `noted` has that and the options lack it; else NULL. */

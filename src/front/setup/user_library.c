@@ -131,9 +131,9 @@ enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct opt
                                      struct events *e)
 {
     const char *state = options_text(o, OPT_STATE);
-    const enum setting_source source = o->set[OPT_STATE].source;
+    const enum setting_source source = o->settings[OPT_STATE].source;
     /* Computers that share a home read the same configuration, so `state` in it counts as a default. */
-    const bool is_named = source == SOURCE_LINE || source == SOURCE_ENVIRONMENT;
+    const bool is_named = source == SOURCE_COMMAND_LINE || source == SOURCE_ENVIRONMENT;
     const enum slot_group group = n->is_server ? SLOT_GROUP_SERVERS : SLOT_GROUP_PEERS;
     char holder[STATE_HOST_NAME_SIZE];
     struct problem p;
@@ -167,7 +167,7 @@ static void find_libraries(const struct options *o, const char *state, struct ho
 {
     /* The systemd user units set this variable, because their working directory is arbitrary. */
     const char *value = getenv("P2PDI_REMEMBERED");
-    const bool is_named = o->set[OPT_SHARE].source != SOURCE_DEFAULT;
+    const bool is_named = o->settings[OPT_SHARE].source != SOURCE_DEFAULT;
     f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
     (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->peer);
     if (is_named || !user_library_find_remembered(state, f->remembered))

@@ -195,7 +195,7 @@ static enum di_err find_anywhere(struct daemons *s, const char *root)
 
 static enum di_err find(struct daemons *s, const struct options *o)
 {
-    const struct setting *state = &o->set[OPT_STATE];
+    const struct setting *state = &o->settings[OPT_STATE];
     const bool is_default = state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE;
     char *root = state->value == NULL ? NULL : realpath(state->value, NULL);
     enum di_err err = DI_OK;

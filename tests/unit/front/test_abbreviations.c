@@ -118,7 +118,7 @@ static bool means(const char *command, struct slice abbreviation, struct slice n
 
         snprintf(word, sizeof(word), "--%.*s=%s", (int)abbreviation.n, abbreviation.p, samples[i]);
         taken = options_load(&o, c, 3, argv, NULL, NULL, batch_is_script, &problem) == DI_OK &&
-                o.set[id].source == SOURCE_LINE;
+                o.settings[id].source == SOURCE_COMMAND_LINE;
         options_fini(&o);
     }
     return taken;

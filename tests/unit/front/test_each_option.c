@@ -91,9 +91,9 @@ static enum di_err load(enum command c, enum option_id id, enum setting_source s
     (void)snprintf(path, sizeof(path), "%s/each_option.conf", getenv("HOME"));
     option_environment_name(id, variable);
     argv[argc++] = name;
-    if (command_info(c)->fewest > 0)
+    if (command_info(c)->min_args > 0)
         argv[argc++] = argument;
-    if (source == SOURCE_LINE)
+    if (source == SOURCE_COMMAND_LINE)
         argv[argc++] = option;
     else if (source == SOURCE_ENVIRONMENT)
         assert_int_equal(setenv(variable, value, 1), 0);
@@ -122,21 +122,21 @@ static bool takes_setting(enum command c, enum option_id id)
 {
     if (c == COMMAND_RS && (id == OPT_TUNNEL || id == OPT_UP))
         return false;
-    return option_info(id)->anywhere && (c != COMMAND_EXPERIMENT || id != OPT_LISTEN);
+    return option_info(id)->is_configurable && (c != COMMAND_EXPERIMENT || id != OPT_LISTEN);
 }
 
 static void check_sources(enum command c, enum option_id id)
 {
     const struct sample *sample = sample_of(id);
 
-    for (enum setting_source source = SOURCE_LINE; source <= SOURCE_SYSTEM; source++) {
+    for (enum setting_source source = SOURCE_COMMAND_LINE; source <= SOURCE_SYSTEM; source++) {
         const enum di_err err = load(c, id, source, sample->good);
 
-        if (source != SOURCE_LINE && !takes_setting(c, id)) {
-            EXPECT(o.set[id].source != source);
+        if (source != SOURCE_COMMAND_LINE && !takes_setting(c, id)) {
+            EXPECT(o.settings[id].source != source);
             continue;
         }
-        EXPECT(err == DI_OK && o.set[id].source == source);
+        EXPECT(err == DI_OK && o.settings[id].source == source);
         EXPECT(strcmp(options_text(&o, id), sample->good) == 0);
         EXPECT(sample->bad == NULL || load(c, id, source, sample->bad) == DI_INVALID);
     }
@@ -154,13 +154,13 @@ static void check_printed(enum command c, enum option_id id)
     struct buf out;
 
     (void)snprintf(line, sizeof(line), "\n%s = %s  # --%s\n", name, value, name);
-    EXPECT(load(c, id, SOURCE_LINE, value) == DI_OK);
+    EXPECT(load(c, id, SOURCE_COMMAND_LINE, value) == DI_OK);
     buf_init(&out, SIZE_MAX);
     buf_append_char(&out, '\n');
     help_settings(&out, &o);
     buf_append_char(&out, '\0');
     EXPECT((strstr(buf_bytes(&out), line) != NULL) ==
-           (takes_setting(c, id) || (c == COMMAND_RS && option_info(id)->anywhere)));
+           (takes_setting(c, id) || (c == COMMAND_RS && option_info(id)->is_configurable)));
     buf_fini(&out);
 }
 
@@ -198,7 +198,7 @@ static void check_advice(enum command c, enum option_id id)
     char advice[80], same[80];
 
     (void)snprintf(same, sizeof(same), " with the same --%s", name);
-    EXPECT(load(c, id, SOURCE_LINE, sample_of(id)->good) == DI_OK);
+    EXPECT(load(c, id, SOURCE_COMMAND_LINE, sample_of(id)->good) == DI_OK);
     for (enum command advised = 0; advised < COMMAND_COUNT; advised++) {
         const bool is_other_server = advised == COMMAND_RS && c != COMMAND_RS;
         const bool is_needed =

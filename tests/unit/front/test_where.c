@@ -42,7 +42,7 @@ static void say(enum option_id id, const char *value, enum setting_source source
 
     (void)snprintf(values[id], sizeof(values[id]), "%s", value);
     if (option_applies(id, options.command))
-        options.set[id] = (struct setting){.value = values[id], .source = source};
+        options.settings[id] = (struct setting){.value = values[id], .source = source};
 }
 
 static void fill_options(enum command c, unsigned given)
@@ -55,14 +55,14 @@ static void fill_options(enum command c, unsigned given)
     } said[] = {
         {0, OPT_SHARE, "./rfcs", SOURCE_DEFAULT},
         {0, OPT_RS, HERE, SOURCE_DEFAULT},
-        {SHARE_TYPED, OPT_SHARE, "named", SOURCE_LINE},
+        {SHARE_TYPED, OPT_SHARE, "named", SOURCE_COMMAND_LINE},
         {SHARE_VARIABLE, OPT_SHARE, "named", SOURCE_ENVIRONMENT},
         {SHARE_CONFIGURED, OPT_SHARE, "named", SOURCE_USER},
         {RS_NAMED, OPT_RS, "team", SOURCE_USER},
-        {DISCOVER, OPT_DISCOVER, "yes", SOURCE_LINE},
-        {NO_DISCOVER, OPT_DISCOVER, "no", SOURCE_LINE},
-        {REPAIR, OPT_REPAIR, "yes", SOURCE_LINE},
-        {CLASSIC, OPT_CLASSIC, "yes", SOURCE_LINE},
+        {DISCOVER, OPT_DISCOVER, "yes", SOURCE_COMMAND_LINE},
+        {NO_DISCOVER, OPT_DISCOVER, "no", SOURCE_COMMAND_LINE},
+        {REPAIR, OPT_REPAIR, "yes", SOURCE_COMMAND_LINE},
+        {CLASSIC, OPT_CLASSIC, "yes", SOURCE_COMMAND_LINE},
     };
 
     options = (struct options){.command = c};
@@ -93,7 +93,7 @@ static struct cmd_context decide(enum command c, unsigned given)
     return cmd_context_resolve(needs_of(c), &options, &facts);
 }
 
-#define READERS (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
+#define READERS (ON_LOOKUP | ON(LS) | ON(OPEN) | ON(STATUS))
 #define CHECKERS (ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY))
 #define ASKERS (ON(UPDATE) | ON(MIRROR))
 #define FILLERS (ASKERS | ON(GET) | ON(PEER))

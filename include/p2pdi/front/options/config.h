@@ -6,15 +6,17 @@
 
 #define CONFIG_FILE_MAX 65536
 
-enum config_line { CONFIG_NOTHING, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED };
+enum config_line { CONFIG_EMPTY, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED };
 
 /*
- * Reads the line at *text and moves *text to the next one, or to NULL after the last. Key and value
- * end up as strings inside the text, which is changed for that. A comment starts at the beginning
- * of a line or after a space. A value may stand in double or single quotes; then it may contain
- * anything but a newline. CONFIG_BAD: there is no "=", then key is the line and value NULL; or the
- * closing quote is missing. CONFIG_HALF_QUOTED: text follows the closing quote; value is both parts
- * without the quotes.
+ * Parses the line at *text, and advances *text to the next line, or to NULL after the last. The
+ * text is modified in place, so that key and value are strings within it. A comment starts at the
+ * beginning of a line or after a space. A value in double or single quotes may contain anything but
+ * a newline.
+ *
+ * CONFIG_BAD: the closing quote is missing, or there is no "=" (key is then the line, and value
+ * NULL). CONFIG_HALF_QUOTED: text follows the closing quote; value is both parts without the
+ * quotes.
  */
 enum config_line config_line_next(char **text, char **key, char **value);
 /* Appends a value for a configuration file, in quotes if it would otherwise be misread. */

@@ -146,7 +146,7 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
     drafts_compare(w, e);
     buf_init(&text, EVENTS_RESULT_MAX);
 
-    const struct slice words = options_words(w->options, &text);
+    const struct slice words = options_join_args(w->options, &text);
 
     if (has_file_argument(w->options))
         code = parse_file_arguments(w->options, e, &p);

@@ -113,7 +113,7 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
                             const struct lookup_gaps *gaps)
 {
     size_t reserved = RESERVED_ROWS + rows_needed(strlen(r->remark));
-    if (session->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
+    if (session->where->options->settings[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
     const size_t same = strlen(events_same_options(session->events, "p2pdi read").text);
     const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +

@@ -72,7 +72,7 @@ static enum cli_exit fail_no_daemon(const struct options *o, struct events *e,
     else if (all->foreign > 0) {
         why = "cannot access a state directory; it may belong to another user";
         hint = HINT_VERBATIM "sudo p2pdi top";
-    } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
+    } else if (o->settings[OPT_STATE].source < SOURCE_DEFAULT)
         why = "none is using the directory specified by --state";
     return events_fail(e, CLI_EXIT_OPEN, hint, why,
                        "cannot find a server or background peer to monitor");

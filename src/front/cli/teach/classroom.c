@@ -133,9 +133,9 @@ void classroom_format_fair_command(const struct options *o, struct experiment *x
     buf_init(&line, sizeof(x->fair_repeat.command));
     buf_append_str(&line, "p2pdi experiment");
     for (size_t i = 0; i < sizeof(copied_options) / sizeof(copied_options[0]); i++) {
-        const struct setting *s = &o->set[copied_options[i]];
+        const struct setting *s = &o->settings[copied_options[i]];
 
-        if (s->source == SOURCE_LINE)
+        if (s->source == SOURCE_COMMAND_LINE)
             buf_printf(&line, " --%s %s", option_info(copied_options[i])->name,
                        shell_word(s->value, "VALUE").text);
     }
