@@ -243,15 +243,15 @@ static enum peers_source find_peers(int purpose)
     static struct events events = {.level = EVENTS_QUIET};
     const struct cmd_context where = {.needs = &(struct cmd_needs){.needs_server = true},
                                       .options = &options,
-                                      .facts = &(struct host_state){0},
+                                      .host = &(struct host_state){0},
                                       .servers = "10.0.0.1",
-                                      .source = SERVERS_NAMED,
-                                      .may_recall = true};
-    const struct peers_question question = {.purpose = (enum peers_purpose)purpose};
+                                      .source = SERVERS_CONFIGURED,
+                                      .may_use_remembered_peers = true};
+    const struct peers_request question = {.purpose = (enum peers_purpose)purpose};
     struct peer_table peers = {0};
     struct problem problem;
 
-    return active_peers(&where, &events, &question, &peers, &problem);
+    return active_peers_fetch(&where, &events, &question, &peers, &problem);
 }
 
 static int64_t remember_holder(void)
@@ -259,7 +259,7 @@ static int64_t remember_holder(void)
     disk_make_directory(w.host[PEER].disk, "/state/peers");
     scene_start_server();
     (void)scene_join(HOLDER, (struct peer_config){0});
-    EXPECT(find_peers(PEERS_FOR_ANSWER) == PEERS_OF_SERVER);
+    EXPECT(find_peers(PEERS_FOR_LOOKUP) == PEERS_FROM_SERVER);
     scene_stop_server();
     return scene_mark();
 }
@@ -269,7 +269,7 @@ int64_t server_is_silent(int downloads)
     const int64_t start_us = remember_holder();
 
     (void)scene_listen(SERVER, NULL);
-    EXPECT(find_peers(downloads ? PEERS_FOR_DOWNLOAD : PEERS_FOR_ANSWER) == PEERS_REMEMBERED);
+    EXPECT(find_peers(downloads ? PEERS_FOR_DOWNLOAD : PEERS_FOR_LOOKUP) == PEERS_REMEMBERED);
     return scene_await(PEER, HOLDER, CONNECTS) - start_us;
 }
 
@@ -278,7 +278,7 @@ int64_t peers_are_remembered(UNUSED)
     const int64_t start_us = remember_holder();
 
     scene_skip(23 * HOUR);
-    while (find_peers(PEERS_FOR_ANSWER) == PEERS_REMEMBERED)
+    while (find_peers(PEERS_FOR_LOOKUP) == PEERS_REMEMBERED)
         scene_skip(MINUTE);
     return w.now_us - start_us;
 }

@@ -54,11 +54,11 @@ static enum di_err suggest_locations(struct lookup_session *q, void *arg)
 
     if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
         return DI_OK;
-    q->has_looked = true; /* stops the session from asking a server for peers */
+    q->has_fetched_peers = true; /* stops the session from asking a server for peers */
     buf_init(&o.lines, EVENTS_RESULT_MAX);
-    enum di_err err = mark == NULL ? lookup_cards(q->consult, NULL, suggest_number, &o) : DI_OK;
+    enum di_err err = mark == NULL ? lookup_cards(q->lookup, NULL, suggest_number, &o) : DI_OK;
     if (err == DI_OK && !o.has_longer)
-        err = lookup_open(q->consult, LOOKUP_TEXT, &doc);
+        err = lookup_open(q->lookup, LOOKUP_TEXT, &doc);
     if (err == DI_OK && doc.text != NULL)
         suggest_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
     events_result(q->events, &o.lines);

@@ -84,22 +84,22 @@ static void print_settings(struct buf *out, const struct options *o)
 static enum cli_exit run_with_options(command_fn *run, const struct options *o,
                                       const char *user_file, struct events *e)
 {
-    const struct cmd_needs *needs = needs_of(o->command);
+    const struct cmd_needs *needs = cmd_needs_get(o->command);
     enum cli_exit code = network_key_begin(needs, o, e);
     struct host_state host;
 
     if (code == CLI_EXIT_OK)
-        code = user_library_take_slot(needs, o, e);
+        code = user_library_claim_slot(needs, o, e);
     if (code == CLI_EXIT_OK) {
         struct cmd_context w = user_library_choose(needs, o, user_file, &host, e);
 
-        state_moved_note(o->command); /* before the command, since a peer may never exit */
+        xdg_fallback_record(o->command); /* before the command, since a peer may never exit */
         code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        state_moved_note(o->command); /* the command may have created a library or key */
+        xdg_fallback_record(o->command); /* the command may have created a library or key */
     }
     net_keys_close();
     return code;
@@ -125,7 +125,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     char path[STATE_PATH_SIZE], system_file[PATH_MAX];
     enum cli_exit code = CLI_EXIT_OK;
 
-    const char *user_file = state_moved_begin(c, path);
+    const char *user_file = xdg_fallback_begin(c, path);
     enum di_err err =
         options_load(&o, c, argc, argv, user_file,
                      text_file_system_path(SYSTEM_CONFIG, system_file), batch_is_script, &p);
@@ -145,7 +145,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
                            TIMEOUT_FACTOR_VARIABLE, getenv(TIMEOUT_FACTOR_VARIABLE));
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
-    } else if (!state_moved_keep_protection(&o, &p)) {
+    } else if (!xdg_fallback_check_protection(&o, &p)) {
         events_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {
@@ -178,7 +178,7 @@ static enum cli_exit run_tab_completion(struct events *e, int argc, char **argv,
 
     if (c == COMMAND_COUNT)
         code = run_command(e, COMMAND_READ, complete_location, argc, argv, text);
-    else if (needs_of(c)->library == LIBRARY_READ)
+    else if (cmd_needs_get(c)->library == LIBRARY_READ)
         code = run_command(e, c, complete_location, argc - 1, argv + 1, text);
     buf_clear(text); /* discards the output of a --help among the typed words */
     return code;
@@ -251,7 +251,7 @@ static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct bu
 
 static bool has_background_tasks(enum command c)
 {
-    return c != COMMAND_COUNT && needs_of(c)->peer.lasts;
+    return c != COMMAND_COUNT && cmd_needs_get(c)->peer.is_long_lived;
 }
 
 int main(int argc, char **argv)
@@ -276,7 +276,7 @@ int main(int argc, char **argv)
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
     open_standard_streams();
-    state_moved_find_home();
+    xdg_fallback_fix_home();
     system_prepare();
     if (argc > 1 && has_background_tasks(find_command(argv[1])))
         heap_enable_per_thread();

@@ -37,7 +37,7 @@ static void close_rfc(struct tool_result *a)
 
 static enum di_err open_rfc(struct tool_result *a, unsigned parts)
 {
-    return lookup_open(a->session->consult, parts, &a->doc);
+    return lookup_open(a->session->lookup, parts, &a->doc);
 }
 
 static size_t count_verified(const struct tool_result *a)
@@ -276,7 +276,7 @@ static enum di_err run_info(struct tool_result *a)
         return err;
     /* The metadata is useful even without the text; only the table of contents is then missing. */
     if (a->doc.info_err != DI_OK && a->doc.text == NULL) {
-        a->code = lookup_session_no_text(a->session, &a->doc);
+        a->code = lookup_session_fail_no_text(a->session, &a->doc);
         return DI_OK;
     }
     write_rfc_header(a, a->doc.info.card.title);
@@ -292,7 +292,7 @@ static enum di_err run_section_tool(struct tool_result *a)
     char title[RFC_TITLE_SIZE];
     enum di_err err = open_rfc(a, LOOKUP_TEXT);
     if (err == DI_OK && a->doc.text == NULL)
-        a->code = lookup_session_no_text(a->session, &a->doc);
+        a->code = lookup_session_fail_no_text(a->session, &a->doc);
     if (a->doc.text == NULL)
         return err;
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
@@ -302,7 +302,7 @@ static enum di_err run_section_tool(struct tool_result *a)
                               "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
-    (void)lookup_title(a->session->consult, a->doc.rfc, true, title);
+    (void)lookup_title(a->session->lookup, a->doc.rfc, true, title);
     const bool is_grammar = a->call->tool == MCP_GRAMMAR;
     a->doc.grammar = (struct rfc_grammar){.rule = a->call->rule, .within = s};
     err = open_rfc(a, LOOKUP_PLACES | (is_grammar ? LOOKUP_GRAMMAR : LOOKUP_FINDINGS));
@@ -355,15 +355,15 @@ static enum di_err run_diff(struct tool_result *a)
     if (err != DI_OK)
         return err;
     if (a->doc.text == NULL)
-        a->code = lookup_session_no_text(a->session, &a->doc);
+        a->code = lookup_session_fail_no_text(a->session, &a->doc);
     else if (diff->lacks_text)
-        a->code = lookup_session_nobody(a->session, &a->doc.gaps, diff->failure);
+        a->code = lookup_session_fail_not_found(a->session, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
         a->code = events_fail(a->session->events, CLI_EXIT_USAGE,
                               "call the info tool to list the sections", "", "%s", diff->failure);
     if (diff->count == 0)
         return DI_OK;
-    (void)lookup_title(a->session->consult, a->doc.rfc, true, title);
+    (void)lookup_title(a->session->lookup, a->doc.rfc, true, title);
     write_rfc_header(a, title);
     buf_append_str(a->out, "Changes are marked as [-removed-] and {+added+}.\n\n");
     return write_diff(a);
@@ -413,11 +413,11 @@ static enum di_err run_search(struct tool_result *a)
 {
     struct search_results results = {0};
     struct lookup_gaps gaps;
-    enum di_err err = lookup_search(a->session->consult, &a->call->search, &results, &gaps);
-    lookup_session_note(a->session, &gaps);
+    enum di_err err = lookup_search(a->session->lookup, &a->call->search, &results, &gaps);
+    lookup_session_add_gaps(a->session, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
-        a->code = lookup_session_nobody(a->session, &gaps, "nothing found");
+        a->code = lookup_session_fail_not_found(a->session, &gaps, "nothing found");
     if (results.has_searched)
         a->code = CLI_EXIT_OK;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {

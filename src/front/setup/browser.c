@@ -16,31 +16,32 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#define WORDS_MAX 32
-#define BROWSER_WORDS_MAX 16384
-#define LOOK_US (20 * CLOCK_US_PER_MS)
+#define ARGS_MAX 32
+#define BROWSER_COMMAND_MAX 16384
+#define POLL_INTERVAL_US (20 * CLOCK_US_PER_MS)
 
-bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SITE_SIZE])
+bool browser_base_url(const struct addr *listen_addr, bool for_team,
+                      char out[BROWSER_BASE_URL_SIZE])
 {
-    const bool is_local = gate_web() == GATE_WEB_LOCAL, is_any = addr_is_any(listens);
+    const bool is_local = gate_web() == GATE_WEB_LOCAL, is_any = addr_is_any(listen_addr);
     char text[ADDR_TEXT_SIZE];
-    struct addr at = *listens;
+    struct addr at = *listen_addr;
 
-    if (gate_web() == GATE_WEB_OFF || (is_local && !is_any && !addr_is_loopback(listens)))
+    if (gate_web() == GATE_WEB_OFF || (is_local && !is_any && !addr_is_loopback(listen_addr)))
         return false;
     if (is_any && (is_local || !for_team || !net_own_address(&at)))
         at = addr_ipv4(127, 0, 0, 1, 0);
-    at.port = listens->port;
+    at.port = listen_addr->port;
     addr_format(&at, text);
-    snprintf(out, BROWSER_SITE_SIZE, "http://%s", text);
+    snprintf(out, BROWSER_BASE_URL_SIZE, "http://%s", text);
     return true;
 }
 
 /*
  * Returns the length of the path of an existing file at the start of the text, or 0. The path may
- * contain blanks.
+ * contain spaces.
  */
-static size_t measure_path(const char *text)
+static size_t leading_path_length(const char *text)
 {
     char path[PATH_MAX];
     struct stat st;
@@ -54,13 +55,13 @@ static size_t measure_path(const char *text)
 }
 
 /*
- * Splits the first of the colon-separated commands into NUL-terminated words, and returns where the
- * command ends. Quotes or a backslash protect a blank or colon. The address replaces "%s", or else
- * becomes the last word.
+ * Splits the first of the colon-separated commands into NUL-terminated words, and returns the end
+ * of that command. Quotes or a backslash escape a space or colon. The address replaces "%s", or
+ * else becomes the last word.
  */
 static const char *split_command(const char *p, const char *address, struct buf *out)
 {
-    const size_t path_len = measure_path(p);
+    const size_t path_len = leading_path_length(p);
     bool has_address = false, is_in_word = path_len > 0;
     char quote = '\0';
 
@@ -93,7 +94,7 @@ static const char *split_command(const char *p, const char *address, struct buf 
     return p;
 }
 
-static bool is_set(const char *variable)
+static bool is_env_set(const char *variable)
 {
     const char *value = getenv(variable);
     return value != NULL && *value != '\0';
@@ -103,41 +104,41 @@ static bool is_set(const char *variable)
  * Runs a browser and waits for it. A graphical browser gets its own session, to survive our Ctrl-C.
  * A text browser stays in ours, because it needs the terminal.
  */
-static bool run(const char *const argv[])
+static bool run_browser(const char *const argv[])
 {
     const struct program_setup setup = {.has_own_session =
-                                            is_set("DISPLAY") || is_set("WAYLAND_DISPLAY")};
+                                            is_env_set("DISPLAY") || is_env_set("WAYLAND_DISPLAY")};
     pid_t pid = 0, ended = 0;
     int status = 0;
 
     if (program_start(argv, &setup, &pid) != 0)
         return false;
     while ((ended = waitpid(pid, &status, WNOHANG)) == 0)
-        if (input_sleep(LOOK_US) == INPUT_SIGNAL)
+        if (input_sleep(POLL_INTERVAL_US) == INPUT_SIGNAL)
             return true;
     return ended == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-/* Runs the first command, and moves *commands behind it. */
+/* Runs the first command, and advances *commands past it. */
 static bool run_command(const char **commands, const char *address)
 {
-    const char *argv[WORDS_MAX + 1] = {0};
+    const char *argv[ARGS_MAX + 1] = {0};
     struct buf words;
     size_t at = 0;
 
-    buf_init(&words, BROWSER_WORDS_MAX);
+    buf_init(&words, BROWSER_COMMAND_MAX);
     *commands = split_command(*commands, address, &words);
-    for (size_t i = 0; buf_status(&words) == DI_OK && i < WORDS_MAX && at < words.len; i++) {
+    for (size_t i = 0; buf_status(&words) == DI_OK && i < ARGS_MAX && at < words.len; i++) {
         argv[i] = buf_bytes(&words) + at;
         at += strlen(argv[i]) + 1;
     }
-    const bool is_shown = argv[0] != NULL && at == words.len && run(argv);
+    const bool is_shown = argv[0] != NULL && at == words.len && run_browser(argv);
     buf_fini(&words);
     return is_shown;
 }
 
 /* Tries each command of a colon-separated list, as man(1) does with $BROWSER. */
-static bool run_any(const char *commands, const char *address)
+static bool try_commands(const char *commands, const char *address)
 {
     if (commands == NULL)
         return false;
@@ -151,8 +152,8 @@ static bool run_any(const char *commands, const char *address)
 }
 
 /* wslview and rundll32.exe are for WSL, where explorer.exe cannot open a URL with a query. */
-bool browser_show(const char *address)
+bool browser_open(const char *address)
 {
-    return run_any(getenv("BROWSER"), address) ||
-           run_any(HOST_OPENER ":wslview:rundll32.exe url.dll,FileProtocolHandler", address);
+    return try_commands(getenv("BROWSER"), address) ||
+           try_commands(HOST_OPENER ":wslview:rundll32.exe url.dll,FileProtocolHandler", address);
 }

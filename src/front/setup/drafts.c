@@ -17,7 +17,7 @@
 #define DRAFT_BYTES_MAX ((size_t)16 << 20)
 
 /* The arguments whose files are named like an RFC, but differ from that RFC's text. */
-static const char *differing[DRAFTS_MAX];
+static const char *differing_args[DRAFTS_MAX];
 
 static bool looks_like_file(struct slice path)
 {
@@ -30,7 +30,7 @@ static bool looks_like_file(struct slice path)
     return path.n > ending.n && slice_equal_nocase(slice_after(path, path.n - ending.n), ending);
 }
 
-/* A path may have a "#", so the longest one is tried first. */
+/* A path may contain "#", so the longest candidate is tried first. */
 size_t drafts_find_path(const char *argument)
 {
     char path[PATH_MAX];
@@ -50,11 +50,11 @@ size_t drafts_find_path(const char *argument)
 bool drafts_is_file(const char *argument)
 {
     return drafts_find_path(argument) > 0 &&
-           (argument == differing[0] || argument == differing[1] ||
+           (argument == differing_args[0] || argument == differing_args[1] ||
             rfc_location_parse(slice_of(argument), &(struct rfc_location){0}) != RFC_LOCATION_SURE);
 }
 
-static void tell_difference(struct lookup_session *in, const struct lookup_rfc *doc)
+static void report_difference(struct lookup_session *session, const struct lookup_rfc *doc)
 {
     const enum rfc_standing standing = rfc_notes_standing(&doc->notes);
     const struct rfc_notes *n = &doc->notes;
@@ -72,11 +72,12 @@ static void tell_difference(struct lookup_session *in, const struct lookup_rfc *
     if (doc->gaps.is_unchecked)
         buf_append_str(&b, " (unchecked)");
     buf_append_char(&b, '\0');
-    events_notice(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is not an RFC");
+    events_notice(session->events,
+                  buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is not an RFC");
     buf_fini(&b);
 }
 
-static const char *why_unread(enum di_err err)
+static const char *read_error_text(enum di_err err)
 {
     if (err == DI_INVALID)
         return "not a text file";
@@ -84,39 +85,41 @@ static const char *why_unread(enum di_err err)
 }
 
 /*
- * Notes the file in `differing` if its text is not that of the RFC in its name. A folder, or
+ * Adds the file to `differing_args` if its text differs from the RFC in its name. A directory, or
  * another format such as rfc9110.html, is taken to mean the RFC.
  */
-static enum di_err compare_file(struct lookup_session *in, void *argument)
+static enum di_err compare_file(struct lookup_session *session, void *argument)
 {
     char path[PATH_MAX] = "", *text = NULL;
-    struct rfc_location place;
+    struct rfc_location location;
     struct buf b;
 
     memcpy(path, argument, drafts_find_path(argument));
     const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
-    const bool may_be_text = rfc_location_parse(slice_of(argument), &place) == RFC_LOCATION_SURE &&
-                             (dot == NULL || scan_word(dot, ".htm|.xml|.json|.ps") == 0);
+    const bool may_be_text =
+        rfc_location_parse(slice_of(argument), &location) == RFC_LOCATION_SURE &&
+        (dot == NULL || scan_word(dot, ".htm|.xml|.json|.ps") == 0);
     const enum di_err err = may_be_text ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_INVALID;
     if (err != DI_OK) {
         char sentence[160];
         (void)snprintf(sentence, sizeof sentence,
                        "cannot read the file (%s); using the RFC with the same number instead",
-                       why_unread(err));
-        events_notice(in->events, sentence);
+                       read_error_text(err));
+        events_notice(session->events, sentence);
         return DI_OK;
     }
-    struct lookup_rfc doc = {.rfc = place.rfc};
-    const bool has_rfc = doc.rfc != 0 && lookup_open(in->consult, LOOKUP_BYTES, &doc) == DI_OK &&
+    struct lookup_rfc doc = {.rfc = location.rfc};
+    const bool has_rfc = doc.rfc != 0 &&
+                         lookup_open(session->lookup, LOOKUP_BYTES, &doc) == DI_OK &&
                          doc.text_err == DI_OK;
 
     buf_init(&b, SIZE_MAX / 2);
     (void)text_decode(&(struct text_decoder){0}, buf_slice(&doc.bytes), true, &b);
     if (!has_rfc || !slice_equal(slice_of(text), buf_slice(&b)))
-        differing[differing[0] == NULL ? 0 : 1] = argument;
+        differing_args[differing_args[0] == NULL ? 0 : 1] = argument;
     if (drafts_is_file(argument) && scan_word(slash != NULL ? slash + 1 : path, "rfc") > 0 &&
-        lookup_open(in->consult, LOOKUP_NOTES, &doc) == DI_OK)
-        tell_difference(in, &doc);
+        lookup_open(session->lookup, LOOKUP_NOTES, &doc) == DI_OK)
+        report_difference(session, &doc);
     buf_fini(&b);
     free(text);
     lookup_close(&doc);
@@ -150,11 +153,11 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_loc
     free(text);
     const char *hint = err == DI_ACCESS ? "check the file's owner and permissions with `ls -l`"
                                         : "p2pdi read ./draft-x-04.txt";
-    const char *why = err == DI_OK ? "file is empty" : why_unread(err);
+    const char *why = err == DI_OK ? "file is empty" : read_error_text(err);
     return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %.*s", (int)n, argument);
 }
 
-const char *drafts_missing(struct slice argument)
+const char *drafts_missing_file_suffix(struct slice argument)
 {
     struct slice anchor;
 

@@ -1,4 +1,4 @@
-/* Names the program that has locked a directory, and advises how to reach it. Main thread. */
+/* Identifies the process that has locked a directory, and suggests how to reach it. Main thread. */
 #include "p2pdi/front/setup/lock_owner.h"
 
 #include "p2pdi/common/base/text_file.h"
@@ -18,7 +18,7 @@
 #define STAT_BYTES_MAX 4096
 #define TERMINAL_SIZE 32
 
-/* The fields of /proc/ID/stat behind the program's name (proc(5)). */
+/* The fields of /proc/PID/stat that follow the program name (proc(5)). */
 enum {
     STAT_STATE,
     STAT_PARENT,
@@ -29,13 +29,13 @@ enum {
     STAT_FIELDS
 };
 
-struct process_facts {
-    char terminal[TERMINAL_SIZE]; /* such as "pts/3"; "": the process has no terminal */
+struct process_info {
+    char terminal[TERMINAL_SIZE]; /* such as "pts/3", or "" if there is none */
     bool is_suspended;
-    bool is_background_job; /* a shell's background job, which `fg` brings back */
+    bool is_background_job; /* a shell job that `fg` can resume */
 };
 
-static void name_terminal(dev_t device, char out[TERMINAL_SIZE])
+static void find_terminal_name(dev_t device, char out[TERMINAL_SIZE])
 {
     static const char *const patterns[] = {"/dev/pts/*", "/dev/tty?*", "/dev/console"};
 
@@ -61,7 +61,7 @@ static bool has_own_proc(void)
            text_parse_u32(slice_of(self), INT32_MAX, &id) && (pid_t)id == getpid();
 }
 
-static void parse_stat(struct slice rest, struct process_facts *out)
+static void parse_stat(struct slice rest, struct process_info *out)
 {
     struct slice field[STAT_FIELDS];
     uint32_t device = 0;
@@ -72,33 +72,33 @@ static void parse_stat(struct slice rest, struct process_facts *out)
             return;
     }
     if (text_parse_u32(field[STAT_TERMINAL], UINT32_MAX, &device) && device != 0)
-        name_terminal((dev_t)device, out->terminal);
+        find_terminal_name((dev_t)device, out->terminal);
     out->is_suspended = slice_equal(field[STAT_STATE], SLICE("T"));
     out->is_background_job =
         out->terminal[0] != '\0' && !slice_equal(field[STAT_GROUP], field[STAT_FOREGROUND]);
 }
 
-static struct process_facts look_at(pid_t id)
+static struct process_info read_process_info(pid_t id)
 {
-    struct process_facts facts = {0};
+    struct process_info info = {0};
     char path[32], *text = NULL;
 
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)id);
     if (id == 0 || !has_own_proc() || text_file_read(path, STAT_BYTES_MAX, &text) != DI_OK)
-        return facts;
+        return info;
     const char *name_end = strrchr(text, ')');
 
     if (name_end != NULL)
-        parse_stat(slice_trim(slice_of(name_end + 1)), &facts);
+        parse_stat(slice_trim(slice_of(name_end + 1)), &info);
     free(text);
-    return facts;
+    return info;
 }
 
 /*
- * Can `p2pdi top` attach to the program that has locked dir? It cannot if that is a peer with a
+ * Can `p2pdi top` attach to the process that has locked dir? It cannot attach to a peer that has a
  * terminal.
  */
-static bool has_viewers(const char *dir)
+static bool can_attach(const char *dir)
 {
     int fd = -1;
 
@@ -108,37 +108,37 @@ static bool has_viewers(const char *dir)
     return true;
 }
 
-static void advise(struct lock_owner *other, const char *fmt, ...) DI_PRINTF(2, 3);
-static void advise(struct lock_owner *other, const char *fmt, ...)
+static void append_advice(struct lock_owner *owner, const char *fmt, ...) DI_PRINTF(2, 3);
+static void append_advice(struct lock_owner *owner, const char *fmt, ...)
 {
-    const size_t len = strlen(other->advice);
+    const size_t len = strlen(owner->advice);
     va_list values;
 
     va_start(values, fmt);
-    (void)vsnprintf(other->advice + len, sizeof other->advice - len, fmt, values);
+    (void)vsnprintf(owner->advice + len, sizeof owner->advice - len, fmt, values);
     va_end(values);
 }
 
 struct lock_owner lock_owner_describe(const char *dir)
 {
     const pid_t id = state_occupant_id(dir);
-    const struct process_facts facts = look_at(id);
-    struct lock_owner other = {0};
+    const struct process_info info = read_process_info(id);
+    struct lock_owner owner = {0};
 
-    if (facts.is_background_job)
-        advise(&other, "fg in terminal %s; or ", facts.terminal);
-    if (!facts.is_suspended && has_viewers(dir))
-        advise(&other, "p2pdi top to monitor the other process; or ");
+    if (info.is_background_job)
+        append_advice(&owner, "fg in terminal %s; or ", info.terminal);
+    if (!info.is_suspended && can_attach(dir))
+        append_advice(&owner, "p2pdi top to monitor the other process; or ");
     if (id == 0)
-        return other;
+        return owner;
     const char *sudo = kill(id, 0) != 0 && errno == EPERM ? "sudo " : "";
 
-    advise(&other, "%skill %d", sudo, (int)id);
-    if (facts.is_suspended) /* a stopped process handles SIGTERM only after SIGCONT */
-        advise(&other, " && %skill -CONT %d", sudo, (int)id);
-    advise(&other, " to stop the process; or ");
-    (void)snprintf(other.name, sizeof other.name, " (process %d%s%s%s)", (int)id,
-                   facts.terminal[0] != '\0' ? " on " : "", facts.terminal,
-                   facts.is_suspended ? ", suspended" : "");
-    return other;
+    append_advice(&owner, "%skill %d", sudo, (int)id);
+    if (info.is_suspended) /* a stopped process handles SIGTERM only after SIGCONT */
+        append_advice(&owner, " && %skill -CONT %d", sudo, (int)id);
+    append_advice(&owner, " to stop the process; or ");
+    (void)snprintf(owner.name, sizeof owner.name, " (process %d%s%s%s)", (int)id,
+                   info.terminal[0] != '\0' ? " on " : "", info.terminal,
+                   info.is_suspended ? ", suspended" : "");
+    return owner;
 }

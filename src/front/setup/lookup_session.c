@@ -1,4 +1,4 @@
-/* Runs a command's look-ups, and explains missing or incomplete answers. Main thread. */
+/* Runs a command's lookups, and explains missing or incomplete results. Main thread. */
 #include "p2pdi/front/setup/lookup_session.h"
 
 #include "p2pdi/front/console/no_response.h"
@@ -20,9 +20,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define MANY_TEXTS 300 /* indexing so many takes about a second */
-#define ABSENT_MAX 8   /* the most numbers that lookup_session_report_absent looks up */
+#define REDRAW_INTERVAL_US (100 * CLOCK_US_PER_MS)
+#define PROGRESS_MIN_TEXTS 300 /* indexing this many takes about a second */
+#define ABSENT_CHECKS_MAX 8    /* limit for lookup_session_report_absent */
 
 static bool is_interrupted(void)
 {
@@ -32,9 +32,9 @@ static bool is_interrupted(void)
 static void on_waiting(void *arg, const char *sentence)
 {
     struct lookup_session *q = arg;
-    q->is_waiting = q->screen != NULL;
-    if (q->screen != NULL)
-        q->screen->tell_wait(sentence);
+    q->is_waiting = q->view != NULL;
+    if (q->view != NULL)
+        q->view->announce_wait(sentence);
     else if (q->is_cancelled == NULL)
         events_info(q->events, "%s; press Ctrl-C to stop", sentence);
 }
@@ -42,9 +42,9 @@ static void on_waiting(void *arg, const char *sentence)
 static bool is_cancelled(void *arg)
 {
     struct lookup_session *q = arg;
-    if (!q->is_given_up && q->is_waiting)
-        q->is_given_up = q->screen->ends_wait();
-    return q->is_given_up || is_interrupted() ||
+    if (!q->is_wait_cancelled && q->is_waiting)
+        q->is_wait_cancelled = q->view->should_cancel_wait();
+    return q->is_wait_cancelled || is_interrupted() ||
            (q->is_cancelled != NULL && q->is_cancelled(q->cancelled_arg));
 }
 
@@ -54,12 +54,13 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     const int64_t now_us = clock_mono_us();
     if (q->progress != NULL)
         q->progress(q->cancelled_arg, done, total);
-    if (total < MANY_TEXTS || q->is_cancelled != NULL)
+    if (total < PROGRESS_MIN_TEXTS || q->is_cancelled != NULL)
         return;
-    if (q->start_us == 0) {
-        q->start_us = now_us;
+    if (q->index_start_us == 0) {
+        q->index_start_us = now_us;
         events_info(q->events, "indexing %zu RFCs in %s; later searches will reuse the index",
-                    total, q->where->second != NULL ? "your libraries" : q->where->library);
+                    total,
+                    q->context->second_library != NULL ? "your libraries" : q->context->library);
     }
     if (done == total)
         events_set_bar(q->events, SLICE(""));
@@ -69,104 +70,106 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     const struct progress_state state = {.finished = done,
                                          .total = total,
                                          .received = {bytes, (double)done},
-                                         .elapsed_us = now_us - q->start_us};
+                                         .elapsed_us = now_us - q->index_start_us};
     char line[PROGRESS_LINE_SIZE];
     size_t columns = 0, rows = 0;
     progress_terminal_size(&columns, &rows);
     progress_format(line, columns, &state);
     events_set_bar(q->events, slice_of(line));
-    q->draw_us = now_us + REDRAW_US;
+    q->draw_us = now_us + REDRAW_INTERVAL_US;
 }
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
 void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
 {
-    const struct cmd_context *w = q->where;
+    const struct cmd_context *w = q->context;
     const struct options *o = w->options;
-    if (q->has_looked || options_flag(o, OPT_CLASSIC))
+    if (q->has_fetched_peers || options_flag(o, OPT_CLASSIC))
         return;
-    q->has_looked = true;
-    /* Searching the network for a server would delay every answer of a stand-alone library. */
+    q->has_fetched_peers = true;
+    /* Server discovery would delay every lookup in a standalone library. */
     if (!q->has_texts || options_flag(o, OPT_DISCOVER))
-        nearby_server(q->where, q->events);
-    const struct peers_question question = {
-        .purpose = need == LOOKUP_NEEDED ? PEERS_FOR_ANSWER : PEERS_FOR_EXTRAS,
+        nearby_discover_server(q->context, q->events);
+    const struct peers_request question = {
+        .purpose = need == LOOKUP_NEEDED ? PEERS_FOR_LOOKUP : PEERS_FOR_EXTRAS,
         .is_cancelled = q->is_cancelled,
         .cancelled_arg = q->cancelled_arg,
-        .consult = q->consult,
+        .lookup = q->lookup,
     };
-    const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
-    q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
+    const enum peers_source source =
+        active_peers_fetch(w, q->events, &question, &q->peers, &q->server_problem);
+    q->has_server = source == PEERS_FROM_SERVER || source == PEERS_REMEMBERED;
     q->has_failed_server = source == PEERS_UNKNOWN;
-    q->is_alone = source == PEERS_ALONE && w->source != SERVERS_NONE;
+    q->is_standalone = source == PEERS_STANDALONE && w->source != SERVERS_NONE;
     if (q->has_server)
-        q->server.what[0] = '\0';
-    else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted())
-        events_info(q->events, "p2pdi: not querying peers: %s: %s", q->server.what, q->server.why);
+        q->server_problem.what[0] = '\0';
+    else if (q->has_texts && w->source >= SERVERS_CONFIGURED && !is_interrupted())
+        events_info(q->events, "p2pdi: not querying peers: %s: %s", q->server_problem.what,
+                    q->server_problem.why);
 }
 
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     struct lookup_session *q = arg;
     q->has_texts |= walk->has_texts;
-    lookup_session_find_peers(q, q->where->needs->judges && !q->has_texts ? LOOKUP_NEEDED
-                                                                          : walk->need);
+    lookup_session_find_peers(
+        q, q->context->needs->needs_complete_data && !q->has_texts ? LOOKUP_NEEDED : walk->need);
     for (size_t i = 0; i < q->peers.count; i++)
         if (!walk->visit(walk->arg, &q->peers.rows[i]))
             break;
     return true;
 }
 
-/* ---- running --------------------------------------------------------------------------------- */
+/* ---- the session ----------------------------------------------------------------------------- */
 
-static enum di_err begin(struct lookup_session *q)
+static enum di_err create_lookup(struct lookup_session *q)
 {
-    const struct cmd_context *w = q->where;
+    const struct cmd_context *w = q->context;
     const struct options *o = w->options;
-    const struct lookup_config cfg = {.library = w->library,
-                                      .second = w->second,
-                                      .state = options_text(o, OPT_STATE),
-                                      .arg = q,
-                                      .may_index = options_flag(o, OPT_SEARCH),
-                                      .skips_listing = w->needs->skips_texts,
-                                      .walk_peers = walk_peers,
-                                      .walk_search_peers = w->may_send_words ? walk_peers : NULL,
-                                      .stake =
-                                          w->needs->judges ? URGENCY_CORRECTNESS : URGENCY_RESULT,
-                                      .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
-                                      .trace_arg = q->events,
-                                      .may_borrow = true,
-                                      .may_keep_signed = true,
-                                      .is_cancelled = is_cancelled,
-                                      .waiting = on_waiting,
-                                      .progress = on_progress};
+    const struct lookup_config cfg = {
+        .library = w->library,
+        .second = w->second_library,
+        .state = options_text(o, OPT_STATE),
+        .arg = q,
+        .may_index = options_flag(o, OPT_SEARCH),
+        .skips_listing = w->needs->skips_texts,
+        .walk_peers = walk_peers,
+        .walk_search_peers = w->may_send_search_terms ? walk_peers : NULL,
+        .stake = w->needs->needs_complete_data ? URGENCY_CORRECTNESS : URGENCY_RESULT,
+        .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
+        .trace_arg = q->events,
+        .may_borrow = true,
+        .may_keep_signed = true,
+        .is_cancelled = is_cancelled,
+        .waiting = on_waiting,
+        .progress = on_progress};
     if (!w->needs->skips_texts && w->must_exist && access(cfg.library, F_OK) != 0)
         return di_err_from_errno(errno);
-    return lookup_new(&cfg, &q->consult);
+    return lookup_new(&cfg, &q->lookup);
 }
 
 /*
- * Replaces a cancelled struct lookup: it would stay cancelled, and treat the peers that it waited
- * for as unresponsive.
+ * Replaces a cancelled struct lookup, which would otherwise stay cancelled and treat the peers that
+ * it was waiting for as unresponsive.
  */
 void lookup_session_end_wait(struct lookup_session *q)
 {
-    struct lookup *old = q->consult;
-    if (q->is_given_up && begin(q) == DI_OK)
+    struct lookup *old = q->lookup;
+    if (q->is_wait_cancelled && create_lookup(q) == DI_OK)
         lookup_free(old);
-    q->is_waiting = q->is_given_up = false;
+    q->is_waiting = q->is_wait_cancelled = false;
 }
 
-static enum cli_exit report(const struct lookup_session *q, enum di_err err)
+static enum cli_exit report_lookup_error(const struct lookup_session *q, enum di_err err)
 {
-    const struct cmd_context *w = q->where;
+    const struct cmd_context *w = q->context;
     const struct options *o = w->options;
     const char *library = w->library, *state = options_text(o, OPT_STATE);
     struct problem p;
     struct stat st;
     if (stat(library, &st) != 0 || !S_ISDIR(st.st_mode) || access(library, R_OK | X_OK) != 0) {
-        setup_library_failed(w, "read", err, &p);
+        setup_describe_library_error(w, "read", err, &p);
     } else if (state == NULL) {
         problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set",
                     "no directory is available for the search index");
@@ -181,37 +184,38 @@ static enum cli_exit report(const struct lookup_session *q, enum di_err err)
 }
 
 enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
-                                 enum di_err (*ask)(struct lookup_session *q, void *arg), void *arg)
+                                 enum di_err (*run)(struct lookup_session *q, void *arg), void *arg)
 {
-    struct lookup_session q = {.where = w, .events = e};
+    struct lookup_session q = {.context = w, .events = e};
     buf_init(&q.gaps, EVENTS_RESULT_MAX);
-    enum di_err err = begin(&q);
+    enum di_err err = create_lookup(&q);
     if (err == DI_OK)
-        err = ask(&q, arg);
-    if (q.start_us != 0)
+        err = run(&q, arg);
+    if (q.index_start_us != 0)
         events_set_bar(e, SLICE(""));
     char name[ADDR_TEXT_SIZE];
-    for (size_t i = 0; err == DI_OK && lookup_next_unheard(q.consult, &i, name); i++)
+    for (size_t i = 0; err == DI_OK && lookup_next_unheard(q.lookup, &i, name); i++)
         no_response_print_event(e, "peer", name);
-    lookup_free(q.consult);
+    lookup_free(q.lookup);
     peer_table_fini(&q.peers);
     buf_fini(&q.gaps);
     if (err != DI_OK && !is_interrupted())
-        return signals_exit_or(report(&q, err));
+        return signals_exit_or(report_lookup_error(&q, err));
     return signals_exit_or(CLI_EXIT_OK);
 }
 
-/* ---- what is missing ------------------------------------------------------------------------- */
+/* ---- reporting missing results --------------------------------------------------------------- */
 
-enum di_err lookup_session_series(struct lookup_session *q, enum rfc_series series, uint32_t number,
-                                  struct number_set *out, enum cli_exit *code)
+enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_series series,
+                                         uint32_t number, struct number_set *out,
+                                         enum cli_exit *code)
 {
     struct briefs parts = {0};
     struct lookup_gaps gaps;
     const enum di_err err = lookup_briefs(
-        q->consult, &(struct briefs_question){.series = series, .series_number = number}, &parts,
+        q->lookup, &(struct briefs_question){.series = series, .series_number = number}, &parts,
         &gaps);
-    lookup_session_note(q, &gaps);
+    lookup_session_add_gaps(q, &gaps);
     for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
         (void)number_set_add(out, parts.at[i].rfc);
     if (is_interrupted() || err != DI_OK) {
@@ -221,10 +225,10 @@ enum di_err lookup_session_series(struct lookup_session *q, enum rfc_series seri
     if (parts.count > RFC_RELATIVES_MAX) {
         events_info(q->events, "p2pdi: %s %u consists of %zu RFCs; using only the first %d",
                     rfc_series_text(series), number, parts.count, RFC_RELATIVES_MAX);
-    } else if (parts.count == 0 && q->server.what[0] != '\0') {
+    } else if (parts.count == 0 && q->server_problem.what[0] != '\0') {
         events_info(q->events, "p2pdi: cannot find %s %u in any local copy of rfc-index.txt",
                     rfc_series_text(series), number);
-        events_problem(q->events, &q->server);
+        events_problem(q->events, &q->server_problem);
         *code = q->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
     } else if (parts.count == 0) {
         *code =
@@ -242,12 +246,12 @@ static const char *next_gap(const struct lookup_session *q, const char *gap)
     return q->gaps.len > 0 && next < buf_bytes(&q->gaps) + q->gaps.len ? next : NULL;
 }
 
-void lookup_session_note(struct lookup_session *q, const struct lookup_gaps *gaps)
+void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps *gaps)
 {
     q->has_texts |= gaps->has_texts;
-    q->lacks_standing |= gaps->lacks_standing;
+    q->is_status_unknown |= gaps->lacks_standing;
     if (gaps->old_index[0] != '\0')
-        memcpy(q->old_index, gaps->old_index, sizeof q->old_index);
+        memcpy(q->old_index_date, gaps->old_index, sizeof q->old_index_date);
     for (size_t i = 0; i < gaps->count; i++) {
         if (gaps->old_index[0] != '\0' && i == gaps->old_index_at)
             continue; /* lookup_session_report_gaps has a shorter sentence for an old index */
@@ -261,14 +265,15 @@ void lookup_session_note(struct lookup_session *q, const struct lookup_gaps *gap
 
 void lookup_session_close(struct lookup_session *q, struct lookup_rfc *doc)
 {
-    lookup_session_note(q, &doc->gaps);
+    lookup_session_add_gaps(q, &doc->gaps);
     lookup_close(doc);
 }
 
-/* Prints a caveat as a remark, which -q hides. `check` and an MCP client get it even with -q. */
-static void tell_caveat(struct lookup_session *q, const char *caveat)
+/* Prints a caveat as a remark, which -q suppresses. `check` and MCP clients get it even with -q. */
+static void print_caveat(struct lookup_session *q, const char *caveat)
 {
-    if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
+    if (q->is_cancelled != NULL ||
+        (q->context->needs->needs_complete_data && q->events->level == EVENTS_QUIET))
         events_notice(q->events, caveat);
     else
         events_info(q->events, "(%s)", caveat);
@@ -282,13 +287,15 @@ void lookup_session_report_gaps(struct lookup_session *q)
     if (is_interrupted())
         return;
     char as_of[64];
-    (void)snprintf(as_of, sizeof as_of, "status as of %s, the date of rfc-index.txt", q->old_index);
-    if (q->old_index[0] != '\0')
-        tell_caveat(q, as_of);
-    if (q->lacks_standing && !q->where->needs->judges) /* `check` has a warning of its own */
-        tell_caveat(q, RFC_UNKNOWN_SENTENCE);
-    q->lacks_standing = false;
-    q->old_index[0] = '\0';
+    (void)snprintf(as_of, sizeof as_of, "status as of %s, the date of rfc-index.txt",
+                   q->old_index_date);
+    if (q->old_index_date[0] != '\0')
+        print_caveat(q, as_of);
+    if (q->is_status_unknown &&
+        !q->context->needs->needs_complete_data) /* `check` prints its own warning */
+        print_caveat(q, RFC_UNKNOWN_SENTENCE);
+    q->is_status_unknown = false;
+    q->old_index_date[0] = '\0';
 }
 
 void lookup_session_report_updated(struct events *e, struct number_set *rfcs)
@@ -309,34 +316,35 @@ void lookup_session_report_updated(struct events *e, struct number_set *rfcs)
     number_set_fini(rfcs);
 }
 
-/* Is there neither a text here nor a server that answers? */
-static bool has_nothing(const struct lookup_session *q, const struct lookup_gaps *gaps)
+/* Are there no local texts, and no responsive server either? */
+static bool has_no_source(const struct lookup_session *q, const struct lookup_gaps *gaps)
 {
-    return q->server.what[0] != '\0' && !gaps->has_texts;
+    return q->server_problem.what[0] != '\0' && !gaps->has_texts;
 }
 
-static const char *about_library(const struct lookup_session *q, const struct lookup_gaps *gaps)
+static const char *describe_library_miss(const struct lookup_session *q,
+                                         const struct lookup_gaps *gaps)
 {
     if (!gaps->has_texts)
         return "contains no RFCs";
-    if (!q->where->needs->sends_words)
+    if (!q->context->needs->sends_search_terms)
         return "has no matching entry";
-    return options_flag(q->where->options, OPT_SEARCH) ? "has no matches"
-                                                       : "is not indexed (--search=no)";
+    return options_flag(q->context->options, OPT_SEARCH) ? "has no matches"
+                                                         : "is not indexed (--search=no)";
 }
 
-enum cli_exit lookup_session_nobody(struct lookup_session *q, const struct lookup_gaps *gaps,
-                                    const char *what)
+enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
+                                            const struct lookup_gaps *gaps, const char *what)
 {
-    const char *library = q->where->library, *second = q->where->second;
+    const char *library = q->context->library, *second = q->context->second_library;
     const char *peers = "", *hint = "";
-    char why[sizeof q->server.why];
+    char why[sizeof q->server_problem.why];
     if (!gaps->has_texts)
-        unusable_tell(q->events, library);
-    if (has_nothing(q, gaps)) {
+        unusable_report(q->events, library);
+    if (has_no_source(q, gaps)) {
         events_info(q->events, "p2pdi: %s contains no RFCs; use --share to choose another library",
                     library);
-        events_problem(q->events, &q->server);
+        events_problem(q->events, &q->server_problem);
         return CLI_EXIT_RS;
     }
     if (q->has_server)
@@ -348,25 +356,25 @@ enum cli_exit lookup_session_nobody(struct lookup_session *q, const struct looku
         hint = "p2pdi get all";
     if (second != NULL)
         (void)snprintf(why, sizeof why, "the library %.100s (together with %.100s) %s%s", library,
-                       second, about_library(q, gaps), peers);
+                       second, describe_library_miss(q, gaps), peers);
     else
-        (void)snprintf(why, sizeof why, "the library %.100s %s%s", library, about_library(q, gaps),
-                       peers);
-    return events_fail(q->events, CLI_EXIT_NOBODY, update_hint_unless_running(q->where, hint).text,
-                       why, "%s", what);
+        (void)snprintf(why, sizeof why, "the library %.100s %s%s", library,
+                       describe_library_miss(q, gaps), peers);
+    return events_fail(q->events, CLI_EXIT_NOBODY,
+                       update_hint_unless_running(q->context, hint).text, why, "%s", what);
 }
 
-enum cli_exit lookup_session_nobody_has(struct lookup_session *q, const struct lookup_rfc *doc,
-                                        const char *what)
+enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
+                                                const struct lookup_rfc *doc, const char *what)
 {
-    if (q->is_alone)
-        problem_hint(&q->server, "%s",
-                     update_hint_for_rfc(q->where, doc->rfc, UPDATE_HINT_NAME_SERVER).text);
-    return lookup_session_nobody(q, &doc->gaps, what);
+    if (q->is_standalone)
+        problem_hint(&q->server_problem, "%s",
+                     update_hint_for_rfc(q->context, doc->rfc, UPDATE_HINT_SPECIFY_SERVER).text);
+    return lookup_session_fail_not_found(q, &doc->gaps, what);
 }
 
-/* Reports why no text of the RFC was found, when --trust is in force. */
-static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum lookup_listing listing)
+/* Reports why no text of the RFC was found while --trust is in effect. */
+static enum cli_exit fail_with_trust(struct events *e, uint32_t rfc, enum lookup_listing listing)
 {
     const char *hint = "run the same command with --unlisted";
     const char *why = "it is not in the signed list";
@@ -382,16 +390,13 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum lookup_li
     return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", rfc);
 }
 
-/*
- * Reports a file in the library that has the RFC's name but is unusable. Returns whether there is
- * one.
- */
-static bool tell_left_out(const struct lookup_session *q, uint32_t rfc)
+/* Reports a library file that has the RFC's name but is unusable. Returns true if there is one. */
+static bool report_unusable_file(const struct lookup_session *q, uint32_t rfc)
 {
     char path[STATE_PATH_SIZE], why[UNUSABLE_WHY_SIZE];
 
-    snprintf(path, sizeof(path), "%s/rfc%u.txt", q->where->library, rfc);
-    if (access(path, F_OK) != 0 || !unusable_find(q->where->library, strrchr(path, '/') + 1, why))
+    snprintf(path, sizeof(path), "%s/rfc%u.txt", q->context->library, rfc);
+    if (access(path, F_OK) != 0 || !unusable_find(q->context->library, strrchr(path, '/') + 1, why))
         return false;
     (void)!events_fail(q->events, CLI_EXIT_NOBODY,
                        HINT_VERBATIM "run `p2pdi library` with the same --share option", why,
@@ -399,8 +404,8 @@ static bool tell_left_out(const struct lookup_session *q, uint32_t rfc)
     return true;
 }
 
-enum cli_exit lookup_session_absent(struct lookup_session *q, uint32_t rfc,
-                                    enum rfc_absence absence)
+enum cli_exit lookup_session_fail_absent(struct lookup_session *q, uint32_t rfc,
+                                         enum rfc_absence absence)
 {
     return events_fail(q->events, CLI_EXIT_NOBODY, "", "", "RFC %u %s", rfc,
                        rfc_absence_text(absence));
@@ -410,24 +415,24 @@ bool lookup_session_report_absent(struct lookup_session *q, struct slice numbers
 {
     struct rfc_range range;
     struct slice word;
-    size_t asked = 0, absent = 0;
+    size_t checked = 0, absent = 0;
 
-    for (; asked < ABSENT_MAX; asked++) {
+    for (; checked < ABSENT_CHECKS_MAX; checked++) {
         if (rfc_set_next(&numbers, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE)
             break;
         struct lookup_rfc doc = {.rfc = range.first};
 
-        if (range.first == range.last && lookup_open(q->consult, LOOKUP_ABSENCE, &doc) == DI_OK &&
+        if (range.first == range.last && lookup_open(q->lookup, LOOKUP_ABSENCE, &doc) == DI_OK &&
             doc.info.absence != RFC_NOT_ABSENT) {
-            (void)!lookup_session_absent(q, doc.rfc, doc.info.absence);
+            (void)!lookup_session_fail_absent(q, doc.rfc, doc.info.absence);
             absent++;
         }
         lookup_close(&doc);
     }
-    return absent > 0 && absent == asked && word.n == 0;
+    return absent > 0 && absent == checked && word.n == 0;
 }
 
-enum cli_exit lookup_session_no_text(struct lookup_session *q, struct lookup_rfc *doc)
+enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct lookup_rfc *doc)
 {
     const uint32_t rfc = doc->rfc;
     const enum di_err err = doc->text_err;
@@ -450,25 +455,25 @@ enum cli_exit lookup_session_no_text(struct lookup_session *q, struct lookup_rfc
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
                            rfc);
-    if (!is_trusting && tell_left_out(q, rfc))
+    if (!is_trusting && report_unusable_file(q, rfc))
         return CLI_EXIT_NOBODY;
-    if (lookup_open(q->consult, LOOKUP_ABSENCE, doc) == DI_OK &&
-        doc->info.absence != RFC_NOT_ABSENT)
-        return lookup_session_absent(q, rfc, doc->info.absence);
-    if (has_nothing(q, &doc->gaps))
-        return lookup_session_nobody_has(q, doc, "nothing to read");
+    if (lookup_open(q->lookup, LOOKUP_ABSENCE, doc) == DI_OK && doc->info.absence != RFC_NOT_ABSENT)
+        return lookup_session_fail_absent(q, rfc, doc->info.absence);
+    if (has_no_source(q, &doc->gaps))
+        return lookup_session_fail_rfc_not_found(q, doc, "nothing to read");
     if (q->has_failed_server) { /* `get` would fail in the same way */
         snprintf(why, sizeof(why), "it is not in %.100s, and the server query failed: %.100s",
-                 q->where->library, q->server.why);
-        return events_fail(e, CLI_EXIT_NOBODY, q->server.hint, why, "cannot read RFC %u", rfc);
+                 q->context->library, q->server_problem.why);
+        return events_fail(e, CLI_EXIT_NOBODY, q->server_problem.hint, why, "cannot read RFC %u",
+                           rfc);
     }
     if (is_trusting)
-        return fail_by_list(e, rfc, doc->listing);
+        return fail_with_trust(e, rfc, doc->listing);
     snprintf(hint, sizeof(hint),
              q->has_server ? "p2pdi ls %u" : "if your team has a server, run p2pdi get %u", rfc);
-    const struct update_hint advice = q->has_server ? update_hint_unless_running(q->where, hint)
-                                                    : update_hint_for_rfc(q->where, rfc, hint);
-    snprintf(why, sizeof(why), "its text file is not in %.180s%s", q->where->library,
+    const struct update_hint advice = q->has_server ? update_hint_unless_running(q->context, hint)
+                                                    : update_hint_for_rfc(q->context, rfc, hint);
+    snprintf(why, sizeof(why), "its text file is not in %.180s%s", q->context->library,
              q->has_server ? ", and no reachable peer has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, advice.text, why, "cannot read RFC %u", rfc);
 }

@@ -1,4 +1,4 @@
-/* Searches the local network for servers, and asks the user before it trusts one. Main thread. */
+/* Searches the local network for servers, and asks the user before trusting one. Main thread. */
 #include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/front/console/input.h"
@@ -11,35 +11,35 @@
 
 #include <stdio.h>
 
-#define FOUND_MAX 8
+#define DISCOVERED_MAX 8
 
-struct found {
-    struct addr at[FOUND_MAX]; /* in the order of their answers */
+struct discovered_servers {
+    struct addr addrs[DISCOVERED_MAX]; /* in order of response */
     size_t count;
 };
 
-static void cancel(void *arg)
+static void cancel_discovery(void *arg)
 {
     net_waker_wake(arg);
 }
 
-/* Searches the local network for servers. A signal ends the wait. */
-static void ask_network(struct found *out)
+/* Searches the local network for servers. A signal interrupts the wait. */
+static void run_discovery(struct discovered_servers *out)
 {
     struct net_waker *waker = NULL;
 
     if (net_waker_new(&waker) != DI_OK)
         return;
-    signals_notify(cancel, waker);
-    out->count = find_servers(waker, out->at, FOUND_MAX);
+    signals_notify(cancel_discovery, waker);
+    out->count = find_servers(waker, out->addrs, DISCOVERED_MAX);
     signals_notify(NULL, NULL);
     net_waker_free(waker);
 }
 
-/* Asks whether search words may go to the peers of a discovered server, which may be strangers. */
-static bool agrees_to_words(const struct cmd_context *w, struct events *e, const char *rs)
+/* Asks whether search terms may be sent to a discovered server's peers, which may be strangers. */
+static bool confirm_sending_terms(const struct cmd_context *w, struct events *e, const char *rs)
 {
-    if (!w->facts->can_ask) {
+    if (!w->host->can_prompt) {
         events_info(
             e,
             "found a registration server on the local network; use --rs %s or --discover to "
@@ -54,14 +54,14 @@ static bool agrees_to_words(const struct cmd_context *w, struct events *e, const
     return input_confirm(false);
 }
 
-static void name_others(struct events *e, const struct found *f)
+static void list_other_servers(struct events *e, const struct discovered_servers *f)
 {
     struct buf text;
     char name[ADDR_TEXT_SIZE];
 
-    buf_init(&text, FOUND_MAX * ADDR_TEXT_SIZE + 16);
+    buf_init(&text, DISCOVERED_MAX * ADDR_TEXT_SIZE + 16);
     for (size_t i = 1; i < f->count; i++) {
-        addr_format(&f->at[i], name);
+        addr_format(&f->addrs[i], name);
         buf_printf(&text, "%s%s", i == 1 ? "" : ", ", name);
     }
     buf_append_char(&text, '\0');
@@ -70,23 +70,23 @@ static void name_others(struct events *e, const struct found *f)
     buf_fini(&text);
 }
 
-/* Does a server listen at the default address of --rs? That is loopback, so the check is quick. */
-static bool one_runs_here(const struct cmd_context *w)
+/* Is a server listening at the default address of --rs? That is loopback, so the check is quick. */
+static bool is_local_server_running(const struct cmd_context *w)
 {
-    struct addr here;
+    struct addr local;
 
-    return addr_parse(slice_of(w->servers), &here) &&
-           net_prefer_reachable(&here, 1, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
+    return addr_parse(slice_of(w->servers), &local) &&
+           net_prefer_reachable(&local, 1, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
 }
 
-bool nearby_is_alone(const struct cmd_context *w)
+bool nearby_is_standalone(const struct cmd_context *w)
 {
     return w->source == SERVERS_NONE ||
            (w->source == SERVERS_DEFAULT && !options_flag(w->options, OPT_CLASSIC) &&
-            !one_runs_here(w));
+            !is_local_server_running(w));
 }
 
-static bool agrees_to_offer(const struct cmd_context *w, struct events *e, const char *rs)
+static bool confirm_sharing(const struct cmd_context *w, struct events *e, const char *rs)
 {
     const char *user_file = w->options->config_paths[0];
 
@@ -103,37 +103,38 @@ static bool agrees_to_offer(const struct cmd_context *w, struct events *e, const
     return true;
 }
 
-static void tell_found(const struct cmd_context *w, struct events *e)
+static void confirm_or_announce_server(const struct cmd_context *w, struct events *e)
 {
-    struct host_state *f = w->facts;
+    struct host_state *f = w->host;
 
-    if (!w->wants_found && w->needs->peer.is_own)
-        f->has_agreed = agrees_to_offer(w, e, f->found);
-    else if (!w->wants_found && w->needs->sends_words)
-        f->has_agreed = agrees_to_words(w, e, f->found);
+    if (!w->accepts_discovered && w->needs->peer.is_main)
+        f->has_agreed = confirm_sharing(w, e, f->discovered_server);
+    else if (!w->accepts_discovered && w->needs->sends_search_terms)
+        f->has_agreed = confirm_sending_terms(w, e, f->discovered_server);
     else
-        events_info(e, "using the registration server %s, found on the local network", f->found);
+        events_info(e, "using the registration server %s, found on the local network",
+                    f->discovered_server);
 }
 
-void nearby_server(struct cmd_context *w, struct events *e)
+void nearby_discover_server(struct cmd_context *w, struct events *e)
 {
-    struct host_state *f = w->facts;
-    struct found found = {0};
+    struct host_state *f = w->host;
+    struct discovered_servers found = {0};
 
-    if (!w->may_look || one_runs_here(w))
+    if (!w->may_discover || is_local_server_running(w))
         return;
-    if (w->needs->peer.is_own && !w->wants_found && !f->can_ask) {
+    if (w->needs->peer.is_main && !w->accepts_discovered && !f->can_prompt) {
         events_info(e,
                     "no registration server is running at %s; specify one with --rs HOST:PORT, or "
                     "use --discover to find one on the local network",
                     w->servers);
         return;
     }
-    ask_network(&found);
-    f->has_searched = true;
+    run_discovery(&found);
+    f->has_run_discovery = true;
     if (found.count > 0) {
-        addr_format(&found.at[0], f->found);
-        tell_found(w, e);
+        addr_format(&found.addrs[0], f->discovered_server);
+        confirm_or_announce_server(w, e);
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
         events_info(e,
                     "no registration server found on this machine or the local network (tried %s "
@@ -144,9 +145,9 @@ void nearby_server(struct cmd_context *w, struct events *e)
                     w->servers);
     }
     /* The peer keeps searching, since a server may start later or change its address. */
-    if (w->needs->peer.is_own && w->wants_found)
-        snprintf(f->found, sizeof(f->found), "%s", FIND_ANY);
+    if (w->needs->peer.is_main && w->accepts_discovered)
+        snprintf(f->discovered_server, sizeof(f->discovered_server), "%s", FIND_ANY);
     cmd_context_update(w);
-    if (w->source == SERVERS_FOUND)
-        name_others(e, &found);
+    if (w->source == SERVERS_DISCOVERED)
+        list_other_servers(e, &found);
 }

@@ -17,10 +17,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NAMED_MAX 3 /* the most unsigned files that a warning names */
+#define LISTED_NAMES_MAX 3 /* unsigned files listed by name in a warning */
 
-/* Loads the library's signed list, with --trust. The library may be NULL, or not exist yet. */
-static void look_for_list(const char *library)
+/* Loads the library's signed list if --trust is set. The library may be NULL or not exist yet. */
+static void load_list(const char *library)
 {
     if (!trust_is_on() || library == NULL)
         return;
@@ -32,10 +32,10 @@ static void look_for_list(const char *library)
     }
 }
 
-void signed_list_look(const struct cmd_context *w)
+void signed_list_refresh(const struct cmd_context *w)
 {
-    look_for_list(w->second);
-    look_for_list(w->library); /* NULL for `top`, which learns its library later */
+    load_list(w->second_library);
+    load_list(w->library); /* NULL for `top`, which learns its library later */
 }
 
 enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
@@ -53,8 +53,8 @@ enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
     if (options_text(o, OPT_TRUST) != NULL)
         (void)sshsig_parse_signers(options_text(o, OPT_TRUST), &cfg.signers);
     trust_begin(&cfg);
-    signed_list_look(w);
-    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)
+    signed_list_refresh(w);
+    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_main)
         events_info(e, "there is no local signed list yet; nothing will be downloaded until a peer "
                        "provides one");
     return CLI_EXIT_OK;
@@ -67,7 +67,7 @@ enum cli_exit signed_list_open_library(const struct cmd_context *w, struct event
     *out_fd = open(w->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (*out_fd >= 0)
         return CLI_EXIT_OK;
-    setup_library_failed(w, "open", di_err_from_errno(errno), &p);
+    setup_describe_library_error(w, "open", di_err_from_errno(errno), &p);
     events_problem(e, &p);
     return CLI_EXIT_OPEN;
 }
@@ -95,15 +95,15 @@ void signed_list_print_file(struct events *e, const char *state, uint32_t file, 
     buf_fini(&out);
 }
 
-/* ---- what is not signed yet ------------------------------------------------------------------ */
+/* ---- unsigned files -------------------------------------------------------------------------- */
 
 struct unsigned_files {
     struct sums *list;
     size_t count;
-    char names[NAMED_MAX * (SUMS_NAME_SIZE + 2)];
+    char names[LISTED_NAMES_MAX * (SUMS_NAME_SIZE + 2)];
 };
 
-static bool note_if_unsigned(void *arg, const struct surveyed *f)
+static bool record_if_unsigned(void *arg, const struct surveyed *f)
 {
     struct unsigned_files *u = arg;
     const struct sha256 *listed = sums_find(u->list, f->file);
@@ -113,7 +113,7 @@ static bool note_if_unsigned(void *arg, const struct surveyed *f)
 
     if (is_unsigned)
         u->count++;
-    if (is_unsigned && u->count <= NAMED_MAX) {
+    if (is_unsigned && u->count <= LISTED_NAMES_MAX) {
         const size_t len = strlen(u->names);
 
         sums_format_name(f->file, name);
@@ -131,13 +131,14 @@ bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
         return false;
 
     const bool has_some = sums_read(dir_fd, &u.list) == NULL &&
-                          library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0;
+                          library_survey(dir, dir_fd, record_if_unsigned, &u) == DI_OK &&
+                          u.count > 0;
 
     const char *subject = u.count == 1 ? "file is" : "files are";
     const char *object = u.count == 1 ? "it" : "them";
     snprintf(what, SIGNED_LIST_WHAT_SIZE,
              "%zu %s not signed yet, so peers using --trust will reject %s: %s%s", u.count, subject,
-             object, u.names, u.count > NAMED_MAX ? ", ..." : "");
+             object, u.names, u.count > LISTED_NAMES_MAX ? ", ..." : "");
     sums_unref(u.list);
     (void)close(dir_fd);
     return has_some;
@@ -152,7 +153,7 @@ void signed_list_remind_to_sign(const struct cmd_context *w)
         log_write(LOG_WARN, "%s; run " SIGNED_LIST_SIGN_HINT, what);
 }
 
-const char *signed_list(int dir_fd, struct sums **out, bool *is_trusted)
+const char *signed_list_get(int dir_fd, struct sums **out, bool *is_trusted)
 {
     *out = trust_is_on() ? trust_list() : NULL;
 

@@ -1,7 +1,7 @@
 /*
- * Keeps the file "moved" in the default state directory. Its first two lines have XDG_STATE_HOME
- * and XDG_CONFIG_HOME. The third says whether that configuration has a key or `trust`; it is used
- * only if the configuration is gone. Main thread.
+ * Maintains the file "moved" in the default state directory. Its first two lines hold
+ * XDG_STATE_HOME and XDG_CONFIG_HOME. The third records whether that configuration has a key or
+ * `trust`; it is used only if the configuration is gone. Main thread.
  */
 #include "p2pdi/front/setup/state_moved.h"
 
@@ -17,64 +17,65 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NOTE "moved"
-#define NOTE_SIZE (2 * STATE_PATH_SIZE)
-#define KEY "key "
-#define TRUST "trust "
+#define RECORD_FILE "moved"
+#define RECORD_SIZE (2 * STATE_PATH_SIZE)
+#define KEY_MARK "key "
+#define TRUST_MARK "trust "
 
-enum place { PLACE_STATE, PLACE_CONFIG, PLACE_COUNT };
+enum xdg_dir { XDG_DIR_STATE, XDG_DIR_CONFIG, XDG_DIR_COUNT };
 
-#define PROTECTION_LINE PLACE_COUNT /* index of the line that names the key and `trust` */
+#define PROTECTION_LINE XDG_DIR_COUNT /* index of the line that records the key and `trust` */
 
 static const struct {
-    const char *variable, *below_home;
-    const char *files[2]; /* the directory is in use if it has one of these files */
-} places[PLACE_COUNT] = {
-    [PLACE_STATE] = {"XDG_STATE_HOME", ".local/state", {"p2pdi/home", "p2pdi/home"}},
-    [PLACE_CONFIG] = {"XDG_CONFIG_HOME", ".config", {"p2pdi/config", "p2pdi/key"}},
+    const char *variable, *default_subdir;
+    const char *files[2]; /* the directory is in use if it contains one of these */
+} xdg_dirs[XDG_DIR_COUNT] = {
+    [XDG_DIR_STATE] = {"XDG_STATE_HOME", ".local/state", {"p2pdi/home", "p2pdi/home"}},
+    [XDG_DIR_CONFIG] = {"XDG_CONFIG_HOME", ".config", {"p2pdi/config", "p2pdi/key"}},
 };
 
-struct note {
-    char text[NOTE_SIZE];
-    /* The lines of the file; "" for a directory that was not moved. */
-    const char *lines[PLACE_COUNT + 1];
+struct xdg_record {
+    char text[RECORD_SIZE];
+    /* The lines of the file; "" for a directory that is in its default location. */
+    const char *lines[XDG_DIR_COUNT + 1];
 };
 
-/* Which XDG variables were set when the program started. Constant after state_moved_begin. */
-static bool is_given[PLACE_COUNT];
+/* Which XDG variables were set when the program started. Constant after xdg_fallback_begin. */
+static bool was_set_at_start[XDG_DIR_COUNT];
 
 /*
  * sudo and su may keep the calling user's HOME. This user should neither read the files there nor
  * create new ones. A home that belongs to root, as in containers, is accepted for any user.
  */
-void state_moved_find_home(void)
+void xdg_fallback_fix_home(void)
 {
     const char *home = getenv("HOME");
     const bool is_set = home != NULL && *home != '\0';
-    const bool is_closed = is_set && access(home, X_OK) != 0 && errno == EACCES;
+    const bool is_inaccessible = is_set && access(home, X_OK) != 0 && errno == EACCES;
     struct stat st;
 
-    if (is_set && !is_closed && (stat(home, &st) != 0 || st.st_uid == geteuid() || st.st_uid == 0))
+    if (is_set && !is_inaccessible &&
+        (stat(home, &st) != 0 || st.st_uid == geteuid() || st.st_uid == 0))
         return;
 
     const struct passwd *user = getpwuid(geteuid());
 
     if (user != NULL)
         (void)setenv("HOME", user->pw_dir, 1);
-    else if (is_closed)
+    else if (is_inaccessible)
         (void)unsetenv("HOME");
 }
 
-static bool join(char out[STATE_PATH_SIZE], const char *dir, const char *name)
+static bool join_path(char out[STATE_PATH_SIZE], const char *dir, const char *name)
 {
     return dir != NULL && *dir != '\0' &&
            snprintf(out, STATE_PATH_SIZE, "%s/%s", dir, name) < STATE_PATH_SIZE;
 }
 
-/* A relative path is to be ignored (XDG Base Directory Specification). */
-static const char *value_of(enum place p)
+/* Relative paths must be ignored (XDG Base Directory Specification). */
+static const char *xdg_value(enum xdg_dir p)
 {
-    const char *value = getenv(places[p].variable);
+    const char *value = getenv(xdg_dirs[p].variable);
 
     return value != NULL && *value == '/' ? value : NULL;
 }
@@ -84,41 +85,41 @@ static bool has_file(const char *dir, const char *name)
     char path[STATE_PATH_SIZE];
     struct stat st;
 
-    return join(path, dir, name) && lstat(path, &st) == 0;
+    return join_path(path, dir, name) && lstat(path, &st) == 0;
 }
 
-static bool is_in_use(enum place p, const char *dir)
+static bool is_in_use(enum xdg_dir p, const char *dir)
 {
-    return has_file(dir, places[p].files[0]) || has_file(dir, places[p].files[1]);
+    return has_file(dir, xdg_dirs[p].files[0]) || has_file(dir, xdg_dirs[p].files[1]);
 }
 
-static bool find_default(enum place p, char out[STATE_PATH_SIZE])
+static bool find_default(enum xdg_dir p, char out[STATE_PATH_SIZE])
 {
-    return join(out, getenv("HOME"), places[p].below_home);
+    return join_path(out, getenv("HOME"), xdg_dirs[p].default_subdir);
 }
 
-static bool find_note_directory(char out[STATE_PATH_SIZE])
+static bool find_record_directory(char out[STATE_PATH_SIZE])
 {
-    return join(out, getenv("HOME"), ".local/state/p2pdi");
+    return join_path(out, getenv("HOME"), ".local/state/p2pdi");
 }
 
-static void load(struct note *n)
+static void load_record(struct xdg_record *n)
 {
     char dir[STATE_PATH_SIZE], *rest = n->text;
 
-    if (!find_note_directory(dir) || !state_file_load(dir, NOTE, n->text, sizeof(n->text)))
+    if (!find_record_directory(dir) || !state_file_load(dir, RECORD_FILE, n->text, sizeof(n->text)))
         n->text[0] = '\0';
-    for (size_t i = 0; i <= PLACE_COUNT; i++)
+    for (size_t i = 0; i <= XDG_DIR_COUNT; i++)
         n->lines[i] = rest != NULL ? strsep(&rest, "\n") : "";
 }
 
 struct protection {
     bool has_key, has_trust;
-    bool is_special;    /* the `trust` of this command need not be that of other commands */
-    bool is_unreadable; /* the configuration cannot be read, so it may have a key and `trust` */
+    bool is_trust_specific; /* this command's `trust` may differ from that of other commands */
+    bool is_unreadable;     /* the configuration may then have a key and `trust` */
 };
 
-static struct protection protection_of(const struct options *o)
+static struct protection options_protection(const struct options *o)
 {
     const char *key = options_text(o, OPT_KEY), *trust = options_text(o, OPT_TRUST);
     struct stat st;
@@ -127,13 +128,13 @@ static struct protection protection_of(const struct options *o)
         .has_key = key != NULL && strcmp(key, OPTION_NO_KEY) != 0 &&
                    (o->settings[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
         .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0,
-        .is_special =
+        .is_trust_specific =
             !option_applies(OPT_TRUST, o->command) || o->settings[OPT_TRUST].is_command_specific};
 }
 
 /*
- * Reads whether the configuration below dir gives the command a key or `trust`. If it is
- * unreadable, p says why.
+ * Determines whether the configuration under dir gives the command a key or `trust`. If it is
+ * unreadable, p describes why.
  */
 static struct protection read_protection(const char *dir, enum command c, struct problem *p)
 {
@@ -141,10 +142,10 @@ static struct protection read_protection(const char *dir, enum command c, struct
     char path[STATE_PATH_SIZE];
     struct options o;
 
-    if (!join(path, dir, "p2pdi/config"))
+    if (!join_path(path, dir, "p2pdi/config"))
         return (struct protection){0};
     if (options_load_file(&o, c, path, p) == DI_OK)
-        found = protection_of(&o);
+        found = options_protection(&o);
     options_fini(&o);
     return found;
 }
@@ -153,160 +154,168 @@ static struct protection read_protection(const char *dir, enum command c, struct
 static bool has_default_state(void)
 {
     char path[STATE_PATH_SIZE];
-    DIR *dir = find_note_directory(path) ? opendir(path) : NULL;
-    bool has = false;
+    DIR *dir = find_record_directory(path) ? opendir(path) : NULL;
+    bool has_state = false;
 
     if (dir == NULL)
         return false;
-    for (const struct dirent *e; !has && (e = readdir(dir)) != NULL;)
-        has = e->d_name[0] != '.' && strncmp(e->d_name, NOTE, strlen(NOTE)) != 0 &&
-              strncmp(e->d_name, STATE_HOSTS_FILE, strlen(STATE_HOSTS_FILE)) != 0;
+    for (const struct dirent *e; !has_state && (e = readdir(dir)) != NULL;)
+        has_state = e->d_name[0] != '.' &&
+                    strncmp(e->d_name, RECORD_FILE, strlen(RECORD_FILE)) != 0 &&
+                    strncmp(e->d_name, STATE_HOSTS_FILE, strlen(STATE_HOSTS_FILE)) != 0;
     (void)closedir(dir);
-    return has;
+    return has_state;
 }
 
 /*
- * Should the command use the directory that an earlier command has noted? Not if the default
- * directory is in use.
+ * Should the command use the directory recorded by an earlier command? Not if the default directory
+ * is in use.
  */
-static bool follows(enum command c, enum place p, const char *noted)
+static bool should_use_recorded(enum command c, enum xdg_dir p, const char *recorded)
 {
     char usual[STATE_PATH_SIZE];
 
-    if (!has_file(noted, "p2pdi") || !find_default(p, usual) || is_in_use(p, usual))
+    if (!has_file(recorded, "p2pdi") || !find_default(p, usual) || is_in_use(p, usual))
         return false;
-    if (p == PLACE_CONFIG)
-        return !read_protection(noted, c, &(struct problem){0}).is_unreadable;
-    return needs_of(c)->library == LIBRARY_READ ||
-           (access(noted, W_OK) == 0 && !has_default_state());
+    if (p == XDG_DIR_CONFIG)
+        return !read_protection(recorded, c, &(struct problem){0}).is_unreadable;
+    return cmd_needs_get(c)->library == LIBRARY_READ ||
+           (access(recorded, W_OK) == 0 && !has_default_state());
 }
 
-const char *state_moved_begin(enum command c, char out[STATE_PATH_SIZE])
+const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE])
 {
-    struct note note;
+    struct xdg_record note;
 
-    load(&note);
-    for (enum place p = 0; p < PLACE_COUNT; p++) {
-        is_given[p] = value_of(p) != NULL;
-        if (!is_given[p] && follows(c, p, note.lines[p]))
-            (void)setenv(places[p].variable, note.lines[p], 1);
+    load_record(&note);
+    for (enum xdg_dir p = 0; p < XDG_DIR_COUNT; p++) {
+        was_set_at_start[p] = xdg_value(p) != NULL;
+        if (!was_set_at_start[p] && should_use_recorded(c, p, note.lines[p]))
+            (void)setenv(xdg_dirs[p].variable, note.lines[p], 1);
     }
-    if (value_of(PLACE_CONFIG) != NULL)
-        return join(out, value_of(PLACE_CONFIG), "p2pdi/config") ? out : NULL;
-    return join(out, getenv("HOME"), ".config/p2pdi/config") ? out : NULL;
+    if (xdg_value(XDG_DIR_CONFIG) != NULL)
+        return join_path(out, xdg_value(XDG_DIR_CONFIG), "p2pdi/config") ? out : NULL;
+    return join_path(out, getenv("HOME"), ".config/p2pdi/config") ? out : NULL;
 }
 
-/* Does the command take that option, and do the command line and the environment leave it out? */
-static bool is_unsaid(const struct options *o, enum option_id id)
+/* Does the command accept this option, but neither the command line nor the environment sets it? */
+static bool is_unspecified(const struct options *o, enum option_id id)
 {
     return option_applies(id, o->command) && o->settings[id].source != SOURCE_COMMAND_LINE &&
            o->settings[id].source != SOURCE_ENVIRONMENT;
 }
 
-/* Returns "the key" or "the `trust` setting" if `noted` has that and the options lack it; else NULL. */
-static const char *find_dropped(const struct options *o, struct protection noted)
+/*
+ * Returns the name of a protection (the key or `trust`) that is in `recorded` but missing from the
+ * options, or NULL.
+ */
+static const char *find_lost_protection(const struct options *o, struct protection recorded)
 {
-    const struct protection none = {0}, kept = noted.is_unreadable ? none : protection_of(o);
+    const struct protection none = {0},
+                            kept = recorded.is_unreadable ? none : options_protection(o);
 
-    if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
+    if (recorded.has_key && !kept.has_key && is_unspecified(o, OPT_KEY) &&
+        !cmd_needs_get(o->command)->edits_key)
         return "the network key";
-    if (noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST))
+    if (recorded.has_trust && !kept.has_trust && is_unspecified(o, OPT_TRUST))
         return "the `trust` setting";
     return NULL;
 }
 
-bool state_moved_keep_protection(const struct options *o, struct problem *p)
+bool xdg_fallback_check_protection(const struct options *o, struct problem *p)
 {
     struct problem cause = {0};
-    struct note note;
+    struct xdg_record note;
 
-    if (value_of(PLACE_CONFIG) != NULL)
+    if (xdg_value(XDG_DIR_CONFIG) != NULL)
         return true;
-    load(&note);
+    load_record(&note);
 
-    const char *variable = places[PLACE_CONFIG].variable, *dir = note.lines[PLACE_CONFIG];
-    const struct protection noted = read_protection(dir, o->command, &cause);
-    const char *dropped = find_dropped(o, noted);
+    const char *variable = xdg_dirs[XDG_DIR_CONFIG].variable, *dir = note.lines[XDG_DIR_CONFIG];
+    const struct protection recorded = read_protection(dir, o->command, &cause);
+    const char *dropped = find_lost_protection(o, recorded);
 
     if (dropped == NULL)
         return true;
     problem_set(p, "", "", "%s is not set", variable);
-    if (noted.is_unreadable)
+    if (recorded.is_unreadable)
         snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
     else
         snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would be ignored", dropped, dir);
     problem_hint(p,
-                 "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" NOTE
+                 "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" RECORD_FILE
                  "` to stop using that directory",
                  variable, shell_path(dir, "DIR").text);
     return false;
 }
 
-const char *state_moved_missing(const struct options *o)
+const char *xdg_fallback_missing_variable(const struct options *o)
 {
-    struct note note;
+    struct xdg_record note;
 
-    load(&note);
+    load_record(&note);
 
-    const struct protection noted = {.has_key = strstr(note.lines[PROTECTION_LINE], KEY) != NULL,
-                                     .has_trust =
-                                         strstr(note.lines[PROTECTION_LINE], TRUST) != NULL};
+    const struct protection recorded = {
+        .has_key = strstr(note.lines[PROTECTION_LINE], KEY_MARK) != NULL,
+        .has_trust = strstr(note.lines[PROTECTION_LINE], TRUST_MARK) != NULL};
 
-    if (is_given[PLACE_CONFIG] || is_in_use(PLACE_CONFIG, note.lines[PLACE_CONFIG]))
+    if (was_set_at_start[XDG_DIR_CONFIG] || is_in_use(XDG_DIR_CONFIG, note.lines[XDG_DIR_CONFIG]))
         return NULL;
-    return find_dropped(o, noted) != NULL ? places[PLACE_CONFIG].variable : NULL;
+    return find_lost_protection(o, recorded) != NULL ? xdg_dirs[XDG_DIR_CONFIG].variable : NULL;
 }
 
 /* Returns the value of the XDG variable, or "" if that names the default directory. */
-static const char *moved_to(enum place p)
+static const char *non_default_value(enum xdg_dir p)
 {
     char usual[STATE_PATH_SIZE];
-    const char *value = value_of(p);
+    const char *value = xdg_value(p);
 
     if (!find_default(p, usual) || strcmp(value, usual) == 0 || strchr(value, '\n') != NULL)
         return "";
     return value;
 }
 
-/* Returns the line that says whether the configuration below dir has a key and `trust`. */
+/* Returns the line that records whether the configuration under dir has a key and `trust`. */
 static const char *protection_line(enum command c, const char *dir, const char *old_line)
 {
-    const bool is_current = is_given[PLACE_CONFIG] && strcmp(dir, moved_to(PLACE_CONFIG)) == 0;
+    const bool is_current =
+        was_set_at_start[XDG_DIR_CONFIG] && strcmp(dir, non_default_value(XDG_DIR_CONFIG)) == 0;
 
     if (!is_current)
         return old_line;
     const struct protection p = read_protection(dir, c, &(struct problem){0});
     const bool has_key = p.has_key || has_file(dir, "p2pdi/key");
-    const bool has_trust = p.has_trust || (p.is_special && strstr(old_line, TRUST) != NULL);
+    const bool has_trust =
+        p.has_trust || (p.is_trust_specific && strstr(old_line, TRUST_MARK) != NULL);
 
     if (has_key)
-        return has_trust ? KEY TRUST : KEY;
-    return has_trust ? TRUST : "";
+        return has_trust ? KEY_MARK TRUST_MARK : KEY_MARK;
+    return has_trust ? TRUST_MARK : "";
 }
 
-void state_moved_note(enum command c)
+void xdg_fallback_record(enum command c)
 {
-    char dir[STATE_PATH_SIZE], text[NOTE_SIZE], old[NOTE_SIZE];
-    struct note before;
-    const char *now[PLACE_COUNT];
+    char dir[STATE_PATH_SIZE], text[RECORD_SIZE], old[RECORD_SIZE];
+    struct xdg_record before;
+    const char *now[XDG_DIR_COUNT];
 
-    load(&before);
-    for (enum place p = 0; p < PLACE_COUNT; p++) {
-        now[p] = is_given[p] ? moved_to(p) : before.lines[p];
-        /* A trial run with an empty directory does not replace the directory noted before. */
+    load_record(&before);
+    for (enum xdg_dir p = 0; p < XDG_DIR_COUNT; p++) {
+        now[p] = was_set_at_start[p] ? non_default_value(p) : before.lines[p];
+        /* A trial run with an empty directory does not replace the previously recorded one. */
         if (*now[p] != '\0' && *before.lines[p] != '\0' && !is_in_use(p, now[p]))
             now[p] = before.lines[p];
     }
 
-    snprintf(text, sizeof(text), "%s\n%s\n%s", now[PLACE_STATE], now[PLACE_CONFIG],
-             protection_line(c, now[PLACE_CONFIG], before.lines[PROTECTION_LINE]));
-    if (!find_note_directory(dir))
+    snprintf(text, sizeof(text), "%s\n%s\n%s", now[XDG_DIR_STATE], now[XDG_DIR_CONFIG],
+             protection_line(c, now[XDG_DIR_CONFIG], before.lines[PROTECTION_LINE]));
+    if (!find_record_directory(dir))
         return;
-    if (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
-        !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG]))
-        return; /* no moved files exist that a later command would need to find */
+    if (access(dir, F_OK) != 0 && !is_in_use(XDG_DIR_STATE, now[XDG_DIR_STATE]) &&
+        !is_in_use(XDG_DIR_CONFIG, now[XDG_DIR_CONFIG]))
+        return; /* there is nothing for a later command to find */
     if (strcmp(text, "\n\n") == 0)
-        state_file_delete(dir, NOTE);
-    else if (!state_file_load(dir, NOTE, old, sizeof(old)) || strcmp(old, text) != 0)
-        (void)!state_file_save(dir, NOTE, text);
+        state_file_delete(dir, RECORD_FILE);
+    else if (!state_file_load(dir, RECORD_FILE, old, sizeof(old)) || strcmp(old, text) != 0)
+        (void)!state_file_save(dir, RECORD_FILE, text);
 }

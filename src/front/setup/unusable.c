@@ -1,4 +1,4 @@
-/* Finds the files that a library leaves out, and tells why. Any thread. */
+/* Finds the files that a library excludes, and reports why. Any thread. */
 #include "p2pdi/front/setup/unusable.h"
 
 #include "p2pdi/library/store/library.h"
@@ -6,33 +6,33 @@
 
 #include <string.h>
 
-struct review {
-    const char *wanted; /* the file name to look for; NULL: any */
-    size_t left_out;
+struct unusable_files {
+    const char *wanted; /* the file name to look for, or NULL for any */
+    size_t count;
     char name[200], why[UNUSABLE_WHY_SIZE]; /* one unusable file, as an example */
 };
 
 /* Counts an unusable file, and keeps one as an example, preferably one with "rfc" in its name. */
-static void note_left_out(void *arg, const char *name, const char *why)
+static void record_unusable(void *arg, const char *name, const char *why)
 {
-    struct review *r = arg;
+    struct unusable_files *r = arg;
 
     if (r->wanted != NULL && strcmp(name, r->wanted) != 0)
         return;
-    if (r->left_out++ > 0 && strcasestr(r->name, "rfc") != NULL)
+    if (r->count++ > 0 && strcasestr(r->name, "rfc") != NULL)
         return;
     (void)text_clean(r->name, sizeof r->name, slice_of(name));
     (void)text_clean(r->why, sizeof r->why, slice_of(why));
 }
 
-void unusable_tell(struct events *e, const char *dir)
+void unusable_report(struct events *e, const char *dir)
 {
-    struct review r = {0};
+    struct unusable_files r = {0};
     struct library_offer offer;
 
     if (library_has_usable_text(dir))
         return;
-    const enum di_err err = library_review(dir, NULL, note_left_out, &r, &offer);
+    const enum di_err err = library_review(dir, NULL, record_unusable, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
         events_info(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
@@ -43,21 +43,21 @@ void unusable_tell(struct events *e, const char *dir)
                     "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
                     "such as rfc8609.txt; run `p2pdi update`%s to download them",
                     dir, events_same_options(e, "p2pdi update").text);
-    if (r.left_out == 1)
+    if (r.count == 1)
         events_info(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
-    else if (r.left_out > 1)
+    else if (r.count > 1)
         events_info(e,
                     "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
                     "  try: p2pdi library --share %s to list them",
-                    dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
+                    dir, r.count, r.name, r.why, shell_path(dir, "DIR").text);
 }
 
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
 {
-    struct review r = {.wanted = name};
+    struct unusable_files r = {.wanted = name};
     struct library_offer offer;
-    const enum di_err err = library_review(library, name, note_left_out, &r, &offer);
+    const enum di_err err = library_review(library, name, record_unusable, &r, &offer);
 
     memcpy(why, r.why, sizeof r.why);
-    return err == DI_OK && r.left_out > 0;
+    return err == DI_OK && r.count > 0;
 }

@@ -1,5 +1,5 @@
 /*
- * Finds and remembers the user's libraries, and tells which one is used. Main thread, except for
+ * Finds and remembers the user's libraries, and reports which one is used. Main thread, except for
  * user_library_remember.
  */
 #include "p2pdi/front/setup/user_library.h"
@@ -25,12 +25,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A file of the state that repeats the remembered library's path, if that has only chosen RFCs. */
-#define PARTIAL_NOTE "home-partial"
+/* A state file that repeats the remembered library's path if it contains only selected RFCs. */
+#define PARTIAL_STATE_FILE "home-partial"
 
 /* ---- finding libraries ----------------------------------------------------------------------- */
 
-static bool is_plain_name(const char *name)
+static bool is_standard_rfc_name(const char *name)
 {
     struct slice end;
     uint32_t rfc = 0;
@@ -41,24 +41,24 @@ static bool is_plain_name(const char *name)
 }
 
 /*
- * Returns DI_OK if the directory has an RFC. Returns DI_NOT_FOUND if it is missing or has none,
- * like the mount point of an absent disk.
+ * Returns DI_OK if the directory contains an RFC, and DI_NOT_FOUND if it is missing or contains
+ * none, like the mount point of an unmounted disk.
  */
-static enum di_err look_for_rfcs(const char *library)
+static enum di_err check_for_rfcs(const char *library)
 {
     DIR *dir = opendir(library);
-    bool has = false;
-    for (const struct dirent *e; dir != NULL && !has && (e = readdir(dir)) != NULL;)
-        has = is_plain_name(e->d_name);
+    bool has_rfc = false;
+    for (const struct dirent *e; dir != NULL && !has_rfc && (e = readdir(dir)) != NULL;)
+        has_rfc = is_standard_rfc_name(e->d_name);
     if (dir != NULL)
         (void)closedir(dir);
     /* The quick check above usually saves a full listing, which takes as long as ten searches. */
-    return has ? DI_OK : library_find_text(library, EXPERIMENT_RFC_FIRST);
+    return has_rfc ? DI_OK : library_find_text(library, EXPERIMENT_RFC_FIRST);
 }
 
 bool user_library_has_rfcs(const char *library)
 {
-    return look_for_rfcs(library) == DI_OK;
+    return check_for_rfcs(library) == DI_OK;
 }
 
 bool user_library_is_same(const char *one, const char *other)
@@ -83,43 +83,43 @@ bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE])
 bool user_library_is_partial(const char *state)
 {
     char home[STATE_PATH_SIZE], partial[STATE_PATH_SIZE];
-    /* An older release may have remembered another library since the note was written. */
-    return state_file_load(state, PARTIAL_NOTE, partial, sizeof partial) &&
+    /* An older release may have remembered another library since the file was written. */
+    return state_file_load(state, PARTIAL_STATE_FILE, partial, sizeof partial) &&
            state_home_load(state, home) && strcmp(home, partial) == 0;
 }
 
-static bool remember(const struct cmd_context *w, bool is_whole, bool is_partial)
+static bool remember_library(const struct cmd_context *w, bool is_complete, bool is_partial)
 {
     const char *state = options_text(w->options, OPT_STATE), *library = w->library;
     char home[STATE_PATH_SIZE];
     if (state == NULL)
         return false;
-    const bool takes_over = is_whole && user_library_is_partial(state);
-    if (!takes_over && user_library_find_remembered(state, home) &&
-        look_for_rfcs(home) != DI_NOT_FOUND)
+    const bool replaces_partial = is_complete && user_library_is_partial(state);
+    if (!replaces_partial && user_library_find_remembered(state, home) &&
+        check_for_rfcs(home) != DI_NOT_FOUND)
         return user_library_is_same(home, library);
     if (!user_library_has_rfcs(library) || state_home_save(state, library) != DI_OK)
         return false;
     if (is_partial && state_home_load(state, home))
-        (void)!state_file_save(state, PARTIAL_NOTE, home);
+        (void)!state_file_save(state, PARTIAL_STATE_FILE, home);
     else
-        state_file_delete(state, PARTIAL_NOTE);
+        state_file_delete(state, PARTIAL_STATE_FILE);
     return true;
 }
 
 bool user_library_remember(const struct cmd_context *w)
 {
-    return remember(w, true, false);
+    return remember_library(w, true, false);
 }
 
 bool user_library_remember_partial(const struct cmd_context *w, bool was_empty)
 {
-    return remember(w, false, was_empty);
+    return remember_library(w, false, was_empty);
 }
 
-/* ---- choosing -------------------------------------------------------------------------------- */
+/* ---- choosing a library ---------------------------------------------------------------------- */
 
-static void warn_of_unfit_disk(struct events *e)
+static void warn_unsuitable_disk(struct events *e)
 {
     if (state_unsupported_disk() != NULL)
         events_info(e,
@@ -127,8 +127,8 @@ static void warn_of_unfit_disk(struct events *e)
                     state_unsupported_disk());
 }
 
-enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct options *o,
-                                     struct events *e)
+enum cli_exit user_library_claim_slot(const struct cmd_needs *n, const struct options *o,
+                                      struct events *e)
 {
     const char *state = options_text(o, OPT_STATE);
     const enum setting_source source = o->settings[OPT_STATE].source;
@@ -141,7 +141,7 @@ enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct opt
     if (state == NULL || (n->library == LIBRARY_UNUSED && !n->is_server))
         return CLI_EXIT_OK;
     if (state_slot_acquire(state, group, !is_named, holder) == DI_OK) {
-        warn_of_unfit_disk(e);
+        warn_unsuitable_disk(e);
         return CLI_EXIT_OK;
     }
     problem_set(&p, "", "", "cannot use state directory %.150s", state);
@@ -152,7 +152,7 @@ enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct opt
     return CLI_EXIT_OPEN;
 }
 
-static struct candidate_library look_at(const char *library, const char *remembered)
+static struct candidate_library inspect_library(const char *library, const char *remembered)
 {
     const bool exists = access(library, F_OK) == 0;
     const bool is_remembered = user_library_is_same(library, remembered);
@@ -168,25 +168,26 @@ static void find_libraries(const struct options *o, const char *state, struct ho
     /* The systemd user units set this variable, because their working directory is arbitrary. */
     const char *value = getenv("P2PDI_REMEMBERED");
     const bool is_named = o->settings[OPT_SHARE].source != SOURCE_DEFAULT;
-    f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
+    f->should_use_remembered = value != NULL && strcmp(value, "yes") == 0;
     (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->peer);
-    if (is_named || !user_library_find_remembered(state, f->remembered))
+    if (is_named || !user_library_find_remembered(state, f->remembered_library))
         return;
-    f->remembered_has_rfcs = look_for_rfcs(f->remembered) != DI_NOT_FOUND;
-    f->share = look_at(options_text(o, OPT_SHARE), f->remembered);
-    f->running = look_at(f->peer.library, f->remembered);
+    f->remembered_has_rfcs = check_for_rfcs(f->remembered_library) != DI_NOT_FOUND;
+    f->share = inspect_library(options_text(o, OPT_SHARE), f->remembered_library);
+    f->running = inspect_library(f->peer.library, f->remembered_library);
 }
 
-static void warn_of_second(const struct cmd_context *w, const char *user_file, struct events *e)
+static void warn_second_library(const struct cmd_context *w, const char *user_file,
+                                struct events *e)
 {
     struct buf value;
     buf_init(&value, (size_t)2 * STATE_PATH_SIZE);
-    config_append_value(&value, w->facts->remembered);
+    config_append_value(&value, w->host->remembered_library);
     events_info(e,
                 "p2pdi: creating a second library in %s, in addition to %s\n"
                 "  To use only the existing library, add this line to %s:\n"
                 "  share = %.*s",
-                w->library, w->facts->remembered,
+                w->library, w->host->remembered_library,
                 user_file != NULL ? user_file : "the configuration file", (int)value.len,
                 buf_bytes(&value));
     buf_fini(&value);
@@ -197,23 +198,24 @@ static void offer_remembered(struct cmd_context *w, struct events *e)
     events_info(e,
                 "Your library is %s.\n"
                 "Use it instead of creating a second library in %s? [Y/n]",
-                w->facts->remembered, w->library);
-    w->facts->takes_remembered = input_confirm(true);
+                w->host->remembered_library, w->library);
+    w->host->should_use_remembered = input_confirm(true);
     cmd_context_update(w);
 }
 
-static void remark(struct cmd_context *w, const char *user_file, struct events *e)
+static void handle_remark(struct cmd_context *w, const char *user_file, struct events *e)
 {
-    const struct host_state *f = w->facts;
+    const struct host_state *f = w->host;
     if (w->remark == CMD_CONTEXT_OFFER_REMEMBERED)
         offer_remembered(w, e);
-    else if (w->remark == CMD_CONTEXT_BEGINS_SECOND)
-        warn_of_second(w, user_file, e);
+    else if (w->remark == CMD_CONTEXT_CREATES_SECOND_LIBRARY)
+        warn_second_library(w, user_file, e);
     else if (w->remark == CMD_CONTEXT_REMEMBERED_IS_GONE)
-        events_info(e, "p2pdi: your library %s is missing or contains no RFCs", f->remembered);
+        events_info(e, "p2pdi: your library %s is missing or contains no RFCs",
+                    f->remembered_library);
     else if (w->remark == CMD_CONTEXT_CHECKS_REMEMBERED)
         events_info(e, "%s does not exist; checking %s instead",
-                    options_text(w->options, OPT_SHARE), f->remembered);
+                    options_text(w->options, OPT_SHARE), f->remembered_library);
     if (f->missing_variable == NULL)
         return;
     char sentence[160];
@@ -229,12 +231,12 @@ struct cmd_context user_library_choose(const struct cmd_needs *n, const struct o
                                        struct events *e)
 {
     const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
-    *f = (struct host_state){.has_key = net_keys_are_used(), .can_ask = events_can_prompt(e)};
-    f->missing_variable = state_moved_missing(o);
+    *f = (struct host_state){.has_key = net_keys_are_used(), .can_prompt = events_can_prompt(e)};
+    f->missing_variable = xdg_fallback_missing_variable(o);
     if (state != NULL)
         find_libraries(o, state, f);
     struct cmd_context w = cmd_context_resolve(n, o, f);
-    remark(&w, user_file, e);
+    handle_remark(&w, user_file, e);
     if (state != NULL)
         state_remove_orphans(state, w.library);
     return w;
@@ -247,9 +249,9 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
         w->needs->library >= LIBRARY_WRITTEN || options_flag(w->options, OPT_REPAIR);
     struct absent_mount disk;
     struct problem p;
-    if (!writes || !setup_disk_is_away(w, &disk, &p))
+    if (!writes || !setup_disk_is_unmounted(w, &disk, &p))
         return CLI_EXIT_OK;
-    if (w->facts->can_ask) {
+    if (w->host->can_prompt) {
         events_info(e,
                     "The library %s was on a disk at %s, which is not mounted.\n"
                     "Treat the disk as permanently removed and create a new library here? [y/N]",
@@ -257,7 +259,7 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
         if (input_confirm(false) && unlink(disk.record_path) == 0)
             return CLI_EXIT_OK;
     }
-    if (w->needs->peer.mirrors || options_flag(w->options, OPT_MIRROR)) {
+    if (w->needs->peer.is_mirror || options_flag(w->options, OPT_MIRROR)) {
         library_tell_disk_is_away(w->library, &disk);
         while (signals_exit_code() == 0 && library_disk_is_away(state, w->library, &disk))
             (void)input_sleep(CLOCK_US_PER_S);
@@ -267,8 +269,8 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
     return signals_exit_or(CLI_EXIT_INCOMPLETE);
 }
 
-void user_library_describe_left(const struct orphaned_state *l,
-                                char out[USER_LIBRARY_SENTENCE_SIZE])
+void user_library_describe_orphan(const struct orphaned_state *l,
+                                  char out[USER_LIBRARY_SENTENCE_SIZE])
 {
     char size[TEXT_HUMAN_SIZE], date[TEXT_RFC3339_SIZE];
     const bool is_known = l->library[0] != '\0';

@@ -76,21 +76,21 @@ static struct cmd_context decide(enum command c, unsigned given)
     fill_options(c, given);
     facts = (struct host_state){
         .has_key = given & KEY,
-        .can_ask = given & TERMINAL,
+        .can_prompt = given & TERMINAL,
         .missing_variable = given & VARIABLE_MISSING ? "XDG_CONFIG_HOME" : NULL,
         .share = {given & (NEAR_EMPTY | NEAR_FILLED), given & NEAR_FILLED, given & HOME_IS_NEAR},
         .running = {true, true, false},
         .remembered_has_rfcs = given & HOME_FILLED,
-        .takes_remembered = given & TAKES_HOME,
-        .has_searched = given & FOUND,
+        .should_use_remembered = given & TAKES_HOME,
+        .has_run_discovery = given & FOUND,
         .has_agreed = given & AGREED};
     if (given & (HOME_GONE | HOME_FILLED))
-        (void)snprintf(facts.remembered, sizeof(facts.remembered), "/home");
+        (void)snprintf(facts.remembered_library, sizeof(facts.remembered_library), "/home");
     if (given & RUNNING)
         facts.peer = (struct state_running){.library = "/served", .rs = "joined"};
     if (given & FOUND)
-        (void)snprintf(facts.found, sizeof(facts.found), "nearby");
-    return cmd_context_resolve(needs_of(c), &options, &facts);
+        (void)snprintf(facts.discovered_server, sizeof(facts.discovered_server), "nearby");
+    return cmd_context_resolve(cmd_needs_get(c), &options, &facts);
 }
 
 #define READERS (ON_LOOKUP | ON(LS) | ON(OPEN) | ON(STATUS))
@@ -145,8 +145,8 @@ TEST(each_command_takes_the_libraries_that_the_manual_names)
             const struct cmd_context w = decide(c, libraries[i].given);
 
             (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.library, w.must_exist ? "!" : "",
-                           w.second != NULL ? " " : "", w.second != NULL ? w.second : "",
-                           remarks[w.remark]);
+                           w.second_library != NULL ? " " : "",
+                           w.second_library != NULL ? w.second_library : "", remarks[w.remark]);
             if (strcmp(got, libraries[i].wanted) != 0)
                 fail_msg("row %zu, %s: %s", i, command_info(c)->name, got);
         }
@@ -197,8 +197,9 @@ TEST(documents_and_words_go_only_to_a_server_that_the_user_has_chosen)
         const struct cmd_context w = decide(servers[i].command, servers[i].given);
 
         (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.servers != NULL ? w.servers : "none",
-                       w.may_look ? " look" : "", w.may_offer ? " offer" : "",
-                       w.may_send_words ? " words" : "", w.may_recall ? " recall" : "");
+                       w.may_discover ? " look" : "", w.may_offer ? " offer" : "",
+                       w.may_send_search_terms ? " words" : "",
+                       w.may_use_remembered_peers ? " recall" : "");
         if (strcmp(got, servers[i].wanted) != 0)
             fail_msg("row %zu: %s", i, got);
     }

@@ -1,6 +1,6 @@
 /*
- * Asks the registration servers for their peers, without joining, and remembers the answers for the
- * time when no server answers (docs/SECURITY.md, "While the server is down"). Main thread.
+ * Asks the registration servers for their peers, without registering, and caches the lists for use
+ * when no server responds (docs/SECURITY.md, "While the server is down"). Main thread.
  */
 #ifndef P2PDI_SETUP_ACTIVE_PEERS_H
 #define P2PDI_SETUP_ACTIVE_PEERS_H
@@ -11,46 +11,46 @@
 struct lookup;
 
 /*
- * Why the caller needs peers. It decides the servers' timeout, and whether peers remembered from an
- * earlier run will do.
+ * Why the caller needs peers. This determines the server timeout, and whether peers remembered from
+ * an earlier run are acceptable.
  */
 enum peers_purpose {
-    PEERS_FOR_LIST,     /* to list the peers: remembered ones will not do */
-    PEERS_FOR_EXTRAS,   /* to add to an answer that the local library has given */
-    PEERS_FOR_ANSWER,   /* to answer what the local library cannot */
-    PEERS_FOR_DOWNLOAD, /* to download: the peer that starts next asks the servers again */
+    PEERS_FOR_LIST,     /* to list the peers; remembered ones are not acceptable */
+    PEERS_FOR_EXTRAS,   /* to supplement a result from the local library */
+    PEERS_FOR_LOOKUP,   /* to look up what the local library does not have */
+    PEERS_FOR_DOWNLOAD, /* to download; the peer started next queries the servers again */
 };
 
-/* The addresses of the servers that have answered. */
-struct heard_servers {
-    struct addr at[PEER_RS_MAX];
+/* The addresses of the servers that responded. */
+struct responsive_servers {
+    struct addr addrs[PEER_RS_MAX];
     size_t count;
 };
 
-struct peers_question {
+struct peers_request {
     enum peers_purpose purpose;
-    bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
+    bool (*is_cancelled)(void *arg); /* interrupts the wait, like a signal; may be NULL */
     void *cancelled_arg;
-    struct lookup *consult; /* tells whether the local library is complete; may be NULL */
+    struct lookup *lookup; /* to check whether the local library is complete; may be NULL */
     /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
-    struct client **kept;
-    struct heard_servers *heard; /* is empty, and gets filled; may be NULL */
+    struct client **connections;
+    struct responsive_servers *responsive; /* output, initially empty; may be NULL */
 };
 
 enum peers_source {
-    PEERS_OF_SERVER,  /* merged from the servers that answered; the others are reported */
-    PEERS_REMEMBERED, /* no server answers, but a remembered peer does; it may be a stranger */
-    PEERS_ALONE,      /* no peers: no server is configured, and none answers */
-    PEERS_UNKNOWN     /* no peers: the server does not answer, or a signal came */
+    PEERS_FROM_SERVER, /* merged from the servers that responded; the others are reported */
+    PEERS_REMEMBERED,  /* no server responds, but a remembered peer does; it may be a stranger */
+    PEERS_STANDALONE,  /* no peers: no server is configured, and none responds */
+    PEERS_UNKNOWN      /* no peers: the server does not respond, or a signal arrived */
 };
 
 /*
- * Fills the empty table `out` with the active peers. If no server has listed them, p says why.
- * Tells the user if it uses remembered peers. A signal ends the wait. Clears the callback of
- * signals_notify.
+ * Fills the empty table `out` with the active peers. If no server listed them, p describes why.
+ * Notifies the user if it falls back on remembered peers. A signal interrupts the wait. Clears the
+ * signals_notify callback.
  */
-enum peers_source active_peers(const struct cmd_context *w, struct events *e,
-                               const struct peers_question *q, struct peer_table *out,
-                               struct problem *p) DI_MUST_CHECK;
+enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
+                                     const struct peers_request *q, struct peer_table *out,
+                                     struct problem *p) DI_MUST_CHECK;
 
 #endif

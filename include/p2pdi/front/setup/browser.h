@@ -4,17 +4,18 @@
 
 #include "p2pdi/common/base/addr.h"
 
-#define BROWSER_SITE_SIZE (ADDR_TEXT_SIZE + 16)
+#define BROWSER_BASE_URL_SIZE (ADDR_TEXT_SIZE + 16)
 
 /*
- * Writes "http://HOST:PORT" for a server of this process. for_team: the address should work on
- * other machines, if --web allows that. Returns false if --web lets no browser reach the pages.
+ * Writes "http://HOST:PORT" for a server in this process. for_team: the address should work from
+ * other machines, if --web allows that. Returns false if --web blocks all browsers.
  */
-bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SITE_SIZE]);
+bool browser_base_url(const struct addr *listen_addr, bool for_team,
+                      char out[BROWSER_BASE_URL_SIZE]);
 /*
- * Runs the commands of $BROWSER, then xdg-open, until one has shown the address. It waits for that
- * program, or for a signal. False: none could.
+ * Tries the commands in $BROWSER, then xdg-open, until one opens the address. Waits for that
+ * program to exit, or for a signal. Returns false if all of them failed.
  */
-bool browser_show(const char *address);
+bool browser_open(const char *address);
 
 #endif

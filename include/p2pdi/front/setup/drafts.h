@@ -1,4 +1,4 @@
-/* Decides whether an argument names a file in place of an RFC, and reads that file. Main thread. */
+/* Decides whether an argument names a file rather than an RFC, and reads that file. Main thread. */
 #ifndef P2PDI_SETUP_DRAFTS_H
 #define P2PDI_SETUP_DRAFTS_H
 
@@ -7,21 +7,21 @@
 #include "p2pdi/rfc/cite/location.h"
 
 /*
- * Returns the length of the existing path with which the argument begins, or 0. The path must have
- * a slash or end with ".txt". An anchor such as "#4.2" may follow it.
+ * Returns the length of the existing path at the start of the argument, or 0. The path must contain
+ * a slash or end with ".txt". It may be followed by an anchor such as "#4.2".
  */
 size_t drafts_find_path(const char *argument);
-/* Compares each file that is named like an RFC with that RFC, and tells of those that differ. */
+/* Compares each file that is named like an RFC with that RFC, and reports those that differ. */
 void drafts_compare(struct cmd_context *w, struct events *e);
 /* Does the argument name a file that is not just a copy of an RFC? Call drafts_compare first. */
 bool drafts_is_file(const char *argument);
-/* Reads the file that the argument names as a draft (rfc/cite/draft.h), or reports why it cannot. */
+/* Reads the named file as a draft (rfc/cite/draft.h), or reports the error. */
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)
     DI_MUST_CHECK;
 /*
- * Returns ", and no such file exists" for an error message if the argument looks like a path;
- * else "".
+ * Returns the error message suffix ", and no such file exists" if the argument looks like a path,
+ * and otherwise "".
  */
-const char *drafts_missing(struct slice argument);
+const char *drafts_missing_file_suffix(struct slice argument);
 
 #endif

@@ -1,4 +1,4 @@
-/* Finds a registration server in this network if the user named none. Main thread. */
+/* Discovers a registration server on the local network if the user specified none. Main thread. */
 #ifndef P2PDI_SETUP_NEARBY_H
 #define P2PDI_SETUP_NEARBY_H
 
@@ -6,12 +6,12 @@
 #include "p2pdi/front/setup/cmd_context.h"
 
 /*
- * Searches the local network for a server, once, if w allows it and none runs on this machine. Asks
- * whether documents or search words may go there, unless the user has agreed beforehand. Then
- * updates w.
+ * Searches the local network for a server, at most once, if w allows it and none runs on this
+ * machine. Asks whether documents or search terms may be sent there, unless the user has agreed in
+ * advance. Then updates w.
  */
-void nearby_server(struct cmd_context *w, struct events *e);
-/* Is no server named or found, and does none run on this machine? */
-bool nearby_is_alone(const struct cmd_context *w);
+void nearby_discover_server(struct cmd_context *w, struct events *e);
+/* Is there no server at all: none configured, none discovered, and none running on this machine? */
+bool nearby_is_standalone(const struct cmd_context *w);
 
 #endif

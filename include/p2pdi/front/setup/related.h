@@ -14,48 +14,52 @@
 
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);
-/* Appends the line, with the numbers of its parts in place of each series. Reports a failure. */
+/* Appends the line, replacing each series with the numbers of its RFCs. Reports any failure. */
 enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, struct slice line,
                                     struct buf *out) DI_MUST_CHECK;
 
-/* Tells the user which of the first few RFC numbers have no text anywhere, so retrying is useless. */
-void related_tell_absent(struct cmd_context *w, struct peer *peer, struct events *e,
-                         struct slice numbers);
+/*
+ * Reports which of the first few RFC numbers have no text anywhere, so that retrying is pointless.
+ */
+void related_report_absent(struct cmd_context *w, struct peer *peer, struct events *e,
+                           struct slice numbers);
 
 /*
- * Fills the empty command `out` with the RFCs that are cited by those of `asked` that the library
- * has. Prints how many there are. `out` has no ranges if there is nothing to get.
+ * Fills the empty command `out` with the RFCs cited by those RFCs in `requested` that are in the
+ * library. Prints how many there are. `out` has no ranges if there is nothing to download.
  */
 enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
-                               enum references which, const struct batch_command *asked,
+                               enum references which, const struct batch_command *requested,
                                struct batch_command *out) DI_MUST_CHECK;
 
-/* Finds out which RFCs are obsolete while they are downloaded, in the thread "successors". */
+/*
+ * Determines which RFCs are obsolete while they are being downloaded, on the "successors" thread.
+ */
 struct successors {
     const char *state, *library;
     struct peer *peer;
     struct number_set rfcs;
-    struct briefs briefs; /* only the thread uses this until it has ended */
+    struct briefs briefs; /* owned by the thread until it exits */
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct cond changed;
     struct thread thread;
-    bool is_over, stop;
+    bool is_done, should_stop;
 };
 
 /*
- * Chooses the RFCs to look up: the single numbers of a short command. So a large get has no extra
- * work.
+ * Selects the RFCs to look up: only the individual numbers in a short command, so that a large
+ * download incurs no extra work.
  */
 void successors_init(struct successors *s, const struct cmd_context *w,
                      const struct batch_command *c);
 /*
- * Starts the thread, unless it was started. Call it once the peer knows other peers. Any thread;
- * does not block.
+ * Starts the thread, unless it has already been started. Call this once the peer knows other peers.
+ * Any thread; does not block.
  */
 void successors_start(struct successors *s, struct peer *peer);
 /* Waits briefly for the thread, and prints the successors of each obsolete RFC. */
-void successors_tell(struct successors *s, struct peer *peer, struct events *e);
+void successors_report(struct successors *s, struct peer *peer, struct events *e);
 void successors_fini(struct successors *s);
 
 #endif

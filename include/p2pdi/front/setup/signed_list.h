@@ -1,4 +1,4 @@
-/* Shared code of the commands that use a signed list. Main thread. */
+/* Helpers shared by the commands that use a signed list. Main thread. */
 #ifndef P2PDI_SETUP_SIGNED_LIST_H
 #define P2PDI_SETUP_SIGNED_LIST_H
 
@@ -8,13 +8,13 @@
 #include "p2pdi/library/companion/sums.h"
 
 /*
- * Hands --trust and --unlisted to the process, before a command runs. The child processes of a command
- * without these options trust nobody.
+ * Applies --trust and --unlisted to the process, before a command runs. If a command does not
+ * accept these options, its child processes trust no signer.
  */
 enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 /* Reloads the library's signed list if it has changed since signed_list_begin. */
-void signed_list_look(const struct cmd_context *w);
-/* Opens the library, or reports why not. */
+void signed_list_refresh(const struct cmd_context *w);
+/* Opens the library directory, or reports the error. */
 enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd)
     DI_MUST_CHECK;
 /*
@@ -24,22 +24,22 @@ enum cli_exit signed_list_open_library(const struct cmd_context *w, struct event
 void signed_list_print_file(struct events *e, const char *state, uint32_t file, const char *why);
 
 /*
- * Does the library have files that its signed list lacks, or lists with another hash? Then `what`
- * gets a message with the first names. Reads the whole library; returns false at once without a
- * list.
+ * Does the library have files that are missing from its signed list, or listed with a different
+ * hash? If so, `what` receives a message with the first few names. Reads the whole library, but
+ * returns false immediately if there is no list.
  */
 #define SIGNED_LIST_WHAT_SIZE 256
 #define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
 bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
 /*
- * Warns of unsigned files after an update. Does nothing with --trust but without --unlisted, since
- * such an update brings only signed files.
+ * Warns about unsigned files after an update. Does nothing with --trust but without --unlisted,
+ * since such an update fetches only signed files.
  */
 void signed_list_remind_to_sign(const struct cmd_context *w);
 /*
- * Gives the signed list in force, or else the library's own; release it with sums_unref. Returns
- * NULL, or the reason why there is no list.
+ * Gets the current trusted list, or else the library's own list; release it with sums_unref.
+ * Returns NULL on success, or the reason why there is no list.
  */
-const char *signed_list(int dir_fd, struct sums **out, bool *is_trusted);
+const char *signed_list_get(int dir_fd, struct sums **out, bool *is_trusted);
 
 #endif

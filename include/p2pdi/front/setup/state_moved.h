@@ -8,26 +8,27 @@
 #include "p2pdi/front/setup/cmd_context.h"
 
 /*
- * Corrects HOME if it is unset or another user's, as after sudo. Call it before any other thread
- * runs.
+ * Corrects HOME if it is unset or belongs to another user, as after sudo. Call this before starting
+ * any other thread.
  */
-void state_moved_find_home(void);
+void xdg_fallback_fix_home(void);
 /*
- * Call it before the options are loaded. Returns the path of the user's configuration; NULL without a
- * home. It first sets the missing XDG variables that an earlier command has noted.
+ * Sets any missing XDG variables that an earlier command recorded, and returns the path of the
+ * user's configuration, or NULL if there is no home directory. Call this before loading the
+ * options.
  */
-const char *state_moved_begin(enum command c, char out[STATE_PATH_SIZE]);
+const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE]);
 /*
- * Returns false if the options would lose the key or `trust` of the configuration that an earlier
- * command found through XDG_CONFIG_HOME. Then p says why.
+ * Returns false, and fills p, if the options would lose the key or `trust` setting of the
+ * configuration that an earlier command found through XDG_CONFIG_HOME.
  */
-bool state_moved_keep_protection(const struct options *o, struct problem *p);
+bool xdg_fallback_check_protection(const struct options *o, struct problem *p);
 /*
- * Returns "XDG_CONFIG_HOME" if the configuration once found through that variable is gone, and o
- * lacks its key or `trust`. Else returns NULL.
+ * Returns "XDG_CONFIG_HOME" if the configuration previously found through that variable is gone,
+ * and o does not have its key or `trust` setting. Otherwise returns NULL.
  */
-const char *state_moved_missing(const struct options *o);
-/* Notes where the XDG variables have moved the user's files. A failure is not reported. */
-void state_moved_note(enum command c);
+const char *xdg_fallback_missing_variable(const struct options *o);
+/* Records the locations that the XDG variables point to. Failures are not reported. */
+void xdg_fallback_record(enum command c);
 
 #endif

@@ -1,4 +1,4 @@
-/* Explains why a directory with files has no RFCs for a command. Any thread. */
+/* Explains why a non-empty directory has no usable RFCs. Any thread. */
 #ifndef P2PDI_SETUP_UNUSABLE_H
 #define P2PDI_SETUP_UNUSABLE_H
 
@@ -6,9 +6,9 @@
 
 #define UNUSABLE_WHY_SIZE 200
 
-/* If the directory has no text of an RFC, says what it has instead and what helps. */
-void unusable_tell(struct events *e, const char *dir);
-/* Does the library have an unusable file of that name? Then `why` gets the reason. */
+/* If the directory has no RFC texts, reports what it contains instead and what to do about it. */
+void unusable_report(struct events *e, const char *dir);
+/* Does the library have an unusable file with this name? If so, `why` receives the reason. */
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE]);
 
 #endif

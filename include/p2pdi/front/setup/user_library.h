@@ -1,6 +1,6 @@
 /*
- * Finds the user's libraries for cmd_context.h, and remembers the home library: the first one that update or
- * mirror has filled. Commands that only read find it from any directory.
+ * Finds the user's libraries for cmd_context.h, and remembers the home library: the first one
+ * filled by `update` or `mirror`. Read-only commands can find it from any directory.
  */
 #ifndef P2PDI_SETUP_USER_LIBRARY_H
 #define P2PDI_SETUP_USER_LIBRARY_H
@@ -11,20 +11,23 @@
 #include "p2pdi/common/state/libraries.h"
 
 /*
- * Gathers the facts that need no network, and decides where the command works. It may print a
- * remark or ask the user. Call it once the keys are loaded. user_file is the path of the user's
- * configuration, which need not exist; it may be NULL. Main thread.
+ * Gathers the host state that needs no network, and resolves the command's context. May print a
+ * remark or prompt the user. Call this once the keys are loaded. user_file is the path of the
+ * user's configuration, which need not exist, or NULL. Main thread.
  */
 struct cmd_context user_library_choose(const struct cmd_needs *n, const struct options *o,
                                        const char *user_file, struct host_state *f,
                                        struct events *e);
-/* Does the directory have texts of RFCs, besides the generated samples? Quick if it has. */
+/*
+ * Does the directory contain RFC texts, other than generated samples? Returns quickly if it does.
+ */
 bool user_library_has_rfcs(const char *library);
 /* Do both paths lead to the same directory? */
 bool user_library_is_same(const char *one, const char *other);
 /*
- * Tells the real path of the remembered library, which may be gone. It notes the user's home while the
- * library lies in it, and follows that home if it is renamed. False: none is remembered. Any thread.
+ * Gets the real path of the remembered library, which may no longer exist. Records the user's home
+ * directory while the library is inside it, and follows that directory if it is renamed. Returns
+ * false if no library is remembered. Any thread.
  */
 bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
 /*
@@ -33,8 +36,8 @@ bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
  */
 bool user_library_remember(const struct cmd_context *w);
 /*
- * As user_library_remember, for a library that got only chosen RFCs. If it was empty before, a later
- * user_library_remember replaces it.
+ * Like user_library_remember, for a library that received only selected RFCs. If it was empty
+ * before, a later user_library_remember replaces it.
  */
 bool user_library_remember_partial(const struct cmd_context *w, bool was_empty);
 /* Was the home library remembered by user_library_remember_partial? */
@@ -45,19 +48,19 @@ bool user_library_is_partial(const char *state);
  * deleted.
  */
 #define USER_LIBRARY_SENTENCE_SIZE 400
-void user_library_describe_left(const struct orphaned_state *l,
-                                char out[USER_LIBRARY_SENTENCE_SIZE]);
+void user_library_describe_orphan(const struct orphaned_state *l,
+                                  char out[USER_LIBRARY_SENTENCE_SIZE]);
 
 /*
- * Claims this computer's part of a state directory that several computers may share (host_slots.h), if
- * the command needs one. Call it once, before user_library_choose. Reports a failure.
+ * Claims this computer's slot in a state directory that several computers may share (host_slots.h),
+ * if the command needs one. Call this once, before user_library_choose. Reports any failure.
  */
-enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct options *o,
-                                     struct events *e) DI_MUST_CHECK;
+enum cli_exit user_library_claim_slot(const struct cmd_needs *n, const struct options *o,
+                                      struct events *e) DI_MUST_CHECK;
 
 /*
- * Keeps a command from writing into the empty mount point while the library's disk is not mounted.
- * The user may allow that on a terminal. A mirror waits for the disk. Reports a failure.
+ * Stops a command from writing into the empty mount point while the library's disk is unmounted. On
+ * a terminal, the user can override this. A mirror waits for the disk. Reports any failure.
  */
 enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 

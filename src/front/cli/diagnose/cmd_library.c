@@ -75,7 +75,7 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
         events_on_peer_event(e, &ev);
     } else {
         struct problem p;
-        setup_library_failed(w, "read", err, &p);
+        setup_describe_library_error(w, "read", err, &p);
         events_problem(e, &p);
     }
     buf_fini(&out);

@@ -260,18 +260,18 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
         needs_text |= x->citation.anchor[0] != '\0';
 
     enum di_err err = lookup_open(
-        session->consult,
+        session->lookup,
         needs_text ? LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS : LOOKUP_NOTES, doc);
 
     if (err == DI_OK && doc->notes.year == 0) {
-        err = lookup_open(session->consult, LOOKUP_ABSENCE, doc);
+        err = lookup_open(session->lookup, LOOKUP_ABSENCE, doc);
         k.is_unknown = doc->text == NULL || doc->info.absence == RFC_NOT_ISSUED;
     }
     if (k.is_unknown) {
         c->unknown_gaps = doc->gaps;
     } else if (err == DI_OK) {
         if (doc->text_err != DI_OK)
-            c->code = lookup_session_no_text(session, doc);
+            c->code = lookup_session_fail_no_text(session, doc);
         c->has_index |= doc->notes.has_index;
         c->is_index_missing |= !doc->notes.has_index;
         c->is_errata_missing |= needs_text && !doc->notes.has_errata;
@@ -333,7 +333,7 @@ static void report_unknown(struct lookup_session *session, struct check_state *c
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + x->path_offset, x->citation.line, x->citation.rfc);
         if (x->citation.rfc != reported && c->code != CLI_EXIT_RS)
-            c->code = lookup_session_nobody(session, &c->unknown_gaps, what);
+            c->code = lookup_session_fail_not_found(session, &c->unknown_gaps, what);
         reported = x->citation.rfc;
     }
 }

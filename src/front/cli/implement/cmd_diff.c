@@ -61,12 +61,12 @@ static enum di_err run_diff(struct lookup_session *session, void *arg)
     struct diff_request *p = arg;
     struct lookup_rfc doc = {.rfc = p->old.rfc,
                              .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
-    const enum di_err err = lookup_open(session->consult, LOOKUP_DIFF, &doc);
+    const enum di_err err = lookup_open(session->lookup, LOOKUP_DIFF, &doc);
 
     if (err == DI_OK && doc.text == NULL)
-        p->code = lookup_session_no_text(session, &doc);
+        p->code = lookup_session_fail_no_text(session, &doc);
     else if (err == DI_OK && doc.diff.lacks_text)
-        p->code = lookup_session_nobody(session, &doc.gaps, doc.diff.failure);
+        p->code = lookup_session_fail_not_found(session, &doc.gaps, doc.diff.failure);
     else if (err == DI_OK && doc.diff.failure[0] != '\0')
         p->code = events_fail(session->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s",
                               doc.diff.failure);

@@ -96,11 +96,11 @@ static enum di_err execute_call(struct lookup_session *lookup, void *arg)
  */
 static enum cli_exit run_call(struct mcp_server *s, const struct options *o)
 {
-    struct cmd_needs needs = *needs_of(o->command);
+    struct cmd_needs needs = *cmd_needs_get(o->command);
     struct host_state host;
-    needs.sends_words = s->call.tool == MCP_SEARCH;
+    needs.sends_search_terms = s->call.tool == MCP_SEARCH;
     struct cmd_context w = user_library_choose(&needs, o, NULL, &host, s->events);
-    signed_list_look(&w);
+    signed_list_refresh(&w);
     const enum cli_exit code = lookup_session_run(&w, s->events, execute_call, s);
     return code != CLI_EXIT_OK ? code : s->code;
 }

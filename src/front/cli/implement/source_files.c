@@ -281,8 +281,8 @@ enum cli_exit source_files_read(const struct cmd_context *context, struct events
     if (options_text(o, OPT_EXCLUDE) != NULL)
         w.excluded = slice_of(options_text(o, OPT_EXCLUDE));
     (void)stat(context->library, &w.libraries[0]);
-    if (context->second != NULL)
-        (void)stat(context->second, &w.libraries[1]);
+    if (context->second_library != NULL)
+        (void)stat(context->second_library, &w.libraries[1]);
     buf_init(&w.bytes, TEXT_MAX);
     buf_init(&w.text, TEXT_MAX);
     for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {

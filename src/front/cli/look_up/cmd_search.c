@@ -113,7 +113,7 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
                             const struct lookup_gaps *gaps)
 {
     size_t reserved = RESERVED_ROWS + rows_needed(strlen(r->remark));
-    if (session->where->options->settings[OPT_LIMIT].source != SOURCE_DEFAULT)
+    if (session->context->options->settings[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
     const size_t same = strlen(events_same_options(session->events, "p2pdi read").text);
     const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +
@@ -154,21 +154,21 @@ static enum di_err run_search(struct lookup_session *session, void *arg)
     struct search_results results = {0};
     struct lookup_gaps gaps;
     char what[QUERY_BYTES_MAX + 32];
-    enum di_err err = lookup_search(session->consult, &s->request, &results, &gaps);
+    enum di_err err = lookup_search(session->lookup, &s->request, &results, &gaps);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
-            s->code = lookup_session_absent(session, results.unsearched, results.absence);
+            s->code = lookup_session_fail_absent(session, results.unsearched, results.absence);
         else if (results.count == 0)
-            s->code = lookup_session_nobody(session, &gaps, what);
+            s->code = lookup_session_fail_not_found(session, &gaps, what);
         else if (session->events->json || output_columns() == 0)
             s->code = print_hits(session->events, &results);
         else
             s->code = print_hits_to_terminal(session, &results, &gaps);
         if (results.remark[0] != '\0' && !is_absent)
             events_notice(session->events, results.remark);
-        lookup_session_note(session, &gaps);
+        lookup_session_add_gaps(session, &gaps);
         lookup_session_report_gaps(session);
     }
     free(results.hits);

@@ -92,7 +92,7 @@ static enum cli_exit show_daemon(const struct options *o, struct events *e, cons
 {
     /* A peer's dashboard opens the same databases as a search. */
     if (d->understood && !d->is_rs) {
-        const enum cli_exit code = user_library_take_slot(needs_of(COMMAND_SEARCH), o, e);
+        const enum cli_exit code = user_library_claim_slot(cmd_needs_get(COMMAND_SEARCH), o, e);
 
         if (code != CLI_EXIT_OK)
             return code;
