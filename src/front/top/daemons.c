@@ -20,13 +20,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define START_TRIES 10
+#define STARTUP_RETRIES 10
 /* With DynamicUser=yes, systemd makes SERVICE_STATE a link to this directory. */
 #define SERVICE_REAL_STATE "/var/lib/private/p2pdi-peer"
 
 /* ---- the greeting ---------------------------------------------------------------------------- */
 
-/* Reads the first line and nothing behind it. false: there is none in time. */
+/* Reads the first line, and nothing beyond it. Returns false if it does not arrive in time. */
 static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
 {
     int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON_HELLO);
@@ -55,8 +55,8 @@ static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
 }
 
 /*
- * Parses a greeting; false if the line is none. Of another version's greeting, reads only the
- * version.
+ * Parses a greeting. Returns false if the line is not one. If it is from another version, only the
+ * version is read.
  */
 static bool parse_greeting(const char *line, struct daemon *out)
 {
@@ -68,18 +68,18 @@ static bool parse_greeting(const char *line, struct daemon *out)
     if (!slice_equal(word, SLICE(VIEWERS_GREETING)) || rest.p == NULL)
         return false;
     (void)text_clean(out->version, sizeof(out->version), slice_split(rest, ' ', &rest));
-    out->understood = strncmp(line, own, (size_t)len) == 0;
-    if (!out->understood)
+    out->is_compatible = strncmp(line, own, (size_t)len) == 0;
+    if (!out->is_compatible)
         return true;
     rest = slice_of(line + len);
     out->is_rs = slice_equal(slice_split(rest, ' ', &rest), SLICE("rs"));
     if (rest.p == NULL || !addr_parse(slice_split(rest, ' ', &rest), &out->addr) || rest.p == NULL)
         return false;
-    (void)text_clean(out->place, sizeof(out->place), rest);
+    (void)text_clean(out->directory, sizeof(out->directory), rest);
     return true;
 }
 
-/* ---- looking for daemons --------------------------------------------------------------------- */
+/* ---- discovery ------------------------------------------------------------------------------- */
 
 /* Adds the daemon of that directory, if there is one. */
 static enum di_err try_directory(struct daemons *s, const char *dir)
@@ -89,14 +89,14 @@ static enum di_err try_directory(struct daemons *s, const char *dir)
 
     enum di_err err = net_local_connect(dir, VIEWERS_SOCKET, &one.fd);
     if (err == DI_ACCESS)
-        s->foreign++;
+        s->foreign_count++;
     else if (err == DI_BUSY)
-        s->silent++;
+        s->silent_count++;
     if (err != DI_OK)
         return DI_OK;
     if (!read_greeting(one.fd, line) || !parse_greeting(line, &one)) {
         close(one.fd);
-        s->silent++;
+        s->silent_count++;
         return DI_OK;
     }
     if (!ARRAY_ROOM(s->list, s->count, s->cap)) {
@@ -116,7 +116,7 @@ static enum di_err visit_entries(struct daemons *s, const char *root, const char
     const struct dirent *entry = NULL;
 
     if (d == NULL && errno == EACCES)
-        s->foreign++;
+        s->foreign_count++;
     while (d != NULL && err == DI_OK && (entry = readdir(d)) != NULL) {
         char dir[STATE_PATH_SIZE];
         int n = snprintf(dir, sizeof(dir), "%s/%s", root, entry->d_name);
@@ -137,8 +137,7 @@ static enum di_err find_in_slot(struct daemons *s, const char *slot)
 }
 
 /*
- * Looks in the subdirectory of each computer (host_slots.h). Another computer's socket refuses to
- * connect.
+ * Searches each host's subdirectory (host_slots.h). The sockets of other hosts refuse connections.
  */
 static enum di_err find_below(struct daemons *s, const char *root)
 {
@@ -160,13 +159,13 @@ static bool is_below(const char *dir, const char *root)
     return strncmp(dir, root, strlen(root)) == 0 && dir[strlen(root)] == '/';
 }
 
-/* The directory in a line of /proc/net/unix, if a p2pdi listens there; else NULL. */
+/* Returns the directory in a line of /proc/net/unix if p2pdi is listening there, or else NULL. */
 static char *listening_directory(char *line)
 {
-    static const char listens[] = " 00010000 "; /* __SO_ACCEPTCON in the column "Flags" */
+    static const char listen_flags[] = " 00010000 "; /* __SO_ACCEPTCON in the column "Flags" */
     char *path = strchr(line, '/'), *name = strrchr(line, '/');
 
-    if (path == NULL || path == name || strstr(line, listens) == NULL ||
+    if (path == NULL || path == name || strstr(line, listen_flags) == NULL ||
         strcmp(name + 1, VIEWERS_SOCKET "\n") != 0)
         return NULL;
     *name = '\0';
@@ -174,7 +173,7 @@ static char *listening_directory(char *line)
     return strcmp(own, "rs") == 0 || strncmp(own, "peer-", 5) == 0 ? path : NULL;
 }
 
-/* Finds the daemons with a state directory of their own, not below root. */
+/* Finds the daemons whose state directory is not under `root`. */
 static enum di_err find_anywhere(struct daemons *s, const char *root)
 {
     FILE *f = open_socket_list();
@@ -193,7 +192,7 @@ static enum di_err find_anywhere(struct daemons *s, const char *root)
     return err;
 }
 
-static enum di_err find(struct daemons *s, const struct options *o)
+static enum di_err find_daemons(struct daemons *s, const struct options *o)
 {
     const struct setting *state = &o->settings[OPT_STATE];
     const bool is_default = state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE;
@@ -203,7 +202,7 @@ static enum di_err find(struct daemons *s, const struct options *o)
     if (root != NULL)
         err = find_below(s, root);
     else if (state->value != NULL && errno == EACCES)
-        s->foreign++;
+        s->foreign_count++;
     if (err == DI_OK && (o->arg_count > 0 || is_default))
         err = find_anywhere(s, root != NULL ? root : "/");
     free(root);
@@ -213,32 +212,34 @@ static enum di_err find(struct daemons *s, const struct options *o)
 enum di_err daemons_find(const struct options *o, struct daemons *out)
 {
     *out = (struct daemons){0};
-    enum di_err err = find(out, o);
-    /* A daemon that has just been started will have its socket in a moment. */
-    for (int i = 0; i < START_TRIES && err == DI_OK && out->count + out->silent == 0; i++) {
+    enum di_err err = find_daemons(out, o);
+    /* A daemon that has just started may not have created its socket yet. */
+    for (int i = 0; i < STARTUP_RETRIES && err == DI_OK && out->count + out->silent_count == 0;
+         i++) {
         clock_retry_sleep();
-        out->foreign = 0;
-        err = find(out, o);
+        out->foreign_count = 0;
+        err = find_daemons(out, o);
     }
     return err;
 }
 
-bool daemons_service_runs(void)
+bool daemons_is_service_running(void)
 {
     FILE *f = open_socket_list();
-    bool runs = false;
+    bool is_running = false;
     char *line = NULL;
     size_t size = 0;
 
     if (f == NULL)
         return false;
-    while (!runs && getline(&line, &size, f) > 0) {
+    while (!is_running && getline(&line, &size, f) > 0) {
         const char *dir = listening_directory(line);
-        runs = dir != NULL && (is_below(dir, SERVICE_STATE) || is_below(dir, SERVICE_REAL_STATE));
+        is_running =
+            dir != NULL && (is_below(dir, SERVICE_STATE) || is_below(dir, SERVICE_REAL_STATE));
     }
     free(line);
     fclose(f);
-    return runs;
+    return is_running;
 }
 
 void daemons_fini(struct daemons *s)

@@ -1,6 +1,6 @@
 /*
- * Shows a peer or RS that runs without a screen on this machine, and passes on what the user wants
- * (viewers.h). The thread "mirror" receives; the main thread draws and asks.
+ * Shows a local peer or RS that runs without a dashboard, and forwards the user's requests to it
+ * (viewers.h). The "top-local" thread receives; the main thread draws and sends requests.
  */
 #include "p2pdi/front/top/top.h"
 
@@ -25,21 +25,21 @@
 #define READ_BYTES ((size_t)64 << 10)
 
 struct top_daemon {
-    struct top_screen screen; /* the first member: it is the context of all callbacks */
+    struct top_screen screen; /* must be first: it is the context of all callbacks */
     int fd;
     struct thread thread;
-    struct buf in;   /* received bytes; only the thread "mirror" uses them */
-    uint32_t serial; /* the number of the last request; only the main thread uses it */
+    struct buf in;   /* received bytes; "top-local" thread only */
+    uint32_t serial; /* number of the last request; main thread only */
     /* Guarded by the screen's lock. */
-    enum di_err end;              /* why the connection ended; DI_OK: it has not */
-    struct viewer_message answer; /* the header of the last answer */
-    char *bytes;                  /* the body of the last answer; NULL: none */
+    enum di_err close_reason;       /* why the connection ended; DI_OK while it is open */
+    struct viewer_message response; /* header of the last response */
+    char *response_body;            /* body of the last response, or NULL */
 };
 
 /* ---- receiving ------------------------------------------------------------------------------- */
 
-static enum di_err take_answer_locked(struct top_daemon *d, const struct viewer_message *head,
-                                      const char *bytes)
+static enum di_err store_response_locked(struct top_daemon *d, const struct viewer_message *head,
+                                         const char *bytes)
 {
     char *copy = malloc((size_t)head->len + 1);
 
@@ -47,14 +47,14 @@ static enum di_err take_answer_locked(struct top_daemon *d, const struct viewer_
         return DI_NOMEM;
     memcpy(copy, bytes, (size_t)head->len);
     copy[head->len] = '\0';
-    free(d->bytes);
-    d->bytes = copy;
-    d->answer = *head;
+    free(d->response_body);
+    d->response_body = copy;
+    d->response = *head;
     return DI_OK;
 }
 
-/* Takes all whole messages. */
-static enum di_err take_messages(struct top_daemon *d)
+/* Processes all complete messages. */
+static enum di_err process_messages(struct top_daemon *d)
 {
     struct viewer_message head;
     enum di_err err = DI_OK;
@@ -71,7 +71,7 @@ static enum di_err take_messages(struct top_daemon *d)
         if (head.request == VIEWER_WATCH)
             err = snapshot_codec_read(&d->screen.board, (struct slice){bytes, (size_t)head.len});
         else
-            err = take_answer_locked(d, &head, bytes);
+            err = store_response_locked(d, &head, bytes);
         if (err == DI_OK && head.request == VIEWER_WATCH)
             d->screen.has_data = true;
         top_screen_notify_locked(&d->screen);
@@ -82,7 +82,7 @@ static enum di_err take_messages(struct top_daemon *d)
 }
 
 /* Receives messages until the daemon closes the connection, or the main thread shuts it down. */
-static void receive(void *arg)
+static void receiver_main(void *arg)
 {
     struct top_daemon *d = arg;
     struct pollfd p = {.fd = d->fd, .events = POLLIN};
@@ -94,7 +94,7 @@ static void receive(void *arg)
 
         buf_commit(&d->in, n > 0 ? (size_t)n : 0);
         if (n > 0)
-            err = take_messages(d);
+            err = process_messages(d);
         else if (n == 0 || (errno != EAGAIN && errno != EINTR))
             err = DI_CLOSED;
         else if (poll(&p, 1, -1) < 0 && errno != EINTR)
@@ -102,19 +102,19 @@ static void receive(void *arg)
     }
     lock_acquire(&d->screen.lock);
     d->screen.is_finished = true;
-    d->end = err;
+    d->close_reason = err;
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
 
-/* ---- asking ---------------------------------------------------------------------------------- */
+/* ---- requests -------------------------------------------------------------------------------- */
 
 /* Sends a request. If the socket is full, waits for the daemon up to WAIT_DAEMON. */
-static enum di_err request(struct top_daemon *d, enum viewer_request what, uint32_t number,
-                           const void *bytes, size_t len)
+static enum di_err send_request(struct top_daemon *d, enum viewer_request type, uint32_t number,
+                                const void *bytes, size_t len)
 {
     struct viewer_message head = {
-        .request = what, .number = number, .serial = ++d->serial, .len = len};
+        .request = type, .number = number, .serial = ++d->serial, .len = len};
     int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON);
     struct pollfd p = {.fd = d->fd, .events = POLLOUT};
     struct buf out;
@@ -138,38 +138,38 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 }
 
 /*
- * Sends a request and waits for its answer, skipping late answers to earlier requests. The caller
- * frees *answer, which is NULL after an error.
+ * Sends a request and waits for its response, skipping late responses to earlier requests. The
+ * caller frees *response, which is NULL after an error.
  */
-static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t number,
-                       const void *bytes, size_t len, char **answer, size_t *answer_len)
+static enum di_err round_trip(struct top_daemon *d, enum viewer_request type, uint32_t number,
+                              const void *bytes, size_t len, char **response, size_t *response_len)
 {
     int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON);
-    enum di_err err = request(d, what, number, bytes, len);
+    enum di_err err = send_request(d, type, number, bytes, len);
 
-    *answer = NULL;
-    *answer_len = 0;
+    *response = NULL;
+    *response_len = 0;
     lock_acquire(&d->screen.lock);
-    while (err == DI_OK && d->answer.serial != d->serial)
+    while (err == DI_OK && d->response.serial != d->serial)
         if (d->screen.is_finished)
             err = DI_CLOSED;
         else if (!cond_wait_until(&d->screen.changed, &d->screen.lock, until_us))
             err = DI_TIMEOUT;
     if (err == DI_OK)
-        err = d->answer.err <= DI_CANCELLED ? (enum di_err)d->answer.err : DI_PROTOCOL;
+        err = d->response.err <= DI_CANCELLED ? (enum di_err)d->response.err : DI_PROTOCOL;
     if (err == DI_OK) {
-        *answer = d->bytes;
-        *answer_len = (size_t)d->answer.len;
-        d->bytes = NULL;
+        *response = d->response_body;
+        *response_len = (size_t)d->response.len;
+        d->response_body = NULL;
     }
     lock_release(&d->screen.lock);
     return err;
 }
 
-/* ---- what the screen asks for ---------------------------------------------------------------- */
+/* ---- dashboard callbacks --------------------------------------------------------------------- */
 
-/* Does a command of the line say quit? That ends this screen, not the daemon. */
-static bool says_quit(const char *line)
+/* Does the line contain a `quit` command? It closes this dashboard, not the daemon. */
+static bool has_quit_command(const char *line)
 {
     struct batch_iter t = {.rest = slice_of(line)};
     struct slice one;
@@ -191,8 +191,8 @@ static void on_command(void *ctx, const char *line)
     struct top_daemon *d = ctx;
 
     /* If sending fails, the connection ends, which the receiving thread notices. */
-    (void)request(d, VIEWER_COMMAND, 0, line, strlen(line) + 1);
-    if (!says_quit(line))
+    (void)send_request(d, VIEWER_COMMAND, 0, line, strlen(line) + 1);
+    if (!has_quit_command(line))
         return;
     lock_acquire(&d->screen.lock);
     d->screen.is_finished = true;
@@ -201,7 +201,7 @@ static void on_command(void *ctx, const char *line)
 
 static void on_choose(void *ctx, uint32_t peer)
 {
-    (void)request(ctx, VIEWER_CHOOSE, peer, NULL, 0);
+    (void)send_request(ctx, VIEWER_CHOOSE, peer, NULL, 0);
 }
 
 static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t range_count)
@@ -210,7 +210,8 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
     size_t len = 0;
     struct tui_cancelled c = {0};
 
-    if (ask(ctx, VIEWER_CANCEL, 0, ranges, range_count * sizeof(*ranges), &bytes, &len) == DI_OK &&
+    if (round_trip(ctx, VIEWER_CANCEL, 0, ranges, range_count * sizeof(*ranges), &bytes, &len) ==
+            DI_OK &&
         len >= sizeof(c.count))
         memcpy(&c.count, bytes, sizeof(c.count));
     c.ends_get_all = len > sizeof(c.count) && bytes[sizeof(c.count)] != 0;
@@ -220,22 +221,22 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
 
 static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
-    return ask(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
+    return round_trip(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
 }
 
 static void on_fetch(void *ctx, uint32_t rfc)
 {
-    (void)request(ctx, VIEWER_FETCH, rfc, NULL, 0);
+    (void)send_request(ctx, VIEWER_FETCH, rfc, NULL, 0);
 }
 
-static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
 {
     char *bytes = NULL;
     size_t len = 0;
 
     *out = (struct tui_fetch){.rfc = rfc};
-    enum di_err err = ask(ctx, VIEWER_FETCH_STATUS, rfc, NULL, 0, &bytes, &len);
-    /* Checks the two bool members before copying: a byte other than 0 or 1 would be invalid. */
+    enum di_err err = round_trip(ctx, VIEWER_FETCH_STATUS, rfc, NULL, 0, &bytes, &len);
+    /* Validate the two bool members before copying: a byte other than 0 or 1 would be invalid. */
     if (err == DI_OK && len == sizeof(*out) &&
         (bytes[offsetof(struct tui_fetch, over)] & ~1) == 0 &&
         (bytes[offsetof(struct tui_fetch, comes)] & ~1) == 0)
@@ -244,12 +245,12 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     free(bytes);
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
-/* Tells why the screen ended, if the user did not end it. */
-static enum cli_exit explain(struct events *e, const struct daemon *what, enum di_err end)
+/* Reports why the dashboard closed, if the user did not close it. */
+static enum cli_exit report_exit(struct events *e, const struct daemon *daemon, enum di_err end)
 {
-    const char *name = what->is_rs ? "registration server" : "peer";
+    const char *name = daemon->is_rs ? "registration server" : "peer";
 
     if (end == DI_CLOSED) {
         events_info(e, "the %s has exited", name);
@@ -259,44 +260,47 @@ static enum cli_exit explain(struct events *e, const struct daemon *what, enum d
                        name);
 }
 
-enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const char *state)
+enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, const char *state)
 {
     struct top_daemon *d = calloc(1, sizeof(*d));
-    struct tui_config cfg = {.kind = what->is_rs ? TUI_RS : TUI_PEER,
+    struct tui_config cfg = {.kind = daemon->is_rs ? TUI_RS : TUI_PEER,
                              .command = on_command,
                              .cancel = on_cancel,
                              .choose = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetched};
+                             .fetched = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (d == NULL)
-        return explain(e, what, DI_NOMEM);
-    d->fd = what->fd;
+        return report_exit(e, daemon, DI_NOMEM);
+    d->fd = daemon->fd;
     buf_init(&d->in, MESSAGE_MAX);
     enum di_err err = top_screen_init(&d->screen);
     if (err == DI_OK)
-        err = request(d, VIEWER_WATCH, 0, NULL, 0);
+        err = send_request(d, VIEWER_WATCH, 0, NULL, 0);
     if (err == DI_OK)
-        err = thread_start(&d->thread, "mirror", receive, d);
+        err = thread_start(&d->thread, "mirror", receiver_main, d);
     if (err == DI_OK) {
-        const struct search_worker_config with = {
-            .state = state, .library = what->place, .has_index = true, .wake = d->screen.wake};
-        struct search_worker *search_worker = what->is_rs ? NULL : search_worker_new(&with, &cfg);
+        const struct search_worker_config worker_config = {.state = state,
+                                                           .library = daemon->directory,
+                                                           .has_index = true,
+                                                           .wake = d->screen.wake};
+        struct search_worker *search_worker =
+            daemon->is_rs ? NULL : search_worker_new(&worker_config, &cfg);
         code = top_screen_run(&d->screen, e, &cfg);
         search_worker_free(search_worker);
         lock_acquire(&d->screen.lock);
-        err = d->end;
+        err = d->close_reason;
         lock_release(&d->screen.lock);
     }
     net_local_hang_up(d->fd);
     thread_join(&d->thread);
     if (err != DI_OK && code == CLI_EXIT_OK)
-        code = explain(e, what, err);
+        code = report_exit(e, daemon, err);
     top_screen_fini(&d->screen);
     buf_fini(&d->in);
-    free(d->bytes);
+    free(d->response_body);
     free(d);
     return code;
 }

@@ -1,7 +1,7 @@
 /*
- * Shows a remote peer or RS from its answers to ordinary requests: its list of peers, or its index
- * of documents. The thread "look" waits for changes by long polls, "reading" gets the document that
- * the user opens, and the main thread draws.
+ * Shows a remote peer or RS, using its responses to ordinary requests: its peer list or its index.
+ * The "top-remote" thread long-polls for changes, "reader-fetch" downloads the document that the
+ * user opens, and the main thread draws.
  */
 #include "p2pdi/front/top/top.h"
 
@@ -20,48 +20,48 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WAIT_S 10 /* the duration of a long poll */
-/* The whole peer list is fetched at this interval, since a renewed TTL does not end a long poll. */
-#define WHOLE_US (15 * CLOCK_US_PER_S)
-#define WHOLE_INDEX_US (60 * CLOCK_US_PER_S)
-#define PAUSE_US (5 * CLOCK_US_PER_S) /* the pause after a failed request */
+#define LONG_POLL_S 10 /* the duration of a long poll */
+/* The full peer list is fetched at this interval, since a renewed TTL does not end a long poll. */
+#define FULL_LIST_INTERVAL_US (15 * CLOCK_US_PER_S)
+#define FULL_INDEX_INTERVAL_US (60 * CLOCK_US_PER_S)
+#define RETRY_DELAY_US (5 * CLOCK_US_PER_S) /* delay after a failed request */
 #define ADDRESSES_MAX 8
 #define BUSY_TRIES 10
 
 /* The last document that the user opened. */
-struct text {
-    uint32_t rfc; /* 0: no document. Only the main thread changes rfc, is_cancelled and thread. */
+struct remote_document {
+    uint32_t rfc; /* 0: none. Only the main thread changes rfc, is_cancelled and thread. */
     atomic_bool is_cancelled;
     struct thread thread;
     /* Guarded by the screen's lock. */
-    bool over;
-    bool has_signed_list; /* the signed list may be the reason why the text was not found */
+    bool is_done;
+    bool has_signed_list; /* the signed list may be why the text was not found */
     enum di_err err;
     char *bytes;
     size_t len;
 };
 
-struct top_far {
-    struct top_screen screen; /* the first member: it is the context of all callbacks */
-    struct text text;
+struct top_remote {
+    struct top_screen screen; /* must be first: it is the context of all callbacks */
+    struct remote_document document;
     struct events *trace; /* NULL: messages are not traced */
-    struct oneshot *asker;
+    struct oneshot *client;
     struct thread thread;
     struct addr addr;
     bool is_rs;
-    bool stop; /* guarded by the screen's lock */
-    /* Once the thread "look" runs, only that thread uses the rest. */
-    struct oneshot_poll_state seen;
-    int64_t whole_us;       /* when the last whole list came */
+    bool should_stop; /* guarded by the screen's lock */
+    /* Once the "top-remote" thread is running, only it uses the fields below. */
+    struct oneshot_poll_state poll_state;
+    int64_t full_list_us;   /* when the full list was last requested */
     struct snap_board next; /* collects the list that is being received */
-    bool failed;            /* rows are missing for want of memory */
+    bool failed;            /* out of memory: rows are missing */
 };
 
 /* ---- received lists -------------------------------------------------------------------------- */
 
 static bool add_record(void *arg, const struct wire_peer_row *from)
 {
-    struct top_far *f = arg;
+    struct top_remote *f = arg;
     struct snap_record *row = rows_append(&f->next.content.records);
 
     f->failed = row == NULL;
@@ -78,7 +78,10 @@ static bool add_record(void *arg, const struct wire_peer_row *from)
     return row != NULL;
 }
 
-/* Finds or adds the holder's row. An index has no peer ids, so this numbers them. NULL: no memory. */
+/*
+ * Finds or adds the holder's row. An index has no peer IDs, so holders are numbered in order of
+ * appearance. Returns NULL if out of memory.
+ */
 static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
 {
     for (size_t i = 0; i < peers->count; i++)
@@ -92,7 +95,7 @@ static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
     return p;
 }
 
-/* Returns the last row if it has this RFC, or else appends a row. NULL: no memory. */
+/* Returns the last row if it is for this RFC, or else appends a row. NULL if out of memory. */
 static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index_row *from)
 {
     struct snap_rfc *row = rfcs->count == 0 ? NULL : rows_edit(rfcs, rfcs->count - 1);
@@ -107,10 +110,10 @@ static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index
     return row;
 }
 
-/* Adds a row of the received index. That has a row for each RFC and holder, grouped by RFC. */
+/* Adds a row of the received index, which has one row per RFC and holder, grouped by RFC. */
 static bool add_document(void *arg, const struct wire_index_row *from)
 {
-    struct top_far *f = arg;
+    struct top_remote *f = arg;
     struct snap_content *c = &f->next.content;
     struct snap_rfc *row = find_document(&c->rfcs, from);
 
@@ -136,9 +139,9 @@ static bool add_document(void *arg, const struct wire_index_row *from)
     return true;
 }
 
-/* ---- what the screen shows ------------------------------------------------------------------- */
+/* ---- updating the dashboard ------------------------------------------------------------------ */
 
-/* Replaces the table `to` by the rows of `from`, and advances its version. Empties `from`. */
+/* Moves the rows of `from` into `to`, replacing its contents, and advances its version. */
 static void move_rows(struct rows *from, struct rows *to)
 {
     from->version += to->version;
@@ -147,7 +150,7 @@ static void move_rows(struct rows *from, struct rows *to)
     rows_init(from, to->type);
 }
 
-static void show_next(struct top_far *f)
+static void publish_list(struct top_remote *f)
 {
     struct snap_content *c = &f->screen.board.content, *next = &f->next.content;
 
@@ -166,15 +169,15 @@ static void show_next(struct top_far *f)
     lock_release(&f->screen.lock);
 }
 
-/* Asks for the list, and shows it if it has changed. */
-static enum di_err look(struct top_far *f)
+/* Requests the list, and shows it if it has changed. */
+static enum di_err poll_remote(struct top_remote *f)
 {
     int64_t now_us = clock_mono_us();
-    int64_t until_us = now_us + timeout_scaled(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
+    int64_t until_us = now_us + timeout_scaled(WAIT_CALL) + f->poll_state.wait_s * CLOCK_US_PER_S;
 
-    if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
-        f->seen.version[0] = '\0';
-        f->whole_us = now_us;
+    if (now_us - f->full_list_us >= (f->is_rs ? FULL_LIST_INTERVAL_US : FULL_INDEX_INTERVAL_US)) {
+        f->poll_state.version[0] = '\0';
+        f->full_list_us = now_us;
     }
     snap_board_fini(&f->next);
     snap_board_init(&f->next);
@@ -183,19 +186,19 @@ static enum di_err look(struct top_far *f)
     enum di_err err;
 
     if (f->is_rs)
-        err = oneshot_poll_peers(f->asker, &f->addr, &f->seen, until_us, add_record, f);
+        err = oneshot_poll_peers(f->client, &f->addr, &f->poll_state, until_us, add_record, f);
     else
-        err = oneshot_poll_index(f->asker, &f->addr, &f->seen, until_us, add_document, f);
+        err = oneshot_poll_index(f->client, &f->addr, &f->poll_state, until_us, add_document, f);
     if (f->failed)
         return DI_NOMEM;
     if (err != DI_OK)
         return err;
-    if (f->seen.changed)
-        show_next(f);
+    if (f->poll_state.changed)
+        publish_list(f);
     return DI_OK;
 }
 
-static void say(struct top_far *f, enum snap_level level, struct slice text)
+static void log_line(struct top_remote *f, enum snap_level level, struct slice text)
 {
     lock_acquire(&f->screen.lock);
     snap_board_log(&f->screen.board, level, clock_wall_s(), text);
@@ -203,28 +206,30 @@ static void say(struct top_far *f, enum snap_level level, struct slice text)
     lock_release(&f->screen.lock);
 }
 
-/* Puts a line that --trace prints into the log pane. */
+/* Writes a line of --trace output to the log pane. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
     (void)level;
-    say(arg, SNAP_DEBUG, line);
+    log_line(arg, SNAP_DEBUG, line);
 }
 
-/* Waits for `us`. false: the user has quit. */
-static bool pause_a_while(struct top_far *f, int64_t us)
+/* Sleeps for `us`. Returns false if the user has quit. */
+static bool sleep_unless_stopped(struct top_remote *f, int64_t us)
 {
     int64_t until_us = clock_mono_us() + us;
 
     lock_acquire(&f->screen.lock);
-    while (!f->stop && cond_wait_until(&f->screen.changed, &f->screen.lock, until_us))
+    while (!f->should_stop && cond_wait_until(&f->screen.changed, &f->screen.lock, until_us))
         continue;
-    bool goes_on = !f->stop;
+    bool should_continue = !f->should_stop;
     lock_release(&f->screen.lock);
-    return goes_on;
+    return should_continue;
 }
 
-/* Logs that the responses have stopped or resumed, and keeps the cause on the screen meanwhile. */
-static void show_outcome(struct top_far *f, enum di_err err)
+/*
+ * Logs that responses have stopped or resumed, and shows the cause for as long as they are stopped.
+ */
+static void report_connection_state(struct top_remote *f, enum di_err err)
 {
     struct snap_peer_status *s = &f->screen.board.content.peer;
     char text[160] = "connection restored";
@@ -241,34 +246,35 @@ static void show_outcome(struct top_far *f, enum di_err err)
     }
     snap_board_touch(&f->screen.board);
     lock_release(&f->screen.lock);
-    say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
+    log_line(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
 }
 
-static void keep_looking(void *arg)
+static void poll_main(void *arg)
 {
-    struct top_far *f = arg;
+    struct top_remote *f = arg;
     enum di_err before = DI_OK;
 
-    f->seen.wait_s = WAIT_S;
-    while (pause_a_while(f, before == DI_OK ? 0 : PAUSE_US)) {
-        int64_t asked_us = clock_mono_us();
-        enum di_err err = look(f);
+    f->poll_state.wait_s = LONG_POLL_S;
+    while (sleep_unless_stopped(f, before == DI_OK ? 0 : RETRY_DELAY_US)) {
+        int64_t start_us = clock_mono_us();
+        enum di_err err = poll_remote(f);
 
         if (err != before && err != DI_CANCELLED)
-            show_outcome(f, err);
+            report_connection_state(f, err);
         before = err;
-        /* Asks at most once a second, even if the server answers each long poll at once. */
-        if (err == DI_OK && !pause_a_while(f, asked_us + CLOCK_US_PER_S - clock_mono_us()))
+        /* Poll at most once per second, even if each long poll returns immediately. */
+        if (err == DI_OK && !sleep_unless_stopped(f, start_us + CLOCK_US_PER_S - clock_mono_us()))
             return;
     }
 }
 
-/* ---- what the user wants --------------------------------------------------------------------- */
+/* ---- dashboard callbacks --------------------------------------------------------------------- */
 
 static void on_command(void *ctx, const char *line)
 {
     (void)line;
-    say(ctx, SNAP_RESULT,
+    log_line(
+        ctx, SNAP_RESULT,
         SLICE("this view is read-only; to download RFCs, run p2pdi get with the same options"));
 }
 
@@ -278,16 +284,16 @@ static void on_choose(void *ctx, uint32_t peer)
     (void)peer;
 }
 
-static void end_text_locked(struct top_far *f, enum di_err err)
+static void finish_download_locked(struct top_remote *f, enum di_err err)
 {
-    f->text.err = err;
-    f->text.over = true;
+    f->document.err = err;
+    f->document.is_done = true;
     top_screen_notify_locked(&f->screen);
 }
 
 static bool walk_peer(void *arg, const struct lookup_walk *walk)
 {
-    const struct top_far *f = arg;
+    const struct top_remote *f = arg;
 
     (void)walk->visit(walk->arg, &(struct wire_peer_row){.addr = f->addr});
     return true;
@@ -295,19 +301,19 @@ static bool walk_peer(void *arg, const struct lookup_walk *walk)
 
 static bool is_text_cancelled(void *arg)
 {
-    return ((struct top_far *)arg)->text.is_cancelled;
+    return ((struct top_remote *)arg)->document.is_cancelled;
 }
 
-static void read_text(void *arg)
+static void download_main(void *arg)
 {
-    struct top_far *f = arg;
+    struct top_remote *f = arg;
     const struct lookup_config cfg = {.arg = f,
                                       .walk_peers = walk_peer,
                                       .may_borrow = true,
                                       .trace = f->trace != NULL ? events_trace : NULL,
                                       .trace_arg = f->trace,
                                       .is_cancelled = is_text_cancelled};
-    struct lookup_rfc doc = {.rfc = f->text.rfc};
+    struct lookup_rfc doc = {.rfc = f->document.rfc};
     struct lookup *c = NULL;
     enum di_err err = lookup_new(&cfg, &c);
 
@@ -316,89 +322,90 @@ static void read_text(void *arg)
     if (err == DI_OK)
         err = doc.text_err;
     lock_acquire(&f->screen.lock);
-    f->text.len = doc.bytes.len;
-    if (err == DI_OK && (f->text.bytes = malloc(doc.bytes.len + 1)) == NULL)
+    f->document.len = doc.bytes.len;
+    if (err == DI_OK && (f->document.bytes = malloc(doc.bytes.len + 1)) == NULL)
         err = DI_NOMEM;
     if (err == DI_OK)
-        memcpy(f->text.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
-    f->text.has_signed_list = doc.listing != LOOKUP_NOT_TRUSTING;
-    end_text_locked(f, err);
+        memcpy(f->document.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
+    f->document.has_signed_list = doc.listing != LOOKUP_NOT_TRUSTING;
+    finish_download_locked(f, err);
     lock_release(&f->screen.lock);
     lookup_close(&doc);
     lookup_free(c);
 }
 
-static void forget_text(struct top_far *f)
+static void discard_document(struct top_remote *f)
 {
-    f->text.is_cancelled = true;
-    thread_join(&f->text.thread);
-    free(f->text.bytes);
-    f->text = (struct text){0};
+    f->document.is_cancelled = true;
+    thread_join(&f->document.thread);
+    free(f->document.bytes);
+    f->document = (struct remote_document){0};
 }
 
-static bool is_coming(struct top_far *f, uint32_t rfc)
+static bool is_downloading(struct top_remote *f, uint32_t rfc)
 {
     lock_acquire(&f->screen.lock);
-    bool coming = f->text.rfc == rfc && !f->text.over;
+    bool result = f->document.rfc == rfc && !f->document.is_done;
     lock_release(&f->screen.lock);
-    return coming;
+    return result;
 }
 
 static void on_fetch(void *ctx, uint32_t rfc)
 {
-    struct top_far *f = ctx;
+    struct top_remote *f = ctx;
 
-    if (is_coming(f, rfc))
+    if (is_downloading(f, rfc))
         return;
-    forget_text(f);
-    f->text.rfc = rfc;
-    const enum di_err err = thread_start(&f->text.thread, "reading", read_text, f);
+    discard_document(f);
+    f->document.rfc = rfc;
+    const enum di_err err = thread_start(&f->document.thread, "reading", download_main, f);
     if (err == DI_OK)
         return;
     lock_acquire(&f->screen.lock);
-    end_text_locked(f, err);
+    finish_download_locked(f, err);
     lock_release(&f->screen.lock);
 }
 
-/* The screen only cancels the document that it waits for. */
+/* The dashboard only ever cancels the document that it is waiting for. */
 static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
-    if (count == 0 || !is_coming(ctx, ranges[0].first))
+    if (count == 0 || !is_downloading(ctx, ranges[0].first))
         return (struct tui_cancelled){0};
-    forget_text(ctx);
+    discard_document(ctx);
     return (struct tui_cancelled){.count = 1};
 }
 
-static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
 {
-    struct top_far *f = ctx;
+    struct top_remote *f = ctx;
 
     lock_acquire(&f->screen.lock);
-    *out = (struct tui_fetch){.rfc = rfc, .over = f->text.over || f->text.rfc != rfc};
-    if (f->text.rfc != rfc)
+    *out = (struct tui_fetch){.rfc = rfc, .over = f->document.is_done || f->document.rfc != rfc};
+    if (f->document.rfc != rfc)
         snprintf(out->why, sizeof(out->why), "Another document was opened in the meantime.");
-    else if (f->text.err == DI_NOT_FOUND)
+    else if (f->document.err == DI_NOT_FOUND)
         snprintf(out->why, sizeof(out->why), "The peer has no plain-text copy of this RFC%s.",
-                 f->text.has_signed_list ? " that matches the signed list" : "");
-    else if (f->text.err != DI_OK)
-        snprintf(out->why, sizeof(out->why), "Cannot read this RFC: %s.", di_err_text(f->text.err));
+                 f->document.has_signed_list ? " that matches the signed list" : "");
+    else if (f->document.err != DI_OK)
+        snprintf(out->why, sizeof(out->why), "Cannot read this RFC: %s.",
+                 di_err_text(f->document.err));
     lock_release(&f->screen.lock);
 }
 
-/* Hands over the document if it has come. */
+/* Transfers ownership of the document to the caller, if it has arrived. */
 static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
-    struct top_far *f = ctx;
+    struct top_remote *f = ctx;
 
-    if (f->text.rfc != rfc || is_coming(f, rfc) || f->text.bytes == NULL)
+    if (f->document.rfc != rfc || is_downloading(f, rfc) || f->document.bytes == NULL)
         return DI_NOT_FOUND;
-    *bytes = f->text.bytes;
-    *len = f->text.len;
-    f->text.bytes = NULL;
+    *bytes = f->document.bytes;
+    *len = f->document.len;
+    f->document.bytes = NULL;
     return DI_OK;
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
 static const char *hint_for(enum di_err err, bool resolved)
 {
@@ -418,7 +425,8 @@ static const char *hint_for(enum di_err err, bool resolved)
     }
 }
 
-static enum cli_exit fail(struct events *e, const char *name, enum di_err err, bool resolved)
+static enum cli_exit report_failure(struct events *e, const char *name, enum di_err err,
+                                    bool resolved)
 {
     const char *why = di_err_text(err);
 
@@ -429,8 +437,8 @@ static enum cli_exit fail(struct events *e, const char *name, enum di_err err, b
     return events_fail(e, CLI_EXIT_RS, hint_for(err, resolved), why, "cannot monitor %.200s", name);
 }
 
-/* Finds the address, and whether a peer or an RS answers there. */
-static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
+/* Resolves the address, and determines whether a peer or an RS is listening there. */
+static enum di_err detect_service(struct top_remote *f, struct slice host, uint16_t port)
 {
     struct addr list[ADDRESSES_MAX];
     char name[256];
@@ -445,21 +453,21 @@ static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
         (void)net_prefer_reachable(list, count, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
     f->addr = list[0];
     f->is_rs = true;
-    err = look(f);
+    err = poll_remote(f);
     if (err != DI_PROTOCOL)
         return err;
     f->is_rs = false;
-    /* A peer that knows very many documents may be busy writing its index first. */
+    /* A peer that knows very many documents may still be busy generating its index. */
     for (int i = 0; i < BUSY_TRIES && signals_exit_code() == 0; i++) {
-        err = look(f);
+        err = poll_remote(f);
         if (err != DI_BUSY)
             break;
-        (void)pause_a_while(f, CLOCK_US_PER_S);
+        (void)sleep_unless_stopped(f, CLOCK_US_PER_S);
     }
     return err;
 }
 
-static void cancel(void *arg)
+static void cancel_client(void *arg)
 {
     oneshot_cancel(arg);
 }
@@ -467,45 +475,45 @@ static void cancel(void *arg)
 enum cli_exit top_remote_show(const struct options *o, struct events *e, struct slice host,
                               uint16_t port)
 {
-    struct top_far *f = calloc(1, sizeof(*f));
+    struct top_remote *f = calloc(1, sizeof(*f));
     struct tui_config cfg = {.command = on_command,
                              .cancel = on_cancel,
                              .choose = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetched};
+                             .fetched = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (f == NULL)
-        return fail(e, o->args[0], DI_NOMEM, true);
-    f->whole_us = -WHOLE_US;
+        return report_failure(e, o->args[0], DI_NOMEM, true);
+    f->full_list_us = -FULL_LIST_INTERVAL_US;
     f->trace = options_flag(o, OPT_TRACE) ? e : NULL;
     enum di_err err = top_screen_init(&f->screen);
     if (err == DI_OK)
-        err = oneshot_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->asker);
+        err = oneshot_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->client);
     if (err == DI_OK) {
-        signals_notify(cancel, f->asker);
-        err = find(f, host, port);
+        signals_notify(cancel_client, f->client);
+        err = detect_service(f, host, port);
         signals_notify(NULL, NULL);
     }
     cfg.kind = f->is_rs ? TUI_RS : TUI_PEER;
     if (err == DI_OK)
-        err = thread_start(&f->thread, "look", keep_looking, f);
+        err = thread_start(&f->thread, "look", poll_main, f);
     if (err == DI_OK) {
         f->screen.on_line = on_line;
         code = top_screen_run(&f->screen, e, &cfg);
     } else {
-        code = signals_exit_or(fail(e, o->args[0], err, !addr_is_any(&f->addr)));
+        code = signals_exit_or(report_failure(e, o->args[0], err, !addr_is_any(&f->addr)));
     }
     lock_acquire(&f->screen.lock);
-    f->stop = true;
+    f->should_stop = true;
     top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
-    if (f->asker != NULL)
-        oneshot_cancel(f->asker);
+    if (f->client != NULL)
+        oneshot_cancel(f->client);
     thread_join(&f->thread);
-    oneshot_free(f->asker);
-    forget_text(f);
+    oneshot_free(f->client);
+    discard_document(f);
     top_screen_fini(&f->screen);
     snap_board_fini(&f->next);
     free(f);

@@ -1,6 +1,6 @@
 /*
- * Finds the peers and registration servers that run without a screen on this machine, and connects
- * to them (viewers.h). Main thread.
+ * Finds the peers and registration servers that run without a dashboard on this machine, and
+ * connects to them (viewers.h). Main thread.
  */
 #ifndef P2PDI_TOP_DAEMONS_H
 #define P2PDI_TOP_DAEMONS_H
@@ -14,19 +14,19 @@
 #include <stddef.h>
 
 struct daemon {
-    int fd; /* the connection, which does not block */
+    int fd; /* non-blocking connection */
     bool is_rs;
-    bool understood; /* the daemon has the same version and message layout as this program */
+    bool is_compatible; /* same version and message layout as this program */
     struct addr addr;
     char version[P2PDI_VERSION_SIZE];
-    char place[512]; /* the directory of the daemon's documents or records, sanitized */
+    char directory[512]; /* the directory of its documents or records, sanitised */
 };
 
 struct daemons {
     struct daemon *list; /* daemons_fini frees the list */
     size_t count, cap;
-    size_t foreign; /* the number of other users' daemons, to which this user may not connect */
-    size_t silent;  /* the number of daemons that do not answer */
+    size_t foreign_count; /* other users' daemons, which this user may not connect to */
+    size_t silent_count;  /* daemons that do not respond */
 };
 
 /*
@@ -37,12 +37,14 @@ enum di_err daemons_find(const struct options *o, struct daemons *out) DI_MUST_C
 /* Closes all connections. */
 void daemons_fini(struct daemons *s);
 
-/* The system's peer, as contrib/systemd/p2pdi-peer.service starts it. */
+/* The system-wide peer, as started by contrib/systemd/p2pdi-peer.service. */
 #define SERVICE_STATE "/var/lib/p2pdi-peer"
 #define SERVICE_LIBRARY SERVICE_STATE "/rfcs"
 #define SERVICE_STATUS_COMMAND "sudo p2pdi status --state " SERVICE_STATE
 #define SERVICE_UPDATE_COMMAND "sudo p2pdi update --share " SERVICE_LIBRARY
-/* Does the system's peer run? Every user can tell, although only root may enter its directory. */
-bool daemons_service_runs(void);
+/*
+ * Is the system-wide peer running? Works for any user, although only root may enter its directory.
+ */
+bool daemons_is_service_running(void);
 
 #endif

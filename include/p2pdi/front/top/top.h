@@ -6,12 +6,15 @@
 #include "p2pdi/front/top/daemons.h"
 
 /*
- * Shows a peer or RS of this machine until the user quits or it ends. Shuts down what->fd. state:
- * the state directory, for the facts and errata in the reader; may be NULL.
+ * Shows a local peer or RS until the user quits or it exits. Shuts down daemon->fd. `state` is the
+ * state directory, used for the metadata and errata in the reader; it may be NULL.
  */
-enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const char *state)
+enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, const char *state)
     DI_MUST_CHECK;
-/* Shows a remote peer or RS from its answers to ordinary requests. An empty host is this machine. */
+/*
+ * Shows a remote peer or RS, using its responses to ordinary requests. An empty host means this
+ * machine.
+ */
 enum cli_exit top_remote_show(const struct options *o, struct events *e, struct slice host,
                               uint16_t port) DI_MUST_CHECK;
 

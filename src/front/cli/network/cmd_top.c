@@ -18,12 +18,12 @@ static void format_json(struct buf *out, const struct events *e, const struct da
     char host[ADDR_HOST_SIZE];
 
     event_json_begin(out, "service", events_since_start_us(e));
-    if (d->understood) {
+    if (d->is_compatible) {
         addr_format_host(&d->addr, host);
         json_text(out, "kind", d->is_rs ? "rs" : "peer");
         json_text(out, "host", host);
         json_u64(out, "port", d->addr.port);
-        json_text(out, "directory", d->place);
+        json_text(out, "directory", d->directory);
     }
     json_text(out, "version", d->version);
     event_json_end(out);
@@ -31,9 +31,9 @@ static void format_json(struct buf *out, const struct events *e, const struct da
 
 static void format_text(struct buf *out, const struct daemon *d)
 {
-    if (d->understood)
+    if (d->is_compatible)
         buf_printf(out, "%-6u  %-6s  %s\n", (unsigned)d->addr.port, d->is_rs ? "server" : "peer",
-                   d->place);
+                   d->directory);
     else
         buf_printf(out, "?       ?       (running p2pdi %s; restart it to monitor it)\n",
                    d->version);
@@ -67,9 +67,9 @@ static enum cli_exit fail_no_daemon(const struct options *o, struct events *e,
     const char *why = "either none is running or you do not have permission to access it",
                *hint = "p2pdi peer </dev/null &";
 
-    if (all->silent > 0)
+    if (all->silent_count > 0)
         why = "one is running but not responding";
-    else if (all->foreign > 0) {
+    else if (all->foreign_count > 0) {
         why = "cannot access a state directory; it may belong to another user";
         hint = HINT_VERBATIM "sudo p2pdi top";
     } else if (o->settings[OPT_STATE].source < SOURCE_DEFAULT)
@@ -91,13 +91,13 @@ static bool has_terminal(struct events *e)
 static enum cli_exit show_daemon(const struct options *o, struct events *e, const struct daemon *d)
 {
     /* A peer's dashboard opens the same databases as a search. */
-    if (d->understood && !d->is_rs) {
+    if (d->is_compatible && !d->is_rs) {
         const enum cli_exit code = user_library_claim_slot(cmd_needs_get(COMMAND_SEARCH), o, e);
 
         if (code != CLI_EXIT_OK)
             return code;
     }
-    if (d->understood)
+    if (d->is_compatible)
         return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
     return events_fail(
         e, CLI_EXIT_OPEN, "restart the process, or use the p2pdi binary that it was started with",
@@ -133,7 +133,7 @@ static const struct daemon *find_by_port(const struct daemons *all, uint16_t por
     for (size_t i = 0; i < all->count; i++) {
         const struct daemon *d = &all->list[i];
 
-        if (!d->understood || d->addr.port != port)
+        if (!d->is_compatible || d->addr.port != port)
             continue;
         if (addr == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, addr))))
             return d;
