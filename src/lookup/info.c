@@ -60,12 +60,12 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     struct buf file;
     enum di_err err = DI_OK;
     const struct search_place *place = cards_place(cards);
-    const enum trust_verdict verdict = cards_judge_text(cards, info->card.rfc);
+    const enum trust_result verdict = cards_judge_text(cards, info->card.rfc);
     buf_init(&file, INFO_TEXT_MAX);
     info->has_text =
         verdict != TRUST_DIFFERS && cards_read_text(cards, info->card.rfc, &file) == DI_OK;
     info->is_cut = file.len == INFO_TEXT_MAX;
-    info->is_unchecked |= info->has_text && verdict != TRUST_RIGHT;
+    info->is_unchecked |= info->has_text && verdict != TRUST_OK;
     if (info->has_text)
         err = rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
                                        (struct rfc_cancel){place->is_cancelled, place->arg}, &t);

@@ -36,10 +36,10 @@ static void apply_list(struct lookup *c, const struct search *from, struct searc
         return;
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
         struct cards *cards = cards_of(from, hit->rfc);
-        const enum trust_verdict text =
+        const enum trust_result text =
             hit->is_unchecked ? TRUST_UNLISTED : cards_judge_text(cards, hit->rfc);
         hit->is_unchecked =
-            text != TRUST_RIGHT || has_unchecked_card(cards, hit) ||
+            text != TRUST_OK || has_unchecked_card(cards, hit) ||
             (from->others != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
         if (text == TRUST_DIFFERS)
             lookup_name(&c->lacks->differing, hit->rfc);

@@ -97,7 +97,7 @@ static bool store_if_signed(const struct signed_request *r, struct slice bytes)
     struct sha256 digest;
     struct file_id id;
     sha256_of(bytes.p, bytes.n, &digest);
-    if (trust_judge(SUMS_COMPANION(r->file), &digest) != TRUST_RIGHT)
+    if (trust_check(SUMS_COMPANION(r->file), &digest) != TRUST_OK)
         return false;
     const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd >= 0) { /* if storing fails, the facts come from the peers, marked as unchecked */
@@ -128,7 +128,7 @@ static void ask_for_file(void *arg, size_t unused)
 static bool is_lacking(struct lookup *c, enum cards_part part, enum companion file)
 {
     struct lookup_library *l = &c->libraries[LOOKUP_SIGNED];
-    if (trust_judge(SUMS_COMPANION(file), NULL) != TRUST_RIGHT)
+    if (trust_check(SUMS_COMPANION(file), NULL) != TRUST_OK)
         return false;
     return state_make_path(c->signed_dir) == DI_OK && access(c->signed_dir, W_OK) == 0 &&
            lookup_open_cards(c, l, part) == DI_OK && l->from.cards != NULL &&

@@ -1,4 +1,4 @@
-@tests/sim/flat_library.ld -Wl,--wrap=input_sleep -Wl,--wrap=sshsig_verify -Wl,--wrap=trust_keep
+@tests/sim/flat_library.ld -Wl,--wrap=input_sleep -Wl,--wrap=sshsig_verify -Wl,--wrap=trust_save_to_library
 -Wl,--wrap=select_wanted -Wl,--wrap=numbers_sort -Wl,--wrap=numbers_sorted -Wl,--wrap=downloads_pool
 -Wl,--wrap=downloads_serial_pool -Wl,--wrap=waits_extend -Wl,--wrap=neighbours_list_missed
 -Wl,--wrap=copies_check -Wl,--wrap=queue_file_save -Wl,--wrap=library_is_away -Wl,--wrap=seeker_start_round

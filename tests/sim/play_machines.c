@@ -132,8 +132,8 @@ static void trust(struct host *h, const char *text)
     struct buf body;
 
     (void)h;
-    trust_begin(
-        &(struct trust_config){.signers.count = 1, .takes_unlisted = scene_has(text, "unlisted")});
+    trust_init(&(struct trust_config){.signers.count = 1,
+                                      .should_accept_unlisted = scene_has(text, "unlisted")});
     if (text[0] == '\0')
         return;
     const struct number_set rfcs = numbers_in(text);
@@ -144,8 +144,8 @@ static void trust(struct host *h, const char *text)
         sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &entries[list.count].sha256);
     }
     if (scene_has(text, "index")) {
-        EXPECT(companion_judge(COMPANION_INDEX, slice_of(rfc_index), WALL_S,
-                               &list.editions[COMPANION_INDEX]) == NULL);
+        EXPECT(companion_parse_edition(COMPANION_INDEX, slice_of(rfc_index), WALL_S,
+                                       &list.editions[COMPANION_INDEX]) == NULL);
         entries[list.count].file = SUMS_COMPANION(COMPANION_INDEX);
         sha256_of(rfc_index, strlen(rfc_index), &entries[list.count++].sha256);
     }

@@ -36,7 +36,7 @@ static char *step;        /* the current one, in memory that the scene's process
 __typeof__(fopen) __real_fopen;
 __typeof__(input_sleep) __wrap_input_sleep;
 __typeof__(sshsig_verify) __wrap_sshsig_verify;
-__typeof__(trust_keep) __wrap_trust_keep;
+__typeof__(trust_save_to_library) __wrap_trust_save_to_library;
 
 /* The world has no signals. */
 enum input_event __wrap_input_sleep(int64_t us)
@@ -55,7 +55,7 @@ const char *__wrap_sshsig_verify(struct slice signature, const char *namespace,
 }
 
 /* All peers share the list in memory. */
-bool __wrap_trust_keep(int dir_fd)
+bool __wrap_trust_save_to_library(int dir_fd)
 {
     (void)dir_fd;
     return true;

@@ -27,7 +27,7 @@ static void load_list(const char *library)
     const int dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd >= 0) {
-        trust_look(dir_fd);
+        trust_refresh(dir_fd);
         (void)close(dir_fd);
     }
 }
@@ -47,12 +47,12 @@ enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
         return events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM), "cannot start");
     }
 
-    struct trust_config cfg = {.takes_unlisted = options_flag(o, OPT_UNLISTED),
-                               .state = options_text(o, OPT_STATE)};
+    struct trust_config cfg = {.should_accept_unlisted = options_flag(o, OPT_UNLISTED),
+                               .state_dir = options_text(o, OPT_STATE)};
 
     if (options_text(o, OPT_TRUST) != NULL)
         (void)sshsig_parse_signers(options_text(o, OPT_TRUST), &cfg.signers);
-    trust_begin(&cfg);
+    trust_init(&cfg);
     signed_list_refresh(w);
     if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_main)
         events_info(e, "there is no local signed list yet; nothing will be downloaded until a peer "

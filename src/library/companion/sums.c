@@ -55,7 +55,7 @@ void sums_format(const struct sums *s, struct buf *out)
     }
 }
 
-static bool take_serial(struct slice *text, uint64_t *serial)
+static bool parse_serial(struct slice *text, uint64_t *serial)
 {
     return slice_starts_with(*text, SLICE(HEAD)) &&
            text_parse_u64(slice_split(slice_after(*text, strlen(HEAD)), '\n', text), SERIAL_MAX,
@@ -63,8 +63,8 @@ static bool take_serial(struct slice *text, uint64_t *serial)
            *serial > 0;
 }
 
-/* Is it a name that sums_format_name writes? */
-static bool find_file(struct slice name, uint32_t *file)
+/* Parses a name written by sums_format_name. */
+static bool parse_file_name(struct slice name, uint32_t *file)
 {
     enum companion c = COMPANION_INDEX;
     struct slice suffix;
@@ -77,7 +77,7 @@ static bool find_file(struct slice name, uint32_t *file)
            name.p[3] != '0' && slice_equal(suffix, SLICE("txt"));
 }
 
-static int by_file(const void *a, const void *b)
+static int compare_by_file(const void *a, const void *b)
 {
     const struct sums_entry *x = a, *y = b;
     if (x->file == y->file)
@@ -88,7 +88,7 @@ static int by_file(const void *a, const void *b)
 const char *sums_parse(struct slice text, struct sums *out)
 {
     size_t cap = 0;
-    if (!take_serial(&text, &out->serial))
+    if (!parse_serial(&text, &out->serial))
         return "it was not created by 'p2pdi sign', or it needs a newer version of p2pdi";
     while (text.n > 0) {
         const struct slice line = slice_split(text, '\n', &text);
@@ -101,15 +101,15 @@ const char *sums_parse(struct slice text, struct sums *out)
             !slice_starts_with(slice_after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
             return "it contains a malformed line (expected a SHA-256 hash and a file name)";
-        if (!find_file(slice_after(line, HEX_DIGITS + 2), &e.file))
-            continue; /* a later version may list more */
+        if (!parse_file_name(slice_after(line, HEX_DIGITS + 2), &e.file))
+            continue; /* a later version may list other kinds of file */
         if (!ARRAY_ROOM(out->entries, out->count, cap))
             return di_err_text(DI_NOMEM);
         out->entries[out->count++] = e;
     }
     if (out->count == 0)
         return "it lists no files";
-    qsort(out->entries, out->count, sizeof *out->entries, by_file);
+    qsort(out->entries, out->count, sizeof *out->entries, compare_by_file);
     for (size_t i = 1; i < out->count; i++)
         if (out->entries[i].file == out->entries[i - 1].file)
             return "it lists a file twice";
@@ -120,27 +120,27 @@ const struct sha256 *sums_find(const struct sums *s, uint32_t file)
 {
     const struct sums_entry key = {.file = file};
     const struct sums_entry *e =
-        s->count > 0 ? bsearch(&key, s->entries, s->count, sizeof key, by_file) : NULL;
+        s->count > 0 ? bsearch(&key, s->entries, s->count, sizeof key, compare_by_file) : NULL;
     return e != NULL ? &e->sha256 : NULL;
 }
 
-/* ---- with its signature ---------------------------------------------------------------------- */
+/* ---- signed lists ---------------------------------------------------------------------------- */
 
 const char *sums_new(struct slice body, struct sums **out)
 {
     const char *end = memmem(body.p, body.n, SSHSIG_END, strlen(SSHSIG_END));
     const size_t signature_len = end != NULL ? (size_t)(end - body.p) + strlen(SSHSIG_END) : 0;
     struct sums *s = calloc(1, sizeof *s);
-    if (s == NULL || (s->owned = malloc(body.n + 1)) == NULL) {
+    if (s == NULL || (s->buffer = malloc(body.n + 1)) == NULL) {
         free(s);
         return di_err_text(DI_NOMEM);
     }
     s->references = 1;
-    s->body = (struct slice){memcpy(s->owned, body.p, body.n), body.n};
+    s->body = (struct slice){memcpy(s->buffer, body.p, body.n), body.n};
     sha256_of(body.p, body.n, &s->sha256);
     s->text = slice_after(s->body, signature_len);
-    const char *why =
-        sshsig_verify((struct slice){s->owned, signature_len}, SUMS_NAMESPACE, s->text, &s->signer);
+    const char *why = sshsig_verify((struct slice){s->buffer, signature_len}, SUMS_NAMESPACE,
+                                    s->text, &s->signer);
     if (why == NULL)
         why = sums_parse(s->text, s);
     if (why == NULL)
@@ -156,11 +156,11 @@ void sums_unref(void *list)
     if (s == NULL || atomic_fetch_sub(&s->references, 1) > 1)
         return;
     free(s->entries);
-    free(s->owned);
+    free(s->buffer);
     free(s);
 }
 
-/* ---- in the field Companions ----------------------------------------------------------------- */
+/* ---- the Companions field -------------------------------------------------------------------- */
 
 void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE])
 {
@@ -184,14 +184,17 @@ bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer)
     return false;
 }
 
-/* ---- in a library ---------------------------------------------------------------------------- */
+/* ---- the library's files --------------------------------------------------------------------- */
 
 bool sums_is_file_name(const char *name)
 {
     return strcmp(name, SUMS_FILE) == 0 || strcmp(name, SUMS_SIGNATURE_FILE) == 0;
 }
 
-/* Undoes what Windows and editors do to a text: its encoding, and the white space around lines. */
+/*
+ * Undoes changes that Windows and editors make to a text's encoding and to white space around
+ * lines.
+ */
 static void append_restored(struct slice bytes, struct buf *out)
 {
     struct buf text;
@@ -205,11 +208,12 @@ static void append_restored(struct slice bytes, struct buf *out)
     buf_fini(&text);
 }
 
-static const char *join(struct slice signature, struct slice text, bool restores, struct sums **out)
+static const char *parse_pair(struct slice signature, struct slice text, bool should_restore,
+                              struct sums **out)
 {
     struct buf body;
     buf_init(&body, SUMS_MAX);
-    if (restores) {
+    if (should_restore) {
         append_restored(signature, &body);
         append_restored(text, &body);
     } else {
@@ -222,8 +226,8 @@ static const char *join(struct slice signature, struct slice text, bool restores
     return why;
 }
 
-/* Returns how an editor has changed the encoding or line ends of s; NULL: they are unchanged. */
-static const char *how_saved(struct slice s)
+/* Describes how an editor has changed the encoding or line endings of s; NULL if it has not. */
+static const char *describe_alteration(struct slice s)
 {
     if (memchr(s.p, '\0', s.n) != NULL)
         return "as UTF-16";
@@ -235,12 +239,13 @@ static const char *how_saved(struct slice s)
 static const char *check_pair(struct slice signature, struct slice text, struct sums **out)
 {
     struct sums *restored = NULL;
-    if (join(signature, text, false, out) == NULL)
+    if (parse_pair(signature, text, false, out) == NULL)
         return NULL;
-    const char *why = join(signature, text, true, &restored);
+    const char *why = parse_pair(signature, text, true, &restored);
     if (restored != NULL) {
-        const char *how = how_saved(text) != NULL ? how_saved(text) : how_saved(signature);
-        restored->resaved = how != NULL ? how : "with altered whitespace";
+        const char *how = describe_alteration(text) != NULL ? describe_alteration(text)
+                                                            : describe_alteration(signature);
+        restored->alteration = how != NULL ? how : "with altered whitespace";
         *out = restored;
         return NULL;
     }
@@ -250,10 +255,11 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
         return SUMS_SIGNATURE_FILE " is empty";
     if (content_check_of(signature) != NULL)
         return SUMS_SIGNATURE_FILE " is not a signature (it may be a web page)";
-    return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is truncated" : why;
+    return text.p[text.n - 1] != '\n' && describe_alteration(text) == NULL ? "it is truncated"
+                                                                           : why;
 }
 
-static const char *why_no_signature(int dir_fd, enum di_err err)
+static const char *signature_error_text(int dir_fd, enum di_err err)
 {
     struct file_id id;
     if (err != DI_NOT_FOUND)
@@ -266,7 +272,7 @@ static const char *why_no_signature(int dir_fd, enum di_err err)
     return "its signature file, " SUMS_SIGNATURE_FILE ", is missing";
 }
 
-/* Reads the list at path, and checks it with the library's signature file. */
+/* Reads the list at path, and verifies it against the library's signature file. */
 static const char *read_pair(int dir_fd, const char *path, struct sums **out)
 {
     struct file_id signature_id, text_id;
@@ -279,7 +285,7 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
         why = err == DI_INVALID ? "it is a symbolic link or other non-regular file"
                                 : di_err_text(err);
     else if (signature_err != DI_OK)
-        why = why_no_signature(dir_fd, signature_err);
+        why = signature_error_text(dir_fd, signature_err);
     else
         why = check_pair((struct slice){signature, (size_t)signature_id.size_bytes},
                          (struct slice){text, (size_t)text_id.size_bytes}, out);
@@ -297,7 +303,7 @@ const char *sums_read(int dir_fd, struct sums **out)
 
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
 {
-    char head[2 * (sizeof HEAD + 20)]; /* enough in UTF-16, too */
+    char head[2 * (sizeof HEAD + 20)]; /* large enough even for UTF-16 */
     struct buf text;
     size_t len = 0;
     int fd = -1;
@@ -312,21 +318,21 @@ enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
         err = buf_status(&text);
     *serial = 0;
     if (err == DI_OK && len > 0 &&
-        !take_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
+        !parse_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
         err = DI_INVALID;
     buf_fini(&text);
     return err;
 }
 
-static enum di_err name_next(int hidden_fd, int dir_fd)
+static enum di_err commit_next_file(int hidden_fd, int dir_fd)
 {
     if (renameat(hidden_fd, NEXT_FILE, dir_fd, SUMS_FILE) != 0)
         return di_err_from_errno(errno);
     return disk_sync(dir_fd, fsync, NULL);
 }
 
-/* If a writer was killed, the text in NEXT_FILE may be the only one that fits the signature. */
-static enum di_err finish_last(int hidden_fd, int dir_fd)
+/* If a writer was killed, the text in NEXT_FILE may be the only one that matches the signature. */
+static enum di_err finish_interrupted_write(int hidden_fd, int dir_fd)
 {
     struct sums *last = NULL;
     struct file_id id;
@@ -336,12 +342,12 @@ static enum di_err finish_last(int hidden_fd, int dir_fd)
         read_pair(dir_fd, NEXT_PATH, &last) != NULL)
         return DI_OK;
     sums_unref(last);
-    return name_next(hidden_fd, dir_fd);
+    return commit_next_file(hidden_fd, dir_fd);
 }
 
 /*
- * No call replaces two files at once. So the new text waits in the hidden folder, where sums_read
- * finds it, and the rename of the signature decides which of the two texts is valid.
+ * Two files cannot be replaced atomically. The new text is therefore staged in the hidden
+ * directory, where sums_read finds it, and renaming the signature commits the change.
  */
 enum di_err sums_write(int dir_fd, const struct sums *s)
 {
@@ -354,18 +360,18 @@ enum di_err sums_write(int dir_fd, const struct sums *s)
     if (flock(hidden_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         err = DI_IN_USE;
     if (err == DI_OK)
-        err = finish_last(hidden_fd, dir_fd);
+        err = finish_interrupted_write(hidden_fd, dir_fd);
     if (err == DI_OK)
         err = beneath_store(hidden_fd, hidden_fd, NEXT_FILE, s->text, &id);
     if (err == DI_OK)
         err = beneath_store(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
     if (err == DI_OK)
-        err = name_next(hidden_fd, dir_fd);
+        err = commit_next_file(hidden_fd, dir_fd);
     (void)close(hidden_fd);
     return err;
 }
 
-enum di_err sums_renew(int dir_fd, const struct sums *s)
+enum di_err sums_write_if_newer(int dir_fd, const struct sums *s)
 {
     struct sums *own = NULL;
     uint64_t serial = 0;

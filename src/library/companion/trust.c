@@ -1,8 +1,8 @@
 /*
- * Keeps the signed list that is in force. Any thread.
+ * Maintains the current signed list. Any thread.
  *
- * A list never expires, since offline clocks are wrong. To refuse the replay of an old list, the
- * state directory remembers the newest one of each signer (docs/FILES.md).
+ * A list never expires, since the clocks of offline machines are unreliable. To prevent the replay
+ * of an old list, the newest one from each signer is saved in the state directory (docs/FILES.md).
  */
 #include "p2pdi/library/companion/trust.h"
 
@@ -17,16 +17,16 @@
 #include <unistd.h>
 
 static struct {
-    struct trust_config cfg; /* cfg and memory_fd are constant after trust_begin */
-    int memory_fd;           /* the directory of remembered lists; -1: there is none */
+    struct trust_config cfg; /* cfg and saved_dir_fd are constant after trust_init */
+    int saved_dir_fd;        /* the directory of saved lists, or -1 */
 
-    struct lock changing; /* held while a list is read or stored, and so during I/O */
-    /* Guarded by changing: the states of SHA256SUMS and its signature at the last trust_look. */
-    struct file_id seen[2];
+    struct lock update_lock; /* held while a list is read or stored, and so during I/O */
+    /* SHA256SUMS and its signature as of the last trust_refresh. Guarded by update_lock. */
+    struct file_id last_file_ids[2];
     struct lock lock;         /* taken after all other locks */
     struct sums *list;        /* changed with both locks, read with either */
     _Atomic(uint64_t) serial; /* list->serial, or 0; read without a lock */
-} trust = {.memory_fd = -1, .changing = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
+} trust = {.saved_dir_fd = -1, .update_lock = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
 
 bool trust_is_on(void)
 {
@@ -35,7 +35,7 @@ bool trust_is_on(void)
 
 bool trust_is_strict(void)
 {
-    return trust_is_on() && !trust.cfg.takes_unlisted;
+    return trust_is_on() && !trust.cfg.should_accept_unlisted;
 }
 
 bool trust_has_signer(const struct sha256 *signer)
@@ -46,12 +46,12 @@ bool trust_has_signer(const struct sha256 *signer)
     return false;
 }
 
-/* ---- which list is in force ------------------------------------------------------------------ */
+/* ---- the current list ------------------------------------------------------------------------ */
 
-/* Puts the list into force, and takes its reference. list may be NULL. */
+/* Makes list the current one, taking over the caller's reference. list may be NULL. */
 static void set_list_locked(struct sums *list)
 {
-    lock_assert_held(&trust.changing);
+    lock_assert_held(&trust.update_lock);
     lock_acquire(&trust.lock);
     struct sums *old = trust.list;
     trust.list = list;
@@ -61,14 +61,14 @@ static void set_list_locked(struct sums *list)
 }
 
 /* Adopts a newer list from the state directory, if any process has stored one there. */
-static void recall_locked(void)
+static void load_saved_locked(void)
 {
-    for (size_t i = 0; i < trust.cfg.signers.count && trust.memory_fd >= 0; i++) {
+    for (size_t i = 0; i < trust.cfg.signers.count && trust.saved_dir_fd >= 0; i++) {
         char name[SHA256_HEX_SIZE], *body = NULL;
         struct sums *list = NULL;
         struct file_id id;
         sha256_format(&trust.cfg.signers.fingerprints[i], name);
-        const enum di_err err = beneath_read(trust.memory_fd, name, SUMS_MAX, &body, &id);
+        const enum di_err err = beneath_read(trust.saved_dir_fd, name, SUMS_MAX, &body, &id);
         const char *why = err == DI_OK
                               ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)
                               : di_err_text(err);
@@ -82,14 +82,14 @@ static void recall_locked(void)
     }
 }
 
-static void remember(const struct sums *list)
+static void save_list(const struct sums *list)
 {
     char name[SHA256_HEX_SIZE];
     struct file_id id;
     sha256_format(&list->signer, name);
     enum di_err err = DI_ACCESS;
-    if (trust.memory_fd >= 0)
-        err = beneath_store(trust.memory_fd, trust.memory_fd, name, list->body, &id);
+    if (trust.saved_dir_fd >= 0)
+        err = beneath_store(trust.saved_dir_fd, trust.saved_dir_fd, name, list->body, &id);
     if (err != DI_OK && err != DI_IN_USE)
         log_write(LOG_WARN,
                   "cannot save the signed list in the state directory (%s), so the next run will "
@@ -97,12 +97,12 @@ static void remember(const struct sums *list)
                   di_err_text(err));
 }
 
-static bool is_in_force_locked(const struct sums *list)
+static bool is_current_locked(const struct sums *list)
 {
     return trust.list != NULL && slice_equal(list->text, trust.list->text);
 }
 
-/* Takes the list. Returns why it does not come into force; NULL: it is in force. */
+/* Takes ownership of the list. Returns the reason for rejecting it, or NULL if it is current. */
 static const char *adopt_locked(struct sums *list)
 {
     const char *why = NULL;
@@ -110,14 +110,14 @@ static const char *adopt_locked(struct sums *list)
         sums_unref(list);
         return "its signer is not listed in --trust";
     }
-    if (!is_in_force_locked(list))
-        recall_locked();
+    if (!is_current_locked(list))
+        load_saved_locked();
     if (list->serial > trust.serial) {
-        remember(list);
+        save_list(list);
         set_list_locked(list);
         return NULL;
     }
-    if (!is_in_force_locked(list))
+    if (!is_current_locked(list))
         why = list->serial < trust.serial
                   ? "it is older than a list that this machine has already seen"
                   : "this machine has already seen a different list with the same serial number";
@@ -125,22 +125,22 @@ static const char *adopt_locked(struct sums *list)
     return why;
 }
 
-void trust_begin(const struct trust_config *cfg)
+void trust_init(const struct trust_config *cfg)
 {
-    struct state_dir memory;
+    struct state_dir saved_dir;
     char why[DI_WHY_SIZE];
     trust.cfg = *cfg;
-    if (cfg->signers.count == 0 || cfg->state == NULL)
+    if (cfg->signers.count == 0 || cfg->state_dir == NULL)
         return;
-    /* This only makes the directory: all processes share it. */
-    const enum di_err err = state_dir_open(cfg->state, "trust", &memory, why);
+    /* Only create the directory, and do not hold on to it: all processes share it. */
+    const enum di_err err = state_dir_open(cfg->state_dir, "trust", &saved_dir, why);
     if (err != DI_LIMIT) /* a read-only directory still has usable lists */
-        trust.memory_fd = open(memory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        trust.saved_dir_fd = open(saved_dir.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (err == DI_OK)
-        state_dir_close(&memory);
-    lock_acquire(&trust.changing);
-    recall_locked();
-    lock_release(&trust.changing);
+        state_dir_close(&saved_dir);
+    lock_acquire(&trust.update_lock);
+    load_saved_locked();
+    lock_release(&trust.update_lock);
 }
 
 const char *trust_receive(struct slice body)
@@ -149,13 +149,14 @@ const char *trust_receive(struct slice body)
     const char *why = sums_new(body, &list);
     if (why != NULL)
         return why;
-    lock_acquire(&trust.changing);
+    lock_acquire(&trust.update_lock);
     why = adopt_locked(list);
-    lock_release(&trust.changing);
+    lock_release(&trust.update_lock);
     return why;
 }
 
-bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[TRUST_WHAT_SIZE])
+bool trust_is_untrusted_newer(struct slice field, struct sha256 *signer,
+                              char description[TRUST_DESCRIPTION_SIZE])
 {
     char name[SSHSIG_SIGNER_SIZE], date[SUMS_DATE_SIZE];
     uint64_t serial = 0;
@@ -164,8 +165,8 @@ bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[T
         return false;
     sshsig_format_signer(signer, name);
     sums_format_date(serial, date);
-    (void)snprintf(what, TRUST_WHAT_SIZE, "a list dated %s and signed by the untrusted key %s",
-                   date, name);
+    (void)snprintf(description, TRUST_DESCRIPTION_SIZE,
+                   "a list dated %s and signed by the untrusted key %s", date, name);
     return true;
 }
 
@@ -176,13 +177,13 @@ static void read_library_locked(int dir_fd)
     struct sums *list = NULL;
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
-    const bool reads = err == DI_OK || (trust_is_on() && err != DI_NOT_FOUND);
-    const char *why = reads ? sums_read(dir_fd, &list) : NULL;
-    if (list != NULL && list->resaved != NULL)
+    const bool should_read = err == DI_OK || (trust_is_on() && err != DI_NOT_FOUND);
+    const char *why = should_read ? sums_read(dir_fd, &list) : NULL;
+    if (list != NULL && list->alteration != NULL)
         log_write(LOG_WARN,
                   SUMS_FILE " or its signature was saved %s; the list is still accepted, but "
                             "ssh-keygen and older versions of p2pdi will reject it",
-                  list->resaved);
+                  list->alteration);
     if (!trust_is_on())
         set_list_locked(list);
     else if (list != NULL)
@@ -191,18 +192,19 @@ static void read_library_locked(int dir_fd)
         log_write(LOG_WARN, "rejected " SUMS_FILE ": %s", why);
 }
 
-void trust_look(int dir_fd)
+void trust_refresh(int dir_fd)
 {
     struct file_id now[2] = {0};
     if (beneath_stat(dir_fd, SUMS_FILE, &now[0]) == DI_NOT_FOUND && trust.serial == 0)
         return;
     (void)!beneath_stat(dir_fd, SUMS_SIGNATURE_FILE, &now[1]);
-    lock_acquire(&trust.changing);
-    if (!file_id_equal(&now[0], &trust.seen[0]) || !file_id_equal(&now[1], &trust.seen[1]))
+    lock_acquire(&trust.update_lock);
+    if (!file_id_equal(&now[0], &trust.last_file_ids[0]) ||
+        !file_id_equal(&now[1], &trust.last_file_ids[1]))
         read_library_locked(dir_fd);
-    trust.seen[0] = now[0];
-    trust.seen[1] = now[1];
-    lock_release(&trust.changing);
+    trust.last_file_ids[0] = now[0];
+    trust.last_file_ids[1] = now[1];
+    lock_release(&trust.update_lock);
 }
 
 static bool is_damaged(int dir_fd)
@@ -213,7 +215,7 @@ static bool is_damaged(int dir_fd)
     return why != NULL;
 }
 
-bool trust_keep(int dir_fd)
+bool trust_save_to_library(int dir_fd)
 {
     struct sums *list = trust_is_on() ? trust_list() : NULL;
     uint64_t serial = 0;
@@ -230,7 +232,7 @@ bool trust_keep(int dir_fd)
     return err != DI_INVALID;
 }
 
-/* ---- what it allows -------------------------------------------------------------------------- */
+/* ---- checking files against the list --------------------------------------------------------- */
 
 struct sums *trust_list(void)
 {
@@ -249,15 +251,15 @@ uint64_t trust_serial(void)
     return trust.serial;
 }
 
-enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256)
+enum trust_result trust_check(uint32_t file, const struct sha256 *sha256)
 {
     if (!trust_is_on())
-        return TRUST_RIGHT;
+        return TRUST_OK;
     struct sums *list = trust_list();
     if (list == NULL)
         return TRUST_NO_LIST;
     const struct sha256 *listed = sums_find(list, file);
-    enum trust_verdict verdict = TRUST_RIGHT;
+    enum trust_result verdict = TRUST_OK;
     if (listed == NULL)
         verdict = TRUST_UNLISTED;
     else if (sha256 != NULL && !sha256_equal(sha256, listed))
@@ -268,13 +270,13 @@ enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256)
 
 bool trust_allows(uint32_t file, const struct sha256 *sha256)
 {
-    const enum trust_verdict verdict = trust_judge(file, sha256);
-    return verdict == TRUST_RIGHT || (verdict == TRUST_UNLISTED && trust.cfg.takes_unlisted);
+    const enum trust_result verdict = trust_check(file, sha256);
+    return verdict == TRUST_OK || (verdict == TRUST_UNLISTED && trust.cfg.should_accept_unlisted);
 }
 
 bool trust_allows_edition(enum companion c, struct companion_edition edition)
 {
-    if (!trust_is_on() || trust_judge(SUMS_COMPANION(c), NULL) != TRUST_RIGHT)
+    if (!trust_is_on() || trust_check(SUMS_COMPANION(c), NULL) != TRUST_OK)
         return trust_allows(SUMS_COMPANION(c), NULL);
     struct sums *list = trust_list();
     const bool is_listed =

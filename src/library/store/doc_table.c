@@ -56,7 +56,7 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
 /* A text that differs from the signed list stays in the table, since another list may name it. */
 static bool is_withheld(const struct library_doc *doc)
 {
-    return doc->format == LIBRARY_TXT && trust_judge(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
+    return doc->format == LIBRARY_TXT && trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
 }
 
 static void tell(struct library *lib, const struct doc *d)

@@ -62,8 +62,8 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
 /* Does the file match the signed list without its first three bytes, Notepad's byte order mark? */
 static bool has_gained_mark(int dir_fd, struct surveyed s)
 {
-    return trust_judge(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&
-           trust_judge(s.file, &s.sha256) == TRUST_RIGHT;
+    return trust_check(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&
+           trust_check(s.file, &s.sha256) == TRUST_OK;
 }
 
 static void visit_file(struct survey *v, struct surveyed *s)
@@ -94,7 +94,7 @@ enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *
     struct companion_file files[COMPANION_COUNT];
     enum di_err err = library_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)
-        err = companions_survey(dir_fd, files);
+        err = companions_scan_once(dir_fd, files);
     if (err != DI_OK)
         return err;
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {

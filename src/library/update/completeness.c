@@ -49,7 +49,7 @@ static void tell_left_behind(const struct update *u, const char *why)
 
 static void pass_on(const struct update *u)
 {
-    const enum di_err err = sums_renew(u->library_fd, u->list);
+    const enum di_err err = sums_write_if_newer(u->library_fd, u->list);
     if (err == DI_MISMATCH)
         tell_left_behind(u, "the library's list is signed with a different key");
     else if (err == DI_INVALID)
@@ -133,7 +133,7 @@ enum di_err goal_take_list(struct update *u)
     else if (why != NULL)
         u->list_why = why;
     if (trust_serial() != 0) {
-        if (!trust_keep(u->library_fd) && u->list != NULL)
+        if (!trust_save_to_library(u->library_fd) && u->list != NULL)
             tell_left_behind(u, IN_THE_WAY);
         return DI_OK;
     }
@@ -152,7 +152,7 @@ static bool is_lacking(const struct item *item)
 {
     if (item->is_named && !item_is_right(item))
         return true;
-    if (trust_is_on() && trust_judge(item->file, NULL) == TRUST_RIGHT)
+    if (trust_is_on() && trust_check(item->file, NULL) == TRUST_OK)
         return !item_is_right(item);
     return item->is_offered && trust_allows(item->file, NULL) &&
            (!item->is_sound || item->is_unknown);

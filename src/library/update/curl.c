@@ -354,7 +354,7 @@ static void ask_for_companion(struct update *u, enum companion c)
 static bool is_in_doubt(const struct update *u, const struct item *item)
 {
     return item->seems_cut && trust_allows(item->file, NULL) &&
-           !(trust_is_on() && trust_judge(item->file, &item->sha256) == TRUST_RIGHT) &&
+           !(trust_is_on() && trust_check(item->file, &item->sha256) == TRUST_OK) &&
            !update_was_compared(u, &item->sha256);
 }
 
@@ -385,7 +385,7 @@ static enum di_err ask_for_texts(struct update *u, const char *address)
     if (err == DI_OK) {
         const struct slice index = {bytes, (size_t)id.size_bytes};
         struct companion_edition edition;
-        why = companion_judge(COMPANION_INDEX, index, ANY_TIME_S, &edition);
+        why = companion_parse_edition(COMPANION_INDEX, index, ANY_TIME_S, &edition);
         if (why == NULL)
             rfc_index_txt_texts(index, ask_for_text, u);
     } else {

@@ -71,7 +71,7 @@ static bool has_gained_mark(const struct item *item, struct slice bytes)
     if (!slice_starts_with(bytes, TEXT_BOM))
         return false;
     sha256_of(bytes.p + TEXT_BOM.n, bytes.n - TEXT_BOM.n, &digest);
-    return trust_judge(item->file, &digest) == TRUST_RIGHT;
+    return trust_check(item->file, &digest) == TRUST_OK;
 }
 
 static void refuse_unlike_list(struct update *u, struct item *item, struct slice theirs)
@@ -100,7 +100,8 @@ static void refuse_unlike_list(struct update *u, struct item *item, struct slice
 static bool has_later_date(enum companion c, struct slice bytes, struct companion_edition edition)
 {
     struct companion_edition later;
-    return companion_judge(c, bytes, ANY_TIME_S, &later) == NULL && later.date_s > edition.date_s;
+    return companion_parse_edition(c, bytes, ANY_TIME_S, &later) == NULL &&
+           later.date_s > edition.date_s;
 }
 
 /* The RFC Editor's own edition wins whatever its date is: errata can be withdrawn. */
@@ -108,7 +109,7 @@ static void judge_companion(struct update *u, struct item *item, struct slice th
 {
     const enum companion c = item->file - SUMS_COMPANION(0);
     struct companion_edition edition;
-    const char *why = companion_judge(c, theirs, clock_wall_s(), &edition);
+    const char *why = companion_parse_edition(c, theirs, clock_wall_s(), &edition);
     const bool looks_older = why == NULL && companion_is_newer(item->edition, edition);
     const bool is_early =
         (why != NULL || (looks_older && !u->is_editor)) && has_later_date(c, theirs, edition);
@@ -199,8 +200,8 @@ static void judge_text(struct update *u, struct item *item, struct slice theirs)
 static void judge(struct update *u, struct item *item, struct slice theirs,
                   const struct sha256 *digest)
 {
-    const enum trust_verdict verdict = trust_judge(item->file, digest);
-    if (trust_is_on() && verdict == TRUST_RIGHT)
+    const enum trust_result verdict = trust_check(item->file, digest);
+    if (trust_is_on() && verdict == TRUST_OK)
         return;
     if (verdict == TRUST_DIFFERS)
         refuse_unlike_list(u, item, theirs);

@@ -29,7 +29,7 @@ static void read_absent(struct cards *c)
         struct sha256 digest;
         char *bytes = NULL;
         const enum di_err err = companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id);
-        if (companion_error_may_pass(COMPANION_INDEX, err, &id))
+        if (companion_error_is_transient(COMPANION_INDEX, err, &id))
             return; /* the next call of cards_absence tries again */
         if (err != DI_OK)
             continue;

@@ -73,7 +73,7 @@ static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
     struct text_reader *r = arg;
     const enum di_err err = cards_read_text(r->cards, rfc, out);
     r->has_failed |= err != DI_OK && err != DI_NOT_FOUND;
-    return err == DI_OK && cards_judge_bytes(rfc, out) != TRUST_RIGHT ? DI_NOT_FOUND : err;
+    return err == DI_OK && cards_judge_bytes(rfc, out) != TRUST_OK ? DI_NOT_FOUND : err;
 }
 
 /*
@@ -226,7 +226,7 @@ static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *
     struct hit_update kept[HIT_SECTIONS_MAX] = {0};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *later = NULL;
-    if (cards_judge_text(f->cards, rfc) != TRUST_RIGHT)
+    if (cards_judge_text(f->cards, rfc) != TRUST_OK)
         return;
     if (!mentions_find(f, rfc, hit, kept))
         db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));

@@ -44,7 +44,7 @@ bool edition_vote_is_won(struct session *s, const struct transfer *t)
 
     if (has_named_holder(s, t))
         return true;
-    if (trust_is_on() && trust_judge(t->request.rfc, &t->request.edition) == TRUST_RIGHT)
+    if (trust_is_on() && trust_check(t->request.rfc, &t->request.edition) == TRUST_OK)
         return true;
     d->events.hear_others(d->events.arg, &t->holder, t->start_us);
     lock_acquire(&d->lock);

@@ -205,7 +205,7 @@ void serve_companion(struct service_request *q)
 
 static bool is_signed(enum companion c, const struct companion_file *f)
 {
-    return trust_is_on() && trust_judge(SUMS_COMPANION(c), &f->sha256) == TRUST_RIGHT;
+    return trust_is_on() && trust_check(SUMS_COMPANION(c), &f->sha256) == TRUST_OK;
 }
 
 /*
@@ -217,8 +217,8 @@ bool serve_find_public(struct library *lib, enum companion c, struct companion_f
 {
     if (companions_newest(library_companions(lib), c, out) && out->is_received &&
         !is_signed(c, out))
-        companions_own(library_companions(lib), c, out);
-    return out->edition.count > 0 && trust_judge(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
+        companions_user_file(library_companions(lib), c, out);
+    return out->edition.count > 0 && trust_check(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
 }
 
 void serve_public_companion(struct service_request *q, const char *name)

@@ -37,31 +37,34 @@ struct sums {
     struct slice text;
     struct sha256 sha256; /* digest of body */
     /* How the files were altered, if sums_read had to undo that: "as UTF-16". Else NULL. */
-    const char *resaved;
+    const char *alteration;
 
     /* Private. */
-    char *owned;
+    char *buffer;
     atomic_uint references;
 };
 
 /* Checks the signature, then parses the text. Copies body. Returns an error message, or NULL. */
 const char *sums_new(struct slice body, struct sums **out);
-/* Parses a list without its signature. Free out->entries in any case. Returns an error, or NULL. */
+/*
+ * Parses a list without its signature. Returns an error message, or NULL. The caller frees
+ * out->entries in either case.
+ */
 const char *sums_parse(struct slice text, struct sums *out);
-/* Drops a reference. Takes void *, to serve as a release callback of net. NULL is fine. */
+/* Drops a reference. Takes void * so that net can use it as a release callback. Accepts NULL. */
 void sums_unref(void *list);
 /* Writes the text of a list from its serial, entries and editions. */
 void sums_format(const struct sums *s, struct buf *out);
 
-/* NULL: the file is not listed. */
+/* Returns the file's digest, or NULL if it is not listed. */
 const struct sha256 *sums_find(const struct sums *s, uint32_t file);
 #define SUMS_DATE_SIZE 24
 void sums_format_date(uint64_t serial, char out[SUMS_DATE_SIZE]); /* "2026-01-02 03:04:05 UTC" */
 
-/* Appends the list's item to the value of the field Companions (PROTOCOL.md, "The signed list"). */
+/* Appends the list's item to a Companions field (PROTOCOL.md, "The signed list"). */
 #define SUMS_FIELD_SIZE (COMPANION_FIELD_SIZE + 128)
 void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE]);
-/* Does the value of the field Companions announce a signed list? If so, sets serial and signer. */
+/* Does this Companions field announce a signed list? If so, sets serial and signer. */
 bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer);
 
 /* ---- the two files in a library's directory -------------------------------------------------- */
@@ -73,21 +76,22 @@ bool sums_is_file_name(const char *name);
  */
 const char *sums_read(int dir_fd, struct sums **out);
 /*
- * Tells the serial that SUMS_FILE claims to have, or 0 if it is empty, as after a crash. DI_NOT_FOUND.
- * DI_INVALID: the file is none of p2pdi's, and must be left alone.
+ * Reads the unverified serial from SUMS_FILE; 0 if the file is empty, as after a crash. Errors:
+ * DI_NOT_FOUND, or DI_INVALID if p2pdi did not create the file, which must then be left alone.
  */
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
 /*
- * Replaces SHA256SUMS and its signature. Whenever the process or the machine stops, sums_read finds
- * the old list or the new one. DI_IN_USE: another process is writing a list.
+ * Replaces SHA256SUMS and its signature atomically: after a crash of the process or the machine,
+ * sums_read finds either the old list or the new one. Returns DI_IN_USE if another process is
+ * writing a list.
  */
 enum di_err sums_write(int dir_fd, const struct sums *s) DI_MUST_CHECK;
 /*
  * Writes s, trusted or not, if the library has no list or an older one by the same signer.
- * Otherwise the library's list stays. DI_EXISTS: that list is as new, or newer. DI_MISMATCH: it has
- * another signer. DI_INVALID: it is not valid, and sums_read tells why. Other errors: as
- * sums_write.
+ * Otherwise leaves the library's list alone, and returns DI_EXISTS if it is at least as new,
+ * DI_MISMATCH if it has another signer, or DI_INVALID if it is invalid (sums_read gives the
+ * reason). Other errors are as for sums_write.
  */
-enum di_err sums_renew(int dir_fd, const struct sums *s) DI_MUST_CHECK;
+enum di_err sums_write_if_newer(int dir_fd, const struct sums *s) DI_MUST_CHECK;
 
 #endif

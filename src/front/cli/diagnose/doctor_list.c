@@ -77,7 +77,7 @@ struct signer_survey {
         struct addr peer;
         struct sha256 signer;
         char description
-            [TRUST_WHAT_SIZE]; /* describes the peer's newer list from another signer, or "" */
+            [TRUST_DESCRIPTION_SIZE]; /* describes the peer's newer list from another signer, or "" */
     } offers[QUERIED_PEERS_MAX];
 };
 
@@ -97,7 +97,7 @@ static void query_peer(void *arg, size_t i)
 
     buf_init(&field, WIRE_HEAD_MAX);
     if (oneshot_companions_field(a->client, &o->peer, a->deadline_us, &field) == DI_OK)
-        (void)trust_is_other_newer(buf_slice(&field), &o->signer, o->description);
+        (void)trust_is_untrusted_newer(buf_slice(&field), &o->signer, o->description);
     buf_fini(&field);
 }
 
