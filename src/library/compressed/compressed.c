@@ -1,8 +1,9 @@
 /*
- * The cache of compressed documents. Any thread may use it; the thread "compressed" drops those that were
- * not used for half a minute.
+ * The cache of compressed documents. Any thread may use it; the "compressed" thread evicts entries
+ * that have been unused for 30 s.
  *
- * They are in memory only. On the disk, the publisher's syncfs would have to wait for them.
+ * Entries are held in memory only. If they were on disk, the publisher's syncfs would have to wait
+ * for them.
  */
 #include "p2pdi/library/compressed/compressed.h"
 
@@ -21,11 +22,13 @@
 
 #define UNUSED_US (30 * CLOCK_US_PER_S)
 #define SWEEP_US (10 * CLOCK_US_PER_S)
-/* Callers do not wait while another thread compresses a larger document: one core needs milliseconds
- * for a megabyte. */
+/*
+ * Callers do not wait while another thread compresses a larger document, since each megabyte takes
+ * milliseconds.
+ */
 #define WAIT_BYTES_MAX ((uint64_t)2 << 20)
-/* Decoding is worth its time if compression saves a sixteenth at least. */
-#define WORTH_MAX(size_bytes) ((size_bytes) / 16 * 15)
+/* Compression must save at least a sixteenth to be worth the cost of decoding. */
+#define USEFUL_SIZE_MAX(size_bytes) ((size_bytes) / 16 * 15)
 
 /* Must have no padding, since the table hashes its bytes. */
 struct compressed_key {
@@ -41,26 +44,27 @@ struct compressed {
     struct compressed *prev, *next; /* most recently used first */
     UT_hash_handle hh;
     bool is_pending; /* a placeholder on the stack of the thread that compresses the document */
-    bool took_spare_time;
-    size_t len;             /* 0: compressing was tried, and saves too little */
-    _Atomic(size_t) filled; /* bytes of a relayed body that have arrived */
+    bool has_used_spare_time;
+    size_t len;                   /* 0: compressing was tried, and saves too little */
+    _Atomic(size_t) filled_bytes; /* bytes of a relayed body that have arrived */
     char bytes[];
 };
 
 struct compressed_cache {
     size_t max_bytes;
     struct thread sweeper;
-    struct cpu_budget effort;
+    struct cpu_budget budget;
 
     struct lock lock;
-    struct cond made;  /* signalled when a compression has ended or failed */
-    struct cond sweep; /* signalled when the cache gets its first entry, or stop is set */
+    struct cond compression_done; /* signalled when a compression has ended or failed */
+    struct cond
+        wake_sweeper; /* signalled when the cache gets its first entry, or should_stop is set */
     /* guarded by lock */
     struct compressed *table; /* by key */
-    struct compressed *used;  /* all but pending ones, the most recently used first */
-    size_t bytes;             /* memory of the entries in `used` */
+    struct compressed *lru;   /* all but pending ones, the most recently used first */
+    size_t bytes;             /* memory used by the entries in `lru` */
     struct compressed *dictionary[DICTIONARY_SOURCES];
-    bool stop;
+    bool should_stop;
 };
 
 struct slice compressed_bytes(const struct compressed *d)
@@ -87,9 +91,9 @@ static struct compressed *compressed_new(const struct compressed_key *key, const
     return d;
 }
 
-struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes)
+struct compressed *compressed_copy(const struct sha256 *digest, struct slice bytes)
 {
-    return compressed_new(&(struct compressed_key){.document = *name}, bytes.p, bytes.n);
+    return compressed_new(&(struct compressed_key){.document = *digest}, bytes.p, bytes.n);
 }
 
 enum coding compressed_coding(const struct compressed *d)
@@ -97,19 +101,19 @@ enum coding compressed_coding(const struct compressed *d)
     return (enum coding)d->key.coding;
 }
 
-bool compressed_took_spare_time(const struct compressed *d)
+bool compressed_used_spare_time(const struct compressed *d)
 {
-    return d->took_spare_time;
+    return d->has_used_spare_time;
 }
 
-const struct sha256 *compressed_name(const struct compressed *d)
+const struct sha256 *compressed_digest(const struct compressed *d)
 {
     return &d->key.document;
 }
 
 /* ---- the cache ------------------------------------------------------------------------------- */
 
-static size_t memory_of(const struct compressed *d)
+static size_t entry_size(const struct compressed *d)
 {
     return sizeof(*d) + d->len;
 }
@@ -126,8 +130,8 @@ static void drop_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
     HASH_DEL(c->table, d);
-    DL_DELETE(c->used, d);
-    c->bytes -= memory_of(d);
+    DL_DELETE(c->lru, d);
+    c->bytes -= entry_size(d);
     compressed_unref(d);
 }
 
@@ -138,36 +142,36 @@ static struct compressed *use_locked(struct compressed_cache *c, struct compress
     if (d->len == 0)
         return NULL;
     d->used_us = clock_mono_us();
-    DL_DELETE(c->used, d);
-    DL_PREPEND(c->used, d);
+    DL_DELETE(c->lru, d);
+    DL_PREPEND(c->lru, d);
     (void)atomic_fetch_add_explicit(&d->refs, 1, memory_order_relaxed);
     return d;
 }
 
 /*
- * Adds d to the cache, and takes the caller's reference. Drops d if its key is cached already, or
- * if there is no memory.
+ * Adds d to the cache, taking over the caller's reference. Drops d if its key is already cached, or
+ * if out of memory.
  */
 static void add_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
-    size_t need = memory_of(d);
-    while (c->used != NULL && c->bytes + need > c->max_bytes)
-        drop_locked(c, c->used->prev);
+    size_t need = entry_size(d);
+    while (c->lru != NULL && c->bytes + need > c->max_bytes)
+        drop_locked(c, c->lru->prev);
     if (need <= c->max_bytes && find_locked(c, &d->key) == NULL)
         HASH_ADD(hh, c->table, key, sizeof(d->key), d);
     if (!hash_was_added(d)) {
         compressed_unref(d);
         return;
     }
-    if (c->used == NULL)
-        cond_signal(&c->sweep);
+    if (c->lru == NULL)
+        cond_signal(&c->wake_sweeper);
     d->used_us = clock_mono_us();
-    DL_PREPEND(c->used, d);
+    DL_PREPEND(c->lru, d);
     c->bytes += need;
 }
 
-static struct compressed *get(struct compressed_cache *c, const struct compressed_key *key)
+static struct compressed *get_by_key(struct compressed_cache *c, const struct compressed_key *key)
 {
     lock_acquire(&c->lock);
     struct compressed *d = find_locked(c, key);
@@ -180,13 +184,13 @@ static struct compressed *get(struct compressed_cache *c, const struct compresse
 struct compressed *compressed_get(struct compressed_cache *c, const struct sha256 *document,
                                   enum coding coding)
 {
-    return get(c, &(struct compressed_key){.document = *document, .coding = coding});
+    return get_by_key(c, &(struct compressed_key){.document = *document, .coding = coding});
 }
 
 struct compressed *compressed_get_against(struct compressed_cache *c, const struct sha256 *document,
                                           const struct sha256 *dictionary)
 {
-    return get(c, &(struct compressed_key){*document, *dictionary, CODING_DICTIONARY});
+    return get_by_key(c, &(struct compressed_key){*document, *dictionary, CODING_DICTIONARY});
 }
 
 void compressed_put(struct compressed_cache *c, const struct sha256 *document,
@@ -195,7 +199,8 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document,
     struct compressed_key key = {.document = *document, .coding = CODING_ZSTD};
     if (dictionary != NULL)
         key = (struct compressed_key){*document, *dictionary, CODING_DICTIONARY};
-    if (frame.n == 0 || frame.n > WORTH_MAX(size_bytes) || size_bytes > COMPRESSED_DOCUMENT_MAX)
+    if (frame.n == 0 || frame.n > USEFUL_SIZE_MAX(size_bytes) ||
+        size_bytes > COMPRESSED_DOCUMENT_MAX)
         return;
     struct compressed *d = compressed_new(&key, frame.p, frame.n);
     if (d == NULL)
@@ -207,10 +212,10 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document,
 
 /* ---- relayed bodies -------------------------------------------------------------------------- */
 
-struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *name,
+struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *digest,
                                     size_t len, struct slice first)
 {
-    struct compressed *d = compressed_new(&(struct compressed_key){.document = *name}, NULL, len);
+    struct compressed *d = compressed_new(&(struct compressed_key){.document = *digest}, NULL, len);
     if (d == NULL)
         return NULL;
     compressed_fill(d, first);
@@ -223,14 +228,14 @@ struct compressed *compressed_begin(struct compressed_cache *c, const struct sha
 
 void compressed_fill(struct compressed *d, struct slice bytes)
 {
-    assert(bytes.n <= d->len - d->filled);
-    memcpy(d->bytes + d->filled, bytes.p, bytes.n);
-    d->filled += bytes.n;
+    assert(bytes.n <= d->len - d->filled_bytes);
+    memcpy(d->bytes + d->filled_bytes, bytes.p, bytes.n);
+    d->filled_bytes += bytes.n;
 }
 
 size_t compressed_filled(const struct compressed *d)
 {
-    return d->filled;
+    return d->filled_bytes;
 }
 
 void compressed_drop(struct compressed_cache *c, struct compressed *d)
@@ -279,7 +284,7 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
     const void *text = NULL;
     void *owned = NULL;
     struct buf coded;
-    buf_init(&coded, (size_t)WORTH_MAX(doc->size_bytes));
+    buf_init(&coded, (size_t)USEFUL_SIZE_MAX(doc->size_bytes));
     enum di_err err = library_file_text(file, &text, &owned);
     if (err == DI_OK && turn != NULL)
         err = cpu_budget_encode(turn, level, (struct slice){text, (size_t)doc->size_bytes}, &coded);
@@ -289,7 +294,7 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
         *out = compressed_new(key, buf_bytes(&coded), coded.len);
         err = *out == NULL ? DI_NOMEM : DI_OK;
         if (err == DI_OK && turn != NULL)
-            (*out)->took_spare_time = turn->step != NULL || turn->has_time;
+            (*out)->has_used_spare_time = turn->step != NULL || turn->has_spare_time;
     }
     buf_fini(&coded);
     free(owned);
@@ -297,40 +302,41 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
 }
 
 /* Gets the document from the cache, or compresses and caches it. turn may be NULL. */
-static enum di_err make(struct compressed_cache *c, const struct compressed_key *key,
-                        const struct library_doc *doc, struct library_file *file, int level,
-                        const struct cpu_budget_turn *turn, struct compressed **out)
+static enum di_err get_or_compress(struct compressed_cache *c, const struct compressed_key *key,
+                                   const struct library_doc *doc, struct library_file *file,
+                                   int level, const struct cpu_budget_turn *turn,
+                                   struct compressed **out)
 {
-    struct compressed mine = {.key = *key, .is_pending = true};
+    struct compressed placeholder = {.key = *key, .is_pending = true};
     struct compressed *d = NULL;
     if (doc->size_bytes == 0 || doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return DI_NOT_FOUND;
 
     lock_acquire(&c->lock);
-    while ((d = find_locked(c, &mine.key)) != NULL && d->is_pending &&
+    while ((d = find_locked(c, &placeholder.key)) != NULL && d->is_pending &&
            doc->size_bytes <= WAIT_BYTES_MAX)
-        cond_wait(&c->made, &c->lock);
+        cond_wait(&c->compression_done, &c->lock);
     if (d != NULL) {
         *out = d->is_pending ? NULL : use_locked(c, d);
         lock_release(&c->lock);
         return *out != NULL ? DI_OK : DI_NOT_FOUND;
     }
-    /* If HASH_ADD lacks memory, another thread may compress the document as well. */
+    /* If HASH_ADD runs out of memory, another thread may compress the document as well. */
     /* cppcheck-suppress [autoVariables, comparePointers] ; it leaves the table before this returns */
-    HASH_ADD(hh, c->table, key, sizeof(mine.key), &mine);
+    HASH_ADD(hh, c->table, key, sizeof(placeholder.key), &placeholder);
     lock_release(&c->lock);
 
-    enum di_err err = compress(&mine.key, doc, file, level, turn, &d);
+    enum di_err err = compress(&placeholder.key, doc, file, level, turn, &d);
 
     lock_acquire(&c->lock);
-    if (hash_was_added(&mine))
-        HASH_DEL(c->table, &mine);
+    if (hash_was_added(&placeholder))
+        HASH_DEL(c->table, &placeholder);
     if (err == DI_OK) {
         /* One reference for the caller, one for the cache. */
         (void)atomic_fetch_add_explicit(&d->refs, 1, memory_order_relaxed);
         add_locked(c, d);
     }
-    cond_broadcast(&c->made);
+    cond_broadcast(&c->compression_done);
     lock_release(&c->lock);
     if (err == DI_OK && d->len == 0) {
         compressed_unref(d);
@@ -346,46 +352,46 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
                             struct compressed **out)
 {
     const struct compressed_key key = {.document = doc->sha256, .coding = coding};
-    return make(c, &key, doc, file, level, NULL, out);
+    return get_or_compress(c, &key, doc, file, level, NULL, out);
 }
 
 enum di_err compressed_make_against(struct compressed_cache *c, const struct library_doc *doc,
                                     struct library_file *file, const struct compressed *dictionary,
                                     struct compressed **out)
 {
-    const struct sha256 *name = dictionary != NULL ? compressed_name(dictionary) : NULL;
+    const struct sha256 *name = dictionary != NULL ? compressed_digest(dictionary) : NULL;
     const struct cpu_budget_turn turn = cpu_budget_begin(
-        &c->effort, name, name != NULL ? compressed_bytes(dictionary) : (struct slice){0});
+        &c->budget, name, name != NULL ? compressed_bytes(dictionary) : (struct slice){0});
     struct compressed_key key = {.document = doc->sha256, .coding = CODING_ZSTD};
     if (name != NULL && turn.step != NULL)
         key = (struct compressed_key){doc->sha256, *name, CODING_DICTIONARY};
-    const enum di_err err = make(c, &key, doc, file, COMPRESSED_LEVEL, &turn, out);
+    const enum di_err err = get_or_compress(c, &key, doc, file, COMPRESSED_LEVEL, &turn, out);
     cpu_budget_end(&turn);
     return err;
 }
 
-/* ---- dropping -------------------------------------------------------------------------------- */
+/* ---- eviction -------------------------------------------------------------------------------- */
 
 static void sweep(void *arg)
 {
     struct compressed_cache *c = arg;
     lock_acquire(&c->lock);
-    while (!c->stop) {
-        if (c->used == NULL) {
-            cond_wait(&c->sweep, &c->lock);
+    while (!c->should_stop) {
+        if (c->lru == NULL) {
+            cond_wait(&c->wake_sweeper, &c->lock);
             continue;
         }
-        (void)cond_wait_until(&c->sweep, &c->lock, clock_mono_us() + SWEEP_US);
+        (void)cond_wait_until(&c->wake_sweeper, &c->lock, clock_mono_us() + SWEEP_US);
         int64_t old_us = clock_mono_us() - UNUSED_US;
         size_t before = c->bytes;
-        while (c->used != NULL && c->used->prev->used_us < old_us)
-            drop_locked(c, c->used->prev);
-        if (c->used == NULL)
+        while (c->lru != NULL && c->lru->prev->used_us < old_us)
+            drop_locked(c, c->lru->prev);
+        if (c->lru == NULL)
             set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
         if (c->bytes < before) {
             /* Trim the heap, which would otherwise keep the many small freed blocks. */
             lock_release(&c->lock);
-            cpu_budget_rest(&c->effort);
+            cpu_budget_trim(&c->budget);
             heap_trim();
             lock_acquire(&c->lock);
         }
@@ -399,10 +405,10 @@ enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out
     if (c == NULL)
         return DI_NOMEM;
     c->max_bytes = max_bytes;
-    cpu_budget_init(&c->effort);
+    cpu_budget_init(&c->budget);
     lock_init(&c->lock);
-    cond_init(&c->made);
-    cond_init(&c->sweep);
+    cond_init(&c->compression_done);
+    cond_init(&c->wake_sweeper);
     enum di_err err = thread_start(&c->sweeper, "compressed", sweep, c);
     if (err != DI_OK) {
         compressed_cache_free(c);
@@ -417,19 +423,19 @@ void compressed_cache_free(struct compressed_cache *c)
     if (c == NULL)
         return;
     lock_acquire(&c->lock);
-    c->stop = true;
-    cond_signal(&c->sweep);
+    c->should_stop = true;
+    cond_signal(&c->wake_sweeper);
     lock_release(&c->lock);
     thread_join(&c->sweeper);
     lock_acquire(&c->lock);
-    while (c->used != NULL)
-        drop_locked(c, c->used);
+    while (c->lru != NULL)
+        drop_locked(c, c->lru);
     set_dictionary_locked(c, DICTIONARY_OWN, NULL);
     set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
     lock_release(&c->lock);
-    cond_fini(&c->sweep);
-    cond_fini(&c->made);
+    cond_fini(&c->wake_sweeper);
+    cond_fini(&c->compression_done);
     lock_fini(&c->lock);
-    cpu_budget_fini(&c->effort);
+    cpu_budget_fini(&c->budget);
     free(c);
 }

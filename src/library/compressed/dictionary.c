@@ -1,20 +1,20 @@
-/* Picks the pieces of a dictionary, and reads them. Any thread. */
+/* Selects and reads the samples that make up a dictionary. Any thread. */
 #include "dictionary.h"
 
 #include "p2pdi/library/compressed/compressed.h"
 
-#define PIECE_BYTES 1024
-/* Every receiver downloads the dictionary, so it is at most this share of the texts. */
-#define SHARE UINT64_C(128)
+#define SAMPLE_BYTES 1024
+/* Every receiver downloads the dictionary, so it is limited to 1/SIZE_DIVISOR of the texts. */
+#define SIZE_DIVISOR UINT64_C(128)
 #define TEXT_BYTES_MIN ((uint64_t)16 << 20)
 
-bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out)
+bool dictionary_plan(const struct library_doc **docs, size_t count, struct dictionary_recipe *out)
 {
     /* Leave out the newest texts, up to a fifth, so that most new RFCs do not change the dictionary. */
     size_t step = 1;
     while (count / step >= 8)
         step *= 2;
-    *out = (struct recipe){.docs = docs, .count = count / step * step};
+    *out = (struct dictionary_recipe){.docs = docs, .count = count / step * step};
 
     struct sha256_stream name;
     sha256_start(&name);
@@ -22,22 +22,22 @@ bool dictionary_plan(const struct library_doc **docs, size_t count, struct recip
         out->text_bytes += docs[i]->size_bytes;
         sha256_add(&name, &docs[i]->sha256, sizeof(struct sha256));
     }
-    sha256_finish(&name, &out->name);
-    return count >= COMPRESSED_DICTIONARY_FROM && out->text_bytes >= TEXT_BYTES_MIN;
+    sha256_finish(&name, &out->digest);
+    return count >= COMPRESSED_DICTIONARY_MIN_DOCS && out->text_bytes >= TEXT_BYTES_MIN;
 }
 
-/* Appends the pieces of a document, of which the first begins at offset `at`. */
-static enum di_err add_pieces(struct library *lib, const struct library_doc *doc, uint64_t at,
-                              uint64_t distance, struct buf *out)
+/* Appends samples of a document, one every `stride` bytes from `offset`. */
+static enum di_err append_samples(struct library *lib, const struct library_doc *doc,
+                                  uint64_t offset, uint64_t stride, struct buf *out)
 {
     const uint64_t size = doc->size_bytes;
     struct library_file *file = NULL;
     enum di_err err = library_file_open(lib, doc, &file);
-    for (; at < size && err == DI_OK; at += distance) {
-        char piece[PIECE_BYTES];
-        const size_t len = size - at < PIECE_BYTES ? (size_t)(size - at) : PIECE_BYTES;
-        if (library_file_read(file, at, piece, len))
-            buf_append(out, piece, len);
+    for (; offset < size && err == DI_OK; offset += stride) {
+        char sample[SAMPLE_BYTES];
+        const size_t len = size - offset < SAMPLE_BYTES ? (size_t)(size - offset) : SAMPLE_BYTES;
+        if (library_file_read(file, offset, sample, len))
+            buf_append(out, sample, len);
         else
             err = DI_IN_USE;
     }
@@ -45,23 +45,23 @@ static enum di_err add_pieces(struct library *lib, const struct library_doc *doc
     return err;
 }
 
-enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,
-                            struct buf *out)
+enum di_err dictionary_make(struct library *lib, const struct dictionary_recipe *r,
+                            const _Atomic(bool) *stop, struct buf *out)
 {
-    uint64_t distance = r->text_bytes / (COMPRESSED_DICTIONARY_MAX / PIECE_BYTES - 1) + 1;
-    if (distance < SHARE * PIECE_BYTES)
-        distance = SHARE * PIECE_BYTES;
+    uint64_t stride = r->text_bytes / (COMPRESSED_DICTIONARY_MAX / SAMPLE_BYTES - 1) + 1;
+    if (stride < SIZE_DIVISOR * SAMPLE_BYTES)
+        stride = SIZE_DIVISOR * SAMPLE_BYTES;
     enum di_err failure = DI_OK;
     size_t read = 0, skipped = 0;
-    uint64_t at = 0;            /* offset of the next piece in document i */
+    uint64_t offset = 0;        /* offset of the next sample in document i */
     buf_append_char(out, '\n'); /* so that the dictionary never begins with zstd's magic number */
     for (size_t i = 0; i < r->count; i++) {
         const uint64_t size = r->docs[i]->size_bytes;
         if (*stop)
             return DI_CANCELLED;
-        if (at < size) {
-            const enum di_err err = add_pieces(lib, r->docs[i], at, distance, out);
-            if (err == DI_NOMEM || err == DI_LIMIT) /* no fault of this text */
+        if (offset < size) {
+            const enum di_err err = append_samples(lib, r->docs[i], offset, stride, out);
+            if (err == DI_NOMEM || err == DI_LIMIT) /* not specific to this text */
                 return err;
             if (err == DI_OK) {
                 read++;
@@ -70,10 +70,10 @@ enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _
                 failure = err;
             }
         }
-        while (at < size)
-            at += distance;
-        at -= size;
+        while (offset < size)
+            offset += stride;
+        offset -= size;
     }
-    /* The dictionary is kept for long, so a disk that fails as a whole must not leave a poor one. */
+    /* The dictionary is long-lived, so a failing disk must not leave a poor one behind. */
     return skipped > read ? failure : buf_status(out);
 }

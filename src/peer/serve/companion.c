@@ -118,7 +118,7 @@ static struct compressed *find_dictionary(const struct service_request *q,
 {
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES; from++) {
         struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
-        if (d != NULL && sha256_equal(compressed_name(d), name))
+        if (d != NULL && sha256_equal(compressed_digest(d), name))
             return d;
         compressed_unref(d);
     }

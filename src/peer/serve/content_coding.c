@@ -82,7 +82,7 @@ static struct compressed *get_named_dictionary(const struct service_request *q)
     if (!q->wire->has_dictionary)
         return NULL;
     struct compressed *own = compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN);
-    if (own != NULL && sha256_equal(compressed_name(own), &q->wire->dictionary))
+    if (own != NULL && sha256_equal(compressed_digest(own), &q->wire->dictionary))
         return own;
     compressed_unref(own);
     return NULL;
@@ -157,7 +157,7 @@ enum coding content_coding_make(const struct service_request *q, const struct li
      * Extra effort (a dictionary or a high level) is spent only in spare time. It does not count as
      * load, because a busy compressor should drop that effort before it stops compressing.
      */
-    const bool took_spare_time = is_made && compressed_took_spare_time(*out);
+    const bool took_spare_time = is_made && compressed_used_spare_time(*out);
     if (is_optional && !took_spare_time)
         count_busy(q, clock_thread_us() - ran_us);
     if (!is_made)
@@ -184,8 +184,8 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
         struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
         if (d == NULL)
             continue;
-        if (from == DICTIONARY_OWN || is_kept_against(serve_of(q), doc, compressed_name(d)))
-            sha256_format(compressed_name(d), name);
+        if (from == DICTIONARY_OWN || is_kept_against(serve_of(q), doc, compressed_digest(d)))
+            sha256_format(compressed_digest(d), name);
         compressed_unref(d);
     }
     if (name[0] != '\0')
@@ -198,7 +198,7 @@ void content_coding_tell_dictionary(const struct serve *s, struct buf *head)
     struct compressed *d = compressed_dictionary(s->compressed, DICTIONARY_OWN);
     if (d == NULL)
         return;
-    sha256_format(compressed_name(d), name);
+    sha256_format(compressed_digest(d), name);
     wire_head_field(head, "Shared-Dictionary", name);
     compressed_unref(d);
 }

@@ -1,11 +1,12 @@
 /*
- * A library that is compressed beforehand, for slow links. A library hardly changes, and its holder is
- * idle most of the time. So the thread "precompress" makes a dictionary, compresses each text once against
- * it, as well as it can, and keeps the results in one file (docs/FILES.md). It is a bg_task. It
- * leaves a small library alone, and the file takes at most a quarter of the texts' size. It pauses while
- * the machine runs on its battery. All peers of a library share the file; one at a time works on it.
+ * Compresses a library in advance, for slow networks. A library rarely changes, and its holder is
+ * idle most of the time, so the "precompress" thread (a bg_task) builds a dictionary, compresses
+ * each text against it at maximum strength, and stores the results in one file (docs/FILES.md). It
+ * skips small libraries, limits the file to a quarter of the texts' size, and pauses while the
+ * machine is on battery power. All peers of a library share the file, but only one writes to it at
+ * a time.
  *
- * Any thread. p may be NULL: then nothing is prepared.
+ * Any thread. p may be NULL, in which case nothing is precompressed.
  */
 #ifndef P2PDI_COMPRESSED_PRECOMPRESS_H
 #define P2PDI_COMPRESSED_PRECOMPRESS_H
@@ -13,34 +14,34 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/compressed/compressed.h"
 
-#define PRECOMPRESS_FILE "precompressed" /* it is locked while the thread works on it */
+#define PRECOMPRESS_FILE "precompressed" /* locked while the thread writes to it */
 
 struct precompress;
 
-/* All that the members point to must outlive the struct precompress. */
+/* Everything that the members point to must outlive the struct precompress. */
 struct precompress_config {
-    const char *root;            /* the directory of --state */
-    const char *library;         /* the library's directory */
-    const struct state_dir *own; /* the peer's own state directory */
-    bool only_uses;              /* compress nothing, but serve what is precompressed */
+    const char *state_root;             /* the directory of --state */
+    const char *library;                /* the library's directory */
+    const struct state_dir *peer_state; /* the peer's own state directory */
+    bool is_read_only;                  /* compress nothing, but serve what is precompressed */
 };
 
-/* Copies cfg. The cache gets the dictionary, and outlives p. DI_NOMEM. */
+/* Copies cfg. The cache receives the dictionary, and must outlive p. Fails with DI_NOMEM. */
 enum di_err precompress_new(const struct precompress_config *cfg, struct compressed_cache *cache,
                             struct precompress **out) DI_MUST_CHECK;
 /* Starts the thread. Call it after the library's first scan. lib stays open until precompress_stop. */
 void precompress_start(struct precompress *p, struct library *lib);
-/* Tells the thread that a text has come, changed or gone. Does not block. */
+/* Notifies the thread that a text was added, changed or removed. Does not block. */
 void precompress_on_change(struct precompress *p);
-/* Ends the thread. None is started afterwards. */
+/* Stops the thread, and prevents it from being started again. */
 void precompress_stop(struct precompress *p);
-/* As precompress_stop, but waits only until until_us. Returns whether the work has ended. */
+/* Like precompress_stop, but waits only until until_us. Returns whether the work has stopped. */
 bool precompress_stop_by(struct precompress *p, int64_t until_us);
 void precompress_free(struct precompress *p);
 
 /*
- * Returns the document, compressed against this dictionary; release it with compressed_unref. NULL:
- * it has not been precompressed.
+ * Returns the document compressed against this dictionary, or NULL if it has not been
+ * precompressed. Release it with compressed_unref.
  */
 struct compressed *precompress_get(struct precompress *p, const struct library_doc *doc,
                                    const struct sha256 *dictionary);
