@@ -21,7 +21,7 @@
 #define EDITIONS "# editions "
 #define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999 */
 #define NEXT_FILE SUMS_FILE ".next"      /* the new list until its signature is in place */
-#define NEXT_PATH HIDDEN_FOLDER "/" NEXT_FILE
+#define NEXT_PATH HIDDEN_DIR "/" NEXT_FILE
 #define HEX_DIGITS (SHA256_HEX_SIZE - 1)
 
 /* ---- the text -------------------------------------------------------------------------------- */

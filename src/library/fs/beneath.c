@@ -1,4 +1,7 @@
-/* Opens, reads, writes and deletes files in the library's directory, minding links. Any thread. */
+/*
+ * Opens, reads, writes and deletes files in the library's directory, guarding against symbolic
+ * links. Any thread.
+ */
 #include "p2pdi/library/fs/beneath.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -18,10 +21,10 @@
 /* O_NONBLOCK: opening a FIFO must not block. */
 #define OPEN_FLAGS (O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
 #define NS_PER_S INT64_C(1000000000)
-/* Most disks have timestamps in steps of up to 10 ms, and on a busy machine a step may be late. */
-#define STEP_US (20 * CLOCK_US_PER_MS)
-/* vfat has timestamps in steps of two seconds. */
-#define LONG_STEP_US (2 * CLOCK_US_PER_S)
+/* Timestamp granularity is usually at most 10 ms, but a tick may be late on a busy machine. */
+#define MTIME_TICK_US (20 * CLOCK_US_PER_MS)
+/* vfat has a timestamp granularity of two seconds. */
+#define COARSE_MTIME_TICK_US (2 * CLOCK_US_PER_S)
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b)
 {
@@ -48,16 +51,16 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
     struct file_id id;
     if (now->inode == opened->inode)
         return true;
-    /* Some disks renumber their inodes, so compare size and times. */
+    /* Some file systems renumber their inodes, so compare size and timestamps. */
     if (fstat(fd, &st) != 0 || st.st_nlink == 0)
         return false;
     file_id_from_stat(&st, &id);
     return file_id_equal(&id, now);
 }
 
-void file_id_settle(const struct file_id *id)
+void file_id_wait_stable(const struct file_id *id)
 {
-    int64_t step_us = id->ctime_ns % NS_PER_S == 0 ? LONG_STEP_US : STEP_US;
+    int64_t step_us = id->ctime_ns % NS_PER_S == 0 ? COARSE_MTIME_TICK_US : MTIME_TICK_US;
     for (;;) {
         int64_t age_us = clock_wall_us() - id->ctime_ns / 1000;
         if (age_us < 0 || age_us >= step_us)
@@ -112,16 +115,13 @@ enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len)
     return DI_OK;
 }
 
-/*
- * Opens one directory of the path after the other, so that none of them can be a link. A ".." is
- * refused.
- */
-static int open_by_steps(int dir_fd, const char *path, int flags, mode_t mode)
+/* Opens the path one component at a time, so that none of them can be a link. Rejects "..". */
+static int open_by_components(int dir_fd, const char *path, int flags, mode_t mode)
 {
     char name[NAME_MAX + 1];
     size_t len = strcspn(path, "/");
-    bool leads_up = len == 2 && path[0] == '.' && path[1] == '.';
-    if (len == 0 || len > NAME_MAX || leads_up) {
+    bool is_dot_dot = len == 2 && path[0] == '.' && path[1] == '.';
+    if (len == 0 || len > NAME_MAX || is_dot_dot) {
         errno = len > NAME_MAX ? ENAMETOOLONG : EXDEV;
         return -1;
     }
@@ -132,40 +132,42 @@ static int open_by_steps(int dir_fd, const char *path, int flags, mode_t mode)
     int next = openat(dir_fd, name, HOST_O_SEARCH | O_NOFOLLOW | O_CLOEXEC);
     if (next < 0)
         return -1;
-    int fd = open_by_steps(next, path + len + 1, flags, mode);
+    int fd = open_by_components(next, path + len + 1, flags, mode);
     close_if_open(next);
     return fd;
 }
 
-/* May errno mean that the system call is unsupported or forbidden, whatever the file? */
-static bool is_refused(void)
+/*
+ * Could errno mean that the system call itself is unsupported or forbidden, regardless of the file?
+ */
+static bool is_syscall_unavailable(void)
 {
     return errno == ENOSYS || errno == EPERM || errno == EACCES || errno == EINVAL ||
            errno == EOPNOTSUPP;
 }
 
 /*
- * Opens path beneath the directory; no part of it may be a link. Only Linux from 5.6 on has
- * a call for that, and some containers refuse it.
+ * Opens path beneath the directory; no component may be a link. Only Linux 5.6 and later have a
+ * system call for that, and some containers block it.
  */
 static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
 {
-    static atomic_bool lacking;
-    if (!atomic_load_explicit(&lacking, memory_order_relaxed)) {
+    static atomic_bool is_unsupported;
+    if (!atomic_load_explicit(&is_unsupported, memory_order_relaxed)) {
         int fd = system_open_beneath(dir_fd, path, flags, mode);
-        if (fd >= 0 || !is_refused())
+        if (fd >= 0 || !is_syscall_unavailable())
             return fd;
     }
-    int fd = open_by_steps(dir_fd, path, flags, mode);
+    int fd = open_by_components(dir_fd, path, flags, mode);
     if (fd >= 0)
-        atomic_store_explicit(&lacking, true, memory_order_relaxed);
+        atomic_store_explicit(&is_unsupported, true, memory_order_relaxed);
     return fd;
 }
 
 /*
- * Did we make the file, may only we and its group write to it, and has it no other name? Some disks
- * give all files one owner and one mode. So the directory's owner and writers are accepted, too:
- * they could replace the file in any case.
+ * Is the file owned by us, writable only by us and its group, and without other hard links? Some
+ * file systems give all files the same owner and mode, so the directory's owner and writers are
+ * also accepted: they could replace the file anyway.
  */
 static bool is_only_ours(int dir_fd, const struct stat *st)
 {
@@ -181,23 +183,23 @@ static bool is_only_ours(int dir_fd, const struct stat *st)
 }
 
 /* Converts the errno of a failed open. DI_INVALID: the path is a link, a link loop or a socket. */
-static enum di_err not_opened(void)
+static enum di_err open_error(void)
 {
     return errno == ELOOP || errno == ENXIO ? DI_INVALID : di_err_from_errno(errno);
 }
 
-/* Locks the file exclusively (flock). DI_IN_USE: somebody else holds the lock. */
+/* Locks the file exclusively (flock). Returns DI_IN_USE if it is already locked. */
 static enum di_err lock_fd(int fd)
 {
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return DI_OK;
-    /* SMB answers EACCES for a lock that is taken. */
+    /* SMB returns EACCES if the lock is held. */
     return errno == EWOULDBLOCK || errno == EACCES ? DI_IN_USE : di_err_from_errno(errno);
 }
 
 /*
- * Opens a regular file, and locks it if it is opened for writing. *id is taken under the lock,
- * since the lock's last holder may have appended until then.
+ * Opens a regular file, and locks it if it is opened for writing. *id is read under the lock, since
+ * the previous lock holder may have appended until then.
  */
 static enum di_err open_regular(int dir_fd, const char *name, int flags, int *out_fd,
                                 struct file_id *id)
@@ -205,7 +207,7 @@ static enum di_err open_regular(int dir_fd, const char *name, int flags, int *ou
     const bool writes = (flags & O_ACCMODE) == O_RDWR;
     int fd = open_beneath(dir_fd, name, flags | OPEN_FLAGS, (flags & O_CREAT) != 0 ? 0666 : 0);
     if (fd < 0)
-        return not_opened();
+        return open_error();
     struct stat st;
     enum di_err err = writes ? lock_fd(fd) : DI_OK;
     if (err == DI_OK && fstat(fd, &st) != 0)
@@ -234,9 +236,9 @@ enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_
 enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct file_id *id)
 {
     struct stat st;
-    struct file_id there;
+    struct file_id current;
     /*
-     * Only an existing file has its owner checked: some file systems give our new files to another
+     * Check the owner only of an existing file: some file systems assign our new files to another
      * user.
      */
     enum di_err err = open_regular(dir_fd, name, O_RDWR | O_CREAT | O_EXCL, out_fd, id);
@@ -248,8 +250,8 @@ enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct
     if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
         err = di_err_from_errno(errno);
     } else {
-        file_id_from_stat(&st, &there);
-        err = file_is_same(*out_fd, id, &there) ? DI_OK : DI_NOT_FOUND;
+        file_id_from_stat(&st, &current);
+        err = file_is_same(*out_fd, id, &current) ? DI_OK : DI_NOT_FOUND;
     }
     if (err != DI_OK) {
         (void)close(*out_fd);
@@ -269,7 +271,7 @@ static enum di_err lock_file(int dir_fd, const char *name, int *fd)
     return *fd < 0 ? di_err_from_errno(errno) : lock_fd(*fd);
 }
 
-enum di_err beneath_delete_unowned(int dir_fd, const char *name)
+enum di_err beneath_delete_unlocked(int dir_fd, const char *name)
 {
     int fd = -1;
     enum di_err err = beneath_open(dir_fd, name, &fd, NULL);
@@ -280,19 +282,19 @@ enum di_err beneath_delete_unowned(int dir_fd, const char *name)
     }
     if (may_delete)
         err = unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    close_if_open(fd); /* releases the lock, which has kept others from resuming the file */
+    close_if_open(fd); /* releases the lock that stopped others from resuming the file */
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
 
-/* As fstatat, but follows no link in any component of the path. */
+/* Like fstatat, but does not follow a link in any component of the path. */
 static int stat_beneath(int dir_fd, const char *path, struct stat *st)
 {
-    char above[PATH_MAX];
+    char parent[PATH_MAX];
     const char *slash = strrchr(path, '/');
     if (slash == NULL)
         return fstatat(dir_fd, path, st, AT_SYMLINK_NOFOLLOW);
-    (void)snprintf(above, sizeof above, "%.*s", (int)(slash - path), path);
-    int fd = open_beneath(dir_fd, above, HOST_O_SEARCH | O_CLOEXEC, 0);
+    (void)snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
+    int fd = open_beneath(dir_fd, parent, HOST_O_SEARCH | O_CLOEXEC, 0);
     if (fd < 0)
         return -1;
     int rc = fstatat(fd, slash + 1, st, AT_SYMLINK_NOFOLLOW);
@@ -300,7 +302,7 @@ static int stat_beneath(int dir_fd, const char *path, struct stat *st)
     return rc;
 }
 
-static enum di_err take_state(const struct stat *st, struct file_id *id)
+static enum di_err check_file_stat(const struct stat *st, struct file_id *id)
 {
     if (!S_ISREG(st->st_mode))
         return DI_INVALID;
@@ -311,13 +313,14 @@ static enum di_err take_state(const struct stat *st, struct file_id *id)
 enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id)
 {
     struct stat st;
-    return stat_beneath(dir_fd, name, &st) == 0 ? take_state(&st, id) : di_err_from_errno(errno);
+    return stat_beneath(dir_fd, name, &st) == 0 ? check_file_stat(&st, id)
+                                                : di_err_from_errno(errno);
 }
 
 /* ---- links ---------------------------------------------------------------------------------- */
 
-/* May we read the file? For our own files the mode answers that, which saves a system call. */
-static bool may_read(int dir_fd, const char *path, const struct stat *st)
+/* Can we read the file? For our own files, checking the mode saves a system call. */
+static bool can_read(int dir_fd, const char *path, const struct stat *st)
 {
     static _Thread_local uid_t user = (uid_t)-1;
     if (user == (uid_t)-1)
@@ -336,10 +339,10 @@ enum di_err linked_stat(int dir_fd, const char *path, struct file_id *id, bool *
     if (!S_ISREG(st.st_mode)) {
         *is_link = true;
         if (fstatat(dir_fd, path, &st, 0) != 0)
-            return not_opened();
+            return open_error();
     }
-    enum di_err err = take_state(&st, id);
-    return err == DI_OK && !may_read(dir_fd, path, &st) ? DI_ACCESS : err;
+    enum di_err err = check_file_stat(&st, id);
+    return err == DI_OK && !can_read(dir_fd, path, &st) ? DI_ACCESS : err;
 }
 
 static enum di_err open_target(int dir_fd, const char *path, int *out_fd, struct file_id *id)
@@ -347,8 +350,8 @@ static enum di_err open_target(int dir_fd, const char *path, int *out_fd, struct
     struct stat st;
     const int fd = system_open_regular(dir_fd, path, OPEN_FLAGS & ~O_NOFOLLOW);
     if (fd < 0)
-        return not_opened();
-    enum di_err err = fstat(fd, &st) == 0 ? take_state(&st, id) : di_err_from_errno(errno);
+        return open_error();
+    enum di_err err = fstat(fd, &st) == 0 ? check_file_stat(&st, id) : di_err_from_errno(errno);
     if (err == DI_OK)
         *out_fd = fd;
     else
@@ -373,7 +376,7 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
     *bytes = NULL;
     if (err != DI_OK)
         return err;
-    file_id_settle(id);
+    file_id_wait_stable(id);
     if (id->size_bytes > max_bytes)
         err = DI_LIMIT;
     else if ((*bytes = calloc(1, (size_t)id->size_bytes + 1)) == NULL)
@@ -389,26 +392,26 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
 }
 
 /*
- * The lock on the unfinished file keeps other processes away. After a kill the next process reuses
- * that file.
+ * The lock on the temporary file excludes other processes. If this process is killed, the next one
+ * reuses that file.
  */
 enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
                           struct file_id *id)
 {
-    char unfinished[NAME_MAX + 1];
+    char temp_name[NAME_MAX + 1];
     int fd = -1;
-    (void)snprintf(unfinished, sizeof unfinished, "%s.%u.part", name, (unsigned)geteuid());
-    enum di_err err = beneath_open_write(work_fd, unfinished, &fd, id);
+    (void)snprintf(temp_name, sizeof temp_name, "%s.%u.part", name, (unsigned)geteuid());
+    enum di_err err = beneath_open_write(work_fd, temp_name, &fd, id);
     if (err != DI_OK)
         return err;
     state_chown_to_dir_owner(fd, dir_fd);
     err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
     if (err == DI_OK)
         err = disk_sync(fd, fdatasync, NULL);
-    if (err == DI_OK && renameat(work_fd, unfinished, dir_fd, name) != 0)
+    if (err == DI_OK && renameat(work_fd, temp_name, dir_fd, name) != 0)
         err = di_err_from_errno(errno);
     if (err != DI_OK)
-        (void)unlinkat(work_fd, unfinished, 0);
+        (void)unlinkat(work_fd, temp_name, 0);
     else if ((err = disk_sync(dir_fd, fsync, NULL)) == DI_OK)
         err = beneath_stat(dir_fd, name, id);
     (void)close(fd);

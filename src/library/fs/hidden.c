@@ -1,4 +1,4 @@
-/* The hidden folder of a library, and replacing a file without losing it. Any thread. */
+/* Manages a library's hidden directory, and replaces files while keeping backups. Any thread. */
 #include "p2pdi/library/fs/hidden.h"
 
 #include "p2pdi/common/state/disk.h"
@@ -12,13 +12,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LAST_EDITIONS 3
+#define RECENT_BACKUPS_KEPT 3
 
 /*
- * Opens a folder in parent_fd. A new one gets the mode and the owners of its parent, as far as we may
- * give them: else the first user's umask would lock the others out.
+ * Opens a subdirectory of parent_fd. A new one inherits its parent's mode and ownership, as far as
+ * we have permission; otherwise the first user's umask would lock the others out.
  */
-static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
+static enum di_err open_or_create_dir(int parent_fd, const char *name, int *out_fd)
 {
     struct stat parent;
     const bool is_new = mkdirat(parent_fd, name, 0777) == 0;
@@ -30,7 +30,9 @@ static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
     if (is_new && fstat(parent_fd, &parent) == 0) {
         (void)!fchown(fd, (uid_t)-1, parent.st_gid); /* fails if we are not in the parent's group */
         (void)fchmod(fd, (parent.st_mode & 07777) | S_IRWXU);
-        /* The owner comes last: root without CAP_FOWNER can only set the mode of its own folder. */
+        /*
+         * Set the owner last: without CAP_FOWNER, root can only set the mode of its own directory.
+         */
         if (geteuid() == 0)
             (void)!fchown(fd, parent.st_uid, (gid_t)-1);
     }
@@ -44,49 +46,49 @@ static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
 
 enum di_err hidden_open(int dir_fd, int *out_fd)
 {
-    return open_folder(dir_fd, HIDDEN_FOLDER, out_fd);
+    return open_or_create_dir(dir_fd, HIDDEN_DIR, out_fd);
 }
 
-static enum di_err open_inner(int dir_fd, const char *name, int *out_fd)
+static enum di_err open_hidden_subdir(int dir_fd, const char *name, int *out_fd)
 {
     int hidden_fd = -1;
     enum di_err err = hidden_open(dir_fd, &hidden_fd);
     if (err != DI_OK)
         return err;
-    err = open_folder(hidden_fd, name, out_fd);
+    err = open_or_create_dir(hidden_fd, name, out_fd);
     (void)close(hidden_fd);
     return err;
 }
 
 enum di_err hidden_open_incoming(int dir_fd, int *out_fd)
 {
-    return open_inner(dir_fd, "incoming", out_fd);
+    return open_hidden_subdir(dir_fd, "incoming", out_fd);
 }
 
-void hidden_note_compared(int dir_fd, const char *name)
+void hidden_mark_compared(int dir_fd, const char *name)
 {
-    int folder_fd = -1;
-    if (open_inner(dir_fd, "compared", &folder_fd) != DI_OK)
+    int subdir_fd = -1;
+    if (open_hidden_subdir(dir_fd, "compared", &subdir_fd) != DI_OK)
         return;
-    const int fd = openat(folder_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    const int fd = openat(subdir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
     close_if_open(fd);
-    (void)close(folder_fd);
+    (void)close(subdir_fd);
 }
 
 bool hidden_was_compared(int dir_fd, const char *name)
 {
     char path[2 * HIDDEN_PATH_SIZE];
-    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/compared/%s", name);
+    (void)snprintf(path, sizeof path, HIDDEN_DIR "/compared/%s", name);
     return faccessat(dir_fd, path, F_OK, 0) == 0;
 }
 
 /*
- * Backs up the file at path as "name.N" in to_fd, with the first free N above *number. Makes a hard
- * link if possible, so that the library is never without the document. Some disks have no hard
- * links, and Linux may refuse them for another user's file: then the file is moved.
+ * Backs up the file at path as "name.N" in to_fd, with the first free N above *number. Uses a hard
+ * link if possible, so that the document never disappears from the library. Otherwise moves the
+ * file: some file systems have no hard links, and Linux may refuse them for another user's file.
  */
-static enum di_err put_aside(int dir_fd, const char *path, int to_fd, const char *name,
-                             unsigned *number)
+static enum di_err link_or_move_backup(int dir_fd, const char *path, int to_fd, const char *name,
+                                       unsigned *number)
 {
     char to[HIDDEN_PATH_SIZE];
     struct stat st;
@@ -100,10 +102,13 @@ static enum di_err put_aside(int dir_fd, const char *path, int to_fd, const char
     }
 }
 
-/* Returns the highest number of the files "name.N" in the folder that is less than `below`; 0: none. */
-static unsigned find_last(int folder_fd, const char *name, unsigned below)
+/*
+ * Returns the highest N less than `below` among the files "name.N" in the directory, or 0 if there
+ * is none.
+ */
+static unsigned find_last_backup(int subdir_fd, const char *name, unsigned below)
 {
-    const int fd = openat(folder_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = openat(subdir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     const size_t len = strlen(name);
     uint32_t last = 0, number = 0;
@@ -120,35 +125,35 @@ static unsigned find_last(int folder_fd, const char *name, unsigned below)
     return last;
 }
 
-/* Deletes the backups "name.N" up to `number`, except the first and the last LAST_EDITIONS. */
-static void thin_out(int folder_fd, const char *name, unsigned number)
+/* Deletes the backups "name.N" up to `number`, except the first and the last RECENT_BACKUPS_KEPT. */
+static void prune_backups(int subdir_fd, const char *name, unsigned number)
 {
     char path[HIDDEN_PATH_SIZE];
     for (unsigned seen = 1; number > 0; seen++) {
-        const unsigned earlier = find_last(folder_fd, name, number);
+        const unsigned earlier = find_last_backup(subdir_fd, name, number);
         (void)snprintf(path, sizeof path, "%s.%u", name, number);
-        if (seen > LAST_EDITIONS && earlier > 0)
-            (void)unlinkat(folder_fd, path, 0);
+        if (seen > RECENT_BACKUPS_KEPT && earlier > 0)
+            (void)unlinkat(subdir_fd, path, 0);
         number = earlier;
     }
 }
 
-static enum di_err keep(int dir_fd, const char *path, const char *name, bool is_edition,
-                        char kept[HIDDEN_PATH_SIZE])
+static enum di_err back_up_file(int dir_fd, const char *path, const char *name, bool is_edition,
+                                char backup[HIDDEN_PATH_SIZE])
 {
     int replaced_fd = -1;
-    enum di_err err = open_inner(dir_fd, "replaced", &replaced_fd);
+    enum di_err err = open_hidden_subdir(dir_fd, "replaced", &replaced_fd);
     if (err != DI_OK)
         return err;
-    /* Deleted backups leave gaps. Count on from the highest number, to keep the order. */
-    unsigned number = is_edition ? find_last(replaced_fd, name, INT32_MAX) : 0;
-    err = put_aside(dir_fd, path, replaced_fd, name, &number);
+    /* Deleted backups leave gaps. Continue from the highest number, to preserve the order. */
+    unsigned number = is_edition ? find_last_backup(replaced_fd, name, INT32_MAX) : 0;
+    err = link_or_move_backup(dir_fd, path, replaced_fd, name, &number);
     if (err == DI_OK) {
-        (void)snprintf(kept, HIDDEN_PATH_SIZE, HIDDEN_REPLACED "/%s.%u", name, number);
+        (void)snprintf(backup, HIDDEN_PATH_SIZE, HIDDEN_REPLACED "/%s.%u", name, number);
         err = disk_sync(replaced_fd, fsync, NULL);
     }
     if (err == DI_OK && is_edition)
-        thin_out(replaced_fd, name, number);
+        prune_backups(replaced_fd, name, number);
     (void)close(replaced_fd);
     return err;
 }
@@ -176,21 +181,21 @@ static bool is_copy(int dir_fd, const char *a, const char *b)
     return is_same;
 }
 
-static enum di_err replace(int dir_fd, const char *from, const char *name, bool is_edition,
-                           char kept[HIDDEN_PATH_SIZE])
+static enum di_err replace_file(int dir_fd, const char *from, const char *name, bool is_edition,
+                                char backup[HIDDEN_PATH_SIZE])
 {
     struct stat st;
-    kept[0] = '\0';
-    const bool is_there = fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
-    if (!is_there && errno != ENOENT)
+    backup[0] = '\0';
+    const bool exists = fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+    if (!exists && errno != ENOENT)
         return di_err_from_errno(errno);
     /* Two users may download the same document at the same time. */
-    const bool is_same = is_there && is_copy(dir_fd, from, name);
-    if (is_there && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
+    const bool is_same = exists && is_copy(dir_fd, from, name);
+    if (exists && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
         struct file_id old;
         file_id_from_stat(&st, &old);
         (void)file_mark_changed(dir_fd, from, &old);
-        const enum di_err err = keep(dir_fd, name, name, is_edition, kept);
+        const enum di_err err = back_up_file(dir_fd, name, name, is_edition, backup);
         if (err != DI_OK)
             return err;
     }
@@ -204,22 +209,22 @@ static enum di_err replace(int dir_fd, const char *from, const char *name, bool 
 }
 
 enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
-                           char kept[HIDDEN_PATH_SIZE])
+                           char backup[HIDDEN_PATH_SIZE])
 {
-    return replace(dir_fd, from, name, false, kept);
+    return replace_file(dir_fd, from, name, false, backup);
 }
 
 enum di_err hidden_replace_edition(int dir_fd, const char *from, const char *name,
-                                   char kept[HIDDEN_PATH_SIZE])
+                                   char backup[HIDDEN_PATH_SIZE])
 {
-    return replace(dir_fd, from, name, true, kept);
+    return replace_file(dir_fd, from, name, true, backup);
 }
 
-enum di_err hidden_retire_edition(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
+enum di_err hidden_retire_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
 {
     char path[HIDDEN_PATH_SIZE];
-    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/%s", name);
-    const enum di_err err = keep(dir_fd, path, name, true, kept);
+    (void)snprintf(path, sizeof path, HIDDEN_DIR "/%s", name);
+    const enum di_err err = back_up_file(dir_fd, path, name, true, backup);
     if (err != DI_OK || unlinkat(dir_fd, path, 0) == 0 || errno == ENOENT)
         return err;
     return di_err_from_errno(errno);

@@ -76,7 +76,7 @@ enum di_err hash_open_file(const char *name, int fd, enum library_format format,
         return DI_NOT_FOUND;
     if (out->id.size_bytes > LIBRARY_DOCUMENT_MAX)
         return DI_LIMIT;
-    file_id_settle(&out->id);
+    file_id_wait_stable(&out->id);
     char *block = malloc(BLOCK_BYTES);
     enum di_err err = block == NULL ? DI_NOMEM : read_all(name, fd, format, block, out);
     free(block);

@@ -281,11 +281,11 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
         lib->check_us = clock_mono_us() + CHECK_US;
     if (n < 0 || (size_t)n >= sizeof path)
         return;
-    const bool is_top = dir[0] == '\0', is_hidden = strcmp(dir, HIDDEN_FOLDER) == 0;
-    if (strcmp(path, HIDDEN_FOLDER) == 0)
+    const bool is_top = dir[0] == '\0', is_hidden = strcmp(dir, HIDDEN_DIR) == 0;
+    if (strcmp(path, HIDDEN_DIR) == 0)
         watch_directory(lib, path); /* may free dir */
     enum companion companion;
-    if (strcmp(path, HIDDEN_FOLDER) == 0 || sums_is_file_name(path) ||
+    if (strcmp(path, HIDDEN_DIR) == 0 || sums_is_file_name(path) ||
         ((is_hidden || is_top) && companion_find(slice_of(ev->name), &companion))) {
         atomic_store(&lib->companions_due, true);
         return;

@@ -283,7 +283,7 @@ static const char *name_note(const struct update *u, const struct sha256 *text,
 void update_note_compared(const struct update *u, const struct sha256 *text)
 {
     char name[SHA256_HEX_SIZE];
-    hidden_note_compared(u->library_fd, name_note(u, text, name));
+    hidden_mark_compared(u->library_fd, name_note(u, text, name));
 }
 
 bool update_was_compared(const struct update *u, const struct sha256 *text)

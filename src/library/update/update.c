@@ -81,8 +81,8 @@ static void empty_folder(int parent_fd, const char *name, bool keeps_texts)
 static void clear_incoming(const struct update *u, bool keeps_texts)
 {
     /* rsync has copied the source's hidden folder here. */
-    empty_folder(u->incoming_fd, HIDDEN_FOLDER, false);
-    (void)unlinkat(u->incoming_fd, HIDDEN_FOLDER, AT_REMOVEDIR);
+    empty_folder(u->incoming_fd, HIDDEN_DIR, false);
+    (void)unlinkat(u->incoming_fd, HIDDEN_DIR, AT_REMOVEDIR);
     empty_folder(u->incoming_fd, ".", keeps_texts);
 }
 

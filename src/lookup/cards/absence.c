@@ -22,7 +22,7 @@ static void add_absent(void *arg, uint32_t rfc, enum rfc_absence why)
  */
 static void read_absent(struct cards *c)
 {
-    static const char *const paths[] = {"rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt"};
+    static const char *const paths[] = {"rfc-index.txt", HIDDEN_DIR "/rfc-index.txt"};
     const struct cards_edition e = cards_edition(c, CARDS_INDEX);
     for (size_t i = 0; i < 2 && e.is_read && !c->knows_absent; i++) {
         struct file_id id = {0};

@@ -279,9 +279,9 @@ DISK_TEST(a_file_is_deleted_where_only_writers_can_lock)
     int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int owner = openat(dir_fd, "part", O_RDWR | O_CLOEXEC);
     assert_int_equal(flock(owner, LOCK_EX), 0);
-    assert_int_equal(beneath_delete_unowned(dir_fd, "part"), DI_IN_USE);
+    assert_int_equal(beneath_delete_unlocked(dir_fd, "part"), DI_IN_USE);
     assert_int_equal(close(owner), 0);
-    assert_int_equal(beneath_delete_unowned(dir_fd, "part"), DI_OK);
+    assert_int_equal(beneath_delete_unlocked(dir_fd, "part"), DI_OK);
     assert_false(help_exists(dir, "part"));
     assert_int_equal(close(dir_fd), 0);
 }
@@ -332,11 +332,11 @@ DISK_TEST(a_file_is_not_read_before_a_later_write_would_show)
     const int64_t second_ns = 1000000000;
     int64_t now_us = clock_wall_us();
     struct file_id id = {.ctime_ns = now_us / CLOCK_US_PER_S * second_ns};
-    file_id_settle(&id);
+    file_id_wait_stable(&id);
     assert_true(clock_wall_us() * 1000 - id.ctime_ns >= 2 * second_ns);
     id.ctime_ns -= 2 * second_ns;
     naps = 0;
-    file_id_settle(&id);
+    file_id_wait_stable(&id);
     assert_int_equal(naps, 0);
 }
 
