@@ -52,7 +52,7 @@ static enum di_err add_library(struct own_offers *own, const struct lookup_libra
     if (l->place.library == NULL || are_offered)
         return DI_OK;
     if (!q.has_more)
-        (void)!library_texts(l->place.library, note_text, NULL, &q);
+        (void)!library_walk_texts(l->place.library, note_text, NULL, &q);
     return q.has_more ? lookup_list_own(s->consult, l, on_own, own) : DI_OK;
 }
 

@@ -44,9 +44,10 @@ static void remove_dir(void)
     (void)rmdir(dir);
 }
 
-static struct hashed row_of(unsigned n)
+static struct hash_result row_of(unsigned n)
 {
-    return (struct hashed){.id = {n, n, n, n}, .sha256 = {{(uint8_t)n}}, .title = "Of a document"};
+    return (struct hash_result){
+        .id = {n, n, n, n}, .sha256 = {{(uint8_t)n}}, .title = "Of a document"};
 }
 
 static void make_good(void)
@@ -55,9 +56,9 @@ static void make_good(void)
     must(hash_cache_open(dir, &hc) == DI_OK);
     for (unsigned i = 1; i <= GOOD_ROWS; i++) {
         char name[32];
-        struct hashed row = row_of(i);
+        struct hash_result row = row_of(i);
         (void)snprintf(name, sizeof name, "rfc%u.txt", i);
-        hash_cache_remember(hc, name, &row);
+        hash_cache_put(hc, name, &row);
     }
     hash_cache_save(hc);
     hash_cache_close(hc);
@@ -100,13 +101,13 @@ static void write_damaged(const uint8_t *data, size_t size)
 static bool find_or_put(void)
 {
     struct hash_cache *hc = NULL;
-    struct hashed found, row = row_of(7);
+    struct hash_result found, row = row_of(7);
     must(hash_cache_open(dir, &hc) == DI_OK);
     bool known = hash_cache_find(hc, "mine", &row.id, &found);
     if (known)
         must(found.sha256.byte[0] == 7 && strcmp(found.title, row.title) == 0);
     else
-        hash_cache_remember(hc, "mine", &row);
+        hash_cache_put(hc, "mine", &row);
     hash_cache_save(hc);
     hash_cache_close(hc);
     return known;

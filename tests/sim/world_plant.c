@@ -47,7 +47,7 @@ enum di_err __wrap_library_part_verify(struct library_part *p)
 
     if (w.cfg->plant != PLANT_UNVERIFIED || err != DI_MISMATCH)
         return err;
-    p->verified = true;
+    p->is_verified = true;
     return DI_OK;
 }
 

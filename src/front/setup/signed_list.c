@@ -103,11 +103,12 @@ struct unsigned_files {
     char names[LISTED_NAMES_MAX * (SUMS_NAME_SIZE + 2)];
 };
 
-static bool record_if_unsigned(void *arg, const struct surveyed *f)
+static bool record_if_unsigned(void *arg, const struct survey_entry *f)
 {
     struct unsigned_files *u = arg;
     const struct sha256 *listed = sums_find(u->list, f->file);
-    const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
+    const bool can_be_signed =
+        f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->problem == NULL);
     const bool is_unsigned = can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256));
     char name[SUMS_NAME_SIZE];
 

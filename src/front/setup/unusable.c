@@ -28,7 +28,7 @@ static void record_unusable(void *arg, const char *name, const char *why)
 void unusable_report(struct events *e, const char *dir)
 {
     struct unusable_files r = {0};
-    struct library_offer offer;
+    struct library_offer_counts offer;
 
     if (library_has_usable_text(dir))
         return;
@@ -55,7 +55,7 @@ void unusable_report(struct events *e, const char *dir)
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
 {
     struct unusable_files r = {.wanted = name};
-    struct library_offer offer;
+    struct library_offer_counts offer;
     const enum di_err err = library_review(library, name, record_unusable, &r, &offer);
 
     memcpy(why, r.why, sizeof r.why);

@@ -260,7 +260,7 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
             return CLI_EXIT_OK;
     }
     if (w->needs->peer.is_mirror || options_flag(w->options, OPT_MIRROR)) {
-        library_tell_disk_is_away(w->library, &disk);
+        library_log_disk_is_away(w->library, &disk);
         while (signals_exit_code() == 0 && library_disk_is_away(state, w->library, &disk))
             (void)input_sleep(CLOCK_US_PER_S);
         return signals_exit_or(CLI_EXIT_OK);

@@ -79,20 +79,20 @@ static struct hash_row *find_row(const struct rot_check *r, const struct peer_ca
     struct stat st;
 
     if (c->rows.count > 0)
-        row = bsearch(path, c->rows.at, c->rows.count, sizeof *row, compare_name);
+        row = bsearch(path, c->rows.items, c->rows.count, sizeof *row, compare_name);
     if (row == NULL || fstatat(r->dir_fd, path, &st, 0) != 0)
         return NULL;
     file_id_from_stat(&st, &id);
     return file_id_equal(&id, &row->id) ? row : NULL;
 }
 
-static void correct(struct peer_cache *c, struct hash_row *row, const struct sha256 *digest)
+static void correct_row(struct peer_cache *c, struct hash_row *row, const struct sha256 *digest)
 {
     row->sha256 = *digest;
     row->is_corrected = c->has_corrections = true;
 }
 
-bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct bit_rot *out)
+bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, struct bit_rot *out)
 {
     bool has_rotted = false;
 
@@ -106,7 +106,7 @@ bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct
             if (c->peer.is_running)
                 out->offers_of_new++;
         } else if (c->peer.is_secondary) {
-            correct(c, row, &text->sha256); /* nobody is offered that hash */
+            correct_row(c, row, &text->sha256); /* that hash is never offered */
         } else {
             has_rotted = true;
             out->cached = row->sha256;
@@ -117,20 +117,20 @@ bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct
     return has_rotted;
 }
 
-void bit_rot_check_accept(struct rot_check *r, const struct surveyed *text)
+void bit_rot_check_accept(struct rot_check *r, const struct survey_entry *text)
 {
     for (size_t i = 0; i < r->count; i++) {
         struct hash_row *row = find_row(r, &r->caches[i], text->path);
         if (row != NULL && !sha256_equal(&row->sha256, &text->sha256))
-            correct(&r->caches[i], row, &text->sha256);
+            correct_row(&r->caches[i], row, &text->sha256);
     }
 }
 
-/* A running peer has its hashes in memory. New times make it hash the file again. */
+/* A running peer has its hashes in memory. Touching a file makes the peer rehash it. */
 static void touch_corrected(const struct rot_check *r, const struct hash_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++) {
-        const struct hash_row *row = &rows->at[i];
+        const struct hash_row *row = &rows->items[i];
         const struct timespec times[2] = {
             {.tv_nsec = UTIME_NOW},
             {row->id.mtime_ns / NS_PER_S, (long)(row->id.mtime_ns % NS_PER_S)}};

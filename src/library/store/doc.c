@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct doc *doc_new(const char *name, const struct doc_name *parsed, const struct hashed *h,
+struct doc *doc_new(const char *name, const struct doc_name *parsed, const struct hash_result *h,
                     const char *title)
 {
     size_t title_size = strlen(title) + 1;
@@ -14,7 +14,7 @@ struct doc *doc_new(const char *name, const struct doc_name *parsed, const struc
         return NULL;
     memcpy(d->text, title, title_size);
     memcpy(d->text + title_size, name, name_size);
-    d->shown = (struct library_doc){
+    d->pub = (struct library_doc){
         .rfc = parsed->rfc,
         .format = (uint8_t)parsed->format,
         .size_bytes = h->id.size_bytes,
@@ -37,7 +37,7 @@ struct doc *doc_ref(struct doc *d)
     return d;
 }
 
-bool doc_is_file(const struct doc *d, const struct file_id *id)
+bool doc_matches_file(const struct doc *d, const struct file_id *id)
 {
     struct file_id hashed = d->id;
     hashed.ctime_ns = id->ctime_ns;

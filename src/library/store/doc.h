@@ -1,4 +1,4 @@
-/* A document of the library: what library.h shows of it and what only the library knows. */
+/* A document of the library: the public part from library.h, and the private fields. */
 #ifndef P2PDI_STORE_DOC_H
 #define P2PDI_STORE_DOC_H
 
@@ -12,24 +12,25 @@
 
 struct library_file;
 
-/* Immutable but for the fields that say otherwise; freed with the last reference. */
+/* Immutable except where noted; freed when the last reference is dropped. */
 struct doc {
-    struct library_doc shown; /* the public part; must be first, for the cast in doc_of */
+    struct library_doc pub; /* the public part; must be first, for the cast in doc_of */
     atomic_uint refs;
     _Atomic(const char *) mime; /* NULL until library_doc_mime has read the text */
     uint32_t key;               /* key in the table of documents, from doc_key */
     enum name_rank rank;
     struct file_id id;
     const char *name;
-    bool hidden; /* the document is being published, and still has its part's hidden name */
+    bool
+        has_hidden_name; /* the document is being published, and still has its part's hidden name */
 
     /* used only by the library's thread */
-    uint32_t seen; /* the number of the last scan that found the file */
-    /* We have published the file, and inotify's event for our close is still to come. */
-    bool to_close;
+    uint32_t last_scan; /* the number of the last scan that found the file */
+    /* We published the file, and the inotify event for our own close is still pending. */
+    bool expects_close_event;
 
     /* guarded by the table's lock */
-    bool listed;               /* the document is in the table */
+    bool is_listed;            /* the document is in the table */
     struct library_file *file; /* the cached open file; NULL unless listed */
     UT_hash_handle hh;
 
@@ -52,11 +53,14 @@ static inline struct doc *doc_of(const struct library_doc *shown)
     return d.whole;
 }
 
-/* Makes a document for a hashed file, with one reference. Copies its arguments. NULL: no memory. */
-struct doc *doc_new(const char *name, const struct doc_name *parsed, const struct hashed *h,
+/*
+ * Creates a document for a hashed file, with one reference. Copies its arguments. Returns NULL if
+ * out of memory.
+ */
+struct doc *doc_new(const char *name, const struct doc_name *parsed, const struct hash_result *h,
                     const char *title);
 struct doc *doc_ref(struct doc *d);
 /* Does id have the size and mtime of d's file? The ctime may differ: a rename changes it. */
-bool doc_is_file(const struct doc *d, const struct file_id *id);
+bool doc_matches_file(const struct doc *d, const struct file_id *id);
 
 #endif

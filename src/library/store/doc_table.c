@@ -1,4 +1,4 @@
-/* The table of documents. Lookups run in whatever thread asks, changes in the library's. */
+/* The table of documents. Lookups run on any thread, changes on the library's thread. */
 #include "library_impl.h"
 
 #include "p2pdi/common/base/log.h"
@@ -27,7 +27,7 @@ static struct library_file *unlist_locked(struct doc_table *t, struct doc *d)
 {
     lock_assert_held(&t->lock);
     HASH_DELETE(hh, t->docs, d);
-    d->listed = false;
+    d->is_listed = false;
     return file_cache_drop_locked(&t->files, d);
 }
 
@@ -37,7 +37,7 @@ void doc_table_fini(struct doc_table *t)
     lock_acquire(&t->lock);
     HASH_ITER (hh, t->docs, d, next) {
         library_file_release(unlist_locked(t, d));
-        library_doc_unref(&d->shown);
+        library_doc_unref(&d->pub);
     }
     lock_release(&t->lock);
     lock_fini(&t->lock);
@@ -51,7 +51,7 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
     return d;
 }
 
-/* ---- calling the events --------------------------------------------------------------------- */
+/* ---- notifications --------------------------------------------------------------------------- */
 
 /* A text that differs from the signed list stays in the table, since another list may name it. */
 static bool is_withheld(const struct library_doc *doc)
@@ -59,17 +59,17 @@ static bool is_withheld(const struct library_doc *doc)
     return doc->format == LIBRARY_TXT && trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
 }
 
-static void tell(struct library *lib, const struct doc *d)
+static void notify_doc(struct library *lib, const struct doc *d)
 {
-    if (!is_withheld(&d->shown)) {
-        lib->events.added(lib->arg, &d->shown);
+    if (!is_withheld(&d->pub)) {
+        lib->events.added(lib->arg, &d->pub);
         return;
     }
     log_write(LOG_WARN, "not sharing %s: its hash does not match the signed list", d->name);
-    lib->events.removed(lib->arg, d->shown.rfc);
+    lib->events.removed(lib->arg, d->pub.rfc);
 }
 
-/* Returns the document that the index lists for an RFC: the first format that is here, or NULL. */
+/* Returns the document that the index lists for an RFC: the first available format, or NULL. */
 static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
 {
     const struct doc *d = NULL;
@@ -82,33 +82,33 @@ static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
  * Reports that d has replaced old, which may be NULL. Reports nothing if the digest and the title
  * are the same, as after a download or a touch.
  */
-static void tell_put(struct library *lib, const struct doc *old, const struct doc *d)
+static void notify_put(struct library *lib, const struct doc *old, const struct doc *d)
 {
-    bool is_known = old != NULL && sha256_equal(&old->shown.sha256, &d->shown.sha256) &&
-                    strcmp(old->shown.title, d->shown.title) == 0;
-    if (!is_known && (d->shown.format == LIBRARY_TXT || find_indexed(lib, d->shown.rfc) == d))
-        tell(lib, d);
+    bool is_known = old != NULL && sha256_equal(&old->pub.sha256, &d->pub.sha256) &&
+                    strcmp(old->pub.title, d->pub.title) == 0;
+    if (!is_known && (d->pub.format == LIBRARY_TXT || find_indexed(lib, d->pub.rfc) == d))
+        notify_doc(lib, d);
 }
 
 /* Reports a removed document, or the other format that takes its place in the index. */
-static void tell_gone(struct library *lib, const struct doc *gone)
+static void notify_removed(struct library *lib, const struct doc *gone)
 {
-    const struct doc *d = find_indexed(lib, gone->shown.rfc);
+    const struct doc *d = find_indexed(lib, gone->pub.rfc);
     if (d == NULL)
-        lib->events.removed(lib->arg, gone->shown.rfc);
-    else if (d->shown.format > gone->shown.format)
-        tell(lib, d);
+        lib->events.removed(lib->arg, gone->pub.rfc);
+    else if (d->pub.format > gone->pub.format)
+        notify_doc(lib, d);
 }
 
-void doc_table_tell_anew(struct library *lib)
+void doc_table_notify_all(struct library *lib)
 {
     /* No lock: only this thread changes the table. */
     for (const struct doc *d = lib->table.docs; d != NULL; d = d->hh.next)
-        if (d->shown.format == LIBRARY_TXT)
-            tell(lib, d);
+        if (d->pub.format == LIBRARY_TXT)
+            notify_doc(lib, d);
 }
 
-/* ---- changing ------------------------------------------------------------------------------- */
+/* ---- updates --------------------------------------------------------------------------------- */
 
 void doc_table_put(struct library *lib, struct doc *d)
 {
@@ -119,25 +119,25 @@ void doc_table_put(struct library *lib, struct doc *d)
     if (old != NULL)
         file = unlist_locked(t, old);
     HASH_ADD(hh, t->docs, key, sizeof d->key, d);
-    d->listed = hash_was_added(d);
-    d->seen = lib->scans;
+    d->is_listed = hash_was_added(d);
+    d->last_scan = lib->scan_count;
     lock_release(&t->lock);
 
-    /* Where the file system hides writers, the content can change while the times stay. */
+    /* On a file system that hides writers, the content can change while the times do not. */
     if (file != NULL && file_id_equal(&old->id, &d->id) &&
-        !sha256_equal(&old->shown.sha256, &d->shown.sha256))
-        atomic_store(&file->changed, true);
+        !sha256_equal(&old->pub.sha256, &d->pub.sha256))
+        atomic_store(&file->has_changed, true);
     library_file_release(file);
-    if (!d->listed)
+    if (!d->is_listed)
         log_write(LOG_ERROR, "cannot share %s: out of memory", d->name);
-    if (d->listed)
-        tell_put(lib, old, d);
+    if (d->is_listed)
+        notify_put(lib, old, d);
     else if (old != NULL)
-        tell_gone(lib, old);
+        notify_removed(lib, old);
     if (old != NULL)
-        library_doc_unref(&old->shown);
-    if (!d->listed)
-        library_doc_unref(&d->shown);
+        library_doc_unref(&old->pub);
+    if (!d->is_listed)
+        library_doc_unref(&d->pub);
 }
 
 void doc_table_remove(struct library *lib, uint32_t key)
@@ -152,8 +152,8 @@ void doc_table_remove(struct library *lib, uint32_t key)
     library_file_release(file);
     if (d == NULL)
         return;
-    tell_gone(lib, d);
-    library_doc_unref(&d->shown);
+    notify_removed(lib, d);
+    library_doc_unref(&d->pub);
 }
 
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f)
@@ -162,12 +162,12 @@ const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum li
         return NULL;
     lock_acquire(&lib->table.lock);
     struct doc *d = find_locked(&lib->table, doc_key(rfc, f));
-    if (d != NULL && is_withheld(&d->shown))
+    if (d != NULL && is_withheld(&d->pub))
         d = NULL;
     if (d != NULL)
         (void)doc_ref(d);
     lock_release(&lib->table.lock);
-    return d == NULL ? NULL : &d->shown;
+    return d == NULL ? NULL : &d->pub;
 }
 
 size_t library_count(struct library *lib)
@@ -194,9 +194,8 @@ enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
     lock_acquire(&lib->table.lock);
     *out = calloc((size_t)HASH_COUNT(lib->table.docs) + 1, item_size);
     for (struct doc *d = lib->table.docs; d != NULL && *out != NULL; d = d->hh.next)
-        if (d->shown.format == LIBRARY_TXT && d->shown.size_bytes <= max_bytes &&
-            !is_withheld(&d->shown))
-            (*out)[(*count)++] = &doc_ref(d)->shown;
+        if (d->pub.format == LIBRARY_TXT && d->pub.size_bytes <= max_bytes && !is_withheld(&d->pub))
+            (*out)[(*count)++] = &doc_ref(d)->pub;
     lock_release(&lib->table.lock);
     if (*out == NULL)
         return DI_NOMEM;
@@ -207,7 +206,7 @@ enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
 /* ---- open files ----------------------------------------------------------------------------- */
 
 /* Reads the file into memory, where it stays as long as the file is open. */
-static void keep_bytes(struct doc_table *t, struct library_file *f)
+static void cache_bytes(struct doc_table *t, struct library_file *f)
 {
     const size_t size = (size_t)f->id.size_bytes;
     char *bytes = malloc(size);
@@ -227,15 +226,15 @@ static enum di_err open_file(struct library *lib, const struct doc *d, int *fd, 
 {
     char name[NAME_PLAIN_SIZE];
     enum di_err err = linked_open(lib->dir_fd, d->name, fd, id);
-    if (err == DI_NOT_FOUND && d->hidden) {
-        name_format_plain(d->shown.rfc, d->shown.format, name);
+    if (err == DI_NOT_FOUND && d->has_hidden_name) {
+        name_format_plain(d->pub.rfc, d->pub.format, name);
         err = beneath_open(lib->dir_fd, name, fd, id);
     }
     if (err == DI_INVALID)
         return DI_NOT_FOUND;
     if (err != DI_OK)
         return err;
-    if (doc_is_file(d, id))
+    if (doc_matches_file(d, id))
         return DI_OK;
     (void)close(*fd);
     return DI_IN_USE;
@@ -260,12 +259,12 @@ enum di_err library_read(struct library *lib, const struct library_doc *doc, cha
 }
 
 /*
- * Tells the library's thread that a file has changed. inotify misses that if the writer keeps the
- * file open or is on another machine, or if the name is a link to another directory.
+ * Notifies the library's thread that a file has changed. inotify misses the change if the writer
+ * keeps the file open or is on another machine, or if the name is a link to another directory.
  */
 static void report_changed(struct library *lib)
 {
-    if (!atomic_exchange(&lib->found_changed, true))
+    if (!atomic_exchange(&lib->has_changed_file, true))
         library_wake(lib);
 }
 
@@ -275,32 +274,32 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
     struct doc_table *t = &lib->table;
     struct doc *d = doc_of(doc);
     lock_acquire(&t->lock);
-    bool listed = d->listed;
+    bool listed = d->is_listed;
     struct library_file *f = file_cache_get_locked(&t->files, d);
     bool wants_bytes = f != NULL && file_cache_wants_bytes_locked(&t->files, f);
     lock_release(&t->lock);
-    if (f != NULL && file_is_as_hashed(f)) {
+    if (f != NULL && file_matches_hash(f)) {
         if (wants_bytes)
-            keep_bytes(t, f);
+            cache_bytes(t, f);
         *out = f;
         return DI_OK;
     }
     library_file_release(f); /* opening the file again shows what has happened to it */
     /* A document that was being published may be listed under its final name by now. */
-    if (!listed && !d->hidden)
+    if (!listed && !d->has_hidden_name)
         return DI_NOT_FOUND;
 
     int fd = -1;
     struct file_id id = d->id;
     enum di_err err = open_file(lib, d, &fd, &id);
     /* A new ctime may mean new content. */
-    bool changed = !d->hidden && id.ctime_ns != d->id.ctime_ns;
+    bool changed = !d->has_hidden_name && id.ctime_ns != d->id.ctime_ns;
     /*
      * A link with a new inode may lead to a private file with the same times. For a regular file, a
      * new inode means nothing: FAT and sshfs renumber their inodes.
      */
     struct file_id unused;
-    bool is_other = !d->hidden && id.inode != d->id.inode &&
+    bool is_other = !d->has_hidden_name && id.inode != d->id.inode &&
                     beneath_stat(lib->dir_fd, d->name, &unused) != DI_OK;
     if (err == DI_IN_USE || err == DI_NOT_FOUND || changed)
         report_changed(lib);
@@ -310,8 +309,8 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
     if (f == NULL)
         return DI_NOMEM;
     if (is_other)
-        file_doubt(f);
-    if ((changed || is_other) && !file_is_as_hashed(f)) {
+        file_force_rehash(f);
+    if ((changed || is_other) && !file_matches_hash(f)) {
         library_file_release(f);
         return DI_IN_USE;
     }
@@ -319,7 +318,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
     const bool is_local = disk_kind(fd, NULL) < DISK_FOREIGN;
     struct library_file *gone = NULL;
     lock_acquire(&t->lock);
-    if (is_local && d->listed && d->file == NULL)
+    if (is_local && d->is_listed && d->file == NULL)
         gone = file_cache_put_locked(&t->files, d, f);
     lock_release(&t->lock);
     library_file_release(gone);

@@ -22,13 +22,13 @@
 #define QUIET_S 10
 /* On systems without inotify; with the 5 s between scans, the delay stays below 10 s. */
 #define QUIET_UNWATCHED_S 4
-#define QUIET_IF_CUT_S 60
+#define QUIET_IF_TRUNCATED_S 60
 
 /*
- * Warns if the heading has another RFC number than the file name, which still decides. RFC 6312 was
- * published with "6212" in its heading.
+ * Warns if the RFC number in the heading differs from the one in the file name, which takes
+ * precedence. RFC 6312 was published with "6212" in its heading.
  */
-static void tell_if_odd(const char *name, struct slice head)
+static void warn_if_number_differs(const char *name, struct slice head)
 {
     struct doc_name parsed;
     uint32_t number = 0;
@@ -38,8 +38,8 @@ static void tell_if_odd(const char *name, struct slice head)
                   number);
 }
 
-static enum di_err read_all(const char *name, int fd, enum library_format format, char *block,
-                            struct hashed *out)
+static enum di_err read_and_hash(const char *name, int fd, enum library_format format, char *block,
+                                 struct hash_result *out)
 {
     const uint64_t size = out->id.size_bytes;
     struct sha256_stream stream;
@@ -56,7 +56,7 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
         if (at == 0 && format == LIBRARY_TXT)
             (void)title_from_head((struct slice){block, len}, out->title);
         if (at == 0 && format == LIBRARY_TXT && name != NULL)
-            tell_if_odd(name, (struct slice){block, len});
+            warn_if_number_differs(name, (struct slice){block, len});
         if (format == LIBRARY_TXT)
             content_check_add(&seen, (struct slice){block, len});
         sha256_add(&stream, block, len);
@@ -65,11 +65,12 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
         return di_err_from_errno(errno);
     file_id_from_stat(&st, &after);
     sha256_finish(&stream, &out->sha256);
-    out->no_text = format == LIBRARY_TXT ? content_check_why(&seen) : NULL;
+    out->why_not_text = format == LIBRARY_TXT ? content_check_why(&seen) : NULL;
     return file_id_equal(&after, &out->id) ? DI_OK : DI_IN_USE;
 }
 
-enum di_err hash_open_file(const char *name, int fd, enum library_format format, struct hashed *out)
+enum di_err hash_open_file(const char *name, int fd, enum library_format format,
+                           struct hash_result *out)
 {
     out->title[0] = '\0';
     if (out->id.size_bytes == 0) /* created, but not written to yet */
@@ -78,23 +79,23 @@ enum di_err hash_open_file(const char *name, int fd, enum library_format format,
         return DI_LIMIT;
     file_id_wait_stable(&out->id);
     char *block = malloc(BLOCK_BYTES);
-    enum di_err err = block == NULL ? DI_NOMEM : read_all(name, fd, format, block, out);
+    enum di_err err = block == NULL ? DI_NOMEM : read_and_hash(name, fd, format, block, out);
     free(block);
     return err;
 }
 
-static bool seems_cut(int fd, const struct file_id *id, enum library_format format)
+static bool seems_truncated(int fd, const struct file_id *id, enum library_format format)
 {
     char last = '\n';
     if (format != LIBRARY_TXT || pread(fd, &last, 1, (off_t)id->size_bytes - 1) != 1)
         last = '\n';
-    return library_seems_cut(id->size_bytes, last);
+    return library_seems_truncated(id->size_bytes, last);
 }
 
 /*
- * Is somebody still writing to the file? The system knows that only for our own files on local
- * disks. Other files must have been unchanged for a while. Files that were there at the start need
- * not wait, unless they look truncated.
+ * Is the file still being written? The system reports this only for our own files on local disks.
+ * Other files must have been unchanged for a while, except those that existed at startup and do not
+ * look truncated.
  */
 static bool is_being_written(int fd, const struct file_id *id, enum library_format format,
                              enum arrival arrival)
@@ -104,17 +105,17 @@ static bool is_being_written(int fd, const struct file_id *id, enum library_form
         clock_retry_sleep(); /* inotify announces the end of writing a moment before the file is closed */
         writers = file_find_writers(fd);
     }
-    if (writers != FILE_WRITERS_UNKNOWN || arrival == ARRIVED_WHOLE)
+    if (writers != FILE_WRITERS_UNKNOWN || arrival == ARRIVED_COMPLETE)
         return writers == FILE_HAS_WRITER;
     /* The clock of a file server may be ahead of ours. */
     const int64_t age_s = llabs(clock_wall_s() - id->mtime_ns / INT64_C(1000000000));
     const int64_t quiet_s = system_watches_files ? QUIET_S : QUIET_UNWATCHED_S;
     return (arrival == ARRIVED_UNSEEN && age_s < quiet_s) ||
-           (age_s < QUIET_IF_CUT_S && seems_cut(fd, id, format));
+           (age_s < QUIET_IF_TRUNCATED_S && seems_truncated(fd, id, format));
 }
 
 enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                      enum arrival arrival, struct hashed *out)
+                      enum arrival arrival, struct hash_result *out)
 {
     int fd = -1;
     enum di_err err = is_link ? linked_open(dir_fd, name, &fd, &out->id)
@@ -125,10 +126,10 @@ enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_f
     err = is_being_written(fd, &out->id, format, arrival) ? DI_IN_USE
                                                           : hash_open_file(name, fd, format, out);
     (void)close(fd);
-    return err == DI_OK && out->no_text != NULL ? DI_MISMATCH : err;
+    return err == DI_OK && out->why_not_text != NULL ? DI_MISMATCH : err;
 }
 
-const char *hash_why_no_text(int dir_fd, const char *name)
+const char *hash_why_not_text(int dir_fd, const char *name)
 {
     char block[16384];
     struct content_check seen = {0};
@@ -146,7 +147,7 @@ const char *hash_why_no_text(int dir_fd, const char *name)
     return err == DI_OK ? content_check_why(&seen) : NULL;
 }
 
-bool hash_passes_for_text(int dir_fd, const char *name)
+bool hash_looks_like_text(int dir_fd, const char *name)
 {
     char block[4096];
     struct content_check seen = {0};

@@ -1,4 +1,4 @@
-/* Unfinished downloads that nobody works on, and which of them are deleted. Any thread. */
+/* Tracks abandoned partial downloads, and deletes the excess. Any thread. */
 #include "leftovers.h"
 
 #include "p2pdi/library/fs/beneath.h"
@@ -41,8 +41,8 @@ static void delete_locked(struct leftovers *l, struct leftover *o)
     forget_locked(l, o);
 }
 
-/* Deletes the parts of that number but for the latest `keep`. */
-static void delete_of_locked(struct leftovers *l, uint32_t rfc, size_t keep)
+/* Deletes all but the latest `keep` parts of the RFC. */
+static void trim_rfc_parts_locked(struct leftovers *l, uint32_t rfc, size_t keep)
 {
     struct leftover *o = NULL, *next = NULL;
     size_t count = 0;
@@ -81,7 +81,7 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
         forget_locked(l, before);
     DL_APPEND(l->list, o);
     l->bytes += bytes;
-    delete_of_locked(l, rfc, PARTS_PER_RFC);
+    trim_rfc_parts_locked(l, rfc, PARTS_PER_RFC);
     while (l->bytes > BYTES_MAX && l->list->next != NULL)
         delete_locked(l, l->list);
     lock_release(&l->lock);
@@ -99,6 +99,6 @@ void leftovers_remove(struct leftovers *l, const char *name)
 void leftovers_drop(struct leftovers *l, uint32_t rfc)
 {
     lock_acquire(&l->lock);
-    delete_of_locked(l, rfc, 0);
+    trim_rfc_parts_locked(l, rfc, 0);
     lock_release(&l->lock);
 }

@@ -1,6 +1,6 @@
 /*
- * Unfinished downloads that nobody works on. They are kept for a later try, but not without limit:
- * a peer that announces one edition after another, and breaks each off, would fill the disk. Any
+ * Abandoned partial downloads. They are kept for a later retry, within limits: otherwise a peer
+ * that announces one edition after another, and aborts each transfer, could fill the disk. Any
  * thread.
  */
 #ifndef P2PDI_STORE_LEFTOVERS_H
@@ -27,13 +27,13 @@ struct leftovers {
 void leftovers_init(struct leftovers *l, int dir_fd);
 void leftovers_fini(struct leftovers *l);
 /*
- * Notes a part that was closed. Deletes all but the two latest parts of its RFC. Then deletes the
- * oldest parts while all together exceed 1 GiB.
+ * Records a part that was closed. Deletes all but the two latest parts of its RFC, then deletes the
+ * oldest parts while the total exceeds 1 GiB.
  */
 void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t bytes);
-/* Takes the part off the list, because a download continues it. */
+/* Removes the part from the list, because a download is resuming it. */
 void leftovers_remove(struct leftovers *l, const char *name);
-/* Deletes all parts of an RFC that the library has got. */
+/* Deletes all parts of an RFC that is now in the library. */
 void leftovers_drop(struct leftovers *l, uint32_t rfc);
 
 #endif

@@ -50,8 +50,8 @@ static size_t count_digits(struct slice s)
     return n;
 }
 
-/* Takes ".txt" or another known suffix off the end of *s, in any case. */
-static bool cut_suffix(struct slice *s, enum library_format *format)
+/* Strips ".txt" or another known suffix from *s, ignoring case. */
+static bool strip_suffix(struct slice *s, enum library_format *format)
 {
     static const struct {
         const char *suffix;
@@ -89,15 +89,15 @@ static bool is_copy_mark(struct slice s)
 }
 
 /*
- * Cuts additions off the end of a file name: a query such as "?raw=1", which wget leaves, and the
- * copy marks ".1", "(1)" and, on CDs, ";1". Returns whether there was a copy mark.
+ * Strips additions from the end of a file name: a query such as "?raw=1", which wget leaves, and
+ * the copy marks ".1", "(1)" and, on CDs, ";1". Returns whether there was a copy mark.
  */
-static bool cut_mark(struct slice *s)
+static bool strip_copy_mark(struct slice *s)
 {
     struct slice query, whole = *s, before = slice_split(*s, '?', &query), stem = before;
     enum library_format format = LIBRARY_TXT;
     /* In "RFC 8609: What is it?.txt" the question mark belongs to the title. */
-    if (cut_suffix(&stem, &format) || !cut_suffix(&whole, &format))
+    if (strip_suffix(&stem, &format) || !strip_suffix(&whole, &format))
         *s = before;
     size_t at = s->n;
     while (at > 0 && strchr(".(;", s->p[at - 1]) == NULL)
@@ -112,8 +112,8 @@ static bool cut_mark(struct slice *s)
     return true;
 }
 
-/* Counts the separator bytes at the start of s, as between "RFC" and a number. "%20" is a blank. */
-static size_t count_gap(struct slice s)
+/* Counts the separator bytes at the start of s, as between "RFC" and a number. "%20" is a space. */
+static size_t count_separators(struct slice s)
 {
     size_t n = 0;
     for (;;) {
@@ -127,8 +127,8 @@ static size_t count_gap(struct slice s)
 }
 
 /*
- * Finds "RFC", in any case, followed by a number. Returns the rest of the name from that number on;
- * p NULL: not found. *first: the name begins with this "RFC".
+ * Finds "RFC", ignoring case, followed by a number. Returns the rest of the name starting at that
+ * number; its p is NULL if not found. Sets *first if the name begins with this "RFC".
  */
 static struct slice find_rfc(struct slice stem, bool *first)
 {
@@ -137,7 +137,7 @@ static struct slice find_rfc(struct slice stem, bool *first)
             (i > 0 && isalnum((unsigned char)stem.p[i - 1])))
             continue;
         struct slice rest = slice_after(stem, i + 3);
-        rest = slice_after(rest, count_gap(rest));
+        rest = slice_after(rest, count_separators(rest));
         *first = i == 0;
         if (count_digits(rest) > 0)
             return rest;
@@ -145,7 +145,7 @@ static struct slice find_rfc(struct slice stem, bool *first)
     return (struct slice){NULL, 0};
 }
 
-/* Most names are as publishing writes them: "rfc8609.txt". */
+/* Fast path for the most common names, which publishing writes: "rfc8609.txt". */
 static bool parse_plain(const char *path, struct doc_name *out)
 {
     if (strncmp(path, "rfc", 3) != 0 || path[3] == '0')
@@ -163,7 +163,7 @@ static bool parse_plain(const char *path, struct doc_name *out)
     return false;
 }
 
-static struct slice name_of(const char *path)
+static struct slice base_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slice_of(slash == NULL ? path : slash + 1);
@@ -187,15 +187,18 @@ static struct slice find_number(struct slice stem, bool *first)
     return is_date || count_digits(named) == named.n ? named : stem;
 }
 
-/* Parses a name that is not like "rfc8609.txt". *words: all but "RFC", the number and suffixes. */
-static bool parse(const char *path, struct doc_name *out, struct slice *words)
+/*
+ * Parses a name other than the plain "rfc8609.txt". Sets *words to the name without "RFC", the
+ * number and suffixes.
+ */
+static bool parse_variant(const char *path, struct doc_name *out, struct slice *words)
 {
-    struct slice stem = name_of(path);
+    struct slice stem = base_name(path);
     enum library_format inner = LIBRARY_TXT;
     bool first = false;
-    bool again = cut_mark(&stem);
-    bool has_suffix = cut_suffix(&stem, &out->format);
-    while (has_suffix && cut_suffix(&stem, &inner)) /* "rfc8609.txt.pdf" is a PDF */
+    bool again = strip_copy_mark(&stem);
+    bool has_suffix = strip_suffix(&stem, &out->format);
+    while (has_suffix && strip_suffix(&stem, &inner)) /* "rfc8609.txt.pdf" is a PDF */
         continue;
     if (stem.n == 0 || stem.p[0] == '.')
         return false;
@@ -210,7 +213,7 @@ static bool parse(const char *path, struct doc_name *out, struct slice *words)
     if (rest.n > 0 && isalnum((unsigned char)rest.p[0])) /* "3com.txt" is not RFC 3 */
         return false;
     *words = has_words_before ? stem : rest;
-    if (!has_suffix) { /* "rfc8609", as wget saves some addresses */
+    if (!has_suffix) { /* "rfc8609", as wget saves some URLs */
         out->format = LIBRARY_TXT;
         out->rank = NAME_DOUBTFUL;
         return first && rest.n == 0;
@@ -218,28 +221,28 @@ static bool parse(const char *path, struct doc_name *out, struct slice *words)
     if (!first || is_dotted || (rest.n > 0 && !is_copy_mark(rest)))
         out->rank = NAME_DOUBTFUL;
     else
-        out->rank = again || rest.n > 0 ? NAME_COPY : NAME_SPELLED;
+        out->rank = again || rest.n > 0 ? NAME_COPY : NAME_VARIANT;
     return true;
 }
 
 bool name_parse_document(const char *path, struct doc_name *out)
 {
     struct slice words;
-    return parse_plain(path, out) || parse(path, out, &words);
+    return parse_plain(path, out) || parse_variant(path, out, &words);
 }
 
 struct slice name_words(const char *path)
 {
     struct doc_name name;
     struct slice words = {NULL, 0};
-    return parse(path, &name, &words) ? words : SLICE("");
+    return parse_variant(path, &name, &words) ? words : SLICE("");
 }
 
-uint32_t name_mentioned(const char *path)
+uint32_t name_mentioned_rfc(const char *path)
 {
     bool first = false;
     uint32_t rfc = 0;
-    struct slice rest = find_rfc(name_of(path), &first);
+    struct slice rest = find_rfc(base_name(path), &first);
     return parse_number((struct slice){rest.p, count_digits(rest)}, &rfc) ? rfc : 0;
 }
 

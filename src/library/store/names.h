@@ -9,12 +9,12 @@
 #define NAME_PART_SIZE 88  /* ".rfc99999999.<64 hex>.part" and NUL */
 
 /*
- * How sure is it, by its name, that a file is an RFC? If several files have the same number and
- * format, the one in the shallowest directory wins, then the lowest rank, then the lowest name.
+ * How strongly a file's name indicates an RFC. If several files have the same number and format,
+ * the one in the shallowest directory wins, then the lowest rank, then the lowest name.
  */
 enum name_rank {
-    NAME_PLAIN,   /* rfc10.txt in the library's directory itself, as publishing writes it */
-    NAME_SPELLED, /* RFC and a number, and nothing else: "RFC 10.TXT", "mirror/rfc10.txt" */
+    NAME_PLAIN,   /* rfc10.txt in the top-level directory, as written by publishing */
+    NAME_VARIANT, /* RFC and a number, and nothing else: "RFC 10.TXT", "mirror/rfc10.txt" */
     NAME_COPY,    /* a repeated download: "rfc10 (1).txt", "rfc10.txt.1" */
     /*
      * The title or the text must confirm these: "10.txt", "10_Title_words.txt", "rfc10 notes.txt",
@@ -29,14 +29,14 @@ struct doc_name {
     enum name_rank rank;
 };
 
-/* Parses a path below the library's directory. False: no document can have this name. */
+/* Parses a path relative to the library. Returns false if it is not a valid document name. */
 bool name_parse_document(const char *path, struct doc_name *out);
-/* The number behind "RFC" in any file name, of a document or not; 0: none. */
-uint32_t name_mentioned(const char *path);
+/* Returns the number that follows "RFC" in any file name, or 0 if there is none. */
+uint32_t name_mentioned_rfc(const char *path);
 /* Returns a document's file name without "RFC", the number and suffixes: perhaps the title. */
 struct slice name_words(const char *path);
 void name_format_plain(uint32_t rfc, enum library_format f, char out[NAME_PLAIN_SIZE]);
-/* How many directories lie between the library and the file. */
+/* Returns the number of directories between the library and the file. */
 int name_depth(const char *path);
 /* Compares two paths that claim the same RFC. Returns < 0 if a is preferred. */
 int name_compare(enum name_rank a_rank, const char *a, enum name_rank b_rank, const char *b);

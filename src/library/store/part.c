@@ -1,7 +1,7 @@
 /*
- * Parts, which are unfinished downloads: hidden files in the library's directory, named after
- * number and digest. Such a file always holds the document's first bytes without a hole, so a later
- * run can go on where this one was killed. A part belongs to one thread at a time.
+ * Parts are unfinished downloads: hidden files in the library's directory, named after the RFC
+ * number and digest. Such a file always holds a prefix of the document without holes, so a later
+ * run can resume it if this one is killed. A part belongs to one thread at a time.
  */
 #include "part.h"
 
@@ -45,7 +45,7 @@ void part_close(struct library_part *p)
         /* This was the last open part, so finished documents need not wait for a larger batch. */
         struct publisher *pub = &p->lib->publisher;
         lock_acquire(&pub->lock);
-        cond_signal(&pub->work);
+        cond_signal(&pub->has_work);
         lock_release(&pub->lock);
         library_wake(p->lib);
     }
@@ -55,10 +55,10 @@ void part_close(struct library_part *p)
 
 enum di_err library_part_reset(struct library_part *p)
 {
-    p->verified = false;
+    p->is_verified = false;
     p->have_bytes = 0;
     p->text.title[0] = '\0';
-    p->seen = (struct content_check){0};
+    p->content_check = (struct content_check){0};
     sha256_start(&p->hash);
     return ftruncate(p->fd, 0) == 0 ? DI_OK : di_err_from_errno(errno);
 }
@@ -69,11 +69,11 @@ static void count_bytes(struct library_part *p, const char *bytes, size_t len)
     if (p->have_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
         (void)title_from_head((struct slice){bytes, len}, p->text.title);
     p->have_bytes += len;
-    content_check_add(&p->seen, (struct slice){bytes, len});
+    content_check_add(&p->content_check, (struct slice){bytes, len});
     sha256_add(&p->hash, bytes, len);
 }
 
-enum di_err part_take(struct library_part *p, int fd, uint64_t end)
+enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
 {
     if (p->have_bytes >= end) /* the usual case */
         return DI_OK;
@@ -98,9 +98,9 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
 {
     if (rfc == 0 || rfc > RFC_NUMBER_MAX || size_bytes > LIBRARY_DOCUMENT_MAX)
         return DI_INVALID;
-    if (!lib->write)
+    if (!lib->is_writable)
         return lib->why_unwritable != DI_OK ? lib->why_unwritable : DI_READ_ONLY;
-    if (lib->gone)
+    if (lib->is_gone)
         return DI_NOT_FOUND;
     struct library_part *p = calloc(1, sizeof *p);
     if (p == NULL)
@@ -115,7 +115,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     struct file_id id = {0};
     enum di_err err = open_file(lib->dir_fd, p->name, &p->fd, &id);
     if (err == DI_ACCESS) {
-        /* Another user left the part, and the sticky bit protects it. Ours gets another name. */
+        /* Another user left this part, and the sticky bit protects it, so use a different name. */
         const uid_t user = geteuid();
         struct sha256 ours = *edition;
         memcpy(&ours, &user, sizeof user);
@@ -128,7 +128,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     if (err == DI_OK && id.size_bytes > size_bytes)
         err = library_part_reset(p);
     else if (err == DI_OK)
-        err = part_take(p, p->fd, id.size_bytes);
+        err = part_extend(p, p->fd, id.size_bytes);
     if (err != DI_OK) {
         part_close(p);
         return err;
@@ -160,18 +160,18 @@ enum di_err library_part_append(struct library_part *p, const void *bytes, size_
 enum di_err library_part_verify(struct library_part *p)
 {
     struct sha256 digest;
-    if (p->verified)
+    if (p->is_verified)
         return DI_OK;
     if (p->have_bytes != p->size_bytes)
         return DI_MISMATCH;
     sha256_finish(&p->hash, &digest);
-    p->verified = sha256_equal(&digest, &p->text.sha256);
-    return p->verified ? DI_OK : DI_MISMATCH;
+    p->is_verified = sha256_equal(&digest, &p->text.sha256);
+    return p->is_verified ? DI_OK : DI_MISMATCH;
 }
 
-const char *library_part_why_no_text(const struct library_part *p)
+const char *library_part_why_not_text(const struct library_part *p)
 {
-    return content_check_why(&p->seen);
+    return content_check_why(&p->content_check);
 }
 
 enum di_err library_part_read(const struct library_part *p, void *out)
@@ -205,10 +205,10 @@ void library_part_discard(struct library_part *p)
     part_close(p);
 }
 
-enum di_err library_try_download(int dir_fd, bool *is_unsure)
+enum di_err library_probe_storage(int dir_fd, bool *is_unsure)
 {
     struct sha256 edition = {{0}};
-    const pid_t pid = getpid(); /* several processes may try at a time */
+    const pid_t pid = getpid(); /* several processes may probe at once */
     char name[NAME_PART_SIZE], renamed[NAME_PART_SIZE];
     memcpy(&edition, &pid, sizeof pid);
     name_format_part(RFC_NUMBER_MAX, &edition, name);

@@ -1,7 +1,7 @@
 /*
- * Stores byte ranges from the end of a document, while its part grows from the start. They are in a
- * file without a name, so nothing is left of them when the process dies. The part never has a hole:
- * it holds the document's first bytes, all of them hashed. Any thread.
+ * Stores byte ranges from the end of a document, while its part grows from the start. They go into
+ * an unnamed file, so nothing is left behind if the process dies. The part never has a hole: it
+ * holds a prefix of the document, all of it hashed. Any thread.
  */
 #include "library_impl.h"
 
@@ -16,10 +16,10 @@ struct library_ranges {
     uint64_t size_bytes;
     int fd;
     atomic_uint refs;
-    _Atomic(uint64_t) came, used;
+    _Atomic(uint64_t) written_bytes, appended_bytes;
 };
 
-/* Has the disk room for the document twice? The ranges stay until they are copied to the part. */
+/* Is there disk space for two copies of the document? The ranges stay until copied to the part. */
 static bool has_room(const struct library *lib, uint64_t size_bytes)
 {
     struct statvfs fs;
@@ -53,29 +53,29 @@ uint64_t library_ranges_unref(struct library_ranges *t)
 {
     if (t == NULL || atomic_fetch_sub(&t->refs, 1) != 1)
         return 0;
-    uint64_t unused = atomic_load(&t->came) - atomic_load(&t->used);
+    uint64_t unused = atomic_load(&t->written_bytes) - atomic_load(&t->appended_bytes);
     (void)close(t->fd);
     free(t);
     return unused;
 }
 
-enum di_err library_ranges_write(struct library_ranges *t, uint64_t at, const void *bytes,
+enum di_err library_ranges_write(struct library_ranges *t, uint64_t offset, const void *bytes,
                                  size_t len)
 {
-    if (at > t->size_bytes || len > t->size_bytes - at)
+    if (offset > t->size_bytes || len > t->size_bytes - offset)
         return DI_LIMIT;
-    enum di_err err = file_write(t->fd, at, bytes, len);
+    enum di_err err = file_write(t->fd, offset, bytes, len);
     if (err == DI_OK)
-        atomic_fetch_add(&t->came, len);
+        atomic_fetch_add(&t->written_bytes, len);
     return err;
 }
 
-enum di_err library_part_take_ranges(struct library_part *p, struct library_ranges *t,
-                                     uint64_t *took)
+enum di_err library_part_append_ranges(struct library_part *p, struct library_ranges *t,
+                                       uint64_t *appended)
 {
     uint64_t before = p->have_bytes;
-    enum di_err err = part_take(p, t->fd, p->size_bytes);
-    *took = p->have_bytes - before;
-    atomic_fetch_add(&t->used, *took);
+    enum di_err err = part_extend(p, t->fd, p->size_bytes);
+    *appended = p->have_bytes - before;
+    atomic_fetch_add(&t->appended_bytes, *appended);
     return err;
 }

@@ -10,31 +10,31 @@
 
 struct visitor {
     const char *dir;
-    void (*visit)(void *arg, const struct sifted *s);
+    void (*visit)(void *arg, const struct source_entry *s);
     void *arg;
 };
 
 static void on_unreadable(void *arg, const char *path, const char *why)
 {
     const struct visitor *s = arg;
-    s->visit(s->arg, &(struct sifted){.path = path, .why = why, .is_unread = true});
+    s->visit(s->arg, &(struct source_entry){.path = path, .why = why, .is_unreadable = true});
 }
 
-static void note_unread(void *arg, const char *path, const char *why)
+static void set_flag(void *arg, const char *path, const char *why)
 {
     (void)path;
     (void)why;
     *(bool *)arg = true;
 }
 
-/* Reports a directory beyond a limit, unless a look into it shows that it has no texts. */
+/* Reports a directory that is beyond a limit, unless it turns out to contain no texts. */
 static void on_beyond_limit(void *arg, const char *path, const char *why)
 {
     const struct visitor *s = arg;
     char dir[2 * PATH_MAX];
     bool may_have_texts = false;
     const struct listing_events events = {
-        .unreadable = note_unread, .beyond_limit = note_unread, .arg = &may_have_texts};
+        .unreadable = set_flag, .beyond_limit = set_flag, .arg = &may_have_texts};
     struct listing l;
     (void)snprintf(dir, sizeof dir, "%s/%s", s->dir, path);
     if (listing_review(dir, &events, &l) != DI_OK || l.count > 0 || may_have_texts)
@@ -42,8 +42,8 @@ static void on_beyond_limit(void *arg, const char *path, const char *why)
     listing_free(&l);
 }
 
-/* Reports the texts in the directory that `link` leads to, if it is a link to one. */
-static void leave_out_linked(const struct visitor *s, const char *link)
+/* If `link` is a symbolic link to a directory, reports the texts in that directory. */
+static void report_linked_texts(const struct visitor *s, const char *link)
 {
     static const char why[] =
         "symbolic links to directories are not followed; pass the target directory to --from";
@@ -54,44 +54,45 @@ static void leave_out_linked(const struct visitor *s, const char *link)
     if (lstat(path, &st) != 0 || !S_ISLNK(st.st_mode))
         return;
     const enum di_err err = listing_review(path, &(struct listing_events){0}, &l);
-    for (const struct listed_file *f = l.file; err == DI_OK && f < l.file + l.count; f++) {
+    for (const struct listed_file *f = l.files; err == DI_OK && f < l.files + l.count; f++) {
         (void)snprintf(path, sizeof path, "%s/%s", link, f->name);
         if (f->parsed.format == LIBRARY_TXT)
-            s->visit(s->arg, &(struct sifted){f->parsed.rfc, path, why, .is_left_out = true});
+            s->visit(s->arg, &(struct source_entry){f->parsed.rfc, path, why, .is_skipped = true});
     }
     listing_free(&l);
 }
 
-/* Reports packed texts and linked directories. The other callbacks get the other causes. */
+/* Reports compressed texts and linked directories. The other callbacks handle the other causes. */
 static void on_left_out(void *arg, const char *path, const char *why)
 {
     const struct visitor *s = arg;
     char unpacked[PATH_MAX];
     struct doc_name name;
-    if (!listing_is_packed(path)) {
-        leave_out_linked(s, path);
+    if (!listing_is_archive(path)) {
+        report_linked_texts(s, path);
         return;
     }
     (void)snprintf(unpacked, sizeof unpacked, "%.*s", (int)(strrchr(path, '.') - path), path);
-    if (name_mentioned(path) != 0 && name_parse_document(unpacked, &name) &&
+    if (name_mentioned_rfc(path) != 0 && name_parse_document(unpacked, &name) &&
         name.format == LIBRARY_TXT)
-        s->visit(s->arg, &(struct sifted){name.rfc, path, why, .is_left_out = true});
+        s->visit(s->arg, &(struct source_entry){name.rfc, path, why, .is_skipped = true});
 }
 
-/* Reports a rejected text, unless its name is like "2024_payslip.txt" and may be no RFC at all. */
+/* Reports a rejected text, unless its name, like "2024_payslip.txt", may be unrelated to RFCs. */
 static void on_rejected(void *arg, const struct listed_file *f, enum di_err err, const char *why)
 {
     const struct visitor *s = arg;
     const bool is_unread = err == DI_IN_USE || err == DI_ACCESS;
     if (is_unread || f->parsed.rank != NAME_DOUBTFUL)
-        s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, .is_unread = is_unread});
-    else if (name_mentioned(f->name) != 0)
-        s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, .is_left_out = true,
-                                          .is_unconfirmed = true});
+        s->visit(s->arg,
+                 &(struct source_entry){f->parsed.rfc, f->name, why, .is_unreadable = is_unread});
+    else if (name_mentioned_rfc(f->name) != 0)
+        s->visit(s->arg, &(struct source_entry){f->parsed.rfc, f->name, why, .is_skipped = true,
+                                                .is_unconfirmed = true});
 }
 
-enum di_err library_scan_source(const char *dir, void (*visit)(void *arg, const struct sifted *s),
-                                void *arg)
+enum di_err library_scan_source(const char *dir,
+                                void (*visit)(void *arg, const struct source_entry *s), void *arg)
 {
     struct visitor s = {dir, visit, arg};
     const struct listing_events events = {.left_out = on_left_out,
@@ -103,8 +104,9 @@ enum di_err library_scan_source(const char *dir, void (*visit)(void *arg, const 
     struct listing l;
     const enum di_err err = listing_review(dir, &events, &l);
     for (size_t i = 0; err == DI_OK && i < l.count; i++)
-        if (l.file[i].parsed.format == LIBRARY_TXT)
-            visit(arg, &(struct sifted){.rfc = l.file[i].parsed.rfc, .path = l.file[i].name});
+        if (l.files[i].parsed.format == LIBRARY_TXT)
+            visit(arg,
+                  &(struct source_entry){.rfc = l.files[i].parsed.rfc, .path = l.files[i].name});
     listing_free(&l);
     return err;
 }

@@ -12,14 +12,14 @@ struct survey {
     int dir_fd;
     survey_fn *visit;
     void *arg;
-    bool goes_on;
+    bool should_continue;
 };
 
 /*
  * Returns how Windows has changed a text, judging by its first line, or NULL. A UTF-8 byte order
- * mark is no sign: many real RFCs have one.
+ * mark proves nothing: many real RFCs have one.
  */
-static const char *why_from_windows(struct slice head)
+static const char *detect_windows_conversion(struct slice head)
 {
     const char *end = memchr(head.p, '\n', head.n);
     if (content_check_is_utf16(head))
@@ -27,8 +27,8 @@ static const char *why_from_windows(struct slice head)
     return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line endings" : NULL;
 }
 
-/* Hashes and checks the file from the offset `start` on. */
-static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
+/* Hashes and checks the file, starting at the offset `start`. */
+static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
 {
     char bytes[1 << 16];
     struct sha256_stream hash;
@@ -46,53 +46,54 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
         sha256_add(&hash, bytes, got);
         content_check_add(&text, (struct slice){bytes, got});
         if (got > 0)
-            s->seems_cut = library_seems_cut(at + got, bytes[got - 1]);
+            s->seems_truncated = library_seems_truncated(at + got, bytes[got - 1]);
         if (at == 0)
-            from_windows = why_from_windows((struct slice){bytes, got});
+            from_windows = detect_windows_conversion((struct slice){bytes, got});
     }
     (void)close(fd);
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file < SUMS_COMPANION(0) && (s->doubt = content_check_why(&text)) == NULL)
-        s->doubt = from_windows;
+    if (s->file < SUMS_COMPANION(0) && (s->problem = content_check_why(&text)) == NULL)
+        s->problem = from_windows;
     return DI_OK;
 }
 
 /* Does the file match the signed list without its first three bytes, Notepad's byte order mark? */
-static bool has_gained_mark(int dir_fd, struct surveyed s)
+static bool has_added_bom(int dir_fd, struct survey_entry s)
 {
     return trust_check(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&
            trust_check(s.file, &s.sha256) == TRUST_OK;
 }
 
-static void visit_file(struct survey *v, struct surveyed *s)
+static void visit_file(struct survey *v, struct survey_entry *s)
 {
-    if (!v->goes_on)
+    if (!v->should_continue)
         return;
     s->err = read_file(v->dir_fd, 0, s);
-    if (s->err == DI_OK && s->doubt == NULL && has_gained_mark(v->dir_fd, *s))
-        s->doubt = "it was saved with a byte order mark";
-    v->goes_on = v->visit(v->arg, s);
+    if (s->err == DI_OK && s->problem == NULL && has_added_bom(v->dir_fd, *s))
+        s->problem = "it was saved with a byte order mark";
+    v->should_continue = v->visit(v->arg, s);
 }
 
 static void on_text(void *arg, uint32_t rfc, const char *name)
 {
-    visit_file(arg, &(struct surveyed){.file = rfc, .path = name});
+    visit_file(arg, &(struct survey_entry){.file = rfc, .path = name});
 }
 
 static void on_unreadable(void *arg, const char *path, const char *why)
 {
     struct survey *v = arg;
-    if (v->goes_on)
-        v->goes_on = v->visit(v->arg, &(struct surveyed){.path = path, .err = DI_IO, .doubt = why});
+    if (v->should_continue)
+        v->should_continue =
+            v->visit(v->arg, &(struct survey_entry){.path = path, .err = DI_IO, .problem = why});
 }
 
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
 {
-    struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .goes_on = true};
+    struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .should_continue = true};
     struct companion_file files[COMPANION_COUNT];
-    enum di_err err = library_texts(dir, on_text, on_unreadable, &v);
+    enum di_err err = library_walk_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)
         err = companions_scan_once(dir_fd, files);
     if (err != DI_OK)
@@ -100,10 +101,10 @@ enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         const struct companion_file f = files[c];
         if (f.edition.count > 0 || f.why != NULL)
-            visit_file(&v, &(struct surveyed){.file = SUMS_COMPANION(c),
-                                              .path = f.path,
-                                              .doubt = f.why,
-                                              .edition = f.edition});
+            visit_file(&v, &(struct survey_entry){.file = SUMS_COMPANION(c),
+                                                  .path = f.path,
+                                                  .problem = f.why,
+                                                  .edition = f.edition});
     }
-    return v.goes_on ? DI_OK : DI_CANCELLED;
+    return v.should_continue ? DI_OK : DI_CANCELLED;
 }

@@ -1,6 +1,6 @@
 /*
- * Marks a running update by a lock of fcntl. Unlike a flock, that can be tested without taking it.
- * Any thread.
+ * Marks a running update with an fcntl lock, which unlike a flock can be tested without acquiring
+ * it. Any thread.
  */
 #include "p2pdi/library/store/updating.h"
 

@@ -1,11 +1,13 @@
 /*
- * Waits for what happens to the library, above all in its directories. Run by the library's thread.
+ * Waits for events that affect the library, mainly changes in its directories. Run by the library's
+ * thread.
  *
- * inotify watches each directory by itself. So a scan calls watch_directory for those that it finds,
- * and a directory that comes, goes or is renamed causes another scan.
+ * inotify is not recursive, so a scan calls watch_directory for each directory that it finds, and
+ * creating, deleting or renaming a directory triggers another scan.
  *
- * scans_often is set where inotify does not tell everything: there are too many directories, or
- * other machines change the files in one of them (NFS, SMB). It is also set on systems without inotify.
+ * is_polling is set when inotify would miss changes: there are too many directories, or other
+ * machines can change the files in one of them (NFS, SMB). It is also set on systems without
+ * inotify.
  */
 #include "library_impl.h"
 
@@ -35,7 +37,7 @@ static int add_watch(const struct library *lib, const char *path)
     return system_watch_add(lib->watch_fd, lib->dir_fd, lib->path, path);
 }
 
-static struct watched *find_watched(const struct library *lib, int wd)
+static struct watched_dir *find_watched(const struct library *lib, int wd)
 {
     for (size_t i = 0; i < lib->watched_count; i++)
         if (lib->watched[i].wd == wd)
@@ -43,10 +45,10 @@ static struct watched *find_watched(const struct library *lib, int wd)
     return NULL;
 }
 
-/* Records the path of a watch. A renamed directory keeps its wd. False: no memory. */
-static bool note_watched(struct library *lib, int wd, const char *path)
+/* Records the path of a watch. A renamed directory keeps its wd. Returns false if out of memory. */
+static bool record_watch(struct library *lib, int wd, const char *path)
 {
-    struct watched *w = find_watched(lib, wd);
+    struct watched_dir *w = find_watched(lib, wd);
     if (w != NULL && strcmp(w->path, path) == 0)
         return true;
     char *copy = strdup(path);
@@ -60,12 +62,12 @@ static bool note_watched(struct library *lib, int wd, const char *path)
         w->path = NULL;
     }
     free(w->path);
-    *w = (struct watched){wd, copy};
+    *w = (struct watched_dir){wd, copy};
     /* cppcheck-suppress memleak ; the row has it */
     return true;
 }
 
-static void forget_watched(struct library *lib, struct watched *w)
+static void remove_watch(struct library *lib, struct watched_dir *w)
 {
     free(w->path);
     *w = lib->watched[--lib->watched_count];
@@ -78,25 +80,25 @@ void watch_directory(struct library *lib, const char *path)
     int fd =
         openat(lib->dir_fd, path[0] == '\0' ? "." : path, HOST_O_SEARCH | O_NOFOLLOW | O_CLOEXEC);
     if (fd >= 0) {
-        lib->scans_often = lib->scans_often || !disk_reports_changes(fd);
+        lib->is_polling = lib->is_polling || !disk_reports_changes(fd);
         (void)close(fd);
     }
     int wd = add_watch(lib, path);
     if (wd < 0 && (errno == ENOENT || errno == ENOTDIR))
         return;
-    if ((wd >= 0 && note_watched(lib, wd, path)) || lib->scans_often)
+    if ((wd >= 0 && record_watch(lib, wd, path)) || lib->is_polling)
         return;
     log_write(
         LOG_WARN,
         "cannot watch %s%s%s for changes (%s); scanning the library every 5 seconds instead%s",
         lib->path, path[0] == '\0' ? "" : "/", path, strerror(errno),
         errno == ENOSPC ? "; see fs.inotify.max_user_watches" : "");
-    lib->scans_often = true;
+    lib->is_polling = true;
 }
 
 void watch_start(struct library *lib)
 {
-    lib->scans_often = !disk_reports_changes(lib->dir_fd);
+    lib->is_polling = !disk_reports_changes(lib->dir_fd);
     lib->watch_fd = system_watch_open();
     if (lib->watch_fd >= 0 || !system_watches_files) {
         watch_directory(lib, "");
@@ -106,7 +108,7 @@ void watch_start(struct library *lib)
               "cannot watch %s for changes (%s); scanning it every 5 seconds instead; see "
               "fs.inotify.max_user_instances",
               lib->path, strerror(errno));
-    lib->scans_often = true;
+    lib->is_polling = true;
 }
 
 void watch_stop(struct library *lib)
@@ -114,7 +116,7 @@ void watch_stop(struct library *lib)
     close_if_open(lib->watch_fd);
     lib->watch_fd = -1;
     while (lib->watched_count > 0)
-        forget_watched(lib, &lib->watched[lib->watched_count - 1]);
+        remove_watch(lib, &lib->watched[lib->watched_count - 1]);
     free(lib->watched);
     lib->watched = NULL;
     lib->watched_cap = 0;
@@ -147,7 +149,7 @@ bool library_disk_is_away(const char *state_root, const char *dir, struct absent
            library_find_text(dir, UINT32_MAX) != DI_OK;
 }
 
-void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)
+void library_log_disk_is_away(const char *dir, const struct absent_mount *disk)
 {
     log_write(LOG_ERROR, "waiting for the disk that holds the library %s: nothing is mounted at %s",
               dir, disk->mount_point);
@@ -158,27 +160,27 @@ void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)
 static void set_gone(struct library *lib)
 {
     lib->check_us = clock_mono_us() + CHECK_US;
-    if (atomic_exchange(&lib->gone, true))
+    if (atomic_exchange(&lib->is_gone, true))
         return;
     lib->is_away = true;
-    lib->rescan = true; /* the scan removes all documents */
-    if (lib->events.away != NULL)
-        lib->events.away(lib->arg, true);
-    if (!lib->is_disk_missed)
+    lib->needs_rescan = true; /* the scan removes all documents */
+    if (lib->events.away_changed != NULL)
+        lib->events.away_changed(lib->arg, true);
+    if (!lib->is_disk_absent)
         log_write(LOG_ERROR,
                   "the library %s was deleted or moved; sharing and downloading are paused until "
                   "the directory is restored",
                   lib->path);
 }
 
-static void watch_anew(struct library *lib)
+static void restart_watching(struct library *lib)
 {
     watch_stop(lib);
     watch_start(lib);
-    lib->rescan = true;
+    lib->needs_rescan = true;
 }
 
-/* Does the library's path still lead to dir_fd? Also true if an error hides the answer. */
+/* Does the library's path still resolve to dir_fd? Also true if an error prevents the check. */
 static bool is_at_its_path(const struct library *lib)
 {
     struct stat there, ours;
@@ -189,7 +191,7 @@ static bool is_at_its_path(const struct library *lib)
     return there.st_dev == ours.st_dev && there.st_ino == ours.st_ino;
 }
 
-/* Uses the directory that is at the library's path, unless that is the bare mount point of its disk. */
+/* Switches to the directory at the library's path, unless that is its disk's empty mount point. */
 static void follow_path(struct library *lib)
 {
     struct absent_mount disk;
@@ -198,27 +200,27 @@ static void follow_path(struct library *lib)
     if (lib->checked_us >= lib->check_us)
         lib->check_us = INT64_MAX;
     const bool is_same = is_at_its_path(lib);
-    if (is_same && !lib->gone && !is_first)
+    if (is_same && !lib->is_gone && !is_first)
         return;
-    const bool was_missed = lib->is_disk_missed;
-    lib->is_disk_missed = library_disk_is_away(lib->state_root, lib->path, &disk);
-    if (lib->is_disk_missed && !was_missed)
-        library_tell_disk_is_away(lib->path, &disk);
-    else if (was_missed && !lib->is_disk_missed && lib->write)
+    const bool was_absent = lib->is_disk_absent;
+    lib->is_disk_absent = library_disk_is_away(lib->state_root, lib->path, &disk);
+    if (lib->is_disk_absent && !was_absent)
+        library_log_disk_is_away(lib->path, &disk);
+    else if (was_absent && !lib->is_disk_absent && lib->is_writable)
         (void)!state_make_directory(lib->path, 0777);
-    if (is_same && !lib->gone && !lib->is_disk_missed)
+    if (is_same && !lib->is_gone && !lib->is_disk_absent)
         return;
-    const int fd = lib->is_disk_missed ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* dir_fd keeps its number, so other threads can go on using it. Their open downloads fail. */
+    const int fd = lib->is_disk_absent ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* dir_fd keeps its number, so other threads can still use it. Their open downloads fail. */
     if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
-        if (lib->gone)
+        if (lib->is_gone)
             log_recovery("%s is available again; sharing its documents", lib->path);
         else
             log_write(LOG_WARN, "%s was replaced by another directory; sharing its documents",
                       lib->path);
-        lib->gone = false;
-        lib->list_serial = 0; /* so that this folder gets the signed list, too */
-        watch_anew(lib);
+        lib->is_gone = false;
+        lib->list_serial = 0; /* so that the new directory gets the signed list too */
+        restart_watching(lib);
     } else {
         set_gone(lib);
     }
@@ -232,30 +234,33 @@ void watch_check_directory(struct library *lib)
         follow_path(lib);
 }
 
-void watch_look_at_mounts(struct library *lib)
+void watch_check_mounts(struct library *lib)
 {
     bool changed = false;
     lib->mounts_changed = false;
     follow_path(lib);
-    for (size_t i = 0; i < lib->watched_count && !changed && !lib->gone; i++)
+    for (size_t i = 0; i < lib->watched_count && !changed && !lib->is_gone; i++)
         changed = add_watch(lib, lib->watched[i].path) != lib->watched[i].wd;
     if (changed)
-        watch_anew(lib);
-}
-
-/* Schedules a scan within a second. Not at once: many directories may follow, as in a copied tree. */
-static void scan_soon(struct library *lib)
-{
-    int64_t due_us = clock_mono_us() + CHECK_US;
-    if (!lib->incomplete || lib->next_scan_us > due_us)
-        lib->next_scan_us = due_us;
-    lib->incomplete = true;
+        restart_watching(lib);
 }
 
 /*
- * Handles a new directory entry. A file that is being written has the same mtime and ctime, and
- * inotify tells when its writer closes it. link(2) sets only the ctime, and no further event comes.
- * Where the times do not tell the two apart, a scan does.
+ * Schedules a scan within a second. The delay helps when many directories follow, as in a copied
+ * tree.
+ */
+static void scan_soon(struct library *lib)
+{
+    int64_t due_us = clock_mono_us() + CHECK_US;
+    if (!lib->is_scan_incomplete || lib->next_scan_us > due_us)
+        lib->next_scan_us = due_us;
+    lib->is_scan_incomplete = true;
+}
+
+/*
+ * Handles a new directory entry. A file that is being written has equal mtime and ctime, and
+ * inotify reports when its writer closes it. link(2) sets only the ctime, and no further event
+ * follows. If the times cannot distinguish the two cases, a scan is scheduled.
  */
 static void on_created(struct library *lib, const char *path)
 {
@@ -267,7 +272,7 @@ static void on_created(struct library *lib, const char *path)
         return;
     file_id_from_stat(&st, &id);
     if (S_ISLNK(st.st_mode) || st.st_nlink > 1 || id.ctime_ns != id.mtime_ns)
-        look_at_file(lib, path, LOOK_NAMED);
+        list_file_refresh(lib, path, LIST_FILE_NAMED);
     else if (id.size_bytes > 0)
         scan_soon(lib);
 }
@@ -276,7 +281,9 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
 {
     char path[PATH_MAX];
     int n = snprintf(path, sizeof path, "%s%s%s", dir, dir[0] == '\0' ? "" : "/", ev->name);
-    /* A deleted directory causes no event while we have it open. But its files are deleted first. */
+    /*
+     * Deleting a directory raises no event while we have it open, but its files are deleted first.
+     */
     if (ev->kind == FILE_REMOVED)
         lib->check_us = clock_mono_us() + CHECK_US;
     if (n < 0 || (size_t)n >= sizeof path)
@@ -294,7 +301,7 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
         return;
     if (ev->is_directory) {
         /* Watch a new directory at once, to get the close events of its files. */
-        if (ev->kind == FILE_CREATED && listing_enters(path) &&
+        if (ev->kind == FILE_CREATED && listing_should_enter(path) &&
             lib->watched_count <= LISTING_DIRECTORIES_MAX)
             watch_directory(lib, path);
         scan_soon(lib);
@@ -305,9 +312,10 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
          * A write sets the file's times when it begins. If a scan read the file in the middle of
          * it, the times do not show the rest.
          */
-        look_at_file(lib, path, LOOK_WRITTEN);
+        list_file_refresh(lib, path, LIST_FILE_WRITTEN);
     } else {
-        look_at_file(lib, path, ev->kind == FILE_MOVED_IN ? LOOK_NAMED : LOOK_TOUCHED);
+        list_file_refresh(lib, path,
+                          ev->kind == FILE_MOVED_IN ? LIST_FILE_NAMED : LIST_FILE_TOUCHED);
     }
 }
 
@@ -316,11 +324,11 @@ static void on_event(void *arg, const struct file_event *ev)
     struct library *lib = arg;
     if (ev->kind == FILE_EVENTS_LOST) {
         log_write(LOG_INFO, "%s: too many changes at once; rescanning the library", lib->path);
-        lib->rescan = true;
+        lib->needs_rescan = true;
         return;
     }
-    struct watched *w = find_watched(lib, ev->wd);
-    if (w == NULL || lib->gone)
+    struct watched_dir *w = find_watched(lib, ev->wd);
+    if (w == NULL || lib->is_gone)
         return;
     bool is_own = w->path[0] == '\0';
     if (ev->name != NULL) {
@@ -331,7 +339,7 @@ static void on_event(void *arg, const struct file_event *ev)
         /* If the moved directory is still inside the library, the scan finds it. */
         scan_soon(lib);
     } else if (!is_own && ev->kind == DIRECTORY_UNWATCHED) {
-        forget_watched(lib, w);
+        remove_watch(lib, w);
         scan_soon(lib); /* if its disk was unmounted, another directory has its path */
     }
 }
@@ -340,7 +348,7 @@ void watch_read(struct library *lib)
 {
     if (lib->watch_fd < 0)
         return;
-    if (lib->gone) { /* a directory that was moved still causes events */
+    if (lib->is_gone) { /* a directory that was moved still causes events */
         watch_stop(lib);
         return;
     }

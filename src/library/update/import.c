@@ -331,7 +331,7 @@ static enum di_err stage(struct update *u, struct item *item, const struct conte
         return refuse_unstored(u, item, err);
     item->is_due = item->is_sound = true;
     item->sha256 = *digest;
-    item->seems_cut = bytes.n > 0 && library_seems_cut(bytes.n, bytes.p[bytes.n - 1]);
+    item->seems_cut = bytes.n > 0 && library_seems_truncated(bytes.n, bytes.p[bytes.n - 1]);
     if (item_is_text(item) && title_from_head(bytes, title))
         item->title = strdup(title);
     return DI_OK;

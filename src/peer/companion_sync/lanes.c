@@ -156,7 +156,7 @@ static enum di_err download(struct lane *l, bool is_hedge, enum di_err last_err)
     }
     buf_fini(&bytes);
     if (err == DI_OK && companions_newest(all, l->companion, &f)) {
-        library_look_at_companions(t->env->library);
+        library_check_companions(t->env->library);
         text_format_rfc3339(f.edition.date_s, date);
         log_write(LOG_INFO, "downloaded %s (dated %.10s) from %s", name, date, from);
     } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {

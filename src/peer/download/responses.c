@@ -136,7 +136,7 @@ static void discard_stored(struct session *s, struct transfer *t)
 static void finish_from_ranges(struct session *s, struct transfer *t)
 {
     uint64_t took = 0;
-    enum di_err err = library_part_take_ranges(t->part, t->ranges, &took);
+    enum di_err err = library_part_append_ranges(t->part, t->ranges, &took);
     body_release(s->body); /* the compressed body is incomplete, so it must not be cached */
     t->wire_bytes += took;
     t->resumed = true; /* several holders may be to blame for a wrong digest */

@@ -54,7 +54,7 @@ static struct sending *open_file(struct service_request *q, const struct compani
         return s;
     }
     free(s);
-    library_look_at_companions(lib);
+    library_check_companions(lib);
     service_send_error(q, 503, "the file is temporarily unreadable; try again in a second");
     return NULL;
 }

@@ -31,9 +31,10 @@ static struct hash_cache *open_cache(void)
 }
 
 /* What the file rfcN.txt had when it was hashed. */
-static struct hashed row_of(unsigned i, char name[32])
+static struct hash_result row_of(unsigned i, char name[32])
 {
-    struct hashed h = {.id = {i, UINT64_MAX - i, -5, INT64_MAX}, .sha256 = {{(uint8_t)i, 2, 3}}};
+    struct hash_result h = {.id = {i, UINT64_MAX - i, -5, INT64_MAX},
+                            .sha256 = {{(uint8_t)i, 2, 3}}};
     (void)snprintf(name, 32, "rfc%u.txt", i);
     (void)snprintf(h.title, sizeof h.title, "Of %s", name);
     return h;
@@ -43,14 +44,14 @@ static void put_rows(struct hash_cache *hc, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         char name[32];
-        struct hashed h = row_of(i, name);
-        hash_cache_remember(hc, name, &h);
+        struct hash_result h = row_of(i, name);
+        hash_cache_put(hc, name, &h);
     }
     hash_cache_save(hc);
     assert_true(hash_cache_due_us(hc) == INT64_MAX);
 }
 
-static void on_row(void *arg, const char *name, const struct hashed *row)
+static void on_row(void *arg, const char *name, const struct hash_result *row)
 {
     (void)row;
     assert_memory_equal(name, "rfc", 3);
@@ -64,7 +65,7 @@ static void assert_rows(struct hash_cache *hc, unsigned count)
     assert_int_equal(seen, count);
     for (unsigned i = 0; i < count; i++) {
         char name[32];
-        struct hashed found, h = row_of(i, name);
+        struct hash_result found, h = row_of(i, name);
         assert_true(hash_cache_find(hc, name, &h.id, &found));
         assert_true(sha256_equal(&found.sha256, &h.sha256));
         assert_string_equal(found.title, h.title);
@@ -81,8 +82,8 @@ TEST_WITH(rows_come_back_after_closing, make_dir, NULL)
     put_rows(hc, 10); /* replaces */
     hash_cache_close(hc);
     hc = open_cache();
-    hash_cache_forget(hc, "rfc9.txt");
-    hash_cache_forget(hc, "never there");
+    hash_cache_remove(hc, "rfc9.txt");
+    hash_cache_remove(hc, "never there");
     assert_rows(hc, 9);
     hash_cache_close(hc);
     hash_cache_close(NULL);
@@ -130,7 +131,7 @@ TEST_WITH(a_damaged_file_is_made_anew, make_dir, NULL)
 static bool is_unchecked(struct hash_cache *hc, unsigned i)
 {
     char name[32];
-    struct hashed found, h = row_of(i, name);
+    struct hash_result found, h = row_of(i, name);
     assert_true(hash_cache_find(hc, name, &h.id, &found));
     return found.is_unchecked;
 }

@@ -1,6 +1,6 @@
 /*
- * Finds bit rot for `verify`: texts whose SHA-256 differs from the one that a peer has cached, although
- * their size and times are unchanged. It covers each peer of this computer that offers the library,
+ * Detects bit rot for `verify`: texts whose SHA-256 differs from the one that a peer has cached,
+ * although their size and times are unchanged. Covers every local peer that offers the library,
  * running or not. One thread at a time.
  */
 #ifndef P2PDI_STORE_BIT_ROT_H
@@ -12,7 +12,7 @@ struct rot_check;
 
 struct bit_rot {
     struct sha256 cached;
-    /* How many running peers offer this very file under the cached hash, and under the new one. */
+    /* Number of running peers that offer this file under the cached hash, and under the new one. */
     unsigned offers_of_cached, offers_of_new;
 };
 
@@ -23,9 +23,9 @@ struct bit_rot {
 enum di_err bit_rot_check_open(const char *state_root, const char *servers, const char *library,
                                struct rot_check **out) DI_MUST_CHECK;
 /* Has the text that was just surveyed rotted? If so, fills *out. */
-bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct bit_rot *out);
-/* Notes that the surveyed bytes are right, and the cached hash is wrong. */
-void bit_rot_check_accept(struct rot_check *r, const struct surveyed *text);
+bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, struct bit_rot *out);
+/* Records that the surveyed bytes are correct and the cached hash is wrong. */
+void bit_rot_check_accept(struct rot_check *r, const struct survey_entry *text);
 /* Corrects the wrong hashes, and frees r. Call it after this process has closed the library. */
 void bit_rot_check_close(struct rot_check *r);
 

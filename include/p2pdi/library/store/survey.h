@@ -1,33 +1,33 @@
-/* Reads all texts and companions of a library anew, without a cache. The caller's thread. */
+/* Reads all texts and companions of a library, bypassing the cache. The caller's thread. */
 #ifndef P2PDI_STORE_SURVEY_H
 #define P2PDI_STORE_SURVEY_H
 
 #include "p2pdi/library/companion/sums.h"
 
-struct surveyed {
-    /* The RFC's number, or SUMS_COMPANION. 0: an unreadable text or directory; doubt says why. */
+struct survey_entry {
+    /* The RFC number, or SUMS_COMPANION. 0: an unreadable text or directory; see `problem`. */
     uint32_t file;
-    const char *path; /* below the library; valid during the call */
+    const char *path; /* relative to the library; valid during the call */
     enum di_err err;  /* why the file cannot be read; the fields below are then empty */
     struct sha256 sha256;
-    const char *doubt;                /* what seems wrong with the file; NULL: nothing */
-    bool seems_cut;                   /* the file looks truncated (library_seems_cut) */
+    const char *problem;              /* what seems wrong with the file; NULL: nothing */
+    bool seems_truncated;             /* the file looks truncated (library_seems_truncated) */
     struct companion_edition edition; /* set only for rfc-index.txt and errata.json */
 };
 
 /* Does a text with this size and last byte look truncated? 27 of the real RFCs do. */
-static inline bool library_seems_cut(uint64_t size_bytes, char last)
+static inline bool library_seems_truncated(uint64_t size_bytes, char last)
 {
-    /* Programs and pipes write multiples of 4,096 bytes until they come to the end. */
+    /* Programs and pipes write multiples of 4,096 bytes, except for the last block. */
     return size_bytes % 4096 == 0 || (last != '\n' && last != '\f');
 }
 
 /* Returns false to end the survey. */
-typedef bool survey_fn(void *arg, const struct surveyed *s);
+typedef bool survey_fn(void *arg, const struct survey_entry *s);
 /*
  * Visits the texts in ascending order, then rfc-index.txt and errata.json. For these two it visits
  * the edition in use, else the user's own file. dir_fd is dir, opened. DI_CANCELLED: visit has
- * ended the survey. Other errors: as library_texts.
+ * ended the survey. Other errors: as library_walk_texts.
  */
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg) DI_MUST_CHECK;
 

@@ -5,11 +5,11 @@
 #include <stdbool.h>
 
 /*
- * Marks the library as being updated until incoming_fd is closed. The caller holds the flock of
- * that folder, HIDDEN_INCOMING.
+ * Marks the library as being updated until incoming_fd is closed. The caller holds the flock on
+ * that directory, HIDDEN_INCOMING.
  */
 void library_mark_updating(int incoming_fd);
-/* Is an update of the library running? The question takes no lock, so it cannot fail an update. */
+/* Is an update of the library running? Takes no lock, so it cannot cause an update to fail. */
 bool library_is_updating(const char *dir);
 
 #endif

@@ -53,7 +53,7 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
 {
     struct excluded_files l = {0};
     struct buf out;
-    struct library_offer offer;
+    struct library_offer_counts offer;
 
     buf_init(&out, EVENTS_RESULT_MAX);
     enum di_err err = library_review(w->library, NULL, add_excluded_file, &l, &offer);

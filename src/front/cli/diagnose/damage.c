@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* Do more of the other holders have the new hash than the cached one? */
-static bool is_confirmed(struct peer *peer, const struct surveyed *f, const struct bit_rot *rot)
+static bool is_confirmed(struct peer *peer, const struct survey_entry *f, const struct bit_rot *rot)
 {
     uint32_t rfc = f->file;
     struct holding *offers = NULL;
@@ -30,7 +30,7 @@ static bool is_confirmed(struct peer *peer, const struct surveyed *f, const stru
     return for_new > 0 && for_new > for_cached;
 }
 
-void damage_check_file(struct damage *d, const struct surveyed *f, bool is_signed)
+void damage_check_file(struct damage *d, const struct survey_entry *f, bool is_signed)
 {
     struct bit_rot rot;
 

@@ -20,7 +20,7 @@ struct damage {
  * Reports a surveyed text if it is corrupt. If the signed list (is_signed) or the other holders
  * confirm its contents, corrects the cached hash instead.
  */
-void damage_check_file(struct damage *d, const struct surveyed *f, bool is_signed);
+void damage_check_file(struct damage *d, const struct survey_entry *f, bool is_signed);
 /* Explains how to replace or accept the damaged files. Returns CLI_EXIT_OK if there are none. */
 enum cli_exit damage_report_summary(const struct damage *d);
 
