@@ -23,12 +23,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct curl_reply r = {0};
     struct buf text;
     for (struct slice rest = all; rest.n > 0;) {
-        if (!reply_read(&r, slice_split(rest, '\n', &rest), NOW_S))
+        if (!reply_parse_line(&r, slice_split(rest, '\n', &rest), NOW_S))
             continue;
-        const struct reply_verdict v = reply_judge(&r, SIZE_BYTES);
-        must(v.hint != NULL && r.head.pause_s >= 0);
-        must(v.kind != REPLY_WHOLE || (r.status == 200 && r.error == 0 &&
-                                       (!r.head.has_length || r.head.length_bytes == SIZE_BYTES)));
+        const struct reply_outcome v = reply_classify(&r, SIZE_BYTES);
+        must(v.hint != NULL && r.head.retry_after_s >= 0);
+        must(v.kind != REPLY_COMPLETE ||
+             (r.status == 200 && r.error == 0 &&
+              (!r.head.has_length || r.head.length_bytes == SIZE_BYTES)));
         r = (struct curl_reply){0};
     }
     buf_init(&text, (size_t)1 << 20);

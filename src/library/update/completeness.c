@@ -1,6 +1,6 @@
 /*
- * Checks whether an update has brought all files of the source, or with --trust of the signed list
- * (docs/LIBRARY.md, "Results and exit status"). The caller's thread.
+ * Checks whether an update has fetched all files of the source or, with --trust, of the signed list
+ * (docs/LIBRARY.md, "Results and exit status"). Runs on the caller's thread.
  */
 #include "run.h"
 
@@ -19,50 +19,52 @@
 #define HINT_TOP_LEVEL                                                                             \
     "pass the directory that contains the RFCs to --from; subdirectories of an rsync source are "  \
     "not read"
-#define IN_THE_WAY                                                                                 \
+#define WHY_WOULD_OVERWRITE                                                                        \
     "it would overwrite a file from an unknown signer; rename the existing file first"
 
 /* ---- the source's list ----------------------------------------------------------------------- */
 
-/* An older list of a trusted signer is no failure: the library is ahead of that source. */
-static void adopt(struct update *u)
+/*
+ * An older list from a trusted signer is not a failure: the library is just ahead of that source.
+ */
+static void adopt_list(struct update *u)
 {
     const char *why = trust_receive(u->list->body);
     if (!trust_has_signer(&u->list->signer) || u->list->serial >= trust_serial())
-        u->list_why = why;
+        u->list_error = why;
 }
 
-static const char *advise_on_list(const struct update *u)
+static const char *list_hint(const struct update *u)
 {
-    if (u->list_why == NULL)
+    if (u->list_error == NULL)
         return "specify a signed library with --from, or pass --trust none";
     return u->list != NULL ? HINT_SIGNER : HINT_COPY_LIST;
 }
 
-/* Warns that the library does not get the list. */
-static void tell_left_behind(const struct update *u, const char *why)
+/* Warns that the source's list was not copied into the library. */
+static void warn_list_not_accepted(const struct update *u, const char *why)
 {
-    char doubt[200];
-    (void)snprintf(doubt, sizeof doubt, "was not accepted: %s", why);
-    u->cfg->doubted(u->cfg->arg, "the source's " SUMS_FILE, doubt);
+    char warn_of_mismatch[200];
+    (void)snprintf(warn_of_mismatch, sizeof warn_of_mismatch, "was not accepted: %s", why);
+    u->cfg->on_warning(u->cfg->arg, "the source's " SUMS_FILE, warn_of_mismatch);
 }
 
-static void pass_on(const struct update *u)
+static void copy_list_to_library(const struct update *u)
 {
     const enum di_err err = sums_write_if_newer(u->library_fd, u->list);
     if (err == DI_MISMATCH)
-        tell_left_behind(u, "the library's list is signed with a different key");
+        warn_list_not_accepted(u, "the library's list is signed with a different key");
     else if (err == DI_INVALID)
-        tell_left_behind(u, IN_THE_WAY);
+        warn_list_not_accepted(u, WHY_WOULD_OVERWRITE);
     else if (err != DI_OK && err != DI_EXISTS)
-        tell_left_behind(u, di_err_text(err));
+        warn_list_not_accepted(u, di_err_text(err));
 }
 
 /*
- * Is the source's SHA256SUMS meant as a signed list? That of another program has neither our first
- * line nor a signature.
+ * Is the source's SHA256SUMS meant to be a signed list? One written by another program has neither
+ * our first line nor a signature.
  */
-static bool claims_list(int dir_fd, bool expects_list)
+static bool appears_to_have_list(int dir_fd, bool expects_list)
 {
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
@@ -85,7 +87,7 @@ static const char *read_nested_list(struct update *u, const struct text_dir *dir
     struct sums *list = NULL;
     const bool is_main = text_dir_is_main(u, dir);
     const int fd = openat(u->source_fd, dir->path, O_RDONLY | O_CLOEXEC);
-    const char *why = fd >= 0 && claims_list(fd, false) ? sums_read(fd, &list) : NULL;
+    const char *why = fd >= 0 && appears_to_have_list(fd, false) ? sums_read(fd, &list) : NULL;
     close_if_open(fd);
     if (is_trusted(list) ? !is_trusted(u->list) || list->serial > u->list->serial
                          : is_main && u->list == NULL) {
@@ -108,7 +110,7 @@ static const char *read_list(struct update *u)
     const char *why = sums_read(u->source_fd, &u->list);
     if (u->list != NULL)
         return NULL;
-    if (!claims_list(u->source_fd, trust_is_on()))
+    if (!appears_to_have_list(u->source_fd, trust_is_on()))
         why = NULL;
     for (size_t i = 0; i < u->text_dir_count; i++) {
         const char *nested_why = read_nested_list(u, &u->text_dirs[i]);
@@ -118,44 +120,44 @@ static const char *read_list(struct update *u)
     return why;
 }
 
-enum di_err goal_take_list(struct update *u)
+enum di_err update_import_list(struct update *u)
 {
     const char *why = read_list(u);
     if (!trust_is_on()) {
         if (u->list != NULL)
-            pass_on(u);
+            copy_list_to_library(u);
         else if (why != NULL)
-            tell_left_behind(u, why);
+            warn_list_not_accepted(u, why);
         return DI_OK;
     }
     if (u->list != NULL)
-        adopt(u);
+        adopt_list(u);
     else if (why != NULL)
-        u->list_why = why;
+        u->list_error = why;
     if (trust_serial() != 0) {
         if (!trust_save_to_library(u->library_fd) && u->list != NULL)
-            tell_left_behind(u, IN_THE_WAY);
+            warn_list_not_accepted(u, WHY_WOULD_OVERWRITE);
         return DI_OK;
     }
     char text[sizeof u->result->why] = "no list signed by a trusted key (--trust) was found";
-    if (u->list_why != NULL)
+    if (u->list_error != NULL)
         (void)snprintf(text, sizeof text,
                        "no list signed by a trusted key (--trust) was found; the source's list was "
                        "rejected: %s",
-                       u->list_why);
-    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text, advise_on_list(u));
+                       u->list_error);
+    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text, list_hint(u));
 }
 
-/* ---- what is lacking ------------------------------------------------------------------------- */
+/* ---- missing files --------------------------------------------------------------------------- */
 
-static bool is_lacking(const struct item *item)
+static bool is_item_missing(const struct update_item *item)
 {
-    if (item->is_named && !item_is_right(item))
+    if (item->is_individually_requested && !item_is_valid(item))
         return true;
     if (trust_is_on() && trust_check(item->file, NULL) == TRUST_OK)
-        return !item_is_right(item);
+        return !item_is_valid(item);
     return item->is_offered && trust_allows(item->file, NULL) &&
-           (!item->is_sound || item->is_unknown);
+           (!item->is_intact || item->is_undecided);
 }
 
 static void add_listed(struct update *u, const struct sums *list)
@@ -164,12 +166,12 @@ static void add_listed(struct update *u, const struct sums *list)
         (void)items_get(u, list->entries[i].file);
 }
 
-/* Adds the requested single numbers. The library must have them, whatever the source has. */
-static void add_named(struct update *u)
+/* Adds the individually requested RFCs. The library must have them, even if the source does not. */
+static void add_requested(struct update *u)
 {
     for (size_t i = 0; i < u->cfg->range_count; i++) {
         const struct rfc_range range = u->cfg->ranges[i];
-        struct item *item = range.first == range.last ? items_get(u, range.first) : NULL;
+        struct update_item *item = range.first == range.last ? items_get(u, range.first) : NULL;
         if (item != NULL && !item->is_offered)
             item->hint =
                 "use another source; to check whether an RFC was ever issued, run p2pdi info";
@@ -177,30 +179,31 @@ static void add_named(struct update *u)
 }
 
 /* Without --trust, warns if a file differs from the source's signed list. */
-static void doubt(const struct update *u, const struct item *item)
+static void warn_of_mismatch(const struct update *u, const struct update_item *item)
 {
     const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;
     if (trust_is_on() || listed == NULL || sha256_equal(listed, &item->sha256))
         return;
-    u->cfg->doubted(u->cfg->arg, item->name,
-                    item->is_offered
-                        ? "does not match its hash in the source's signed list"
-                        : "is in the source's signed list, but is missing from the source");
+    u->cfg->on_warning(u->cfg->arg, item->name,
+                       item->is_offered
+                           ? "does not match its hash in the source's signed list"
+                           : "is in the source's signed list, but is missing from the source");
 }
 
-static bool has_replaced(const struct item *item)
+static bool replaced_old_file(const struct update_item *item)
 {
-    return item->kept[0] != '\0' || (item->ours != NULL && strcmp(item->ours, item->name) != 0);
+    return item->backup_path[0] != '\0' ||
+           (item->library_path != NULL && strcmp(item->library_path, item->name) != 0);
 }
 
 /* Adds the item to the totals in u->result. */
-static void count_item(const struct update *u, const struct item *item)
+static void count_item(const struct update *u, const struct update_item *item)
 {
-    if (item->left_out != NULL)
-        u->result->left_out++;
+    if (item->excluded_path != NULL)
+        u->result->excluded++;
     else if (item->is_offered)
         u->result->offered++;
-    if (item->ours == NULL || item->theirs != NULL || item->is_skipped)
+    if (item->library_path == NULL || item->source_path != NULL || item->is_skipped)
         return;
     if (item_is_text(item))
         u->result->uncompared++;
@@ -208,53 +211,55 @@ static void count_item(const struct update *u, const struct item *item)
         u->result->is_companion_uncompared[item->file - SUMS_COMPANION(0)] = true;
 }
 
-enum di_err goal_check(struct update *u, enum di_err so_far)
+enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
 {
     struct sums *trusted = trust_is_on() ? trust_list() : NULL;
-    const char *hint = u->unread_dirs > 0 ? HINT_UNREAD : NULL;
-    size_t lacking = u->unread_dirs;
+    const char *hint = u->unreadable_dirs > 0 ? HINT_UNREADABLE : NULL;
+    size_t missing_count = u->unreadable_dirs;
     bool offers_text = false;
     char why[64];
-    for (const struct item *item = u->items; item < u->items + u->count; item++)
-        if (item->is_done)
-            item_tell(u, item, has_replaced(item) ? UPDATE_REPLACED : UPDATE_NEW, false);
+    for (const struct update_item *item = u->items; item < u->items + u->count; item++)
+        if (item->is_installed)
+            item_report_change(u, item, replaced_old_file(item) ? UPDATE_REPLACED : UPDATE_NEW,
+                               false);
     add_listed(u, trusted != NULL ? trusted : u->list);
     sums_unref(trusted);
-    add_named(u);
+    add_requested(u);
     for (size_t i = 0; i < u->count; i++) {
-        const struct item *item = &u->items[i];
-        const bool lacks = is_lacking(item);
+        const struct update_item *item = &u->items[i];
+        const bool is_missing = is_item_missing(item);
         if (item->is_refused)
-            item_tell(u, item, UPDATE_REFUSED, lacks);
-        else if (so_far == DI_OK && lacks) /* after a failure nobody knows what the source has */
-            item_tell(u, item, UPDATE_ABSENT, true);
-        else if (so_far == DI_OK)
-            doubt(u, item);
-        if (lacks && hint == NULL)
+            item_report_change(u, item, UPDATE_REFUSED, is_missing);
+        else if (earlier_err == DI_OK &&
+                 is_missing) /* after a failure the source's contents are unknown */
+            item_report_change(u, item, UPDATE_ABSENT, true);
+        else if (earlier_err == DI_OK)
+            warn_of_mismatch(u, item);
+        if (is_missing && hint == NULL)
             hint = item->hint;
-        if (lacks)
-            lacking++;
+        if (is_missing)
+            missing_count++;
         offers_text |= item->is_offered && item_is_text(item);
         count_item(u, item);
     }
-    if (so_far != DI_OK)
-        return so_far;
+    if (earlier_err != DI_OK)
+        return earlier_err;
     if (u->is_out_of_memory)
         return update_fail(u, DI_NOMEM, "cannot update", u->cfg->library, NULL, "");
-    if (u->list_why != NULL)
-        return update_fail(u, DI_REMOTE, "cannot accept the signed list from", u->from, u->list_why,
-                           advise_on_list(u));
+    if (u->list_error != NULL)
+        return update_fail(u, DI_REMOTE, "cannot accept the signed list from", u->from,
+                           u->list_error, list_hint(u));
     const bool has_ranges = u->cfg->range_count > 0;
     const char *other = u->result->is_top_level_only ? HINT_TOP_LEVEL : HINT_OTHER_SOURCE;
-    if (has_ranges && lacking == 0 && !offers_text && !items_are_all_named(u))
+    if (has_ranges && missing_count == 0 && !offers_text && !items_are_all_individual(u))
         return update_fail(u, DI_REMOTE, "cannot update from", u->from,
                            "it has none of the requested RFCs", other);
-    if (!has_ranges && u->result->offered == 0 && u->unread_dirs == 0)
+    if (!has_ranges && u->result->offered == 0 && u->unreadable_dirs == 0)
         return update_fail(u, DI_NOT_FOUND, "cannot update from", u->from,
                            "it has no files with names like rfc8609.txt", other);
-    if (lacking == 0)
+    if (missing_count == 0)
         return DI_OK;
-    (void)snprintf(why, sizeof why, "%zu %s missing", lacking,
-                   lacking == 1 ? "file is" : "files are");
+    (void)snprintf(why, sizeof why, "%zu %s missing", missing_count,
+                   missing_count == 1 ? "file is" : "files are");
     return update_fail(u, DI_REMOTE, "cannot finish updating", u->cfg->library, why, hint);
 }

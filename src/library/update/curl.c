@@ -1,10 +1,12 @@
 /*
- * Fetches by the system's curl from a site that is laid out like the RFC Editor's. The caller's thread.
+ * Uses the system's curl to fetch from a site laid out like the RFC Editor's. Runs on the caller's
+ * thread.
  *
- * A lane is one curl, which gets a batch of files in turn over one connection and stops at its first
- * failure. A round asks once for each file that is wanted. What another try may bring stays wanted for
- * the next round, which follows a pause. curl's own --retry would pause only one lane, and in silence.
- * If a failure has ended a round, the next one starts after that file and comes to it last.
+ * A worker is one curl process, which fetches a batch of files in turn over one connection and
+ * stops at its first failure. A round requests each wanted file once. Files with a retryable
+ * failure stay wanted for the next round, which starts after a pause. curl's own --retry would
+ * pause only one worker, and would do so silently. If a failure ended a round, the next one starts
+ * after that file and retries it last.
  */
 #include "subprocess.h"
 
@@ -23,37 +25,37 @@
 #define BATCH_MAX 200
 /* If this many files fail in a row, the site or the network is the cause, and the round ends. */
 #define FAILURES_MAX 8
-#define GONE_MAX 100 /* this many files in a row that the site lacks end the download */
-#define RETRIES 3    /* rounds in a row that may bring nothing; the pauses are 1, 2 and 4 s */
+#define NOT_FOUND_MAX 100 /* abort after this many consecutive "not found" responses */
+#define RETRIES 3         /* consecutive rounds without progress; the pauses are 1, 2 and 4 s */
 #define PAUSE_MAX_S 600
-#define PART_SIZE 40
+#define PARTIAL_NAME_SIZE 40
 
-struct lane {
+struct curl_worker {
     struct site *site;
     size_t batch[BATCH_MAX]; /* indices into update->items */
     size_t count;
-    size_t ended; /* requests of the batch that have ended */
+    size_t finished_count; /* requests of the batch that have finished */
     struct curl_reply reply;
 };
 
 struct site {
     struct update *update;
-    struct slice address; /* without a slash at its end */
-    const char *errata_folder;
-    bool has_answered;
-    bool was_busy; /* the site has asked for a pause, so it gets one request at a time */
-    struct subprocess tools[TOOLS_MAX];
-    struct lane lanes[TOOLS_MAX];
-    size_t first; /* index of the item with which the next round starts */
+    struct slice address; /* without a trailing slash */
+    const char *errata_dir;
+    bool has_responded;
+    bool was_busy; /* the site asked for a pause, so send one request at a time */
+    struct subprocess processes[SUBPROCESSES_MAX];
+    struct curl_worker workers[SUBPROCESSES_MAX];
+    size_t first_item; /* index of the item at which the next round starts */
 
     struct round {
-        size_t next; /* the first item that no lane has looked at; indices wrap around */
+        size_t next; /* the first item not yet seen by a worker; indices wrap around */
         size_t end;
-        unsigned failures, gone;
-        bool has_gained;
-        bool is_over;    /* the round was ended before all files were requested */
-        int64_t pause_s; /* the longest Retry-After of the site */
-        enum di_err err; /* if not DI_OK, no further round follows */
+        unsigned failures, not_found;
+        bool has_progress;
+        bool is_aborted;       /* stopped before all files were requested */
+        int64_t retry_after_s; /* the longest Retry-After received */
+        enum di_err err;       /* if not DI_OK, no further round follows */
     } round;
 };
 
@@ -63,231 +65,240 @@ struct site {
  * Returns the name of the item's download in "incoming". It contains the pid, since the curl of a
  * killed update may still write there.
  */
-static const char *part_of(const struct item *item, char out[PART_SIZE])
+static const char *partial_name(const struct update_item *item, char out[PARTIAL_NAME_SIZE])
 {
-    (void)snprintf(out, PART_SIZE, ".%d.%s", (int)getpid(), item->name);
+    (void)snprintf(out, PARTIAL_NAME_SIZE, ".%d.%s", (int)getpid(), item->name);
     return out;
 }
 
-static const char *url_of(const struct site *s, const struct item *item, char out[PATH_MAX])
+static const char *item_url(const struct site *s, const struct update_item *item,
+                            char out[PATH_MAX])
 {
-    const char *folder = item_is_text(item) ? "rfc/" : "";
+    const char *dir = item_is_text(item) ? "rfc/" : "";
     if (item->file == SUMS_COMPANION(COMPANION_ERRATA))
-        folder = s->errata_folder;
-    (void)snprintf(out, PATH_MAX, "%.*s/%s%s", (int)s->address.n, s->address.p, folder, item->name);
+        dir = s->errata_dir;
+    (void)snprintf(out, PATH_MAX, "%.*s/%s%s", (int)s->address.n, s->address.p, dir, item->name);
     return out;
 }
 
-static struct reply_verdict judge(struct site *s, struct item *item, const struct curl_reply *r)
+static struct reply_outcome evaluate_reply(struct site *s, struct update_item *item,
+                                           const struct curl_reply *r)
 {
-    char part[PART_SIZE];
+    char part[PARTIAL_NAME_SIZE];
     struct stat st;
-    const bool is_there = fstatat(s->update->incoming_fd, part_of(item, part), &st, 0) == 0;
-    struct reply_verdict v = reply_judge(r, is_there ? st.st_size : -1);
-    if (is_there)
+    const bool exists = fstatat(s->update->incoming_fd, partial_name(item, part), &st, 0) == 0;
+    struct reply_outcome v = reply_classify(r, exists ? st.st_size : -1);
+    if (exists)
         s->update->progress.bytes += (uint64_t)st.st_size;
-    /* A body without an end marker counts as whole once it has come twice with the same length. */
-    if (v.kind == REPLY_UNMARKED) {
-        if (st.st_size > 0 && item->unmarked_bytes == st.st_size)
-            v.kind = REPLY_WHOLE;
-        if (item->unmarked_bytes == 0 && st.st_size > 0)
-            s->round.has_gained = true;
+    /*
+     * A body without an end marker counts as complete once it has arrived twice with the same
+     * length.
+     */
+    if (v.kind == REPLY_UNDELIMITED) {
+        if (st.st_size > 0 && item->undelimited_bytes == st.st_size)
+            v.kind = REPLY_COMPLETE;
+        if (item->undelimited_bytes == 0 && st.st_size > 0)
+            s->round.has_progress = true;
         if (st.st_size > 0)
-            item->unmarked_bytes = st.st_size;
-    } else if (v.kind == REPLY_WHOLE && r->head.coding == REPLY_GZIP) {
+            item->undelimited_bytes = st.st_size;
+    } else if (v.kind == REPLY_COMPLETE && r->head.coding == REPLY_GZIP) {
         const enum di_err err = update_unpack(s->update, part);
         if (err == DI_PROTOCOL) {
-            v = (struct reply_verdict){REPLY_BROKEN, "the gzip data is truncated or damaged",
+            v = (struct reply_outcome){REPLY_RETRYABLE, "the gzip data is truncated or damaged",
                                        HINT_LATER};
         } else if (err != DI_OK) {
-            v.kind = REPLY_UNSTORED;
+            v.kind = REPLY_WRITE_FAILED;
             (void)snprintf(v.why, sizeof v.why, "%s", di_err_text(err));
         }
     }
     if (r->status != 0)
-        s->has_answered = true;
-    if (v.kind == REPLY_UNREACHED)
-        v.kind = s->has_answered ? REPLY_BROKEN : REPLY_REFUSED;
+        s->has_responded = true;
+    if (v.kind == REPLY_UNREACHABLE)
+        v.kind = s->has_responded ? REPLY_RETRYABLE : REPLY_REFUSED;
     return v;
 }
 
-static void settle(struct site *s, struct item *item)
+static void finish_item(struct site *s, struct update_item *item)
 {
     item->is_wanted = false;
     update_advance(s->update);
 }
 
 /* Counts a failed request. Returns whether the round must end. */
-static bool count_failure(struct round *round, const struct item *item, enum reply_kind kind)
+static bool count_failure(struct round *round, const struct update_item *item, enum reply_kind kind)
 {
     if (kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX))
         return true;
-    if (kind == REPLY_UNMARKED)
+    if (kind == REPLY_UNDELIMITED)
         return false;
-    if (kind == REPLY_GONE)
-        return ++round->gone == GONE_MAX;
+    if (kind == REPLY_NOT_FOUND)
+        return ++round->not_found == NOT_FOUND_MAX;
     return ++round->failures == FAILURES_MAX;
 }
 
-/* Notes the failure, and ends the round if no other file should be asked for. */
-static void fail_item(struct site *s, struct item *item, const struct reply_verdict *v)
+/* Records the failure, and ends the round if no more files should be requested. */
+static void fail_item(struct site *s, struct update_item *item, const struct reply_outcome *v)
 {
     struct update *u = s->update;
     struct round *round = &s->round;
     char url[PATH_MAX];
-    const bool is_gone = v->kind == REPLY_GONE, is_final = is_gone || v->kind == REPLY_REFUSED;
-    (void)update_fail(u, DI_REMOTE, "cannot download", url_of(s, item, url), v->why, v->hint);
+    const bool is_gone = v->kind == REPLY_NOT_FOUND, is_final = is_gone || v->kind == REPLY_REFUSED;
+    (void)update_fail(u, DI_REMOTE, "cannot download", item_url(s, item, url), v->why, v->hint);
     if (count_failure(round, item, v->kind)) {
-        round->is_over = true;
+        round->is_aborted = true;
         round->err = is_final ? DI_REMOTE : DI_OK;
-        s->first = (size_t)(item - u->items) + 1;
+        s->first_item = (size_t)(item - u->items) + 1;
         if (is_final || item->file == SUMS_COMPANION(COMPANION_INDEX))
             return;
     }
     if (is_final)
-        settle(s, item);
-    /* This answer supersedes an earlier failure. */
-    item->is_refused = item->is_unknown = false;
+        finish_item(s, item);
+    /* This response supersedes an earlier failure. */
+    item->is_refused = item->is_undecided = false;
     item->is_offered = item_is_text(item);
-    if (is_gone && item_is_text(item) && item_is_right(item)) {
-        update_note_compared(u, &item->sha256);
-    } else if (!is_gone || item_is_text(item) || u->is_editor) { /* other sites may lack errata */
+    if (is_gone && item_is_text(item) && item_is_valid(item)) {
+        update_mark_compared(u, &item->sha256);
+    } else if (!is_gone || item_is_text(item) ||
+               u->is_rfc_editor) { /* other sites may omit errata */
         item_refuse(u, item, v->why, v->hint);
-        item->is_unknown = true;
+        item->is_undecided = true;
     }
 }
 
-static void on_reply(struct site *s, struct item *item, const struct curl_reply *r)
+static void on_reply(struct site *s, struct update_item *item, const struct curl_reply *r)
 {
     struct update *u = s->update;
     struct round *round = &s->round;
-    char part[PART_SIZE];
-    const struct reply_verdict v = judge(s, item, r);
+    char part[PARTIAL_NAME_SIZE];
+    const struct reply_outcome v = evaluate_reply(s, item, r);
     if (v.kind == REPLY_BUSY) {
         s->was_busy = true;
-        round->pause_s = DI_MAX(round->pause_s, r->head.pause_s);
+        round->retry_after_s = DI_MAX(round->retry_after_s, r->head.retry_after_s);
     }
-    if (v.kind == REPLY_WHOLE) {
-        item_arrive(u, item, part_of(item, part));
-        settle(s, item);
-        round->has_gained = true;
-        round->failures = round->gone = 0;
-    } else if (v.kind == REPLY_UNSTORED) {
+    if (v.kind == REPLY_COMPLETE) {
+        item_set_source_path(u, item, partial_name(item, part));
+        finish_item(s, item);
+        round->has_progress = true;
+        round->failures = round->not_found = 0;
+    } else if (v.kind == REPLY_WRITE_FAILED) {
         round->err = update_fail(u, DI_IO, "cannot store files in", u->cfg->library, v.why, "");
-    } else if (!round->is_over && round->err == DI_OK) {
+    } else if (!round->is_aborted && round->err == DI_OK) {
         fail_item(s, item, &v);
     }
 }
 
-/* ---- one lane -------------------------------------------------------------------------------- */
+/* ---- one worker ------------------------------------------------------------------------------ */
 
 static void on_line(void *arg, struct slice line)
 {
-    struct lane *lane = arg;
-    if (lane->ended == lane->count || !reply_read(&lane->reply, line, clock_wall_s()))
+    struct curl_worker *worker = arg;
+    if (worker->finished_count == worker->count ||
+        !reply_parse_line(&worker->reply, line, clock_wall_s()))
         return;
-    on_reply(lane->site, &lane->site->update->items[lane->batch[lane->ended++]], &lane->reply);
-    lane->reply = (struct curl_reply){0};
+    on_reply(worker->site, &worker->site->update->items[worker->batch[worker->finished_count++]],
+             &worker->reply);
+    worker->reply = (struct curl_reply){0};
 }
 
-static enum di_err start_curl(struct site *s, size_t which)
+static enum di_err start_curl(struct site *s, size_t index)
 {
     const struct update *u = s->update;
-    struct lane *lane = &s->lanes[which];
+    struct curl_worker *worker = &s->workers[index];
     /* clang-format off */
     const char *argv[48 + 3 * BATCH_MAX] = {
         "curl", "--silent", "--show-error", "--globoff", "--location",
-        "--fail-early", lane->count > 1 ? "--fail" : "--no-fail",
+        "--fail-early", worker->count > 1 ? "--fail" : "--no-fail",
         "--proto", "=https", "--proto-redir", "=https", "--remote-time", "--max-filesize", "64M",
         "--connect-timeout", "15", "--speed-time", "120",
-        "--stderr", "-", "--dump-header", "-", "--write-out", REPLY_END,
-        /* curl would unpack the beginning of a gzip stream without a complaint. */
+        "--stderr", "-", "--dump-header", "-", "--write-out", REPLY_WRITE_OUT,
+        /* curl would silently decompress a truncated gzip stream. */
         "--no-compressed", "--header", "Accept-Encoding: gzip",
-        /* These undo lines of .curlrc. */
+        /* These override any settings in .curlrc. */
         "--retry", "0", "--no-parallel", "--no-insecure", "--no-include", "--no-raw",
         "--no-ignore-content-length"};
     /* clang-format on */
-    char part[PART_SIZE], url[PATH_MAX];
+    char part[PARTIAL_NAME_SIZE], url[PATH_MAX];
     size_t n = 0;
     struct buf words;
     buf_init(&words, SUMS_MAX);
-    for (size_t i = 0; i < lane->count; i++) {
-        const struct item *item = &u->items[lane->batch[i]];
-        (void)unlinkat(u->incoming_fd, part_of(item, part), 0);
-        buf_printf(&words, "--output%c%s/%s%c%s%c", 0, u->incoming, part, 0, url_of(s, item, url),
+    for (size_t i = 0; i < worker->count; i++) {
+        const struct update_item *item = &u->items[worker->batch[i]];
+        (void)unlinkat(u->incoming_fd, partial_name(item, part), 0);
+        buf_printf(&words, "--output%c%s/%s%c%s%c", 0, u->incoming, part, 0, item_url(s, item, url),
                    0);
     }
     while (argv[n] != NULL)
         n++;
     for (size_t at = 0; at < words.len; at += strlen(argv[n++]) + 1)
         argv[n] = buf_bytes(&words) + at;
-    s->tools[which] = (struct subprocess){.on_line = on_line, .arg = lane};
+    s->processes[index] = (struct subprocess){.on_line = on_line, .arg = worker};
     const enum di_err err = buf_status(&words) == DI_OK
-                                ? subprocess_start(u, &s->tools[which], argv)
+                                ? subprocess_start(u, &s->processes[index], argv)
                                 : update_fail(u, DI_NOMEM, "cannot run", "curl", NULL, "");
     buf_fini(&words);
     return err;
 }
 
-/* Refills the batch of a lane whose curl is not running, and starts another curl. */
-static enum di_err continue_lane(struct site *s, size_t which)
+/* Refills the batch of a worker whose curl is not running, and starts a new curl. */
+static enum di_err continue_worker(struct site *s, size_t index)
 {
     const struct update *u = s->update;
-    struct lane *lane = &s->lanes[which];
-    if (lane->count > 0 && lane->ended == 0)
+    struct curl_worker *worker = &s->workers[index];
+    if (worker->count > 0 && worker->finished_count == 0)
         return update_fail(
             u, DI_REMOTE, "cannot use", "curl",
-            lane->reply.complaint[0] != '\0' ? lane->reply.complaint
-                                             : "it exited without reporting a result",
+            worker->reply.error_message[0] != '\0' ? worker->reply.error_message
+                                                   : "it exited without reporting a result",
             "install curl 7.66 or later, or run the same command again without ~/.curlrc");
-    lane->count -= lane->ended;
-    memmove(lane->batch, lane->batch + lane->ended, lane->count * sizeof *lane->batch);
-    lane->ended = 0;
-    lane->reply = (struct curl_reply){0};
-    /* With --fail an old curl hides Retry-After. So a site that was busy gets a single request first. */
-    const size_t max = s->was_busy && !s->round.has_gained ? 1 : BATCH_MAX;
-    while (s->round.next < s->round.end && lane->count < max &&
-           lane->count * TOOLS_MAX < u->progress.total) {
+    worker->count -= worker->finished_count;
+    memmove(worker->batch, worker->batch + worker->finished_count,
+            worker->count * sizeof *worker->batch);
+    worker->finished_count = 0;
+    worker->reply = (struct curl_reply){0};
+    /* With --fail, an old curl hides Retry-After, so send a busy site a single request first. */
+    const size_t max = s->was_busy && !s->round.has_progress ? 1 : BATCH_MAX;
+    while (s->round.next < s->round.end && worker->count < max &&
+           worker->count * SUBPROCESSES_MAX < u->progress.total) {
         const size_t at = s->round.next++ % u->count;
         if (u->items[at].is_wanted)
-            lane->batch[lane->count++] = at;
+            worker->batch[worker->count++] = at;
     }
-    return lane->count > 0 ? start_curl(s, which) : DI_OK;
+    return worker->count > 0 ? start_curl(s, index) : DI_OK;
 }
 
-/* ---- all lanes ------------------------------------------------------------------------------- */
+/* ---- all workers ----------------------------------------------------------------------------- */
 
 /*
- * Requests each wanted file once. With `takes`, each file goes into the library as soon as it has
- * arrived, so that a kill loses nothing.
+ * Requests each wanted file once. With should_import, each file goes into the library as soon as it
+ * arrives, so that nothing is lost if the process is killed.
  */
-static enum di_err run_round(struct site *s, bool takes)
+static enum di_err run_round(struct site *s, bool should_import)
 {
-    const size_t lanes = s->was_busy ? 1 : TOOLS_MAX;
+    const size_t worker_count = s->was_busy ? 1 : SUBPROCESSES_MAX;
     enum di_err err = DI_OK;
-    s->round = (struct round){.next = s->first, .end = s->first + s->update->count};
-    for (size_t i = 0; i < lanes; i++)
-        s->lanes[i] = (struct lane){.site = s};
+    s->round = (struct round){.next = s->first_item, .end = s->first_item + s->update->count};
+    for (size_t i = 0; i < worker_count; i++)
+        s->workers[i] = (struct curl_worker){.site = s};
     do {
-        for (size_t i = 0; i < lanes && err == DI_OK; i++)
-            if (s->tools[i].pid == 0)
-                err = continue_lane(s, i);
-        if (err == DI_OK && takes)
-            err = update_take(s->update);
-        if (err != DI_OK || !subprocess_read(s->update, s->tools, lanes))
+        for (size_t i = 0; i < worker_count && err == DI_OK; i++)
+            if (s->processes[i].pid == 0)
+                err = continue_worker(s, i);
+        if (err == DI_OK && should_import)
+            err = update_import(s->update);
+        if (err != DI_OK || !subprocess_read(s->update, s->processes, worker_count))
             break;
         err = s->round.err;
-    } while (err == DI_OK && !s->round.is_over);
-    for (size_t i = 0; i < lanes; i++)
-        subprocess_stop(&s->tools[i]);
-    return err == DI_OK && takes ? update_take(s->update) : err;
+    } while (err == DI_OK && !s->round.is_aborted);
+    for (size_t i = 0; i < worker_count; i++)
+        subprocess_stop(&s->processes[i]);
+    return err == DI_OK && should_import ? update_import(s->update) : err;
 }
 
 /*
- * Logs the last failure, which is in u->result, and waits. DI_REMOTE: the pause is too long.
+ * Logs the last failure, from u->result, and waits. Returns DI_REMOTE if the pause is too long, or
  * DI_CANCELLED.
  */
-static enum di_err pause_for(struct update *u, int64_t pause_s)
+static enum di_err wait_before_retry(struct update *u, int64_t pause_s)
 {
     struct update_result *r = u->result;
     const size_t len = strlen(r->why);
@@ -301,8 +312,8 @@ static enum di_err pause_for(struct update *u, int64_t pause_s)
     return update_is_cancelled(u) ? DI_CANCELLED : DI_OK;
 }
 
-/* Is a file missing whose item records no failure? */
-static bool has_unexplained(const struct update *u)
+/* Is any file still missing without a recorded failure? */
+static bool has_unexplained_failure(const struct update *u)
 {
     for (size_t i = 0; i < u->count; i++)
         if (u->items[i].is_wanted && !u->items[i].is_refused)
@@ -310,8 +321,8 @@ static bool has_unexplained(const struct update *u)
     return false;
 }
 
-/* Gets the items that are wanted. */
-static enum di_err download(struct site *s, bool takes)
+/* Downloads the wanted items. */
+static enum di_err download(struct site *s, bool should_import)
 {
     struct update *u = s->update;
     enum di_err err = DI_OK;
@@ -320,74 +331,73 @@ static enum di_err download(struct site *s, bool takes)
         if (u->items[i].is_wanted)
             total++;
     update_start_step(u, total);
-    s->first = 0;
+    s->first_item = 0;
     for (unsigned retries = 0; err == DI_OK; retries++) {
-        err = run_round(s, takes);
+        err = run_round(s, should_import);
         if (err != DI_OK || u->progress.done == total || update_is_cancelled(u))
             break;
-        if (s->round.has_gained)
+        if (s->round.has_progress)
             retries = 0;
         if (retries == RETRIES) {
-            err = has_unexplained(u) ? DI_REMOTE : DI_OK;
+            err = has_unexplained_failure(u) ? DI_REMOTE : DI_OK;
             break;
         }
-        err = pause_for(u, DI_MAX(s->round.pause_s, INT64_C(1) << retries));
+        err = wait_before_retry(u, DI_MAX(s->round.retry_after_s, INT64_C(1) << retries));
     }
     for (size_t i = 0; i < u->count; i++)
         u->items[i].is_wanted = false;
     return update_is_cancelled(u) ? DI_CANCELLED : err;
 }
 
-/* ---- what is asked for ----------------------------------------------------------------------- */
+/* ---- selecting files ------------------------------------------------------------------------- */
 
-static void ask_for_companion(struct update *u, enum companion c)
+static void request_companion(struct update *u, enum companion c)
 {
-    struct item *item = items_get(u, SUMS_COMPANION(c));
+    struct update_item *item = items_get(u, SUMS_COMPANION(c));
     if (item != NULL && !item->is_offered)
-        item->is_asked = item->is_wanted = true;
+        item->is_requested_from_site = item->is_wanted = true;
 }
 
 /*
- * Does the library's text look truncated, and has neither the signed list nor this site confirmed
- * it?
+ * Does the library's text look truncated, without confirmation from the signed list or this site?
  */
-static bool is_in_doubt(const struct update *u, const struct item *item)
+static bool needs_recheck(const struct update *u, const struct update_item *item)
 {
-    return item->seems_cut && trust_allows(item->file, NULL) &&
+    return item->seems_truncated && trust_allows(item->file, NULL) &&
            !(trust_is_on() && trust_check(item->file, &item->sha256) == TRUST_OK) &&
            !update_was_compared(u, &item->sha256);
 }
 
-static void ask_for_text(void *arg, uint32_t rfc)
+static void request_text(void *arg, uint32_t rfc)
 {
     struct update *u = arg;
-    struct item *item = items_get(u, rfc);
+    struct update_item *item = items_get(u, rfc);
     if (item == NULL || item->is_offered)
         return;
     item->is_offered = true;
-    if (item_is_right(item) && !is_in_doubt(u, item) && !item->is_named)
+    if (item_is_valid(item) && !needs_recheck(u, item) && !item->is_individually_requested)
         return;
     if (!trust_allows(rfc, NULL))
         item_refuse(u, item, "it is not in the signed list", "");
     else
-        item->is_asked = item->is_wanted = true;
+        item->is_requested_from_site = item->is_wanted = true;
 }
 
-static enum di_err ask_for_texts(struct update *u, const char *address)
+static enum di_err request_texts(struct update *u, const char *address)
 {
-    const struct item *item = items_get(u, SUMS_COMPANION(COMPANION_INDEX));
+    const struct update_item *item = items_get(u, SUMS_COMPANION(COMPANION_INDEX));
     struct file_id id;
     char *bytes = NULL;
     enum di_err err = DI_NOMEM;
-    if (item != NULL && item->theirs != NULL)
-        err = companion_read(u->incoming_fd, item->theirs, COMPANION_INDEX, &bytes, &id);
+    if (item != NULL && item->source_path != NULL)
+        err = companion_read(u->incoming_fd, item->source_path, COMPANION_INDEX, &bytes, &id);
     const char *why = NULL;
     if (err == DI_OK) {
         const struct slice index = {bytes, (size_t)id.size_bytes};
         struct companion_edition edition;
-        why = companion_parse_edition(COMPANION_INDEX, index, ANY_TIME_S, &edition);
+        why = companion_parse_edition(COMPANION_INDEX, index, FAR_FUTURE_S, &edition);
         if (why == NULL)
-            rfc_index_txt_texts(index, ask_for_text, u);
+            rfc_index_txt_texts(index, request_text, u);
     } else {
         why = di_err_text(err);
     }
@@ -398,22 +408,22 @@ static enum di_err ask_for_texts(struct update *u, const char *address)
                        HINT_BROWSER);
 }
 
-enum di_err update_by_web(struct update *u, const char *site, bool with_texts)
+enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts)
 {
-    struct site s = {.update = u, .address = slice_of(site), .errata_folder = "api/v1/"};
+    struct site s = {.update = u, .address = slice_of(site), .errata_dir = "api/v1/"};
     while (s.address.p[s.address.n - 1] == '/')
         s.address.n--;
-    ask_for_companion(u, COMPANION_INDEX);
+    request_companion(u, COMPANION_INDEX);
     enum di_err err = download(&s, false);
     if (err == DI_OK && with_texts)
-        err = ask_for_texts(u, site);
+        err = request_texts(u, site);
     if (err != DI_OK)
         return err;
-    ask_for_companion(u, COMPANION_ERRATA);
+    request_companion(u, COMPANION_ERRATA);
     err = download(&s, true);
-    if (err != DI_OK || u->is_editor)
+    if (err != DI_OK || u->is_rfc_editor)
         return err;
-    s.errata_folder = ""; /* a peer of version 1.1.0 serves errata.json only at the top */
-    ask_for_companion(u, COMPANION_ERRATA);
+    s.errata_dir = ""; /* a version 1.1.0 peer serves errata.json only at the top level */
+    request_companion(u, COMPANION_ERRATA);
     return download(&s, true);
 }

@@ -1,11 +1,11 @@
-/* Reads what curl prints about one request, and judges that. Pure. */
+/* Parses and classifies curl's output for one request. Pure. */
 #ifndef P2PDI_UPDATE_REPLY_H
 #define P2PDI_UPDATE_REPLY_H
 
 #include "p2pdi/common/base/text.h"
 
-/* For --write-out. The lines before it are those of --dump-header and --show-error. */
-#define REPLY_END "\n=%{http_code} %{http_connect}\n"
+/* The --write-out format. It follows the output of --dump-header and --show-error. */
+#define REPLY_WRITE_OUT "\n=%{http_code} %{http_connect}\n"
 
 #define HINT_SERVER "p2pdi get all --rs HOST (to download from peers)"
 #define HINT_OTHER_SOURCE                                                                          \
@@ -14,40 +14,42 @@
 #define HINT_BROWSER "open a browser to see whether your network or proxy requires a login"
 #define HINT_OFFLINE "if you are offline, run the same command again later; "
 
-/* What curl has printed about one request. Starts as all zero. */
+/* curl's output for one request. Must be zeroed before use. */
 struct curl_reply {
-    uint32_t status, proxy_status; /* HTTP status codes; 0: none came */
+    uint32_t status, proxy_status; /* HTTP status codes; 0 if none was received */
     uint32_t error;                /* curl's error number; 0: none */
-    char complaint[200];
+    char error_message[200];
 
-    /* The fields of the last response head. Heads of redirects and proxies come before it. */
+    /* The fields of the last response head, which follows those of any redirects and proxies. */
     struct reply_head {
         bool has_length;
         uint64_t length_bytes;
-        bool is_framed; /* chunked, or HTTP/2 or 3: curl sees whether the body is whole */
+        bool is_framed; /* chunked, or HTTP/2 or 3, so curl can detect truncation */
         enum { REPLY_PLAIN, REPLY_GZIP, REPLY_OTHER_CODING } coding;
-        int64_t pause_s; /* Retry-After; 0: none */
+        int64_t retry_after_s; /* Retry-After; 0: none */
     } head;
 };
 
-struct reply_verdict {
+struct reply_outcome {
     enum reply_kind {
-        REPLY_WHOLE,     /* the body is complete; gzip may still fail to unpack */
-        REPLY_UNMARKED,  /* the body ended with the connection, so it may be cut off */
-        REPLY_GONE,      /* the site has no such file */
-        REPLY_BUSY,      /* the site wants a pause */
-        REPLY_BROKEN,    /* another try may help */
-        REPLY_UNREACHED, /* there was no connection */
-        REPLY_REFUSED,   /* another try will not help */
-        REPLY_UNSTORED,  /* the file could not be written to the disk */
+        REPLY_COMPLETE,    /* the body is complete; gzip may still fail to unpack */
+        REPLY_UNDELIMITED, /* ended by connection close, so possibly truncated */
+        REPLY_NOT_FOUND,
+        REPLY_BUSY,         /* the site asks for a pause */
+        REPLY_RETRYABLE,    /* a retry may help */
+        REPLY_UNREACHABLE,  /* no connection was made */
+        REPLY_REFUSED,      /* a retry will not help */
+        REPLY_WRITE_FAILED, /* the file could not be written to disk */
     } kind;
     char why[DI_WHY_SIZE];
     const char *hint;
 };
 
 /* Parses a line of curl's output into r. Returns whether it was the reply's last line. */
-bool reply_read(struct curl_reply *r, struct slice line, int64_t now_s);
-/* Judges a reply. size_bytes: the size of the file that curl has written; -1: there is none. */
-struct reply_verdict reply_judge(const struct curl_reply *r, int64_t size_bytes);
+bool reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s);
+/*
+ * Classifies a reply. size_bytes is the size of the file that curl wrote, or -1 if there is none.
+ */
+struct reply_outcome reply_classify(const struct curl_reply *r, int64_t size_bytes);
 
 #endif

@@ -1,4 +1,7 @@
-/* Runs external programs (rsync, curl), and reads their output by lines. The caller's thread. */
+/*
+ * Runs external programs (rsync, curl), and reads their output line by line. Runs on the caller's
+ * thread.
+ */
 #include "subprocess.h"
 
 #include "p2pdi/common/base/program.h"
@@ -11,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Starts a program with stdout and stderr in one pipe. Returns 0, or an errno. */
-static int start(const char *const argv[], pid_t *pid, int *output_fd)
+/* Starts a program with stdout and stderr redirected to one pipe. Returns 0 or an errno value. */
+static int spawn_with_pipe(const char *const argv[], pid_t *pid, int *output_fd)
 {
     int ends[2];
     if (system_pipe(ends) != 0)
@@ -28,7 +31,7 @@ static int start(const char *const argv[], pid_t *pid, int *output_fd)
 enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
 {
     char hint[96];
-    const int errnum = start(argv, &t->pid, &t->fd);
+    const int errnum = spawn_with_pipe(argv, &t->pid, &t->fd);
     t->len = 0;
     if (errnum == 0)
         return DI_OK;
@@ -76,17 +79,17 @@ static bool read_lines(struct subprocess *t)
     return n <= 0;
 }
 
-bool subprocess_read(const struct update *u, struct subprocess *tools, size_t count)
+bool subprocess_read(const struct update *u, struct subprocess *processes, size_t count)
 {
-    struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
+    struct pollfd fds[1 + SUBPROCESSES_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
     struct subprocess *silent = NULL;
     size_t running = 0;
     for (size_t i = 0; i < count; i++) {
-        fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
-        if (tools[i].pid != 0)
+        fds[1 + i] = (struct pollfd){processes[i].pid != 0 ? processes[i].fd : -1, POLLIN, 0};
+        if (processes[i].pid != 0)
             running++;
-        if (tools[i].pid != 0 && tools[i].timeout_ms > 0)
-            silent = &tools[i];
+        if (processes[i].pid != 0 && processes[i].timeout_ms > 0)
+            silent = &processes[i];
     }
     if (running == 0)
         return false;
@@ -96,7 +99,7 @@ bool subprocess_read(const struct update *u, struct subprocess *tools, size_t co
     if (ready == 0 && silent != NULL)
         subprocess_stop(silent);
     for (size_t i = 0; i < count; i++)
-        if (fds[1 + i].revents != 0 && read_lines(&tools[i]))
-            reap(&tools[i]);
+        if (fds[1 + i].revents != 0 && read_lines(&processes[i]))
+            reap(&processes[i]);
     return true;
 }

@@ -1,4 +1,7 @@
-/* Runs external programs (rsync, curl), and reads their output by lines. The caller's thread. */
+/*
+ * Runs external programs (rsync, curl), and reads their output line by line. Runs on the caller's
+ * thread.
+ */
 #ifndef P2PDI_UPDATE_SUBPROCESS_H
 #define P2PDI_UPDATE_SUBPROCESS_H
 
@@ -6,16 +9,16 @@
 
 #include <sys/types.h>
 
-#define TOOLS_MAX 4 /* programs that run at the same time */
+#define SUBPROCESSES_MAX 4 /* programs that run at the same time */
 
-/* Begin with all zero, and set on_line and arg. */
+/* Zero-initialise this, then set on_line and arg. */
 struct subprocess {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
-    int timeout_ms; /* the program is stopped unless it prints within this time; 0: never */
+    int timeout_ms; /* stop the program if its first output takes longer; 0: no limit */
 
     pid_t pid;  /* 0: the program is not running */
-    int status; /* exit status, once the program has ended; -1: killed by a signal */
+    int status; /* exit status once it has exited; -1 if killed by a signal */
 
     /* Private. */
     int fd;
@@ -26,9 +29,12 @@ struct subprocess {
 /* Starts a program. If that fails, describes why in u->result and returns DI_NOT_FOUND. */
 enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
     DI_MUST_CHECK;
-/* Waits until a program says something or ends. false: none runs, or the update is cancelled. */
-bool subprocess_read(const struct update *u, struct subprocess *tools, size_t count);
-/* Ends the program if it runs. */
+/*
+ * Waits until a program produces output or exits. Returns false if none is running, or if the
+ * update is cancelled.
+ */
+bool subprocess_read(const struct update *u, struct subprocess *processes, size_t count);
+/* Terminates the program if it is running. */
 void subprocess_stop(struct subprocess *t);
 
 #endif

@@ -1,4 +1,7 @@
-/* Runs an update: opens the folders, fetches from the source, and cleans up. The caller's thread. */
+/*
+ * Runs an update: opens the directories, fetches from the source, and cleans up. Runs on the
+ * caller's thread.
+ */
 #include "run.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -26,19 +29,19 @@ static bool begins_with(const char *text, const char *start)
     return strncasecmp(text, start, strlen(start)) == 0;
 }
 
-static bool is_editor(const char *address)
+static bool is_rfc_editor_address(const char *address)
 {
     return begins_with(address, "rsync.rfc-editor.org::") ||
            begins_with(address, "rsync://rsync.rfc-editor.org/") ||
-           begins_with(address, UPDATE_EDITOR_SITE "/") ||
-           strcasecmp(address, UPDATE_EDITOR_SITE) == 0;
+           begins_with(address, UPDATE_RFC_EDITOR_SITE "/") ||
+           strcasecmp(address, UPDATE_RFC_EDITOR_SITE) == 0;
 }
 
 /*
- * Finds the kind of the source. As for rsync, an address has a colon before its first slash. An
- * existing directory of that name wins.
+ * Determines the kind of source. As in rsync, an address has a colon before its first slash. An
+ * existing directory of that name takes precedence.
  */
-static enum di_err classify(struct update *u)
+static enum di_err classify_source(struct update *u)
 {
     const char *from = u->from;
     struct stat st;
@@ -55,7 +58,7 @@ static enum di_err classify(struct update *u)
         return update_fail(u, DI_NOT_FOUND, "cannot read", from, strerror(errnum),
                            HINT_OTHER_SOURCE);
     u->kind = begins_with(from, "https://") ? FROM_SITE : FROM_RSYNC;
-    u->is_editor = is_editor(from);
+    u->is_rfc_editor = is_rfc_editor_address(from);
     if (u->kind == FROM_RSYNC && strstr(from, "://") != NULL && strncmp(from, "rsync://", 8) != 0)
         return update_fail(u, DI_INVALID, "cannot update from", from,
                            "it is not a directory, an rsync address or an HTTPS URL",
@@ -63,7 +66,7 @@ static enum di_err classify(struct update *u)
     return DI_OK;
 }
 
-static void empty_folder(int parent_fd, const char *name, bool keeps_texts)
+static void empty_directory(int parent_fd, const char *name, bool keeps_texts)
 {
     const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -80,15 +83,16 @@ static void empty_folder(int parent_fd, const char *name, bool keeps_texts)
 /* Deletes the files in "incoming": refused ones, or the remains of a killed update. */
 static void clear_incoming(const struct update *u, bool keeps_texts)
 {
-    /* rsync has copied the source's hidden folder here. */
-    empty_folder(u->incoming_fd, HIDDEN_DIR, false);
+    /* rsync has copied the source's hidden directory here. */
+    empty_directory(u->incoming_fd, HIDDEN_DIR, false);
     (void)unlinkat(u->incoming_fd, HIDDEN_DIR, AT_REMOVEDIR);
-    empty_folder(u->incoming_fd, ".", keeps_texts);
+    empty_directory(u->incoming_fd, ".", keeps_texts);
 }
 
 /*
- * rsync gives a file its name only once it is complete. So the texts that a killed update fetched
- * from the same source are kept, unless the machine has rebooted since: they were not synced.
+ * rsync gives a file its final name only once it is complete, so texts that a killed update fetched
+ * from the same source can be kept. They were not synced, though, so they are discarded after a
+ * reboot.
  */
 static bool may_resume(const struct update *u)
 {
@@ -111,7 +115,7 @@ static void prepare_incoming(const struct update *u)
     (void)rc; /* without symlinks, the files of a killed update are fetched again */
 }
 
-static enum di_err open_folders(struct update *u)
+static enum di_err open_directories(struct update *u)
 {
     const char *library = u->cfg->library;
     enum di_err err = state_make_directory(library, 0777);
@@ -143,68 +147,74 @@ static bool has_offers(const struct update *u)
     return false;
 }
 
-/* The RFC Editor has errata.json only on its web site. If rsync fails, the texts come from there, too. */
-static enum di_err fetch_from_editor(struct update *u)
+/*
+ * The RFC Editor offers errata.json only on its web site. If rsync fails, the texts are fetched
+ * there too.
+ */
+static enum di_err fetch_from_rfc_editor(struct update *u)
 {
-    enum di_err err = update_by_rsync(u);
+    enum di_err err = update_fetch_rsync(u);
     if (err == DI_OK)
-        return update_by_web(u, UPDATE_EDITOR_SITE, false);
+        return update_fetch_web(u, UPDATE_RFC_EDITOR_SITE, false);
     if ((err != DI_REMOTE && err != DI_NOT_FOUND) || has_offers(u))
         return err;
-    log_write(LOG_WARN, "%s: %s; trying " UPDATE_EDITOR_SITE " instead", u->result->what,
+    log_write(LOG_WARN, "%s: %s; trying " UPDATE_RFC_EDITOR_SITE " instead", u->result->what,
               u->result->why);
     u->kind = FROM_SITE;
-    u->from = UPDATE_EDITOR_SITE;
-    return update_by_web(u, u->from, true);
+    u->from = UPDATE_RFC_EDITOR_SITE;
+    return update_fetch_web(u, u->from, true);
 }
 
-static enum di_err fetch(struct update *u)
+static enum di_err fetch_from_source(struct update *u)
 {
     switch (u->kind) {
     case FROM_DIRECTORY:
         return items_read_source_companions(u);
     case FROM_SITE:
-        return update_by_web(u, u->from, true);
+        return update_fetch_web(u, u->from, true);
     default:
-        return u->cfg->from == NULL ? fetch_from_editor(u) : update_by_rsync(u);
+        return u->cfg->from == NULL ? fetch_from_rfc_editor(u) : update_fetch_rsync(u);
     }
 }
 
-static enum di_err fill(struct update *u)
+static enum di_err fill_library(struct update *u)
 {
-    /* The texts come first, because a directory's signed list may be beside them. */
+    /* Scan the texts first, because a directory's signed list may be next to them. */
     enum di_err err = u->kind == FROM_DIRECTORY ? items_read_source_texts(u) : DI_OK;
-    /* An rsync server's list comes with the download. The RFC Editor and web sites have no list. */
-    if (err == DI_OK && (u->kind != FROM_RSYNC || u->is_editor))
-        err = goal_take_list(u);
+    /*
+     * An rsync server's list arrives with the download. The RFC Editor and web sites have no list.
+     */
+    if (err == DI_OK && (u->kind != FROM_RSYNC || u->is_rfc_editor))
+        err = update_import_list(u);
     if (err == DI_OK)
         err = items_read_library(u);
     if (err != DI_OK)
         return err;
-    const enum di_err fetched = fetch(u);
-    const enum di_err taken = update_take(u);
-    return goal_check(u, taken != DI_OK ? taken : fetched);
+    const enum di_err fetched = fetch_from_source(u);
+    const enum di_err imported = update_import(u);
+    return update_check_completeness(u, imported != DI_OK ? imported : fetched);
 }
 
 enum di_err update_run(const struct update_config *cfg, struct update_result *result)
 {
     struct update u = {.cfg = cfg,
                        .result = result,
-                       .from = cfg->from != NULL ? cfg->from : UPDATE_EDITOR_RSYNC,
+                       .from = cfg->from != NULL ? cfg->from : UPDATE_RFC_EDITOR_RSYNC,
                        .library_fd = -1,
                        .incoming_fd = -1,
                        .source_fd = -1};
     *result = (struct update_result){0};
-    enum di_err err = classify(&u);
-    result->is_top_level_only = u.kind == FROM_RSYNC && strcmp(u.from, UPDATE_EDITOR_RSYNC) != 0;
+    enum di_err err = classify_source(&u);
+    result->is_top_level_only =
+        u.kind == FROM_RSYNC && strcmp(u.from, UPDATE_RFC_EDITOR_RSYNC) != 0;
     if (err == DI_OK)
-        err = open_folders(&u);
+        err = open_directories(&u);
     if (err == DI_OK) {
-        cfg->started(cfg->arg);
-        /* An update of some RFCs keeps the other texts that a killed update has fetched. */
+        cfg->on_start(cfg->arg);
+        /* A partial update keeps the other texts that a killed update had fetched. */
         const bool keeps_others = cfg->range_count > 0 && may_resume(&u);
         prepare_incoming(&u);
-        err = fill(&u);
+        err = fill_library(&u);
         if (keeps_others)
             prepare_incoming(&u);
         else
