@@ -1,4 +1,7 @@
-/* Finds the sections in which RFCs list their changes from earlier ones. Run by the thread that asks. */
+/*
+ * Finds the sections in which RFCs list their changes from earlier ones. Runs on the calling
+ * thread.
+ */
 #include "lookup_impl.h"
 
 #include "p2pdi/rfc/compare/change_list.h"
@@ -6,14 +9,14 @@
 #include <string.h>
 
 /* Adds the section of `later` with the changes from `old`, if it has one with at least that grade. */
-static void add_list(const struct rfc_info *later, uint32_t old, enum rfc_change_list least,
-                     struct info_changes *to)
+static void add_change_section(const struct rfc_info *later, uint32_t old,
+                               enum rfc_change_list min_grade, struct info_changes *to)
 {
     struct rfc_change_search best = {.old = old};
     struct rfc_finding found = {.rfc = later->card.rfc};
     for (size_t i = 0; i < later->section_count; i++)
         rfc_change_list_try(&best, i, later->sections[i].title);
-    if (best.grade < least || to->count == INFO_CHANGES_MAX)
+    if (best.grade < min_grade || to->count == INFO_CHANGES_MAX)
         return;
     memcpy(found.section, later->sections[best.section].number, sizeof found.section);
     memcpy(found.title, later->sections[best.section].title, sizeof found.title);
@@ -30,7 +33,8 @@ enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, 
     const bool is_direct = number_set_has(&info.lists[INFO_OBSOLETES], old) ||
                            number_set_has(&to->lists[INFO_OBSOLETED_BY], later);
     const size_t count = to->changes.count;
-    add_list(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, &to->changes);
+    add_change_section(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS,
+                       &to->changes);
     to->is_unchecked |= info.is_unchecked && to->changes.count > count;
     rfc_info_fini(&info);
     return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
@@ -44,6 +48,6 @@ enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info)
     for (size_t i = 0; i < later->count && i < INFO_CHANGES_MAX && err == DI_OK; i++)
         err = lookup_find_changes(c, info->card.rfc, later->numbers[i], info);
     for (size_t i = 0; i < earlier->count && i < RFC_RELATIVES_MAX; i++)
-        add_list(info, earlier->numbers[i], RFC_CHANGES_FROM_VERSION, &info->changes);
+        add_change_section(info, earlier->numbers[i], RFC_CHANGES_FROM_VERSION, &info->changes);
     return err;
 }

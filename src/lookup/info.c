@@ -1,4 +1,4 @@
-/* Gathers what this library and the other peers know about one RFC. Run by the caller's thread. */
+/* Gathers what this library and the other peers know about one RFC. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include "p2pdi/common/base/array.h"
@@ -59,7 +59,7 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     struct rfc_text *t = NULL;
     struct buf file;
     enum di_err err = DI_OK;
-    const struct search_place *place = cards_place(cards);
+    const struct search_place *context = cards_place(cards);
     const enum trust_result verdict = cards_judge_text(cards, info->card.rfc);
     buf_init(&file, INFO_TEXT_MAX);
     info->has_text =
@@ -67,8 +67,9 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     info->is_cut = file.len == INFO_TEXT_MAX;
     info->is_unchecked |= info->has_text && verdict != TRUST_OK;
     if (info->has_text)
-        err = rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
-                                       (struct rfc_cancel){place->is_cancelled, place->arg}, &t);
+        err =
+            rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
+                                     (struct rfc_cancel){context->is_cancelled, context->arg}, &t);
     if (t != NULL)
         err = add_text(info, t);
     rfc_text_free(t);
@@ -87,7 +88,8 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
     return true;
 }
 
-static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info *info)
+static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
+                                  struct rfc_info *info)
 {
     (void)cards_get(s->cards, rfc, &info->card);
     info->absence = cards_absence(s->cards, rfc);
@@ -110,11 +112,11 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
 }
 
 /*
- * Adds to `info` what it lacks from a peer's answer. Arrays are swapped, so the caller still frees
- * `theirs`.
+ * Fills in what is missing in `info` from a peer's response. Arrays are swapped, so the caller
+ * still frees `theirs`.
  */
-static void merge(const struct search *s, struct rfc_info *info, struct rfc_info *theirs,
-                  bool is_index_signed)
+static void merge_info(const struct search_sources *s, struct rfc_info *info,
+                       struct rfc_info *theirs, bool is_index_signed)
 {
     struct rfc_info own = *info;
     if (own.card.title[0] == '\0')
@@ -122,9 +124,9 @@ static void merge(const struct search *s, struct rfc_info *info, struct rfc_info
     if (own.absence == RFC_NOT_ABSENT && !s->is_trusting)
         info->absence = theirs->absence;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
-        bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
+        bool is_from_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
         bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
-        if (l != INFO_CURRENT && !is_decided && !(is_of_text && own.has_text))
+        if (l != INFO_CURRENT && !is_decided && !(is_from_text && own.has_text))
             number_set_add_all(&info->lists[l], &theirs->lists[l]);
     }
     if (!own.has_text && theirs->has_text) {
@@ -141,8 +143,8 @@ static void merge(const struct search *s, struct rfc_info *info, struct rfc_info
     }
 }
 
-/* Returns a number that grows whenever merge takes something. */
-static size_t count_facts(const struct rfc_info *info)
+/* Returns a count that increases whenever merge_info adds something. */
+static size_t count_known_items(const struct rfc_info *info)
 {
     size_t count = 0;
     if (info->card.title[0] != '\0')
@@ -163,14 +165,15 @@ static void add_successors(struct rfc_info *info, const struct lineage *lineage)
     lineage_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
 }
 
-static void add_others(const struct search *s, struct rfc_info *info, struct lineage *lineage)
+static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
+                          struct lineage *lineage)
 {
-    struct remote_peers *o = s->others;
+    struct remote_peers *o = s->peers;
     struct number_set held = {0};
     uint32_t rfc = info->card.rfc;
     char path[32];
     const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
-    const size_t own_facts = count_facts(info);
+    const size_t local_items = count_known_items(info);
     /*
      * With a partial index `held` stays empty, so that the peers also report which local texts cite
      * the RFC.
@@ -178,27 +181,27 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     if (s->cards != NULL && !s->is_partial)
         cards_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
-        number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
+        number_set_fini(&held); /* the local copy is unusable, so ask its other holders */
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
-    const bool has_answer = info->card.title[0] != '\0' && (s->skips_text || !s->is_partial);
-    remote_peers_ask(o, &held, has_answer, slice_of(path));
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
+    const bool has_local_result = info->card.title[0] != '\0' && (s->skips_text || !s->is_partial);
+    remote_peers_query_needed(o, &held, has_local_result, slice_of(path));
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         struct rfc_info theirs;
-        if (!is_index_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
+        if (!is_index_signed && (p->state == REMOTE_RESPONDED || p->state == REMOTE_NOT_NEEDED))
             lineage_add_all(lineage, &p->holdings.lineage);
-        if (p->state != OTHER_ANSWERED)
+        if (p->state != REMOTE_RESPONDED)
             continue;
-        if (search_json_read_info(buf_slice(&p->answer), &theirs) && theirs.card.rfc == rfc)
-            merge(s, info, &theirs, is_index_signed);
+        if (search_json_read_info(buf_slice(&p->response), &theirs) && theirs.card.rfc == rfc)
+            merge_info(s, info, &theirs, is_index_signed);
         else
-            p->state = OTHER_SILENT;
-        info->has_index |= p->state == OTHER_ANSWERED && p->holdings.index_date_s != 0;
+            p->state = REMOTE_SILENT;
+        info->has_index |= p->state == REMOTE_RESPONDED && p->holdings.index_date_s != 0;
         rfc_info_fini(&theirs);
     }
     struct number_set own_current = info->lists[INFO_CURRENT];
     info->lists[INFO_CURRENT] = (struct number_set){0};
     add_successors(info, lineage);
-    bool has_more = count_facts(info) != own_facts;
+    bool has_more = count_known_items(info) != local_items;
     for (size_t i = 0; i < own_current.count; i++)
         has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.numbers[i]);
     info->is_unchecked |= has_more && s->is_trusting;
@@ -206,7 +209,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     number_set_fini(&held);
 }
 
-enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *out)
+enum di_err search_info(const struct search_sources *s, uint32_t rfc, struct rfc_info *out)
 {
     struct lineage lineage = {0};
     enum di_err err = DI_OK;
@@ -214,13 +217,13 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
     out->card.rfc = rfc;
     if (s->cards != NULL) {
         lineage_add_all(&lineage, cards_lineage(s->cards));
-        err = add_own(s, rfc, out);
+        err = add_local_info(s, rfc, out);
         add_successors(out, &lineage);
     }
     if (err == DI_OK)
         err = search_status(s);
-    if (err == DI_OK && s->others != NULL)
-        add_others(s, out, &lineage);
+    if (err == DI_OK && s->peers != NULL)
+        add_peer_info(s, out, &lineage);
     lineage_fini(&lineage);
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {

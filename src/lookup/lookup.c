@@ -1,4 +1,4 @@
-/* Opens the sources of a question, and reports long waits. Run by the thread that asks. */
+/* Opens the sources for a query, and reports long waits. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include "p2pdi/common/base/array.h"
@@ -9,23 +9,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WHOLE_TEXTS 9000
-#define FILES 4 /* the cards and the index of two libraries */
+#define FULL_LIBRARY_TEXTS 9000
+#define DB_FILE_COUNT 4 /* the cards and the index of two libraries */
 
-void lookup_step(struct lookup *c, const char *sentence)
+void lookup_begin_step(struct lookup *c, const char *sentence)
 {
-    c->step = sentence;
-    c->step_us = clock_mono_us();
+    c->step_message = sentence;
+    c->step_start_us = clock_mono_us();
 }
 
-/* Everything that waits or works calls this many times a second. */
+/* Polled many times per second by all long-running work and waits. */
 static bool is_cancelled(void *arg)
 {
     struct lookup *c = arg;
-    if (c->step != NULL && c->cfg.waiting != NULL &&
-        clock_mono_us() - c->step_us > timeout_scaled(WAIT_TELL_STEP)) {
-        c->cfg.waiting(c->cfg.arg, c->step);
-        c->step = NULL;
+    if (c->step_message != NULL && c->cfg.on_waiting != NULL &&
+        clock_mono_us() - c->step_start_us > timeout_scaled(WAIT_TELL_STEP)) {
+        c->cfg.on_waiting(c->cfg.arg, c->step_message);
+        c->step_message = NULL;
     }
     c->is_cancelled |= c->cfg.is_cancelled != NULL && c->cfg.is_cancelled(c->cfg.arg);
     return c->is_cancelled;
@@ -38,27 +38,27 @@ enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out)
         return DI_NOMEM;
     c->cfg = *cfg;
     for (struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-        l->place = (struct search_place){cfg->state, NULL, is_cancelled, c};
-    c->libraries[LOOKUP_FIRST].place.library = cfg->library;
+        l->context = (struct search_place){cfg->state, NULL, is_cancelled, c};
+    c->libraries[LOOKUP_FIRST].context.library = cfg->library;
     c->libraries[LOOKUP_FIRST].indexer = cfg->indexer;
-    c->libraries[LOOKUP_SECOND].place.library = cfg->second;
-    c->at = c->libraries;
-    c->lacks = &c->unsaid;
+    c->libraries[LOOKUP_SECOND].context.library = cfg->second_library;
+    c->current = c->libraries;
+    c->gap_flags = &c->ignored_gap_flags;
     c->is_trusting = cards_are_judged();
-    if (c->is_trusting && cfg->may_keep_signed && cfg->state != NULL &&
+    if (c->is_trusting && cfg->may_cache_signed && cfg->state != NULL &&
         snprintf(c->signed_dir, sizeof c->signed_dir, "%s/signed", cfg->state) <
             (int)sizeof c->signed_dir)
-        c->libraries[LOOKUP_SIGNED].place.library = c->signed_dir;
+        c->libraries[LOOKUP_SIGNED].context.library = c->signed_dir;
     *out = c;
     return DI_OK;
 }
 
 void lookup_close_files(struct lookup_library *l)
 {
-    fulltext_close(l->from.fulltext);
-    cards_close(l->from.cards);
+    fulltext_close(l->sources.fulltext);
+    cards_close(l->sources.cards);
     number_set_fini(&l->pending);
-    l->from = (struct search){0};
+    l->sources = (struct search_sources){0};
     l->has_tried_index = false;
     l->parts = 0;
 }
@@ -69,66 +69,68 @@ void lookup_free(struct lookup *c)
         return;
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         lookup_close_files(&c->libraries[i]);
-    remote_peers_free(c->others);
+    remote_peers_free(c->remote);
     free(c->peers);
     free(c);
 }
 
 /* ---- the cards ------------------------------------------------------------------------------- */
 
-/* If another thread writes cards.db, or if it cannot be kept, the cards are made in memory. */
+/* If another thread is writing cards.db, or it cannot be stored, the cards are built in memory. */
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
 {
-    const unsigned how = CARDS_NO_WAIT | (c->cfg.takes_earlier ? CARDS_EARLIER_WILL_DO : 0U);
+    const unsigned flags =
+        CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_EARLIER_WILL_DO : 0U);
     /* A peer's indexer lists only the peer's own library. */
     const bool skips_listing =
         c->cfg.skips_listing && (l == c->libraries || c->cfg.indexer == NULL);
-    if (l->place.library == NULL || (parts & ~l->parts) == 0)
+    if (l->context.library == NULL || (parts & ~l->parts) == 0)
         return DI_OK;
     parts |= l->parts;
     lookup_close_files(l);
-    lookup_step(c, "loading the library's titles and errata");
-    const unsigned of_file = skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
+    lookup_begin_step(c, "loading the library's titles and errata");
+    const unsigned file_parts = skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
     const enum di_err file_err =
-        c->cfg.state == NULL ? DI_INVALID : cards_open(&l->place, of_file | how, &l->from.cards);
+        c->cfg.state == NULL ? DI_INVALID
+                             : cards_open(&l->context, file_parts | flags, &l->sources.cards);
     enum di_err err = file_err;
     if (err != DI_OK && err != DI_CANCELLED)
-        err = cards_open(&l->place, parts | CARDS_IN_MEMORY, &l->from.cards);
-    lookup_step(c, NULL);
+        err = cards_open(&l->context, parts | CARDS_IN_MEMORY, &l->sources.cards);
+    lookup_begin_step(c, NULL);
     l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
     l->parts = err == DI_OK ? parts : 0;
-    c->has_texts |= err == DI_OK && cards_has_texts(l->from.cards);
+    c->has_texts |= err == DI_OK && cards_has_texts(l->sources.cards);
     return err == DI_NOT_FOUND ? DI_OK : err; /* there is no library */
 }
 
-enum di_err lookup_ask(struct lookup *c, unsigned parts, lookup_ask_fn *ask, void *arg)
+enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *query, void *arg)
 {
     enum di_err err = DI_CORRUPT;
-    for (int tries = 0; tries <= FILES && err == DI_CORRUPT; tries++) {
-        err = lookup_open_cards(c, c->at, parts);
-        if (err == DI_OK && ask != NULL)
-            err = ask(c, arg);
-        lookup_step(c, NULL);
+    for (int tries = 0; tries <= DB_FILE_COUNT && err == DI_CORRUPT; tries++) {
+        err = lookup_open_cards(c, c->current, parts);
+        if (err == DI_OK && query != NULL)
+            err = query(c, arg);
+        lookup_begin_step(c, NULL);
         for (struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-            if (search_status(&l->from) != DI_OK) {
-                err = search_status(&l->from);
+            if (search_status(&l->sources) != DI_OK) {
+                err = search_status(&l->sources);
                 lookup_close_files(l);
             }
-        /* The indexer has no deadline, so it can finish what this question could not. */
+        /* The indexer has no deadline, so it can finish what this query could not. */
         if (err == DI_CORRUPT || c->is_cancelled)
             indexer_hurry(c->cfg.indexer);
     }
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
-bool lookup_is_whole(struct lookup *c)
+bool lookup_has_full_library(struct lookup *c)
 {
     struct number_set texts = {0};
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
-        cards_texts(c->libraries[i].from.cards, &texts);
-    const bool is_whole = texts.count >= WHOLE_TEXTS;
+        cards_texts(c->libraries[i].sources.cards, &texts);
+    const bool is_full = texts.count >= FULL_LIBRARY_TEXTS;
     number_set_fini(&texts);
-    return is_whole;
+    return is_full;
 }
 
 /* ---- other peers ----------------------------------------------------------------------------- */
@@ -142,42 +144,43 @@ static bool add_peer(void *arg, const struct wire_peer_row *row)
     return true;
 }
 
-static struct remote_peers *walk_by(struct lookup *c, lookup_walk_fn *walk, enum lookup_need need)
+static struct remote_peers *load_peers(struct lookup *c, lookup_walk_fn *walk,
+                                       enum lookup_need need)
 {
-    if (walk != NULL && c->walked != walk) {
-        remote_peers_free(c->others);
+    if (walk != NULL && c->used_walk_fn != walk) {
+        remote_peers_free(c->remote);
         c->peer_count = 0;
-        c->walked = walk;
+        c->used_walk_fn = walk;
         c->is_vouched = walk(c->cfg.arg, &(struct lookup_walk){need, c->has_texts, add_peer, c});
-        c->others = c->peer_count > 0
-                        ? remote_peers_new(&c->cfg, &c->at->place, c->peers, c->peer_count)
+        c->remote = c->peer_count > 0
+                        ? remote_peers_new(&c->cfg, &c->current->context, c->peers, c->peer_count)
                         : NULL;
     }
-    lookup_step(c, c->others != NULL ? "waiting for other peers" : NULL);
-    return c->others;
+    lookup_begin_step(c, c->remote != NULL ? "waiting for other peers" : NULL);
+    return c->remote;
 }
 
-struct remote_peers *lookup_others(struct lookup *c, enum lookup_need need)
+struct remote_peers *lookup_get_peers(struct lookup *c, enum lookup_need need)
 {
-    return walk_by(c, c->walked != NULL ? c->walked : c->cfg.walk_peers, need);
+    return load_peers(c, c->used_walk_fn != NULL ? c->used_walk_fn : c->cfg.walk_peers, need);
 }
 
-struct remote_peers *lookup_search_peers(struct lookup *c, enum lookup_need need)
+struct remote_peers *lookup_get_search_peers(struct lookup *c, enum lookup_need need)
 {
     if (c->cfg.walk_search_peers == NULL)
         return NULL;
-    struct remote_peers *o = walk_by(c, c->cfg.walk_search_peers, need);
-    c->lacks->has_kept_words = !c->is_vouched;
+    struct remote_peers *o = load_peers(c, c->cfg.walk_search_peers, need);
+    c->gap_flags->has_withheld_query = !c->is_vouched;
     return o;
 }
 
-bool lookup_next_unheard(const struct lookup *c, size_t *at, char name[ADDR_TEXT_SIZE])
+bool lookup_next_unresponsive(const struct lookup *c, size_t *at, char name[ADDR_TEXT_SIZE])
 {
-    for (; c->others != NULL && !c->is_cancelled && *at < c->others->count; ++*at) {
-        const struct remote_peer *p = &c->others->at[*at];
+    for (; c->remote != NULL && !c->is_cancelled && *at < c->remote->count; ++*at) {
+        const struct remote_peer *p = &c->remote->items[*at];
 
         addr_format(&p->addr, name);
-        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->has_ignored_ls)
+        if (p->state == REMOTE_SILENT || p->state == REMOTE_NO_TUNNEL || p->has_ignored_ls)
             return true;
     }
     return false;
@@ -185,8 +188,8 @@ bool lookup_next_unheard(const struct lookup *c, size_t *at, char name[ADDR_TEXT
 
 enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r)
 {
-    r->others = c->others;
+    r->peers = c->remote;
     const enum di_err err =
-        remote_peers_run_round(&c->cfg, &c->at->place, c->peers, c->peer_count, r);
+        remote_peers_run_round(&c->cfg, &c->current->context, c->peers, c->peer_count, r);
     return err == DI_OK && c->is_cancelled ? DI_CANCELLED : err;
 }

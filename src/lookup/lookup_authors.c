@@ -1,4 +1,4 @@
-/* Finds the RFCs of an author. Run by the thread that asks. */
+/* Finds the RFCs by an author. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -7,9 +7,9 @@
 #include "p2pdi/rfc/cite/pattern.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
-struct author_question {
+struct author_query {
     struct lookup_round round;
-    const struct remote_peers *others;
+    const struct remote_peers *peers;
     const char *name;
     struct number_set *rfcs;
     bool has_index;
@@ -17,7 +17,7 @@ struct author_question {
 
 static bool add_if_author(void *arg, const struct rfc_card *card)
 {
-    const struct author_question *q = arg;
+    const struct author_query *q = arg;
     if (pattern_is_author(slice_of(q->name), card->authors))
         (void)number_set_add(q->rfcs, card->rfc);
     return true;
@@ -29,10 +29,10 @@ static bool add_number(void *all, const struct card_brief *card)
     return true;
 }
 
-static enum di_err ask_cards(struct lookup *c, void *arg)
+static enum di_err query_cards(struct lookup *c, void *arg)
 {
-    struct author_question *q = arg;
-    struct cards *cards = c->at->from.cards;
+    struct author_query *q = arg;
+    struct cards *cards = c->current->sources.cards;
     struct number_set all = {0};
     struct rfc_card card;
     if (cards == NULL)
@@ -43,28 +43,28 @@ static enum di_err ask_cards(struct lookup *c, void *arg)
         if (cards_get(cards, all.numbers[i], &card))
             (void)add_if_author(q, &card);
     cards_hold(cards, false);
-    q->has_index = lookup_has_index(c->at);
+    q->has_index = lookup_has_index(c->current);
     q->rfcs->failed |= all.failed;
-    c->lacks->has_loose_facts |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
+    c->gap_flags->has_unsigned_metadata |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
     number_set_fini(&all);
     return DI_OK;
 }
 
 /*
- * Downloads a peer's whole rfc-index.txt: peers of every version send it, and they do not learn the
- * author's name.
+ * Downloads a peer's whole rfc-index.txt: every version supports that, and the peer does not learn
+ * the author's name.
  */
-static void ask_peers(void *arg, size_t unused)
+static void query_peers(void *arg, size_t unused)
 {
-    struct author_question *q = arg;
+    struct author_query *q = arg;
     (void)unused;
-    for (size_t i = 0; i < q->others->count && !q->has_index; i++) {
-        const struct remote_peer *p = &q->others->at[i];
+    for (size_t i = 0; i < q->peers->count && !q->has_index; i++) {
+        const struct remote_peer *p = &q->peers->items[i];
         struct buf file;
         buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
         q->has_index =
-            p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
-            oneshot_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
+            p->state != REMOTE_SILENT && p->state != REMOTE_INCAPABLE &&
+            oneshot_companion(q->round.client, &p->addr, companion_name(COMPANION_INDEX),
                               clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK;
         if (q->has_index)
             (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
@@ -74,15 +74,16 @@ static void ask_peers(void *arg, size_t unused)
 
 enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
 {
-    struct author_question q = {
-        .round.asking = {.count = 1, .query = ask_peers}, .name = name, .rfcs = out};
-    lookup_turn_to_index(c, CARDS_INDEX);
-    enum di_err err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
-    if (err == DI_OK && !q.has_index && (q.others = lookup_others(c, LOOKUP_NEEDED)) != NULL) {
+    struct author_query q = {
+        .round.fanout = {.count = 1, .query = query_peers}, .name = name, .rfcs = out};
+    lookup_select_for_index(c, CARDS_INDEX);
+    enum di_err err = lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_cards, &q);
+    if (err == DI_OK && !q.has_index &&
+        (q.peers = lookup_get_peers(c, LOOKUP_PEERS_REQUIRED)) != NULL) {
         err = lookup_run_round(c, &q.round);
-        c->lacks->has_loose_facts |= c->is_trusting && q.has_index;
+        c->gap_flags->has_unsigned_metadata |= c->is_trusting && q.has_index;
     }
-    c->lacks->lacks_authors = !q.has_index;
+    c->gap_flags->are_authors_incomplete = !q.has_index;
     return err == DI_OK && out->failed ? DI_NOMEM : err;
 }
 

@@ -1,6 +1,6 @@
 /*
- * The questions that the cards answer: info, titles, briefs and notes. Other peers add what the cards
- * lack, but nothing that a signed file decides. Run by the thread that asks.
+ * Queries that are served from the cards: info, titles, briefs and notes. Other peers supply what
+ * is missing from the cards, but nothing that a signed file determines. Runs on the calling thread.
  */
 #include "lookup_impl.h"
 
@@ -11,75 +11,77 @@
 
 static bool is_signed(const struct lookup *c, enum cards_part part)
 {
-    return c->at->from.cards != NULL && cards_are_signed(c->at->from.cards, part);
+    return c->current->sources.cards != NULL && cards_are_signed(c->current->sources.cards, part);
 }
 
 /* ---- info ------------------------------------------------------------------------------------ */
 
-struct info_question {
+struct info_query {
     uint32_t rfc;
     bool reads_text;
     struct rfc_info *info;
-    struct lookup_library *of_text;
+    struct lookup_library *text_library;
 };
 
 /* Reads the local text only so that the gaps record why it cannot be used. */
-static void explain_no_text(struct lookup *c, uint32_t rfc)
+static void record_text_failure(struct lookup *c, uint32_t rfc)
 {
     struct buf text;
     buf_init(&text, INFO_TEXT_MAX);
-    (void)lookup_read_own(c, rfc, &text);
+    (void)lookup_read_current_text(c, rfc, &text);
     buf_fini(&text);
 }
 
-static enum di_err ask_info(struct lookup *c, void *arg)
+static enum di_err query_info(struct lookup *c, void *arg)
 {
-    const struct info_question *q = arg;
-    struct lookup_library *l = c->at;
+    const struct info_query *q = arg;
+    struct lookup_library *l = c->current;
     enum di_err err = lookup_open_index(c, l);
     if (err != DI_OK)
         return err;
-    struct search from = l->from;
+    struct search_sources from = l->sources;
     struct rfc_card card;
-    /* What peers could add to a signed card would only make it unchecked. */
-    const bool is_whole = l == &c->libraries[LOOKUP_SIGNED] && !q->reads_text &&
-                          l->from.cards != NULL && cards_get(l->from.cards, q->rfc, &card);
-    from.others = is_whole ? NULL : lookup_others(c, lookup_index_need(l));
+    /* Merging data from peers into a signed card would only make it unchecked. */
+    const bool is_complete = l == &c->libraries[LOOKUP_SIGNED] && !q->reads_text &&
+                             l->sources.cards != NULL && cards_get(l->sources.cards, q->rfc, &card);
+    from.peers = is_complete ? NULL : lookup_get_peers(c, lookup_index_need(l));
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
-    from.second = q->of_text != l && q->of_text->from.cards != NULL ? &q->of_text->from : NULL;
-    c->lacks->has_asked_few |= from.others != NULL && c->peer_count > PEER_SAMPLE_MAX;
+    from.second = q->text_library != l && q->text_library->sources.cards != NULL
+                      ? &q->text_library->sources
+                      : NULL;
+    c->gap_flags->has_skipped_peers |= from.peers != NULL && c->peer_count > PEER_SAMPLE_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
     /* Without an indexer, the step LOOKUP_CITERS may still build the index. */
     const bool is_early = l->indexer != NULL && from.is_partial;
-    c->lacks->lacks_index |= is_early;
+    c->gap_flags->is_index_incomplete |= is_early;
     if (q->info->is_cut)
-        lookup_name(&c->lacks->cut, q->rfc);
+        lookup_sample_add(&c->gap_flags->truncated, q->rfc);
     if (q->reads_text && !q->info->has_text)
-        explain_no_text(c, q->rfc);
+        record_text_failure(c, q->rfc);
     return err == DI_NOT_FOUND && is_early ? DI_BUSY : err;
 }
 
 enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
 {
     out->card.rfc = rfc;
-    c->lacks->tells_standing = true;
-    struct lookup_library *of_text = lookup_turn_to_facts(c, rfc);
-    return lookup_ask(c, CARDS_ALL, ask_info,
-                      &(struct info_question){rfc, reads_text, out, of_text});
+    c->gap_flags->reports_standing = true;
+    struct lookup_library *text_library = lookup_select_for_rfc(c, rfc);
+    return lookup_run_query(c, CARDS_ALL, query_info,
+                            &(struct info_query){rfc, reads_text, out, text_library});
 }
 
 /* Asks the peers only if no library has an rfc-index.txt. */
 enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc)
 {
     struct rfc_info info = {0};
-    lookup_turn_to_index(c, CARDS_INDEX);
-    if (!lookup_has_index(c->at))
+    lookup_select_for_index(c, CARDS_INDEX);
+    if (!lookup_has_index(c->current))
         (void)!lookup_find_info(c, rfc, false, &info);
-    else if (lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
-             c->at->from.cards != NULL)
-        info.absence = cards_absence(c->at->from.cards, rfc);
+    else if (lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
+             c->current->sources.cards != NULL)
+        info.absence = cards_absence(c->current->sources.cards, rfc);
     const enum rfc_absence absence = info.absence;
     rfc_info_fini(&info);
     return absence;
@@ -94,10 +96,10 @@ static bool copy_title(void *title, const struct card_brief *brief)
 bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     out[0] = '\0';
-    lookup_turn_to_index(c, CARDS_INDEX);
-    if (c->at == &c->libraries[LOOKUP_SIGNED] && lookup_ask(c, CARDS_INDEX, NULL, NULL) == DI_OK &&
-        c->at->from.cards != NULL)
-        cards_each(c->at->from.cards, rfc, rfc, copy_title, out);
+    lookup_select_for_index(c, CARDS_INDEX);
+    if (c->current == &c->libraries[LOOKUP_SIGNED] &&
+        lookup_run_query(c, CARDS_INDEX, NULL, NULL) == DI_OK && c->current->sources.cards != NULL)
+        cards_each(c->current->sources.cards, rfc, rfc, copy_title, out);
     if (out[0] == '\0')
         (void)!lookup_cards(c, &(struct number_set){.numbers = &rfc, .count = 1}, copy_title, out);
     return out[0] != '\0';
@@ -122,12 +124,12 @@ static bool add_card(void *arg, const struct card_brief *card)
     return true;
 }
 
-static bool is_meant(const struct briefs_question *q, uint32_t rfc)
+static bool is_requested(const struct briefs_question *q, uint32_t rfc)
 {
     return q->rfcs != NULL ? number_set_has(q->rfcs, rfc) : rfc >= q->first && rfc <= q->last;
 }
 
-/* Adds the steps that lead from these RFCs to those that are in force. */
+/* Adds the lineage steps from these RFCs to their current successors. */
 static void add_successors(struct briefs *b, const struct lineage *all,
                            const struct briefs_question *q)
 {
@@ -135,7 +137,7 @@ static void add_successors(struct briefs *b, const struct lineage *all,
     struct number_set reached = {0};
     for (size_t i = 0; i < all->count; i++) {
         struct number_set chain = {0};
-        if (is_meant(q, steps[i].from) && !number_set_has(&reached, steps[i].from))
+        if (is_requested(q, steps[i].from) && !number_set_has(&reached, steps[i].from))
             lineage_follow(all, steps[i].from, LINEAGE_LATER, &chain);
         number_set_add_all(&reached, &chain);
         number_set_fini(&chain);
@@ -166,17 +168,17 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
 }
 
 struct briefs_request {
-    const struct briefs_question *question;
-    struct briefs own;
+    const struct briefs_question *query;
+    struct briefs local;
 };
 
 /*
- * Does the signed list fail to vouch for some brief? Without the signed index, each card's text
- * must be hashed. That is too slow for a long list, which so counts as unchecked.
+ * Is any brief not covered by the signed list? Without the signed index, each card's text must be
+ * hashed. That is too slow for a long list, which therefore counts as unchecked.
  */
-static bool are_unchecked(struct lookup *c, const struct briefs *b)
+static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
 {
-    struct cards *cards = c->at->from.cards;
+    struct cards *cards = c->current->sources.cards;
     if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX))
         return true;
     for (size_t i = 0; i < b->count; i++)
@@ -188,14 +190,14 @@ static bool are_unchecked(struct lookup *c, const struct briefs *b)
     return false;
 }
 
-static enum di_err ask_briefs(struct lookup *c, void *arg)
+static enum di_err query_briefs(struct lookup *c, void *arg)
 {
     struct briefs_request *b = arg;
-    briefs_fini(&b->own);
-    if (c->at->from.cards == NULL)
+    briefs_fini(&b->local);
+    if (c->current->sources.cards == NULL)
         return DI_OK;
-    add_cards(&b->own, c->at->from.cards, b->question);
-    b->own.is_unchecked = are_unchecked(c, &b->own);
+    add_cards(&b->local, c->current->sources.cards, b->query);
+    b->local.is_unchecked = has_unchecked_brief(c, &b->local);
     return DI_OK;
 }
 
@@ -212,79 +214,80 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
     }
 }
 
-void lookup_ask_briefs(struct lookup *c, struct remote_peers *o, const struct briefs_question *q,
-                       struct briefs *to)
+void lookup_request_briefs(struct lookup *c, struct remote_peers *o,
+                           const struct briefs_question *q, struct briefs *to)
 {
-    struct briefs heard = {0};
+    struct briefs received = {0};
     struct buf path;
     if (o == NULL)
         return;
     buf_init(&path, WIRE_HEAD_MAX);
     append_briefs_path(&path, q);
-    remote_peers_ask_all(o, false, buf_slice(&path), c->cfg.stake);
+    remote_peers_query_all(o, false, buf_slice(&path), c->cfg.urgency);
     buf_fini(&path);
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++)
-        if (p->state == OTHER_ANSWERED && !search_json_read_briefs(buf_slice(&p->answer), &heard))
-            p->state = OTHER_SILENT;
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++)
+        if (p->state == REMOTE_RESPONDED &&
+            !search_json_read_briefs(buf_slice(&p->response), &received))
+            p->state = REMOTE_SILENT;
     if (!is_signed(c, CARDS_INDEX))
-        briefs_add_standings(to, &heard);
-    if (heard.index_date_s > c->lacks->told_date_s)
-        c->lacks->told_date_s = heard.index_date_s;
-    for (const struct brief *b = heard.at; b != NULL && b < heard.at + heard.count; b++)
+        briefs_add_standings(to, &received);
+    if (received.index_date_s > c->gap_flags->peer_index_date_s)
+        c->gap_flags->peer_index_date_s = received.index_date_s;
+    for (const struct brief *b = received.at; b != NULL && b < received.at + received.count; b++)
         if (q->rfcs == NULL || number_set_has(q->rfcs, b->rfc)) {
             briefs_add(to, *b);
             to->is_unchecked |= c->is_trusting;
         }
-    briefs_fini(&heard);
+    briefs_fini(&received);
 }
 
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to)
 {
-    lookup_turn_to_index(c, CARDS_INDEX);
-    /* A text does not name its successors. So without an index the peers are asked about each RFC. */
+    lookup_select_for_index(c, CARDS_INDEX);
+    /* A text does not name its successors, so without an index, ask the peers about every RFC. */
     const bool is_for_peers =
-        !lookup_has_index(c->at) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
-    struct briefs_request b = {.question = q};
-    struct number_set lacking = {0};
+        !lookup_has_index(c->current) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
+    struct briefs_request b = {.query = q};
+    struct number_set missing = {0};
     enum di_err err = DI_OK;
     if (!is_for_peers || !c->cfg.skips_listing)
-        err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
-    briefs_add_all(to, &b.own);
+        err = lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_briefs, &b);
+    briefs_add_all(to, &b.local);
     for (size_t i = 0; q->rfcs != NULL && i < q->rfcs->count; i++)
-        if (is_for_peers || briefs_get(&b.own, q->rfcs->numbers[i]).rfc == 0)
-            (void)number_set_add(&lacking, q->rfcs->numbers[i]);
-    if (err != DI_CANCELLED && lacking.count > 0)
-        lookup_ask_briefs(c, lookup_others(c, LOOKUP_NEEDED),
-                          &(struct briefs_question){.rfcs = &lacking}, to);
-    else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
-        lookup_ask_briefs(c, lookup_others(c, LOOKUP_NEEDED), q, to);
-    to->is_unchecked |= b.own.is_unchecked;
-    c->lacks->has_loose_facts |= to->is_unchecked;
+        if (is_for_peers || briefs_get(&b.local, q->rfcs->numbers[i]).rfc == 0)
+            (void)number_set_add(&missing, q->rfcs->numbers[i]);
+    if (err != DI_CANCELLED && missing.count > 0)
+        lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED),
+                              &(struct briefs_question){.rfcs = &missing}, to);
+    else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.local.count == 0)
+        lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED), q, to);
+    to->is_unchecked |= b.local.is_unchecked;
+    c->gap_flags->has_unsigned_metadata |= to->is_unchecked;
     to->doubts_peers = c->is_trusting;
-    number_set_fini(&lacking);
-    briefs_fini(&b.own);
+    number_set_fini(&missing);
+    briefs_fini(&b.local);
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
 /*
- * Takes no years and statuses from first pages: they would add columns to the list, and break
+ * Does not use years and statuses from first pages: they would add columns to the list, and break
  * scripts.
  */
-void lookup_judge_list(struct lookup *c, const struct number_set *rfcs, struct briefs *to)
+void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, struct briefs *to)
 {
     const struct briefs_question question = {.rfcs = rfcs};
-    struct briefs_request b = {.question = &question};
+    struct briefs_request b = {.query = &question};
     c->cfg.skips_listing = false;
     for (size_t i = 0; i <= LOOKUP_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
-        c->at = &c->libraries[i];
-        lookup_close_files(c->at);
-        if (lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b) == DI_OK &&
-            !b.own.is_unchecked)
-            briefs_add_standings(to, &b.own);
+        c->current = &c->libraries[i];
+        lookup_close_files(c->current);
+        if (lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_briefs, &b) == DI_OK &&
+            !b.local.is_unchecked)
+            briefs_add_standings(to, &b.local);
     }
     for (size_t i = 0; i < rfcs->count; i++)
-        lookup_note_standing(c, briefs_standing(to, rfcs->numbers[i]), to->index_date_s != 0);
-    briefs_fini(&b.own);
+        lookup_record_standing(c, briefs_standing(to, rfcs->numbers[i]), to->index_date_s != 0);
+    briefs_fini(&b.local);
 }
 
 enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to,
@@ -293,8 +296,8 @@ enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, str
     *gaps = (struct lookup_gaps){0};
     lookup_begin(c, gaps);
     const enum di_err err = lookup_find_briefs(c, q, to);
-    c->lacks->tells_standing = q->series == RFC_SERIES_NONE && to->count > 0;
-    c->lacks->lacks_standing = c->lacks->tells_standing && to->index_date_s == 0;
+    c->gap_flags->reports_standing = q->series == RFC_SERIES_NONE && to->count > 0;
+    c->gap_flags->is_standing_unknown = c->gap_flags->reports_standing && to->index_date_s == 0;
     return lookup_end(c, gaps, err);
 }
 
@@ -306,11 +309,11 @@ struct notes_request {
     bool is_unchecked;
 };
 
-static enum di_err ask_notes(struct lookup *c, void *arg)
+static enum di_err query_notes(struct lookup *c, void *arg)
 {
     struct notes_request *n = arg;
     struct rfc_notes *out = n->notes;
-    struct cards *cards = c->at->from.cards;
+    struct cards *cards = c->current->sources.cards;
     struct rfc_card card;
     rfc_notes_fini(out);
     *out = (struct rfc_notes){0};
@@ -332,25 +335,25 @@ static enum di_err ask_notes(struct lookup *c, void *arg)
     return DI_OK;
 }
 
-/* Adds to `own` what it lacks from the peers' notes. Returns whether anything was added. */
+/* Fills in what is missing in `own` from the peers' notes. Returns whether anything was added. */
 static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
-                        const struct rfc_notes *heard)
+                        const struct rfc_notes *received)
 {
     const struct rfc_notes before = *own;
-    own->has_index |= heard->has_index;
-    own->has_errata |= heard->has_errata;
+    own->has_index |= received->has_index;
+    own->has_errata |= received->has_errata;
     if (own->year == 0 || !is_signed(c, CARDS_INDEX)) {
         if (own->year == 0)
-            own->year = heard->year;
-        own->status = briefs_better_status(own->status, heard->status);
-        if (heard->current.count > own->current.count)
-            own->current = heard->current;
-        if (heard->updated_by.count > own->updated_by.count)
-            own->updated_by = heard->updated_by;
+            own->year = received->year;
+        own->status = briefs_better_status(own->status, received->status);
+        if (received->current.count > own->current.count)
+            own->current = received->current;
+        if (received->updated_by.count > own->updated_by.count)
+            own->updated_by = received->updated_by;
     }
     if ((before.errata_count == 0 || !before.has_errata) && !is_signed(c, CARDS_ERRATA))
-        for (size_t i = 0; i < heard->errata_count; i++)
-            (void)rfc_notes_add_erratum(own, &heard->errata[i]);
+        for (size_t i = 0; i < received->errata_count; i++)
+            (void)rfc_notes_add_erratum(own, &received->errata[i]);
     return own->year != before.year || own->status != before.status ||
            own->has_index != before.has_index || own->has_errata != before.has_errata ||
            own->current.count != before.current.count ||
@@ -362,35 +365,37 @@ enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
                               struct rfc_notes *out)
 {
     struct notes_request n = {.rfc = rfc, .notes = out};
-    struct rfc_notes heard = {0};
+    struct rfc_notes received = {0};
     char path[32];
-    (void)lookup_turn_to_facts(c, rfc);
-    const enum di_err err = lookup_ask(c, CARDS_ALL, ask_notes, &n);
-    c->lacks->has_loose_facts |= n.is_unchecked;
+    (void)lookup_select_for_rfc(c, rfc);
+    const enum di_err err = lookup_run_query(c, CARDS_ALL, query_notes, &n);
+    c->gap_flags->has_unsigned_metadata |= n.is_unchecked;
     if ((out->has_index && out->has_errata) || err == DI_CANCELLED)
         return err;
-    struct remote_peers *o = lookup_others(c, LOOKUP_MAY_ADD);
+    struct remote_peers *o = lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL);
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
     /* A peer that has just started needs seconds to read errata.json. */
-    remote_peers_ask_all(o, true, slice_of(path), is_patient ? URGENCY_CORRECTNESS : c->cfg.stake);
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
-        if (p->state == OTHER_ANSWERED &&
-            !search_json_read_notes(buf_slice(&p->answer), rfc, &heard))
-            p->state = OTHER_SILENT;
+    remote_peers_query_all(o, true, slice_of(path),
+                           is_patient ? URGENCY_CORRECTNESS : c->cfg.urgency);
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
+        if (p->state == REMOTE_RESPONDED &&
+            !search_json_read_notes(buf_slice(&p->response), rfc, &received))
+            p->state = REMOTE_SILENT;
         /*
-         * Version 1.0.0 does not say whether it has rfc-index.txt. The status "Standards Track"
+         * Version 1.0.0 does not report whether it has rfc-index.txt. The status "Standards Track"
          * shows that it has only read a first page.
          */
-        if (p->state == OTHER_ANSWERED && p->has_errata) {
-            heard.has_errata = true;
-            heard.has_index |= heard.year != 0 && heard.status != RFC_STATUS_STANDARDS_TRACK;
+        if (p->state == REMOTE_RESPONDED && p->has_errata) {
+            received.has_errata = true;
+            received.has_index |=
+                received.year != 0 && received.status != RFC_STATUS_STANDARDS_TRACK;
         }
     }
-    c->lacks->told_date_s = heard.index_date_s;
-    if (merge_notes(c, out, &heard))
-        c->lacks->has_loose_facts |= c->is_trusting;
-    rfc_notes_fini(&heard);
+    c->gap_flags->peer_index_date_s = received.index_date_s;
+    if (merge_notes(c, out, &received))
+        c->gap_flags->has_unsigned_metadata |= c->is_trusting;
+    rfc_notes_fini(&received);
     return c->is_cancelled ? DI_CANCELLED : err;
 }

@@ -1,5 +1,6 @@
 /*
- * Lists the documents of the peers and of the libraries here, for `ls`. Run by the thread that asks.
+ * Lists the documents of the peers and of the local libraries, for `ls`. Runs on the calling
+ * thread.
  */
 #include "survey.h"
 
@@ -8,75 +9,75 @@
 
 /* ---- the libraries --------------------------------------------------------------------------- */
 
-struct own_offers {
+struct local_offers {
     struct survey *survey;
-    struct offers *offers;
+    struct offer_group *offers;
     bool has_any; /* a library was listed, and has documents */
 };
 
-static bool on_own(void *arg, const struct rfc_entry *e)
+static bool on_local_entry(void *arg, const struct rfc_entry *e)
 {
-    struct own_offers *own = arg;
-    struct survey *s = own->survey;
-    own->has_any = true;
-    return number_set_has(&s->offered, e->rfc) || survey_add(s, own->offers, e);
+    struct local_offers *local = arg;
+    struct survey *s = local->survey;
+    local->has_any = true;
+    return number_set_has(&s->offered, e->rfc) || survey_add(s, local->offers, e);
 }
 
-struct lack_question {
+struct unoffered_check {
     const struct survey *survey;
-    bool has_more;
+    bool has_unoffered;
 };
 
-static void note_text(void *arg, uint32_t rfc, const char *name)
+static void check_unoffered(void *arg, uint32_t rfc, const char *name)
 {
-    struct lack_question *q = arg;
+    struct unoffered_check *q = arg;
     const struct survey *s = q->survey;
-    bool is_asked = s->few_count == 0;
+    bool is_asked = s->probe_count == 0;
     (void)name;
-    for (size_t i = 0; i < s->few_count; i++)
-        is_asked |= s->few[i] == rfc;
-    q->has_more |= is_asked && !number_set_has(&s->offered, rfc);
+    for (size_t i = 0; i < s->probe_count; i++)
+        is_asked |= s->probe_rfcs[i] == rfc;
+    q->has_unoffered |= is_asked && !number_set_has(&s->offered, rfc);
 }
 
 /*
  * Adds a library's documents. If there are peers, it is read only if it has a text that no peer
  * offers.
  */
-static enum di_err add_library(struct own_offers *own, const struct lookup_library *l)
+static enum di_err add_library(struct local_offers *local, const struct lookup_library *l)
 {
-    const struct survey *s = own->survey;
-    struct lack_question q = {s, s->consult->peer_count == 0};
-    bool are_offered = s->few_count > 0;
-    for (size_t i = 0; i < s->few_count; i++)
-        are_offered &= number_set_has(&s->offered, s->few[i]);
-    if (l->place.library == NULL || are_offered)
+    const struct survey *s = local->survey;
+    struct unoffered_check q = {s, s->lookup->peer_count == 0};
+    bool are_offered = s->probe_count > 0;
+    for (size_t i = 0; i < s->probe_count; i++)
+        are_offered &= number_set_has(&s->offered, s->probe_rfcs[i]);
+    if (l->context.library == NULL || are_offered)
         return DI_OK;
-    if (!q.has_more)
-        (void)!library_walk_texts(l->place.library, note_text, NULL, &q);
-    return q.has_more ? lookup_list_own(s->consult, l, on_own, own) : DI_OK;
+    if (!q.has_unoffered)
+        (void)!library_walk_texts(l->context.library, check_unoffered, NULL, &q);
+    return q.has_unoffered ? lookup_list_local(s->lookup, l, on_local_entry, local) : DI_OK;
 }
 
-/* ---- the answer ------------------------------------------------------------------------------ */
+/* ---- the result ------------------------------------------------------------------------------ */
 
 /*
  * Visits the matching offers. With --trust, local titles replace the peers' titles. Returns whether
  * some title is unchecked.
  */
-static bool visit_offers(struct survey *s, const struct offers *o, struct lookup_holders *h,
-                         const struct number_set *of_author, struct number_set *visited)
+static bool visit_offers(struct survey *s, const struct offer_group *o, struct lookup_holders *h,
+                         const struct number_set *author_rfcs, struct number_set *visited)
 {
-    struct lookup *c = s->consult;
-    bool has_loose_title = false;
-    if (o->count > 0 && !s->lacks_memory)
-        s->lacks_memory = !h->begin(h->arg, o->holders, o->holder_count);
-    for (size_t i = 0; i < o->count && !s->lacks_memory; i++) {
-        struct rfc_entry e = {.rfc = o->at[i].rfc,
-                              .ttl_s = o->at[i].ttl_s,
-                              .attrs = o->at[i].facts,
+    struct lookup *c = s->lookup;
+    bool has_unchecked_title = false;
+    if (o->count > 0 && !s->is_out_of_memory)
+        s->is_out_of_memory = !h->begin(h->arg, o->holders, o->holder_count);
+    for (size_t i = 0; i < o->count && !s->is_out_of_memory; i++) {
+        struct rfc_entry e = {.rfc = o->items[i].rfc,
+                              .ttl_s = o->items[i].ttl_s,
+                              .attrs = o->items[i].attrs,
                               .own = o->holder_count == 0,
-                              .title = o->at[i].title};
+                              .title = o->items[i].title};
         char title[RFC_TITLE_SIZE];
-        if ((h->author != NULL && !number_set_has(of_author, e.rfc)) ||
+        if ((h->author != NULL && !number_set_has(author_rfcs, e.rfc)) ||
             briefs_get(&h->briefs, e.rfc).year < h->since)
             continue;
         const bool is_known = c->is_trusting && lookup_find_title(c, e.rfc, title);
@@ -86,11 +87,11 @@ static bool visit_offers(struct survey *s, const struct offers *o, struct lookup
             continue;
         if (!e.own)
             e.holder = o->holders[0];
-        has_loose_title |= c->is_trusting && !is_known && (!e.own || !cards_is_listed(e.rfc));
+        has_unchecked_title |= c->is_trusting && !is_known && (!e.own || !cards_is_listed(e.rfc));
         (void)number_set_add(visited, e.rfc);
-        s->lacks_memory = !h->visit(h->arg, &e);
+        s->is_out_of_memory = !h->visit(h->arg, &e);
     }
-    return has_loose_title;
+    return has_unchecked_title;
 }
 
 /* --since needs the years before the offers are visited. */
@@ -98,56 +99,60 @@ static enum di_err find_years(struct survey *s, struct lookup_holders *h)
 {
     struct number_set rfcs = {0};
     enum di_err err = DI_OK;
-    for (const struct offers *o = s->offers; o != NULL; o = o->next)
+    for (const struct offer_group *o = s->offers; o != NULL; o = o->next)
         for (size_t i = 0; i < o->count; i++)
-            (void)number_set_add(&rfcs, o->at[i].rfc);
+            (void)number_set_add(&rfcs, o->items[i].rfc);
     if (rfcs.count > 0)
-        err = lookup_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+        err = lookup_find_briefs(s->lookup, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
         if (briefs_get(&h->briefs, rfcs.numbers[i]).year == 0)
-            s->consult->lacks->undated++;
-    s->lacks_memory |= rfcs.failed;
+            s->lookup->gap_flags->undated_count++;
+    s->is_out_of_memory |= rfcs.failed;
     number_set_fini(&rfcs);
     return err;
 }
 
 enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h)
 {
-    struct survey s = {.consult = c, .question = h};
-    struct own_offers own = {.survey = &s};
-    struct number_set rfcs = {0}, of_author = {0};
-    bool has_loose_title = false;
+    struct survey s = {.lookup = c, .request = h};
+    struct local_offers local = {.survey = &s};
+    struct number_set rfcs = {0}, author_rfcs = {0};
+    bool has_unchecked_title = false;
     const bool skips_listing = c->cfg.skips_listing;
-    /* If no rfc-index.txt has an RFC, only its first page tells the authors and the year. */
+    /*
+     * For an RFC that is not in any rfc-index.txt, only its first page gives the authors and year.
+     */
     if (h->author != NULL || h->since != 0)
         c->cfg.skips_listing = false;
     lookup_begin(c, &h->gaps);
     enum di_err err = survey_run(&s);
-    if (err == DI_OK && (own.offers = survey_new_offers(&s)) == NULL)
+    if (err == DI_OK && (local.offers = survey_new_offers(&s)) == NULL)
         err = DI_NOMEM;
-    for (enum lookup_which which = LOOKUP_FIRST; which <= LOOKUP_SECOND && err == DI_OK; which++)
-        err = add_library(&own, &c->libraries[which]);
+    for (enum lookup_library_id which = LOOKUP_FIRST; which <= LOOKUP_SECOND && err == DI_OK;
+         which++)
+        err = add_library(&local, &c->libraries[which]);
     if (err == DI_OK && h->author != NULL)
-        err = lookup_find_author(c, h->author, &of_author);
+        err = lookup_find_author(c, h->author, &author_rfcs);
     if (err == DI_OK && h->since != 0)
         err = find_years(&s, h);
     c->cfg.skips_listing = skips_listing;
-    for (struct offers *o = s.offers; o != NULL && err == DI_OK; o = o->next) {
-        has_loose_title |= visit_offers(&s, o, h, &of_author, &rfcs);
+    for (struct offer_group *o = s.offers; o != NULL && err == DI_OK; o = o->next) {
+        has_unchecked_title |= visit_offers(&s, o, h, &author_rfcs, &rfcs);
         offers_clear(o); /* the caller has copies */
     }
     if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
         (void)!lookup_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
-    lookup_judge_list(c, &rfcs, &h->briefs);
-    err = lookup_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
-    if (has_loose_title && !h->briefs.is_unchecked)
-        lookup_say(&h->gaps,
-                   "some titles could not be verified because the signed list does not cover them");
-    h->briefs.is_unchecked |= has_loose_title;
-    h->has_own = own.has_any;
-    survey_name_silent(&s, h);
+    lookup_find_standings(c, &rfcs, &h->briefs);
+    err = lookup_end(c, &h->gaps, s.is_out_of_memory ? DI_NOMEM : err);
+    if (has_unchecked_title && !h->briefs.is_unchecked)
+        lookup_warn(
+            &h->gaps,
+            "some titles could not be verified because the signed list does not cover them");
+    h->briefs.is_unchecked |= has_unchecked_title;
+    h->has_local = local.has_any;
+    survey_report_silent(&s, h);
     number_set_fini(&rfcs);
-    number_set_fini(&of_author);
+    number_set_fini(&author_rfcs);
     survey_fini(&s);
     return err;
 }

@@ -1,9 +1,9 @@
 /*
- * Opens the full-text index for a question, and decides when to build it. Run by the thread that asks.
+ * Opens the full-text index for a query, and decides when to build it. Runs on the calling thread.
  *
- * A few new texts are indexed at once. If the index lacks more, the other peers are asked first. The
- * index is built only if they cannot answer for these texts. While another thread or process builds
- * it, any answer that is there will do.
+ * A few new texts are indexed immediately. If more are missing, the other peers are queried first,
+ * and the index is built only if they do not cover those texts. While another thread or process is
+ * building it, any available result is accepted.
  */
 #include "lookup_impl.h"
 
@@ -11,16 +11,16 @@
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
-#define FEW_TEXTS 300 /* indexing so many takes about a second */
+#define FEW_TEXTS 300 /* indexing this many takes about a second */
 
-/* A question goes on without an index that cannot be kept, as on a full disk. */
-static enum di_err go_on_without_index(struct lookup_library *l, enum di_err err)
+/* A query continues without the index if that cannot be stored, for example on a full disk. */
+static enum di_err continue_without_index(struct lookup_library *l, enum di_err err)
 {
     if (err == DI_OK || err == DI_CORRUPT || err == DI_CANCELLED || err == DI_NOMEM)
         return err;
-    fulltext_close(l->from.fulltext);
-    l->from.fulltext = NULL;
-    l->from.is_partial = false;
+    fulltext_close(l->sources.fulltext);
+    l->sources.fulltext = NULL;
+    l->sources.is_partial = false;
     l->index_err = err;
     return DI_OK;
 }
@@ -30,23 +30,23 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     struct lookup *c = arg;
     /* The wait for another writer is over. With many texts, cfg.progress informs the user. */
     if (done == 0)
-        lookup_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
+        lookup_begin_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
     if (c->cfg.progress != NULL)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
 }
 
 enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l)
 {
-    lookup_step(c, "waiting for another process or thread to finish indexing this library");
+    lookup_begin_step(c, "waiting for another process or thread to finish indexing this library");
     const enum di_err err = fulltext_update(
-        l->from.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
-    l->from.is_partial = false;
-    return go_on_without_index(l, err);
+        l->sources.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
+    l->sources.is_partial = false;
+    return continue_without_index(l, err);
 }
 
 enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
 {
-    struct search *from = &l->from;
+    struct search_sources *from = &l->sources;
     if (l->has_tried_index || from->cards == NULL ||
         (l->indexer == NULL && !(c->cfg.may_index && cards_has_texts(from->cards))))
         return DI_OK;
@@ -54,7 +54,7 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
     enum di_err err =
         c->cfg.state == NULL ? DI_INVALID : fulltext_open(from->cards, &from->fulltext);
     if (err != DI_OK)
-        return go_on_without_index(l, err);
+        return continue_without_index(l, err);
     const bool is_complete = fulltext_is_complete(from->fulltext);
     const bool has_work = !is_complete || fulltext_unread(from->fulltext) > 0;
     if (l->indexer != NULL && !fulltext_is_read_only(from->fulltext)) {
@@ -73,28 +73,29 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
 
 enum lookup_need lookup_index_need(const struct lookup_library *l)
 {
-    if (l->from.fulltext == NULL)
-        return LOOKUP_NEEDED;
-    return l->from.is_partial ? LOOKUP_WOULD_HELP : LOOKUP_MAY_ADD;
+    if (l->sources.fulltext == NULL)
+        return LOOKUP_PEERS_REQUIRED;
+    return l->sources.is_partial ? LOOKUP_PEERS_HELPFUL : LOOKUP_PEERS_OPTIONAL;
 }
 
-/* Have the peers that were just asked answered for all texts that the index lacks? */
-static bool peers_fill_in(struct lookup_library *l, const struct remote_peers *asked)
+/* Do the responses of the peers just queried cover all the texts that are not indexed? */
+static bool peers_cover_pending(struct lookup_library *l, const struct remote_peers *asked)
 {
     if (asked == NULL)
         return false;
     if (l->pending.count == 0) /* with an indexer the pending texts are unknown, so assume all */
-        cards_texts(l->from.cards, &l->pending);
+        cards_texts(l->sources.cards, &l->pending);
     return l->pending.count > 0 && remote_peers_cover(asked, &l->pending);
 }
 
-bool lookup_lacks_index(struct lookup_library *l, const struct remote_peers *asked)
+bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_peers *asked)
 {
-    return l->from.is_partial && !peers_fill_in(l, asked);
+    return l->sources.is_partial && !peers_cover_pending(l, asked);
 }
 
-bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_answer)
+bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_result)
 {
-    return c->cfg.may_index && c->cfg.indexer == NULL && !fulltext_is_read_only(l->from.fulltext) &&
-           !(has_answer && fulltext_is_written(l->from.fulltext));
+    return c->cfg.may_index && c->cfg.indexer == NULL &&
+           !fulltext_is_read_only(l->sources.fulltext) &&
+           !(has_result && fulltext_is_written(l->sources.fulltext));
 }

@@ -1,6 +1,6 @@
 /*
- * Chooses the library for a question, and lists the libraries' cards and texts. Run by the thread
- * that asks.
+ * Chooses the library for a query, and lists the libraries' cards and texts. Runs on the calling
+ * thread.
  */
 #include "lookup_impl.h"
 
@@ -10,78 +10,79 @@
 
 bool lookup_has_index(const struct lookup_library *l)
 {
-    return l->place.library != NULL && cards_have_index(l->place.library);
+    return l->context.library != NULL && cards_have_index(l->context.library);
 }
 
-void lookup_turn_to_index(struct lookup *c, unsigned parts)
+void lookup_select_for_index(struct lookup *c, unsigned parts)
 {
     struct lookup_library *all = c->libraries;
-    c->at = &all[LOOKUP_FIRST];
-    if ((all[LOOKUP_SECOND].place.library == NULL && all[LOOKUP_SIGNED].place.library == NULL) ||
-        lookup_has_index(c->at))
+    c->current = &all[LOOKUP_FIRST];
+    if ((all[LOOKUP_SECOND].context.library == NULL &&
+         all[LOOKUP_SIGNED].context.library == NULL) ||
+        lookup_has_index(c->current))
         return;
-    /* The caller's own lookup_ask reports a failure. */
-    (void)!lookup_ask(c, parts | CARDS_TEXTS, NULL, NULL);
+    /* The caller's own lookup_run_query reports a failure. */
+    (void)!lookup_run_query(c, parts | CARDS_TEXTS, NULL, NULL);
     if (lookup_has_index(&all[LOOKUP_SECOND]))
-        c->at = &all[LOOKUP_SECOND];
+        c->current = &all[LOOKUP_SECOND];
     else if (lookup_fetch_signed(c, parts))
-        c->at = &all[LOOKUP_SIGNED];
+        c->current = &all[LOOKUP_SIGNED];
 }
 
-static struct cards *open_all(struct lookup *c, struct lookup_library *l)
+static struct cards *open_all_cards(struct lookup *c, struct lookup_library *l)
 {
-    c->at = l;
-    return lookup_ask(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->from.cards : NULL;
+    c->current = l;
+    return lookup_run_query(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->sources.cards : NULL;
 }
 
 /* Prefers the library with rfc-index.txt, unless the RFC is newer than that index. */
-struct lookup_library *lookup_turn_to_facts(struct lookup *c, uint32_t rfc)
+struct lookup_library *lookup_select_for_rfc(struct lookup *c, uint32_t rfc)
 {
-    struct lookup_library *of_text = NULL;
+    struct lookup_library *text_library = NULL;
     struct rfc_card card;
-    for (enum lookup_which which = LOOKUP_FIRST; which <= LOOKUP_SECOND && of_text == NULL;
-         which++) {
-        struct cards *cards = open_all(c, &c->libraries[which]);
-        of_text = cards != NULL && cards_has_text(cards, rfc) ? c->at : NULL;
+    for (enum lookup_library_id which = LOOKUP_FIRST;
+         which <= LOOKUP_SECOND && text_library == NULL; which++) {
+        struct cards *cards = open_all_cards(c, &c->libraries[which]);
+        text_library = cards != NULL && cards_has_text(cards, rfc) ? c->current : NULL;
     }
-    lookup_turn_to_index(c, CARDS_ALL);
-    if (of_text == NULL || of_text == c->at)
-        return c->at;
-    struct cards *of_index = open_all(c, c->at);
+    lookup_select_for_index(c, CARDS_ALL);
+    if (text_library == NULL || text_library == c->current)
+        return c->current;
+    struct cards *index_cards = open_all_cards(c, c->current);
     const bool index_knows_rfc =
-        of_index != NULL && cards_get(of_index, rfc, &card) && card.year != 0;
+        index_cards != NULL && cards_get(index_cards, rfc, &card) && card.year != 0;
     if (!index_knows_rfc)
-        c->at = of_text;
-    return of_text;
+        c->current = text_library;
+    return text_library;
 }
 
 /* ---- cards ----------------------------------------------------------------------------------- */
 
-struct cards_question {
+struct cards_query {
     const struct number_set *rfcs;
     lookup_card_fn *visit;
     void *arg;
-    uint32_t next; /* the RFC at which to resume if damaged cards make the question start again */
-    bool has_card, is_over;
+    uint32_t next_rfc; /* where to resume if damaged cards restart the query */
+    bool has_card, is_done;
 };
 
-static bool pass_card(void *arg, const struct card_brief *card)
+static bool forward_card(void *arg, const struct card_brief *card)
 {
-    struct cards_question *q = arg;
+    struct cards_query *q = arg;
     q->has_card = true;
-    q->next = card->rfc + 1;
-    q->is_over = !q->visit(q->arg, card) && q->rfcs == NULL;
+    q->next_rfc = card->rfc + 1;
+    q->is_done = !q->visit(q->arg, card) && q->rfcs == NULL;
     return false;
 }
 
-/* Visits the cards of c->at, and takes each missing card from the other library. */
-static enum di_err ask_cards(struct lookup *c, void *arg)
+/* Visits the cards of c->current, falling back to the other library for missing ones. */
+static enum di_err query_cards(struct lookup *c, void *arg)
 {
-    struct cards_question *q = arg;
+    struct cards_query *q = arg;
     struct lookup_library *other =
-        &c->libraries[c->at == c->libraries ? LOOKUP_SECOND : LOOKUP_FIRST];
+        &c->libraries[c->current == c->libraries ? LOOKUP_SECOND : LOOKUP_FIRST];
     const enum di_err err = lookup_open_cards(c, other, CARDS_INDEX | CARDS_TEXTS);
-    struct cards *both[] = {c->at->from.cards, other->from.cards};
+    struct cards *both[] = {c->current->sources.cards, other->sources.cards};
     struct number_set texts = {0};
     const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
     for (size_t k = 0; k < 2; k++) {
@@ -89,11 +90,12 @@ static enum di_err ask_cards(struct lookup *c, void *arg)
             cards_texts(both[k], &texts);
         cards_hold(both[k], true);
     }
-    for (size_t i = number_set_lower_bound(rfcs, q->next); i < rfcs->count && !q->is_over; i++) {
+    for (size_t i = number_set_lower_bound(rfcs, q->next_rfc); i < rfcs->count && !q->is_done;
+         i++) {
         q->has_card = false;
         for (size_t k = 0; k < 2 && !q->has_card; k++)
             if (both[k] != NULL)
-                cards_each(both[k], rfcs->numbers[i], rfcs->numbers[i], pass_card, q);
+                cards_each(both[k], rfcs->numbers[i], rfcs->numbers[i], forward_card, q);
     }
     for (size_t k = 0; k < 2; k++)
         cards_hold(both[k], false);
@@ -105,46 +107,47 @@ enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup
                          void *arg)
 {
     struct lookup_library *second = &c->libraries[LOOKUP_SECOND];
-    c->at = c->libraries;
-    if (second->place.library != NULL && !lookup_has_index(c->at))
-        c->at = second;
-    return lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
-                      &(struct cards_question){.rfcs = rfcs, .visit = visit, .arg = arg});
+    c->current = c->libraries;
+    if (second->context.library != NULL && !lookup_has_index(c->current))
+        c->current = second;
+    return lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_cards,
+                            &(struct cards_query){.rfcs = rfcs, .visit = visit, .arg = arg});
 }
 
 /* ---- the first library ----------------------------------------------------------------------- */
 
-struct stock_question {
-    bool prepares;
-    struct lookup_inventory *stock;
+struct inventory_query {
+    bool should_update;
+    struct lookup_inventory *inventory;
 };
 
-/* Unlike lookup_open_index, it indexes nothing. */
+/* Opens the index without updating it, unlike lookup_open_index. */
 static enum di_err open_index(struct lookup_library *l)
 {
-    if (l->from.fulltext != NULL)
+    if (l->sources.fulltext != NULL)
         return DI_OK;
     l->has_tried_index = true;
-    return l->place.state == NULL ? DI_INVALID : fulltext_open(l->from.cards, &l->from.fulltext);
+    return l->context.state == NULL ? DI_INVALID
+                                    : fulltext_open(l->sources.cards, &l->sources.fulltext);
 }
 
-static enum di_err ask_stock(struct lookup *c, void *arg)
+static enum di_err query_inventory(struct lookup *c, void *arg)
 {
-    const struct stock_question *q = arg;
+    const struct inventory_query *q = arg;
     const struct fulltext_work work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
-    struct lookup_inventory *out = q->stock;
-    struct search *from = &c->at->from;
+    struct lookup_inventory *out = q->inventory;
+    struct search_sources *from = &c->current->sources;
     struct number_set pending = {0};
     number_set_fini(&out->texts);
     cards_texts(from->cards, &out->texts);
     out->unindexed = out->texts.count;
     if (out->texts.count == 0 || !c->cfg.may_index)
         return DI_OK;
-    enum di_err err = open_index(c->at);
-    if (err == DI_OK && q->prepares)
+    enum di_err err = open_index(c->current);
+    if (err == DI_OK && q->should_update)
         err = fulltext_update(from->fulltext, &work);
     if (err != DI_OK)
-        return q->prepares ? err : DI_OK;
+        return q->should_update ? err : DI_OK;
     fulltext_pending(from->fulltext, &pending);
     out->unindexed = 0;
     for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
@@ -155,11 +158,11 @@ static enum di_err ask_stock(struct lookup *c, void *arg)
     return DI_OK;
 }
 
-enum di_err lookup_inventory(struct lookup *c, bool prepares, struct lookup_inventory *out)
+enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup_inventory *out)
 {
-    const unsigned parts = prepares ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
+    const unsigned parts = should_update ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     *out = (struct lookup_inventory){0};
-    c->at = c->libraries;
-    return lookup_ask(c, parts | CARDS_LIST_ANEW, ask_stock,
-                      &(struct stock_question){prepares, out});
+    c->current = c->libraries;
+    return lookup_run_query(c, parts | CARDS_LIST_ANEW, query_inventory,
+                            &(struct inventory_query){should_update, out});
 }

@@ -1,4 +1,4 @@
-/* Puts together one RFC: text, facts, errata and findings. Run by the thread that asks. */
+/* Assembles one RFC: text, metadata, errata and findings. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include "p2pdi/rfc/cite/draft.h"
@@ -14,41 +14,41 @@ static bool is_fatal(enum di_err err)
 
 static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
 {
-    const enum lookup_which first = c->cfg.is_for_web_page ? LOOKUP_SECOND : LOOKUP_FIRST;
+    const enum lookup_library_id first = c->cfg.is_for_web_page ? LOOKUP_SECOND : LOOKUP_FIRST;
     const unsigned parts = doc->parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
-    buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
-    doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
-    if (doc->text_err == DI_OK && c->cfg.may_keep_signed && !cards_is_listed(doc->rfc)) {
+    buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download enforce their own limits */
+    doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
+    if (doc->text_err == DI_OK && c->cfg.may_cache_signed && !cards_is_listed(doc->rfc)) {
         /* This may download a signed list, so the text is read and checked again. */
-        (void)lookup_turn_to_facts(c, doc->rfc);
-        doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
+        (void)lookup_select_for_rfc(c, doc->rfc);
+        doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
     }
     if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
         buf_clear(&doc->bytes);
-        const enum di_err err = lookup_fetch(c, doc->rfc, &doc->bytes);
+        const enum di_err err = lookup_fetch_text(c, doc->rfc, &doc->bytes);
         doc->is_borrowed = err == DI_OK;
         if (err != DI_NOT_FOUND)
             doc->text_err = err;
     } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
         return doc->text_err; /* the library cannot be read */
     }
-    doc->listing = lookup_listing_of(doc->rfc);
+    doc->listing = lookup_signed_status(doc->rfc);
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
 }
 
 static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 {
-    const struct search_place *place = &c->at->place;
+    const struct search_place *context = &c->current->context;
     if (doc->text_err != DI_OK)
         return DI_OK;
-    doc->text_err =
-        rfc_text_new_cancellable(doc->rfc, buf_slice(&doc->bytes),
-                                 (struct rfc_cancel){place->is_cancelled, place->arg}, &doc->text);
+    doc->text_err = rfc_text_new_cancellable(
+        doc->rfc, buf_slice(&doc->bytes), (struct rfc_cancel){context->is_cancelled, context->arg},
+        &doc->text);
     doc->shown = doc->text;
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
 }
 
-/* ---- the facts ------------------------------------------------------------------------------- */
+/* ---- the metadata ---------------------------------------------------------------------------- */
 
 static enum di_err add_info(struct lookup *c, struct lookup_rfc *doc)
 {
@@ -63,32 +63,32 @@ static enum di_err add_absence(struct lookup *c, struct lookup_rfc *doc)
     return DI_OK;
 }
 
-static enum di_err ask_citers(struct lookup *c, void *arg)
+static enum di_err query_citers(struct lookup *c, void *arg)
 {
     struct rfc_info *info = arg;
-    struct lookup_library *l = c->at;
+    struct lookup_library *l = c->current;
     enum di_err err = lookup_open_index(c, l);
-    /* The other facts are an answer already, so do not wait for another writer of the index. */
-    if (err == DI_OK && lookup_lacks_index(l, c->others) && lookup_may_build(c, l, true))
+    /* The other metadata is already a usable result, so do not wait for another index writer. */
+    if (err == DI_OK && lookup_has_unsearched_texts(l, c->remote) && lookup_may_build(c, l, true))
         err = lookup_build_index(c, l);
-    c->lacks->lacks_index = lookup_lacks_index(l, c->others);
-    if (err == DI_OK && l->from.fulltext != NULL)
-        fulltext_citers(l->from.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+    c->gap_flags->is_index_incomplete = lookup_has_unsearched_texts(l, c->remote);
+    if (err == DI_OK && l->sources.fulltext != NULL)
+        fulltext_citers(l->sources.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
     return err;
 }
 
 static enum di_err add_citers(struct lookup *c, struct lookup_rfc *doc)
 {
-    (void)lookup_turn_to_facts(c, doc->rfc);
-    return lookup_ask(c, CARDS_ALL, ask_citers, &doc->info);
+    (void)lookup_select_for_rfc(c, doc->rfc);
+    return lookup_run_query(c, CARDS_ALL, query_citers, &doc->info);
 }
 
 static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
-    lookup_note_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
+    lookup_record_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
     if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) && !cards_is_listed(doc->rfc))
-        c->lacks->unlisted = doc->rfc;
+        c->gap_flags->unlisted_rfc = doc->rfc;
     return err;
 }
 
@@ -99,8 +99,8 @@ static void add_relatives(struct number_set *to, const struct rfc_relatives *mor
 }
 
 /*
- * Decides whether the RFC is obsolete or updated. The holders that sent the info may lack
- * rfc-index.txt, so it also uses the notes, which any peer sends.
+ * Determines whether the RFC is obsolete or updated. The holders that sent the info may not have
+ * rfc-index.txt, so this also uses the notes, which any peer can send.
  */
 static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
 {
@@ -109,7 +109,7 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
     enum di_err err = DI_OK;
     if (doc->info_err != DI_OK)
         return DI_OK;
-    if (!info->has_index && c->others != NULL && (doc->parts & LOOKUP_NOTES) == 0) {
+    if (!info->has_index && c->remote != NULL && (doc->parts & LOOKUP_NOTES) == 0) {
         doc->parts |= LOOKUP_NOTES;
         err = add_notes(c, doc);
     }
@@ -124,7 +124,7 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
     info->has_index &= info->card.year != 0;
     info->standing =
         rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_index);
-    lookup_note_standing(c, info->standing, info->has_index);
+    lookup_record_standing(c, info->standing, info->has_index);
     return err;
 }
 
@@ -143,66 +143,67 @@ static enum di_err add_places(struct lookup *c, struct lookup_rfc *doc)
 /* ---- the findings ---------------------------------------------------------------------------- */
 
 struct later_texts {
-    struct lookup *consult;
-    struct rfc_relatives hinting; /* the updaters that no library has; they only give hints */
-    /* The downloaded texts of `hinting`; empty after a failure. */
+    struct lookup *lookup;
+    struct rfc_relatives missing_updaters; /* not in any library; they only provide hints */
+    /* The downloaded texts of missing_updaters; empty after a failure. */
     struct buf texts[RFC_RELATIVES_MAX];
 };
 
 /*
- * Downloads the missing updaters in parallel. From distant peers, one text after another would take
+ * Downloads the missing updaters in parallel. From distant peers, sequential downloads would take
  * minutes.
  */
-static enum di_err borrow_updates(struct later_texts *f, const struct rfc_notes *notes)
+static enum di_err download_updaters(struct later_texts *f, const struct rfc_notes *notes)
 {
     for (size_t i = 0; i < notes->updated_by.count; i++) {
         const uint32_t rfc = notes->updated_by.rfcs[i];
-        struct buf *text = &f->texts[f->hinting.count];
+        struct buf *text = &f->texts[f->missing_updaters.count];
         buf_init(text, LOOKUP_BORROW_MAX);
         if (!rfc_relatives_has(&notes->current, rfc) &&
-            lookup_own_text(f->consult, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
-            f->hinting.rfcs[f->hinting.count++] = rfc;
+            lookup_read_local_text(f->lookup, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
+            f->missing_updaters.rfcs[f->missing_updaters.count++] = rfc;
         else
             buf_fini(text);
     }
-    return lookup_fetch_many(f->consult, &f->hinting, f->texts);
+    return lookup_fetch_texts(f->lookup, &f->missing_updaters, f->texts);
 }
 
 static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
-    struct lookup *c = f->consult;
+    struct lookup *c = f->lookup;
     size_t at = 0;
-    while (at < f->hinting.count && f->hinting.rfcs[at] != rfc)
+    while (at < f->missing_updaters.count && f->missing_updaters.rfcs[at] != rfc)
         at++;
-    const bool is_needed = at == f->hinting.count;
+    const bool is_needed = at == f->missing_updaters.count;
     if (draft_text(rfc) != NULL) {
         buf_append_str(out, draft_text(rfc));
         return buf_status(out);
     }
-    enum di_err err = lookup_own_text(c, LOOKUP_FIRST, CARDS_ALL, rfc, out);
+    enum di_err err = lookup_read_local_text(c, LOOKUP_FIRST, CARDS_ALL, rfc, out);
     const bool is_missing = err == DI_NOT_FOUND || err == DI_IO;
     const bool is_downloaded = !is_needed && f->texts[at].len > 0;
-    if (is_missing && (is_needed || is_downloaded) && lookup_others(c, LOOKUP_MAY_ADD) != NULL) {
+    if (is_missing && (is_needed || is_downloaded) &&
+        lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) != NULL) {
         buf_clear(out);
         if (is_downloaded) {
             buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
             err = buf_status(out);
         } else {
-            err = lookup_fetch(c, rfc, out);
+            err = lookup_fetch_text(c, rfc, out);
         }
     }
-    lookup_step(c, NULL);
+    lookup_begin_step(c, NULL);
     if (err != DI_OK && is_needed)
-        lookup_name(&c->lacks->uncompared, rfc);
-    c->lacks->has_loose_facts |= err == DI_OK && !cards_is_listed(rfc);
+        lookup_sample_add(&c->gap_flags->uncompared, rfc);
+    c->gap_flags->has_unsigned_metadata |= err == DI_OK && !cards_is_listed(rfc);
     return err;
 }
 
-/* The findings are sorted by section, so all kinds that are wanted are found together. */
+/* The findings are sorted by section, so all requested kinds are computed together. */
 static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
 {
-    struct later_texts f = {.consult = c};
+    struct later_texts f = {.lookup = c};
     unsigned kinds = 0;
     if (doc->parts & LOOKUP_SUCCESSORS)
         kinds |= RFC_FINDING_SUCCESSOR;
@@ -211,31 +212,31 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
     doc->notes.finding_count = 0;
     if (doc->shown == NULL || doc->shown->section_count == 0)
         return DI_OK;
-    enum di_err err = kinds & RFC_FINDING_UPDATE ? borrow_updates(&f, &doc->notes) : DI_OK;
+    enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updaters(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
         err = rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
-    for (size_t i = 0; i < f.hinting.count; i++)
+    for (size_t i = 0; i < f.missing_updaters.count; i++)
         buf_fini(&f.texts[i]);
     return err;
 }
 
-static enum di_err add_kept(struct lookup *c, struct lookup_rfc *doc)
+static enum di_err add_cached_findings(struct lookup *c, struct lookup_rfc *doc)
 {
     /* The step LOOKUP_INFO has opened the index. */
-    struct fulltext *f = c->libraries[LOOKUP_FIRST].from.fulltext;
-    doc->has_kept =
+    struct fulltext *f = c->libraries[LOOKUP_FIRST].sources.fulltext;
+    doc->has_cached_findings =
         f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
     return DI_OK;
 }
 
-/* ---- what has changed ------------------------------------------------------------------------ */
+/* ---- changes --------------------------------------------------------------------------------- */
 
 static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
 {
     return lookup_add_changes(c, &doc->info);
 }
 
-static enum di_err find_replacers(struct lookup *c, uint32_t rfc, struct rfc_relatives *out)
+static enum di_err find_direct_successors(struct lookup *c, uint32_t rfc, struct rfc_relatives *out)
 {
     const struct number_set one = {.numbers = &rfc, .count = 1};
     struct number_set next = {0};
@@ -250,7 +251,7 @@ static enum di_err find_replacers(struct lookup *c, uint32_t rfc, struct rfc_rel
 }
 
 /* Adds to the diff whether its later RFC is itself obsolete or updated. */
-static enum di_err tell_standing(struct lookup *c, uint32_t rfc, struct rfc_diff *diff)
+static enum di_err add_diff_standing(struct lookup *c, uint32_t rfc, struct rfc_diff *diff)
 {
     struct rfc_notes notes = {0};
     enum di_err err = lookup_find_notes(c, rfc, false, &notes);
@@ -268,17 +269,17 @@ static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
     if (doc->shown == NULL)
         return DI_OK;
     enum di_err err =
-        doc->notes.current.count > 0 ? find_replacers(c, doc->rfc, &replacers) : DI_OK;
+        doc->notes.current.count > 0 ? find_direct_successors(c, doc->rfc, &replacers) : DI_OK;
     if (err == DI_OK)
         err = rfc_diff_make(&doc->question, doc->shown, &doc->notes, &replacers, read_later,
-                            &(struct later_texts){.consult = c}, &doc->diff);
+                            &(struct later_texts){.lookup = c}, &doc->diff);
     for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
         if (draft_text(later->rfcs[i]) == NULL)
-            err = tell_standing(c, later->rfcs[i], &doc->diff);
+            err = add_diff_standing(c, later->rfcs[i], &doc->diff);
     return err;
 }
 
-/* ---- a draft, of which no library and no peer is asked --------------------------------------- */
+/* ---- drafts, which need no library or peer --------------------------------------------------- */
 
 static enum di_err add_draft_bytes(struct lookup *c, struct lookup_rfc *doc)
 {
@@ -297,7 +298,7 @@ static enum di_err add_draft_info(struct lookup *c, struct lookup_rfc *doc)
 static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
-    /* So that no warning says they are missing. */
+    /* Suppress the warnings that these are missing. */
     doc->notes.has_index = doc->notes.has_errata = true;
     return DI_OK;
 }
@@ -305,7 +306,7 @@ static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
 /* ---- the grammar ----------------------------------------------------------------------------- */
 
 /*
- * Opens an RFC from which the grammar imports rules. A missing text is no error: the grammar
+ * Opens an RFC from which the grammar imports rules. A missing text is not an error: the grammar
  * reports it.
  */
 static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
@@ -331,13 +332,13 @@ static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
     return rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- running the steps ----------------------------------------------------------------------- */
 
 typedef enum di_err step_fn(struct lookup *c, struct lookup_rfc *doc);
 
 /* The steps of lookup_open, in order. A step depends only on earlier steps. */
 static const struct step {
-    unsigned parts, needs;
+    unsigned parts, required_parts;
     step_fn *add, *add_to_draft; /* NULL: a draft has no such part */
 } steps[] = {
     {LOOKUP_BYTES, 0, add_bytes, add_draft_bytes},
@@ -349,7 +350,7 @@ static const struct step {
     {LOOKUP_INFO | LOOKUP_CONTENTS, 0, add_standing, NULL},
     {LOOKUP_PLACES, LOOKUP_NOTES, add_places, add_places},
     {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
-    {LOOKUP_KEPT, LOOKUP_INFO, add_kept, NULL},
+    {LOOKUP_CACHED_FINDINGS, LOOKUP_INFO, add_cached_findings, NULL},
     {LOOKUP_CHANGES, LOOKUP_INFO | LOOKUP_CONTENTS, add_changes, NULL},
     {LOOKUP_DIFF, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_NOTES, add_diff, add_diff},
     {LOOKUP_GRAMMAR, LOOKUP_NOTES, add_grammar, add_grammar},
@@ -362,7 +363,7 @@ enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc
     enum di_err err = DI_OK;
     for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
         if (parts & s->parts)
-            parts |= s->needs;
+            parts |= s->required_parts;
     parts &= ~doc->parts;
     doc->parts |= parts;
     lookup_begin(c, &doc->gaps);

@@ -1,4 +1,4 @@
-/* Answers the questions that need the full-text index. Run by the thread that asks. */
+/* Runs the queries that need the full-text index. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include <stdio.h>
@@ -17,7 +17,7 @@ static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit
 }
 
 /* Returns the cards of the library that has the RFC's text, else the first cards that are open. */
-static struct cards *cards_of(const struct search *from, uint32_t rfc)
+static struct cards *cards_for_rfc(const struct search_sources *from, uint32_t rfc)
 {
     struct cards *second = from->second != NULL ? from->second->cards : NULL;
     const bool is_in_second = second != NULL && from->cards != NULL &&
@@ -29,115 +29,117 @@ static struct cards *cards_of(const struct search *from, uint32_t rfc)
  * Drops the hits whose local text differs from the signed list, and marks the hits that the list
  * does not vouch for.
  */
-static void apply_list(struct lookup *c, const struct search *from, struct search_results *r)
+static void apply_signed_list(struct lookup *c, const struct search_sources *from,
+                              struct search_results *r)
 {
     size_t kept = 0;
-    if (!c->is_trusting || cards_of(from, 0) == NULL)
+    if (!c->is_trusting || cards_for_rfc(from, 0) == NULL)
         return;
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
-        struct cards *cards = cards_of(from, hit->rfc);
+        struct cards *cards = cards_for_rfc(from, hit->rfc);
         const enum trust_result text =
             hit->is_unchecked ? TRUST_UNLISTED : cards_judge_text(cards, hit->rfc);
         hit->is_unchecked =
             text != TRUST_OK || has_unchecked_card(cards, hit) ||
-            (from->others != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
+            (from->peers != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
         if (text == TRUST_DIFFERS)
-            lookup_name(&c->lacks->differing, hit->rfc);
+            lookup_sample_add(&c->gap_flags->differing, hit->rfc);
         else
             r->hits[kept++] = *hit;
     }
     r->count = kept;
 }
 
-struct search_question {
+struct search_job {
     const struct search_request *request;
     struct search_results *results;
-    struct lookup_library *own[2]; /* the second may be NULL */
-    struct search from;            /* the sources that the last search used */
+    struct lookup_library *local[2]; /* the second may be NULL */
+    struct search_sources sources;   /* the sources that the last search used */
 };
 
-/* The larger library comes first: a few texts tell little of how rare a word is. */
-static enum di_err open_libraries(struct lookup *c, struct search_question *s)
+/* The larger library comes first: a few texts are a poor measure of how rare a word is. */
+static enum di_err open_libraries(struct lookup *c, struct search_job *s)
 {
     enum di_err err = DI_OK;
-    for (size_t i = 0; i < (s->own[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
-        err = lookup_open_cards(c, s->own[i], SEARCH_PARTS);
+    for (size_t i = 0; i < (s->local[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
+        err = lookup_open_cards(c, s->local[i], SEARCH_PARTS);
         if (err == DI_OK)
-            err = lookup_open_index(c, s->own[i]);
+            err = lookup_open_index(c, s->local[i]);
     }
-    if (s->own[1] != NULL &&
-        cards_text_count(s->own[1]->from.cards) > cards_text_count(s->own[0]->from.cards)) {
-        struct lookup_library *larger = s->own[1];
-        s->own[1] = s->own[0];
-        s->own[0] = larger;
+    if (s->local[1] != NULL && cards_text_count(s->local[1]->sources.cards) >
+                                   cards_text_count(s->local[0]->sources.cards)) {
+        struct lookup_library *larger = s->local[1];
+        s->local[1] = s->local[0];
+        s->local[0] = larger;
     }
     return err;
 }
 
-static enum di_err find(struct lookup *c, struct search_question *s)
+static enum di_err run_search(struct lookup *c, struct search_job *s)
 {
-    s->from = s->own[0]->from;
-    s->from.second = s->own[1] != NULL ? &s->own[1]->from : NULL;
-    s->from.others = lookup_search_peers(c, lookup_index_need(s->own[0]));
-    s->from.is_trusting = c->is_trusting;
+    s->sources = s->local[0]->sources;
+    s->sources.second = s->local[1] != NULL ? &s->local[1]->sources : NULL;
+    s->sources.peers = lookup_get_search_peers(c, lookup_index_need(s->local[0]));
+    s->sources.is_trusting = c->is_trusting;
     free(s->results->hits);
-    return search_find(&s->from, s->request, s->results);
+    return search_find(&s->sources, s->request, s->results);
 }
 
 /*
- * Asks the peers whether hits are updated. A hit's holder may lack rfc-index.txt, and the other
- * peers' holdings tell only what is obsolete.
+ * Asks the peers whether the hits have been updated. A hit's holder may not have rfc-index.txt, and
+ * the other peers' holdings show only what is obsolete.
  */
 static void add_standings(struct lookup *c, struct remote_peers *o, struct search_results *r)
 {
     struct number_set unsure = {0};
-    struct briefs told = {0};
+    struct briefs peer_briefs = {0};
     bool has_index = false;
     for (size_t i = 0; o != NULL && i < o->count; i++)
-        has_index |= o->at[i].holdings.index_date_s != 0;
+        has_index |= o->items[i].holdings.index_date_s != 0;
     for (size_t i = 0; i < r->count && has_index; i++)
         if (!r->hits[i].has_index && !r->hits[i].is_obsolete)
             (void)number_set_add(&unsure, r->hits[i].rfc);
     if (unsure.count > 0)
-        lookup_ask_briefs(c, o, &(struct briefs_question){.rfcs = &unsure}, &told);
+        lookup_request_briefs(c, o, &(struct briefs_question){.rfcs = &unsure}, &peer_briefs);
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
-        if (briefs_standing(&told, hit->rfc) > hit->standing) {
-            hit->standing = briefs_standing(&told, hit->rfc);
+        if (briefs_standing(&peer_briefs, hit->rfc) > hit->standing) {
+            hit->standing = briefs_standing(&peer_briefs, hit->rfc);
             hit->is_unchecked |= c->is_trusting;
         }
-        lookup_note_standing(c, hit->standing, hit->has_index || told.index_date_s != 0);
+        lookup_record_standing(c, hit->standing, hit->has_index || peer_briefs.index_date_s != 0);
     }
-    briefs_fini(&told);
+    briefs_fini(&peer_briefs);
     number_set_fini(&unsure);
 }
 
-static enum di_err ask_search(struct lookup *c, void *arg)
+static enum di_err query_search(struct lookup *c, void *arg)
 {
-    struct search_question *s = arg;
+    struct search_job *s = arg;
     enum di_err err = open_libraries(c, s);
     if (err == DI_OK)
-        err = find(c, s);
-    c->lacks->lacks_index = false;
-    for (size_t i = 0; i < 2 && s->own[i] != NULL && err == DI_OK; i++) {
-        if (lookup_lacks_index(s->own[i], s->from.others) &&
-            lookup_may_build(c, s->own[i], s->results->has_searched)) {
-            err = lookup_build_index(c, s->own[i]);
+        err = run_search(c, s);
+    c->gap_flags->is_index_incomplete = false;
+    for (size_t i = 0; i < 2 && s->local[i] != NULL && err == DI_OK; i++) {
+        if (lookup_has_unsearched_texts(s->local[i], s->sources.peers) &&
+            lookup_may_build(c, s->local[i], s->results->has_searched)) {
+            err = lookup_build_index(c, s->local[i]);
             if (err == DI_OK)
-                err = find(c, s);
+                err = run_search(c, s);
         }
-        c->lacks->lacks_index |= lookup_lacks_index(s->own[i], s->from.others);
+        c->gap_flags->is_index_incomplete |=
+            lookup_has_unsearched_texts(s->local[i], s->sources.peers);
     }
     if (err != DI_OK)
         return err;
-    c->lacks->has_searched = true;
-    c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > PEER_SAMPLE_MAX;
-    apply_list(c, &s->from, s->results);
-    add_standings(c, s->from.others, s->results);
-    return s->results->has_searched ? DI_OK : s->own[0]->index_err;
+    c->gap_flags->has_searched = true;
+    c->gap_flags->has_skipped_peers |= s->sources.peers != NULL && c->peer_count > PEER_SAMPLE_MAX;
+    apply_signed_list(c, &s->sources, s->results);
+    add_standings(c, s->sources.peers, s->results);
+    return s->results->has_searched ? DI_OK : s->local[0]->index_err;
 }
 
-/* Puts the RFCs of a series in place of its name, if this library or a peer knows them. */
-static enum di_err name_series(struct lookup *c, struct search_query *q)
+/* Replaces the name of a series with its RFCs, if this library or a peer knows them. */
+static enum di_err expand_series(struct lookup *c, struct search_query *q)
 {
     const struct briefs_question question = {.series = q->series,
                                              .series_number = q->series_number};
@@ -152,8 +154,8 @@ static enum di_err name_series(struct lookup *c, struct search_query *q)
     return err;
 }
 
-/* Says why the RFC that was named could not be searched, if there is no text of it anywhere. */
-static void tell_absence(struct lookup *c, struct search_results *r)
+/* Explains why the named RFC could not be searched, if it has no text at all. */
+static void explain_absence(struct lookup *c, struct search_results *r)
 {
     const enum rfc_absence absence =
         r->unsearched != 0 ? lookup_find_absence(c, r->unsearched) : RFC_NOT_ABSENT;
@@ -166,20 +168,20 @@ static void tell_absence(struct lookup *c, struct search_results *r)
 static enum di_err search_all(struct lookup *c, const struct search_request *request,
                               struct search_results *out)
 {
-    struct search_question s = {.request = request, .results = out, .own = {c->libraries}};
-    if (c->libraries[LOOKUP_SECOND].place.library != NULL) {
-        s.own[1] = &c->libraries[LOOKUP_SECOND];
+    struct search_job s = {.request = request, .results = out, .local = {c->libraries}};
+    if (c->libraries[LOOKUP_SECOND].context.library != NULL) {
+        s.local[1] = &c->libraries[LOOKUP_SECOND];
     } else {
-        lookup_turn_to_index(c, SEARCH_PARTS);
-        s.own[1] = c->at != c->libraries ? c->at : NULL;
+        lookup_select_for_index(c, SEARCH_PARTS);
+        s.local[1] = c->current != c->libraries ? c->current : NULL;
     }
-    c->at = c->libraries;
-    return lookup_ask(c, SEARCH_PARTS, ask_search, &s);
+    c->current = c->libraries;
+    return lookup_run_query(c, SEARCH_PARTS, query_search, &s);
 }
 
-/* Adds the hit that a search for that place gives, unless its RFC is a hit already. */
-static enum di_err add_place(struct lookup *c, struct search_request request,
-                             const struct rfc_finding *place, struct search_results *out)
+/* Adds the hit for that section, unless its RFC is already a hit. */
+static enum di_err add_section_hit(struct lookup *c, struct search_request request,
+                                   const struct rfc_finding *place, struct search_results *out)
 {
     struct search_results found = {0};
     char typed[QUERY_BYTES_MAX], name[RFC_ID_SIZE];
@@ -198,7 +200,10 @@ static enum di_err add_place(struct lookup *c, struct search_request request,
     return err;
 }
 
-/* Answers "what changed" with the sections that list the changes. later: 0 if it was not named. */
+/*
+ * Handles a "what changed" query by returning the sections that list the changes. `later` is 0 if
+ * the query does not name it.
+ */
 static enum di_err search_changes(struct lookup *c, const struct search_request *request,
                                   uint32_t old, uint32_t later, struct search_results *out)
 {
@@ -214,7 +219,7 @@ static enum di_err search_changes(struct lookup *c, const struct search_request 
     if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
     for (size_t i = 0; i < info.changes.count && err == DI_OK; i++)
-        err = add_place(c, *request, &info.changes.at[i], out);
+        err = add_section_hit(c, *request, &info.changes.at[i], out);
     if (out->count > 0) {
         out->query = request->query;
         out->has_searched = out->has_all_words = true;
@@ -231,37 +236,38 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
     *out = (struct search_results){0};
     *gaps = (struct lookup_gaps){0};
     lookup_begin(c, gaps);
-    enum di_err err = named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
+    enum di_err err =
+        named.query.series == RFC_SERIES_NONE ? DI_OK : expand_series(c, &named.query);
     if (err == DI_OK && query_asks_changes(&named.query, &old, &later))
         err = search_changes(c, &named, old, later, out);
     if (err == DI_OK && out->count == 0)
         err = search_all(c, &named, out);
     if (err == DI_OK)
-        tell_absence(c, out);
+        explain_absence(c, out);
     return lookup_end(c, gaps, err);
 }
 
 /* ---- for other peers ------------------------------------------------------------------------- */
 
-struct peer_question {
+struct peer_request {
     const struct search_query *query;
     const struct number_set *rfcs;
-    bool takes_proposals;
-    /* Exactly one of these three is not NULL, and gets the answer. */
+    bool accepts_proposals;
+    /* Exactly one of these three is non-NULL, and receives the result. */
     struct holdings *holdings;
     struct scores *scores;
     struct search_results *results;
 };
 
-static enum di_err answer_peer(struct lookup *c, void *arg)
+static enum di_err serve_peer_request(struct lookup *c, void *arg)
 {
-    const struct peer_question *q = arg;
-    const struct search *from = &c->at->from;
-    enum di_err err = lookup_open_index(c, c->at);
+    const struct peer_request *q = arg;
+    const struct search_sources *from = &c->current->sources;
+    enum di_err err = lookup_open_index(c, c->current);
     if (err != DI_OK)
         return err;
     if (from->fulltext == NULL)
-        return c->at->index_err != DI_OK ? c->at->index_err : DI_NOT_FOUND;
+        return c->current->index_err != DI_OK ? c->current->index_err : DI_NOT_FOUND;
     if (q->holdings != NULL) {
         holdings_fini(q->holdings);
         fulltext_held(from->fulltext, &q->holdings->rfcs);
@@ -270,31 +276,32 @@ static enum di_err answer_peer(struct lookup *c, void *arg)
         q->holdings->index_date_s = cards_index_date_s(from->cards);
     } else if (q->scores != NULL) {
         scores_fini(q->scores);
-        err = search_scores(from, q->query, q->takes_proposals, q->scores);
+        err = search_scores(from, q->query, q->accepts_proposals, q->scores);
     } else {
         free(q->results->hits);
         err = search_describe(from, q->query, q->rfcs, q->results);
-        apply_list(c, from, q->results);
+        apply_signed_list(c, from, q->results);
     }
     return err;
 }
 
-static enum di_err ask_for_peer(struct lookup *c, struct peer_question q)
+static enum di_err run_peer_request(struct lookup *c, struct peer_request q)
 {
-    c->at = c->libraries;
-    return lookup_ask(c, SEARCH_PARTS, answer_peer, &q);
+    c->current = c->libraries;
+    return lookup_run_query(c, SEARCH_PARTS, serve_peer_request, &q);
 }
 
 enum di_err lookup_holdings(struct lookup *c, struct holdings *out)
 {
-    return ask_for_peer(c, (struct peer_question){.holdings = out});
+    return run_peer_request(c, (struct peer_request){.holdings = out});
 }
 
-enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool takes_proposals,
+enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool accepts_proposals,
                           struct scores *out)
 {
-    return ask_for_peer(
-        c, (struct peer_question){.query = q, .takes_proposals = takes_proposals, .scores = out});
+    return run_peer_request(
+        c,
+        (struct peer_request){.query = q, .accepts_proposals = accepts_proposals, .scores = out});
 }
 
 enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
@@ -305,5 +312,6 @@ enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
     *gaps = (struct lookup_gaps){0};
     lookup_begin(c, gaps);
     return lookup_end(
-        c, gaps, ask_for_peer(c, (struct peer_question){.query = q, .rfcs = rfcs, .results = out}));
+        c, gaps,
+        run_peer_request(c, (struct peer_request){.query = q, .rfcs = rfcs, .results = out}));
 }

@@ -1,6 +1,6 @@
 /*
- * Lists a library as its peer would, without a peer and without a port. The library's thread scans, and
- * the thread that asks waits for it.
+ * Lists a library as its peer would, without running a peer or opening a port. The library's thread
+ * scans while the calling thread waits.
  */
 #include "lookup_impl.h"
 
@@ -12,36 +12,36 @@
 
 /* The result of a library's first scan. The library's thread writes it. */
 struct scan {
-    struct number_set rfcs; /* every RFC that the scan has reported; constant once it is over */
-    atomic_bool is_over;
+    struct number_set rfcs; /* every RFC that the scan reported; constant once is_done is set */
+    atomic_bool is_done;
 };
 
-static void note_number(void *arg, uint32_t rfc)
+static void record_rfc(void *arg, uint32_t rfc)
 {
     struct scan *s = arg;
-    if (!s->is_over)
+    if (!s->is_done)
         (void)number_set_add(&s->rfcs, rfc);
 }
 
 static void on_added(void *arg, const struct library_doc *doc)
 {
-    note_number(arg, doc->rfc);
+    record_rfc(arg, doc->rfc);
 }
 
 static void on_scanned(void *arg, size_t documents, size_t left_out)
 {
     (void)documents;
     (void)left_out;
-    ((struct scan *)arg)->is_over = true;
+    ((struct scan *)arg)->is_done = true;
 }
 
-static bool await_scan(struct lookup *c, const struct search_place *place, const struct scan *s)
+static bool await_scan(struct lookup *c, const struct search_place *context, const struct scan *s)
 {
-    lookup_step(c, "scanning the library's files (the results will be cached)");
-    while (!s->is_over && !place->is_cancelled(place->arg))
+    lookup_begin_step(c, "scanning the library's files (the results will be cached)");
+    while (!s->is_done && !context->is_cancelled(context->arg))
         clock_retry_sleep();
-    lookup_step(c, NULL);
-    return s->is_over;
+    lookup_begin_step(c, NULL);
+    return s->is_done;
 }
 
 /* Visits the RFC's text, or else its first other format. */
@@ -60,25 +60,25 @@ static void add_row(struct library *lib, uint32_t rfc,
     library_doc_unref(doc);
 }
 
-enum di_err lookup_list_own(struct lookup *c, const struct lookup_library *l,
-                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
+                              bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     static const struct library_events events = {
-        .added = on_added, .removed = note_number, .scanned = on_scanned};
+        .added = on_added, .removed = record_rfc, .scanned = on_scanned};
     char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
-    const struct library_config cfg = {.dir = l->place.library, .state = state};
+    const struct library_config cfg = {.dir = l->context.library, .state = state};
     struct library *lib = NULL;
     struct scan s = {0};
 
     if (access(cfg.dir, F_OK) != 0 && errno == ENOENT)
         return DI_OK;
-    if (l->place.state == NULL)
+    if (l->context.state == NULL)
         return DI_INVALID;
-    enum di_err err = state_library_directory(l->place.state, cfg.dir, state);
-    /* If the directory could not be made, the library warns and uses no cache. */
+    enum di_err err = state_library_directory(l->context.state, cfg.dir, state);
+    /* If the directory could not be created, the library warns and runs without a cache. */
     if (state[0] != '\0')
         err = library_open(&cfg, &events, &s, &lib, why);
-    if (err == DI_OK && !await_scan(c, &l->place, &s))
+    if (err == DI_OK && !await_scan(c, &l->context, &s))
         err = DI_CANCELLED;
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
         add_row(lib, s.rfcs.numbers[i], visit, arg);

@@ -1,4 +1,4 @@
-/* Asks other peers at the same time. The caller's thread waits for the threads "ask N". */
+/* Queries other peers in parallel. The calling thread waits for the threads "fanout N". */
 #include "remote_peers_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -10,41 +10,41 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX ((size_t)1 << 20)
-#define AGAIN_NAPS 4
-#define HOLDERS_ENOUGH 2 /* peers asked for each RFC: if one fails, the other answers */
+#define RESPONSE_MAX ((size_t)1 << 20)
+#define RETRY_NAPS 4
+#define HOLDERS_PER_RFC 2 /* peers queried for each RFC, in case one fails */
 
-/* One question to the peers. */
-struct round {
-    struct lookup_round all;
-    struct remote_peers *others;
-    const struct number_set *held; /* the local RFCs; NULL: the peers are not asked for holdings */
-    bool has_answer;          /* this library has an answer, so the peers' timeout starts at once */
-    bool is_any_reply_enough; /* even a 404 starts the timeout for the other peers */
-    enum urgency stake;
-    /* The peers with a finished search index that got the question. others->lock guards them. */
+/* One round of requests to the peers. */
+struct request_round {
+    struct lookup_round base;
+    struct remote_peers *peers;
+    const struct number_set *local_rfcs; /* NULL: the peers are not asked for their holdings */
+    bool has_local_result;               /* if set, the peers' timeout starts immediately */
+    bool is_any_reply_enough;            /* even a 404 starts the timeout for the other peers */
+    enum urgency urgency;
+    /* The queried peers whose search index is complete. Guarded by peers->lock. */
     const struct remote_peer *asked[PEER_SAMPLE_MAX];
     size_t asked_count;
 };
 
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
-                                      const struct search_place *place,
+                                      const struct search_place *context,
                                       const struct wire_peer_row *peers, size_t count)
 {
     struct remote_peers *o = calloc(1, sizeof *o);
     if (o == NULL)
         return NULL;
     o->cfg = cfg;
-    o->peers = peers;
-    o->place = place;
+    o->rows = peers;
+    o->context = context;
     lock_init(&o->lock);
     for (; o->count < count && o->count < PEER_SAMPLE_MAX; o->count++) {
-        struct remote_peer *p = &o->at[o->count];
+        struct remote_peer *p = &o->items[o->count];
         const bool is_classic = strcmp(peers[o->count].version, WIRE_LINE_VERSION) == 0;
         p->addr = peers[o->count].addr;
-        p->state = is_classic ? OTHER_UNABLE : OTHER_WAITED_FOR;
-        buf_init(&p->question, WIRE_HEAD_MAX);
-        buf_init(&p->answer, ANSWER_MAX);
+        p->state = is_classic ? REMOTE_INCAPABLE : REMOTE_PENDING;
+        buf_init(&p->request_path, WIRE_HEAD_MAX);
+        buf_init(&p->response, RESPONSE_MAX);
     }
     return o;
 }
@@ -53,10 +53,10 @@ void remote_peers_free(struct remote_peers *o)
 {
     if (o == NULL)
         return;
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         holdings_fini(&p->holdings);
-        buf_fini(&p->question);
-        buf_fini(&p->answer);
+        buf_fini(&p->request_path);
+        buf_fini(&p->response);
     }
     lock_fini(&o->lock);
     free(o);
@@ -66,8 +66,8 @@ bool remote_peers_cover(const struct remote_peers *o, const struct number_set *r
 {
     const struct number_set *finished[PEER_SAMPLE_MAX];
     size_t count = 0;
-    for (const struct remote_peer *p = o->at; p < o->at + o->count; p++)
-        if (p->state == OTHER_ANSWERED && !p->holdings.is_indexing)
+    for (const struct remote_peer *p = o->items; p < o->items + o->count; p++)
+        if (p->state == REMOTE_RESPONDED && !p->holdings.is_indexing)
             finished[count++] = &p->holdings.rfcs;
     bool covers = true;
     for (size_t i = 0; i < rfcs->count && covers; i++) {
@@ -78,218 +78,221 @@ bool remote_peers_cover(const struct remote_peers *o, const struct number_set *r
     return covers;
 }
 
-/* Pauses before a peer that is busy or indexes is asked again. false: it is too late for that. */
-static bool tries_again(int64_t began_us)
+/* Pauses before retrying a busy or indexing peer. Returns false if there is no time left. */
+static bool wait_to_retry(int64_t start_us)
 {
-    if (clock_mono_us() > began_us + timeout_scaled(WAIT_GLANCE))
+    if (clock_mono_us() > start_us + timeout_scaled(WAIT_GLANCE))
         return false;
-    for (int i = 0; i < AGAIN_NAPS; i++)
+    for (int i = 0; i < RETRY_NAPS; i++)
         clock_retry_sleep();
     return true;
 }
 
-static int64_t request_ends_us(void)
+static int64_t request_deadline_us(void)
 {
     return clock_mono_us() + timeout_for(NULL, URGENCY_CORRECTNESS);
 }
 
-static enum di_err fetch(const struct round *r, struct remote_peer *p, struct slice path,
-                         int64_t began_us)
+static enum di_err fetch(const struct request_round *r, struct remote_peer *p, struct slice path,
+                         int64_t start_us)
 {
     enum di_err err = DI_OK;
     do {
-        buf_clear(&p->answer);
-        err = oneshot_page(r->all.asker, &p->addr, path, request_ends_us(), &p->answer);
-    } while (err == DI_BUSY && tries_again(began_us));
+        buf_clear(&p->response);
+        err = oneshot_page(r->base.client, &p->addr, path, request_deadline_us(), &p->response);
+    } while (err == DI_BUSY && wait_to_retry(start_us));
     return err;
 }
 
-static bool is_needed_locked(const struct round *r, const struct remote_peer *peer)
+static bool is_needed_locked(const struct request_round *r, const struct remote_peer *peer)
 {
     /* The peer's cards may know RFCs that it has not indexed yet. */
-    if (peer->holdings.is_indexing && !r->has_answer)
+    if (peer->holdings.is_indexing && !r->has_local_result)
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.numbers[i];
-        size_t holders = number_set_has(r->held, rfc) ? HOLDERS_ENOUGH : 0;
-        for (size_t k = 0; k < r->asked_count && holders < HOLDERS_ENOUGH; k++) {
+        size_t holders = number_set_has(r->local_rfcs, rfc) ? HOLDERS_PER_RFC : 0;
+        for (size_t k = 0; k < r->asked_count && holders < HOLDERS_PER_RFC; k++) {
             const struct remote_peer *p = r->asked[k];
-            const bool is_asked = p->state == OTHER_ASKED || p->state == OTHER_ANSWERED;
+            const bool is_asked = p->state == REMOTE_QUERIED || p->state == REMOTE_RESPONDED;
             if (is_asked && number_set_has(&p->holdings.rfcs, rfc))
                 holders++;
         }
-        if (holders < HOLDERS_ENOUGH)
+        if (holders < HOLDERS_PER_RFC)
             return true;
     }
     return false;
 }
 
-void remote_peers_note_result(const struct remote_peers *o, struct remote_peer *p, enum di_err err)
+void remote_peers_record_result(const struct remote_peers *o, struct remote_peer *p,
+                                enum di_err err)
 {
-    const struct unreached why = unreached_diagnose(&o->peers[p - o->at], err);
+    const struct unreached why = unreached_diagnose(&o->rows[p - o->items], err);
 
-    p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->at];
+    p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->items];
     if (err == DI_OK)
-        p->state = OTHER_ANSWERED;
+        p->state = REMOTE_RESPONDED;
     else if (err == DI_BUSY)
-        p->state = OTHER_BUSY;
+        p->state = REMOTE_BUSY;
     else if (why.cause == UNREACHED_TUNNEL_LIMIT)
-        p->state = OTHER_NO_TUNNEL;
+        p->state = REMOTE_NO_TUNNEL;
     else
-        p->state = OTHER_SILENT;
+        p->state = REMOTE_SILENT;
 }
 
-/* Learns what the peer holds. Returns whether it is to get the question. */
-static bool ask_holdings(struct round *r, struct remote_peer *p, int64_t began_us)
+/* Fetches the peer's holdings. Returns whether the peer should be sent the request. */
+static bool request_holdings(struct request_round *r, struct remote_peer *p, int64_t start_us)
 {
     enum di_err err = DI_OK;
     do {
         holdings_fini(&p->holdings);
-        err = fetch(r, p, SLICE("/holdings.json"), began_us);
-        if (err == DI_OK && !search_json_read_holdings(buf_slice(&p->answer), &p->holdings))
+        err = fetch(r, p, SLICE("/holdings.json"), start_us);
+        if (err == DI_OK && !search_json_read_holdings(buf_slice(&p->response), &p->holdings))
             err = DI_PROTOCOL;
-    } while (err == DI_OK && p->holdings.is_indexing && tries_again(began_us));
-    lock_acquire(&r->others->lock);
+    } while (err == DI_OK && p->holdings.is_indexing && wait_to_retry(start_us));
+    lock_acquire(&r->peers->lock);
     const bool is_needed = err == DI_OK && is_needed_locked(r, p);
     if (err == DI_OK)
-        p->state = is_needed ? OTHER_ASKED : OTHER_NEEDLESS;
+        p->state = is_needed ? REMOTE_QUERIED : REMOTE_NOT_NEEDED;
     else if (err == DI_NOT_FOUND || err == DI_ACCESS)
-        p->state = OTHER_UNABLE;
+        p->state = REMOTE_INCAPABLE;
     else
-        remote_peers_note_result(r->others, p, err);
+        remote_peers_record_result(r->peers, p, err);
     if (is_needed && !p->holdings.is_indexing)
         r->asked[r->asked_count++] = p;
-    lock_release(&r->others->lock);
-    buf_fini(&p->answer);
+    lock_release(&r->peers->lock);
+    buf_fini(&p->response);
     if (!is_needed) /* the numbers of a whole library take 64 KiB */
         number_set_fini(&p->holdings.rfcs);
     return is_needed;
 }
 
-static bool has_words(const struct buf *b, const char *words)
+static bool buf_contains(const struct buf *b, const char *words)
 {
     return memmem(buf_bytes(b), b->len, words, strlen(words)) != NULL;
 }
 
-/* The notes of version 1.0.0 do not say whether the peer has errata.json. Its info does. */
-static void ask_for_errata(const struct round *r, struct remote_peer *p)
+/* The notes of version 1.0.0 do not show whether the peer has errata.json, but its info does. */
+static void probe_errata(const struct request_round *r, struct remote_peer *p)
 {
     char path[64];
     struct buf info;
-    if (p->has_told_info || strncmp(buf_bytes(&p->question), "/notes/", 7) != 0 ||
-        has_words(&p->answer, ",\"errata_known\":"))
+    if (p->has_sent_info || strncmp(buf_bytes(&p->request_path), "/notes/", 7) != 0 ||
+        buf_contains(&p->response, ",\"errata_known\":"))
         return;
-    (void)snprintf(path, sizeof path, "/info/%.*s", (int)p->question.len - 7,
-                   buf_bytes(&p->question) + 7);
-    buf_init(&info, ANSWER_MAX);
-    p->has_told_info =
-        oneshot_page(r->all.asker, &p->addr, slice_of(path), request_ends_us(), &info) == DI_OK;
-    p->has_errata = has_words(&info, ",\"errata_known\":true");
+    (void)snprintf(path, sizeof path, "/info/%.*s", (int)p->request_path.len - 7,
+                   buf_bytes(&p->request_path) + 7);
+    buf_init(&info, RESPONSE_MAX);
+    p->has_sent_info = oneshot_page(r->base.client, &p->addr, slice_of(path), request_deadline_us(),
+                                    &info) == DI_OK;
+    p->has_errata = buf_contains(&info, ",\"errata_known\":true");
     buf_fini(&info);
 }
 
-static void ask_one(void *arg, size_t i)
+static void query_peer(void *arg, size_t i)
 {
-    struct round *r = arg;
-    struct remote_peer *p = &r->others->at[i];
-    const int64_t began_us = clock_mono_us();
-    if (r->has_answer)
-        fanout_enough(&r->all.asking);
-    if (p->question.len == 0 || (r->held != NULL && !ask_holdings(r, p, began_us)))
+    struct request_round *r = arg;
+    struct remote_peer *p = &r->peers->items[i];
+    const int64_t start_us = clock_mono_us();
+    if (r->has_local_result)
+        fanout_enough(&r->base.fanout);
+    if (p->request_path.len == 0 || (r->local_rfcs != NULL && !request_holdings(r, p, start_us)))
         return;
-    const enum di_err err = fetch(r, p, buf_slice(&p->question), began_us);
+    const enum di_err err = fetch(r, p, buf_slice(&p->request_path), start_us);
     if (err == DI_OK)
-        ask_for_errata(r, p);
-    lock_acquire(&r->others->lock);
+        probe_errata(r, p);
+    lock_acquire(&r->peers->lock);
     if (err == DI_NOT_FOUND)
-        p->state = OTHER_NEEDLESS;
+        p->state = REMOTE_NOT_NEEDED;
     else
-        remote_peers_note_result(r->others, p, err);
-    lock_release(&r->others->lock);
+        remote_peers_record_result(r->peers, p, err);
+    lock_release(&r->peers->lock);
     if (err == DI_OK || (r->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
-        fanout_enough(&r->all.asking);
+        fanout_enough(&r->base.fanout);
 }
 
 static void cancel_round(void *arg)
 {
-    oneshot_cancel(((struct lookup_round *)arg)->asker);
+    oneshot_cancel(((struct lookup_round *)arg)->client);
 }
 
-/* Each round has an asker of its own, since one that was cancelled stays so. */
+/* Each round has its own client, since a cancelled client cannot be reused. */
 enum di_err remote_peers_run_round(const struct lookup_config *cfg,
-                                   const struct search_place *place,
+                                   const struct search_place *context,
                                    const struct wire_peer_row *peers, size_t count,
                                    struct lookup_round *r)
 {
-    const enum di_err err = oneshot_new(cfg->trace, cfg->trace_arg, &r->asker);
+    const enum di_err err = oneshot_new(cfg->trace, cfg->trace_arg, &r->client);
     if (err != DI_OK)
         return err;
-    oneshot_set_known_peers(r->asker, peers, count);
-    if (r->others != NULL)
-        oneshot_track_accepts(r->asker, r->others->has_accepted, r->others->count);
-    r->asking.cancel = cancel_round;
-    if (r->asking.urgency == URGENCY_NONE)
-        r->asking.urgency = URGENCY_RESULT;
-    r->asking.rtt = oneshot_rtt(r->asker);
-    r->asking.arg = r;
-    r->asking.is_cancelled = place->is_cancelled;
-    r->asking.cancelled_arg = place->arg;
-    fanout_run(&r->asking);
-    oneshot_free(r->asker);
+    oneshot_set_known_peers(r->client, peers, count);
+    if (r->peers != NULL)
+        oneshot_track_accepts(r->client, r->peers->has_accepted, r->peers->count);
+    r->fanout.cancel = cancel_round;
+    if (r->fanout.urgency == URGENCY_NONE)
+        r->fanout.urgency = URGENCY_RESULT;
+    r->fanout.rtt = oneshot_rtt(r->client);
+    r->fanout.arg = r;
+    r->fanout.is_cancelled = context->is_cancelled;
+    r->fanout.cancelled_arg = context->arg;
+    fanout_run(&r->fanout);
+    oneshot_free(r->client);
     return DI_OK;
 }
 
-static void run_round(struct round *r)
+static void run_round(struct request_round *r)
 {
-    struct remote_peers *o = r->others;
-    r->all.others = o;
-    r->all.asking = (struct fanout){.count = o->count, .query = ask_one, .urgency = r->stake};
-    if (remote_peers_run_round(o->cfg, o->place, o->peers, o->count, &r->all) != DI_OK)
+    struct remote_peers *o = r->peers;
+    r->base.peers = o;
+    r->base.fanout = (struct fanout){.count = o->count, .query = query_peer, .urgency = r->urgency};
+    if (remote_peers_run_round(o->cfg, o->context, o->rows, o->count, &r->base) != DI_OK)
         for (size_t i = 0; i < o->count; i++)
-            o->at[i].state = OTHER_SILENT;
+            o->items[i].state = REMOTE_SILENT;
 }
 
-static void write_questions(struct remote_peers *o, struct slice path)
+static void prepare_requests(struct remote_peers *o, struct slice path)
 {
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
-        buf_clear(&p->question);
-        p->was_busy |= p->state == OTHER_BUSY;
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
+        buf_clear(&p->request_path);
+        p->was_busy |= p->state == REMOTE_BUSY;
         p->was_indexing |= p->holdings.is_indexing;
-        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->state == OTHER_UNABLE)
+        if (p->state == REMOTE_SILENT || p->state == REMOTE_NO_TUNNEL ||
+            p->state == REMOTE_INCAPABLE)
             continue; /* the peer has failed in an earlier round */
-        p->state = OTHER_WAITED_FOR;
+        p->state = REMOTE_PENDING;
         if (!p->is_spare)
-            buf_append(&p->question, path.p, path.n);
+            buf_append(&p->request_path, path.p, path.n);
     }
 }
 
-void remote_peers_ask(struct remote_peers *o, const struct number_set *held, bool has_answer,
-                      struct slice path)
+void remote_peers_query_needed(struct remote_peers *o, const struct number_set *held,
+                               bool has_local_result, struct slice path)
 {
-    write_questions(o, path);
-    run_round(&(struct round){.others = o, .held = held, .has_answer = has_answer});
+    prepare_requests(o, path);
+    run_round(&(struct request_round){
+        .peers = o, .local_rfcs = held, .has_local_result = has_local_result});
 }
 
-void remote_peers_ask_again(struct remote_peers *o)
+void remote_peers_send_requests(struct remote_peers *o)
 {
-    run_round(&(struct round){.others = o});
+    run_round(&(struct request_round){.peers = o});
 }
 
 /*
- * Gives the question only to the spare peers of the groups that have not answered. Returns whether
- * there are any.
+ * Prepares the request only for the spare peers of the groups that have not responded. Returns
+ * whether there are any.
  */
-static bool turn_to_spares(struct remote_peers *o, struct slice path)
+static bool switch_to_spares(struct remote_peers *o, struct slice path)
 {
-    bool has_answered[PEER_SAMPLE_MAX] = {false};
+    bool has_responded[PEER_SAMPLE_MAX] = {false};
     bool has_spares = false;
-    for (const struct remote_peer *p = o->at; p < o->at + o->count; p++)
-        if (p->state == OTHER_ANSWERED)
-            has_answered[p->group] = true;
-    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
-        buf_clear(&p->question);
-        if (p->is_spare && p->state == OTHER_WAITED_FOR && !has_answered[p->group]) {
-            buf_append(&p->question, path.p, path.n);
+    for (const struct remote_peer *p = o->items; p < o->items + o->count; p++)
+        if (p->state == REMOTE_RESPONDED)
+            has_responded[p->group] = true;
+    for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
+        buf_clear(&p->request_path);
+        if (p->is_spare && p->state == REMOTE_PENDING && !has_responded[p->group]) {
+            buf_append(&p->request_path, path.p, path.n);
             p->is_spare = false;
             has_spares = true;
         }
@@ -297,12 +300,14 @@ static bool turn_to_spares(struct remote_peers *o, struct slice path)
     return has_spares;
 }
 
-void remote_peers_ask_all(struct remote_peers *o, bool has_answer, struct slice path,
-                          enum urgency stake)
+void remote_peers_query_all(struct remote_peers *o, bool has_local_result, struct slice path,
+                            enum urgency urgency)
 {
-    write_questions(o, path);
+    prepare_requests(o, path);
     do
-        run_round(&(struct round){
-            .others = o, .has_answer = has_answer, .is_any_reply_enough = true, .stake = stake});
-    while (turn_to_spares(o, path));
+        run_round(&(struct request_round){.peers = o,
+                                          .has_local_result = has_local_result,
+                                          .is_any_reply_enough = true,
+                                          .urgency = urgency});
+    while (switch_to_spares(o, path));
 }

@@ -1,4 +1,4 @@
-/* Brings a text from other peers into memory, to show it without storing it. Any thread. */
+/* Downloads a text from other peers into memory, to show it without storing it. Any thread. */
 #include "lookup_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-struct borrowed {
-    char *bytes; /* for free(); NULL: the text has not arrived */
+struct downloaded_text {
+    char *bytes; /* owned; NULL until the text has arrived */
     size_t len;
 };
 
@@ -26,22 +26,22 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
                (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
-        if (other.holders > 0 && o->size_bytes <= LOOKUP_BORROW_MAX && lookup_allows(o))
+        if (other.holders > 0 && o->size_bytes <= LOOKUP_BORROW_MAX && lookup_allows_offer(o))
             editions = candidates_add(all, editions, &other);
     }
     return editions;
 }
 
-/* Each holder but the last gets half of the time that is left, so a silent one does not take all. */
-static enum di_err ask_holders(struct oneshot *asker, uint32_t rfc, const struct candidate *c,
-                               int64_t deadline_us, struct borrowed *out)
+/* Each holder but the last gets half of the remaining time, so a silent one cannot use it all. */
+static enum di_err try_holders(struct oneshot *client, uint32_t rfc, const struct candidate *c,
+                               int64_t deadline_us, struct downloaded_text *out)
 {
     size_t count = c->holders < CANDIDATE_NAMED_MAX ? c->holders : CANDIDATE_NAMED_MAX;
     enum di_err err = DI_NOT_FOUND;
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
-        struct borrowed got = {0};
-        err = oneshot_document(asker, &c->named[i], rfc, until_us, &got.bytes, &got.len);
+        struct downloaded_text got = {0};
+        err = oneshot_document(client, &c->named[i], rfc, until_us, &got.bytes, &got.len);
         if (err != DI_OK)
             continue;
         if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {
@@ -54,16 +54,16 @@ static enum di_err ask_holders(struct oneshot *asker, uint32_t rfc, const struct
     return err;
 }
 
-enum di_err remote_text_fetch(struct oneshot *asker, const struct wire_index_row *offers,
+enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_row *offers,
                               size_t count, int64_t deadline_us, struct buf *out)
 {
     struct candidate all[VERDICT_CANDIDATES_MAX];
-    struct borrowed texts[VERDICT_CANDIDATES_MAX] = {0};
+    struct downloaded_text texts[VERDICT_CANDIDATES_MAX] = {0};
     size_t editions = list_editions(offers, count, all), chosen = 0;
     enum di_err err = DI_NOT_FOUND;
     while ((chosen = verdict_choose(all, editions)) != 0 && texts[chosen].bytes == NULL) {
-        struct borrowed *text = &texts[chosen];
-        err = ask_holders(asker, offers->rfc, &all[chosen], deadline_us, text);
+        struct downloaded_text *text = &texts[chosen];
+        err = try_holders(client, offers->rfc, &all[chosen], deadline_us, text);
         if (err == DI_OK)
             verdict_read(all, editions, chosen, (struct slice){text->bytes, text->len});
         else

@@ -1,7 +1,7 @@
 /*
- * A search in two rounds: every library tells its scores, and then each tells the sections of the
- * winners that it holds. If the libraries agree on another spelling, the first round is repeated with
- * that. Run by the caller's thread.
+ * A search in two rounds: every library reports its scores, and then the matching sections of the
+ * top RFCs that it holds. If the libraries agree on another spelling, the first round is repeated
+ * with it. Runs on the calling thread.
  */
 #include "remote_peers_impl.h"
 
@@ -15,15 +15,15 @@
 
 /* The state of one search. In `libraries`, the local libraries come before those of the peers. */
 struct search_state {
-    const struct search *from;
-    const struct search *own[2];
-    size_t own_count;
+    const struct search_sources *sources;
+    const struct search_sources *local[2];
+    size_t local_count;
     struct search_query *query;
     struct scores *libraries;
     size_t count;
     struct lineage lineage; /* merged from all libraries; empty if there is only one */
     struct ranking ranking;
-    size_t described; /* how many of the best RFCs become hits */
+    size_t hit_count; /* how many of the best RFCs become hits */
 };
 
 static void append_path(struct buf *out, const char *page, const struct search_query *q)
@@ -43,8 +43,9 @@ static void append_path(struct buf *out, const char *page, const struct search_q
 static void prefer_finished(struct search_state *s, const struct remote_peers *o)
 {
     for (size_t i = 0; i < s->count; i++) {
-        const bool is_partial =
-            i < s->own_count ? s->own[i]->is_partial : o->at[i - s->own_count].holdings.is_indexing;
+        const bool is_partial = i < s->local_count
+                                    ? s->local[i]->is_partial
+                                    : o->items[i - s->local_count].holdings.is_indexing;
         if (is_partial && remote_peers_cover(o, &s->libraries[i].held)) {
             scores_fini(&s->libraries[i]);
             s->libraries[i] = (struct scores){0};
@@ -52,87 +53,90 @@ static void prefer_finished(struct search_state *s, const struct remote_peers *o
     }
 }
 
-static bool has_signed_index(const struct search *s)
+static bool has_signed_index(const struct search_sources *s)
 {
     return s != NULL && s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
 }
 
-static void ask_for_scores(struct search_state *s, struct remote_peers *o)
+static void request_scores(struct search_state *s, struct remote_peers *o)
 {
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
     const struct number_set none = {0};
-    const struct number_set *held = s->from->is_partial ? &none : &s->libraries[0].held;
-    const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
+    const struct number_set *held = s->sources->is_partial ? &none : &s->libraries[0].held;
+    const bool is_signed = has_signed_index(s->sources) || has_signed_index(s->sources->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
-    remote_peers_ask(o, held, held->count > 0, buf_slice(&path));
+    remote_peers_query_needed(o, held, held->count > 0, buf_slice(&path));
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
-        struct remote_peer *p = &o->at[i];
-        if (!is_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
+        struct remote_peer *p = &o->items[i];
+        if (!is_signed && (p->state == REMOTE_RESPONDED || p->state == REMOTE_NOT_NEEDED))
             lineage_add_all(&s->lineage, &p->holdings.lineage);
-        if (p->state != OTHER_ANSWERED)
+        if (p->state != REMOTE_RESPONDED)
             continue;
-        if (!search_json_read_scores(buf_slice(&p->answer), &s->libraries[s->own_count + i])) {
-            p->state = OTHER_SILENT;
+        if (!search_json_read_scores(buf_slice(&p->response), &s->libraries[s->local_count + i])) {
+            p->state = REMOTE_SILENT;
             continue;
         }
-        number_set_add_all(&s->libraries[s->own_count + i].held, &p->holdings.rfcs);
+        number_set_add_all(&s->libraries[s->local_count + i].held, &p->holdings.rfcs);
     }
     prefer_finished(s, o);
 }
 
 /* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
-static void write_hits_question(const struct search_state *s, size_t library, struct remote_peer *p)
+static void write_hits_request(const struct search_state *s, size_t library, struct remote_peer *p)
 {
     struct number_set rfcs = {0};
-    for (size_t k = 0; k < s->described; k++)
+    for (size_t k = 0; k < s->hit_count; k++)
         if (s->ranking.best[k].library == library)
             (void)number_set_add(&rfcs, s->ranking.best[k].rfc);
-    buf_clear(&p->question);
+    buf_clear(&p->request_path);
     if (rfcs.count > 0) {
-        append_path(&p->question, "search.json", s->query);
-        buf_append_str(&p->question, "&rfcs=");
-        number_set_format(&rfcs, &p->question);
+        append_path(&p->request_path, "search.json", s->query);
+        buf_append_str(&p->request_path, "&rfcs=");
+        number_set_format(&rfcs, &p->request_path);
     }
     number_set_fini(&rfcs);
 }
 
-/* Copies from the peer's answer the hits that the peer was asked for. */
-static void take_hits(const struct search_state *s, size_t library, struct remote_peer *p,
-                      struct search_hit *hits)
+/* Copies the requested hits from the peer's response. */
+static void copy_peer_hits(const struct search_state *s, size_t library, struct remote_peer *p,
+                           struct search_hit *hits)
 {
     struct search_results theirs = {0};
-    if (p->question.len == 0 || p->state != OTHER_ANSWERED)
+    if (p->request_path.len == 0 || p->state != REMOTE_RESPONDED)
         return;
-    if (!search_json_read_results(buf_slice(&p->answer), &theirs))
-        p->state = OTHER_SILENT;
-    for (size_t k = 0; k < s->described; k++) {
+    if (!search_json_read_results(buf_slice(&p->response), &theirs))
+        p->state = REMOTE_SILENT;
+    for (size_t k = 0; k < s->hit_count; k++) {
         if (s->ranking.best[k].library != library)
             continue;
         for (size_t h = 0; h < theirs.count; h++)
             if (theirs.hits[h].rfc == hits[k].rfc) {
                 hits[k] = theirs.hits[h];
-                hits[k].is_unchecked = s->from->is_trusting;
+                hits[k].is_unchecked = s->sources->is_trusting;
                 hits[k].has_index = p->holdings.index_date_s != 0;
             }
     }
     free(theirs.hits);
 }
 
-static void ask_for_hits(const struct search_state *s, struct remote_peers *o,
+static void request_hits(const struct search_state *s, struct remote_peers *o,
                          struct search_hit *hits)
 {
     for (size_t i = 0; i < o->count; i++)
-        write_hits_question(s, s->own_count + i, &o->at[i]);
-    remote_peers_ask_again(o);
+        write_hits_request(s, s->local_count + i, &o->items[i]);
+    remote_peers_send_requests(o);
     for (size_t i = 0; i < o->count; i++)
-        take_hits(s, s->own_count + i, &o->at[i], hits);
+        copy_peer_hits(s, s->local_count + i, &o->items[i], hits);
 }
 
-/* Takes the hit's updaters from the local card if that lists more, or comes from the signed index. */
-static void add_updaters(const struct search *own, struct search_hit *hit)
+/*
+ * Uses the local card's updaters for the hit if that card lists more, or comes from the signed
+ * index.
+ */
+static void add_updaters(const struct search_sources *own, struct search_hit *hit)
 {
     struct rfc_card card;
     if (own != NULL && own->cards != NULL && cards_get(own->cards, hit->rfc, &card) &&
@@ -149,13 +153,14 @@ static bool copy_brief(void *arg, const struct card_brief *brief)
     return false;
 }
 
-/* What this library knows of an RFC goes before what a peer says. */
-static void add_card(const struct search *s, const struct lineage *lineage, struct search_hit *hit)
+/* Local metadata takes precedence over a peer's. */
+static void add_card(const struct search_sources *s, const struct lineage *lineage,
+                     struct search_hit *hit)
 {
     struct number_set current = {0};
-    const struct search *const better_last[] = {s->second, s};
+    const struct search_sources *const better_last[] = {s->second, s};
     for (size_t i = 0; i < 2; i++) {
-        const struct search *own = better_last[i];
+        const struct search_sources *own = better_last[i];
         if (has_signed_index(own))
             hit->status = RFC_STATUS_UNKNOWN; /* discard the status that a peer has sent */
         if (own != NULL && own->cards != NULL) {
@@ -175,7 +180,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
 }
 
 /* Finds the sections of the hits that a local library holds. */
-static void locate(const struct search_state *s, size_t library, struct search_results *r)
+static void locate_sections(const struct search_state *s, size_t library, struct search_results *r)
 {
     struct search_hit *own[SEARCH_LIMIT_MAX];
     size_t count = 0;
@@ -184,32 +189,32 @@ static void locate(const struct search_state *s, size_t library, struct search_r
             own[count++] = &r->hits[i];
     if (count == 0)
         return;
-    fulltext_locate(s->own[library]->fulltext, s->query, &s->libraries[library], own, count);
-    fulltext_find_updates(s->own[library]->fulltext, own, count);
+    fulltext_locate(s->local[library]->fulltext, s->query, &s->libraries[library], own, count);
+    fulltext_find_updates(s->local[library]->fulltext, own, count);
 }
 
 static void make_hits(const struct search_state *s, struct search_results *out)
 {
     const struct ranking *r = &s->ranking;
     bool needs_peers = false;
-    for (out->count = 0; out->count < s->described; out->count++) {
+    for (out->count = 0; out->count < s->hit_count; out->count++) {
         out->hits[out->count].rfc = r->best[out->count].rfc;
-        needs_peers |= r->best[out->count].library >= s->own_count;
+        needs_peers |= r->best[out->count].library >= s->local_count;
     }
     if (needs_peers)
-        ask_for_hits(s, s->from->others, out->hits);
-    cards_hold(s->from->cards, true); /* otherwise each statement locks the file */
+        request_hits(s, s->sources->peers, out->hits);
+    cards_hold(s->sources->cards, true); /* otherwise each statement locks the file */
     for (size_t i = 0; i < out->count; i++)
-        add_card(s->from, r->lineage, &out->hits[i]);
-    cards_hold(s->from->cards, false);
-    for (size_t i = 0; i < s->own_count; i++)
-        locate(s, i, out);
+        add_card(s->sources, r->lineage, &out->hits[i]);
+    cards_hold(s->sources->cards, false);
+    for (size_t i = 0; i < s->local_count; i++)
+        locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)
         out->hits[i].fame = r->best[i].score - r->best[i].text;
     hit_updates_weigh(out, r);
 }
 
-enum di_err search_status(const struct search *s)
+enum di_err search_status(const struct search_sources *s)
 {
     if (s->fulltext != NULL)
         return fulltext_status(s->fulltext);
@@ -220,15 +225,15 @@ static void gather_scores(struct search_state *s, unsigned parts)
 {
     for (size_t i = 0; i < s->count; i++)
         scores_fini(&s->libraries[i]);
-    for (size_t i = 0; i < s->own_count; i++)
-        if (s->own[i]->fulltext != NULL)
-            fulltext_scores(s->own[i]->fulltext, s->query, parts, &s->libraries[i]);
-    if (search_status(s->from) == DI_OK && s->count > s->own_count)
-        ask_for_scores(s, s->from->others);
+    for (size_t i = 0; i < s->local_count; i++)
+        if (s->local[i]->fulltext != NULL)
+            fulltext_scores(s->local[i]->fulltext, s->query, parts, &s->libraries[i]);
+    if (search_status(s->sources) == DI_OK && s->count > s->local_count)
+        request_scores(s, s->sources->peers);
 }
 
-/* Gathers the scores of the query as it was probably meant. */
-static enum respelt understand(struct search_state *s)
+/* Gathers the scores, correcting the query's spelling if necessary. */
+static enum respelt score_and_respell(struct search_state *s)
 {
     gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
     const enum respelt respelt = rank_respell(s->libraries, s->count, s->query);
@@ -284,14 +289,14 @@ static void write_remark(const struct search_state *s, struct search_results *r)
                        q->is_within ? "none of the specified RFCs contains" : "no RFC contains");
 }
 
-static bool names_standard(const struct search *s, const struct search_query *q)
+static bool names_standard(const struct search_sources *s, const struct search_query *q)
 {
     struct rfc_card card;
     return q->rfc_count == 1 && s->cards != NULL && cards_get(s->cards, q->rfcs[0], &card) &&
            status_is_standard(card.status);
 }
 
-static size_t count_described(size_t limit, size_t ranked)
+static size_t count_hits_to_build(size_t limit, size_t ranked)
 {
     if (limit < HIT_UPDATES_WINDOW)
         limit = HIT_UPDATES_WINDOW;
@@ -300,15 +305,15 @@ static size_t count_described(size_t limit, size_t ranked)
     return DI_MIN(ranked, limit);
 }
 
-enum di_err search_find(const struct search *from, const struct search_request *request,
+enum di_err search_find(const struct search_sources *from, const struct search_request *request,
                         struct search_results *out)
 {
-    const size_t own_count = from->second != NULL ? 2 : 1;
-    const size_t count = own_count + (from->others != NULL ? from->others->count : 0);
+    const size_t local_count = from->second != NULL ? 2 : 1;
+    const size_t count = local_count + (from->peers != NULL ? from->peers->count : 0);
     *out = (struct search_results){.query = request->query};
-    struct search_state s = {.from = from,
-                             .own = {from, from->second},
-                             .own_count = own_count,
+    struct search_state s = {.sources = from,
+                             .local = {from, from->second},
+                             .local_count = local_count,
                              .query = &out->query,
                              .libraries = calloc(count, sizeof *s.libraries),
                              .count = count};
@@ -320,12 +325,12 @@ enum di_err search_find(const struct search *from, const struct search_request *
     if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
         lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
     /*
-     * query_parse must not do these rewrites: peers of older releases must get the same terms from
-     * the same query.
+     * query_parse must not do these rewrites: peers running older releases must derive the same
+     * terms from the same query.
      */
     (void)query_drop_ok(s.query);
     out->is_corrected = query_unjoin(s.query);
-    out->is_corrected |= understand(&s) == RESPELT_LETTERS;
+    out->is_corrected |= score_and_respell(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,
@@ -333,8 +338,8 @@ enum di_err search_find(const struct search *from, const struct search_request *
     enum di_err err = search_status(from);
     if (err == DI_OK)
         err = rank(s.libraries, count, &s.ranking);
-    s.described = count_described(request->limit, s.ranking.count);
-    if (err == DI_OK && (out->hits = calloc(s.described + 1, sizeof *out->hits)) == NULL)
+    s.hit_count = count_hits_to_build(request->limit, s.ranking.count);
+    if (err == DI_OK && (out->hits = calloc(s.hit_count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
     if (err == DI_OK)
         make_hits(&s, out);
@@ -353,23 +358,23 @@ enum di_err search_find(const struct search *from, const struct search_request *
     return err != DI_OK ? err : search_status(from);
 }
 
-enum di_err search_scores(const struct search *s, const struct search_query *q,
-                          bool takes_proposals, struct scores *out)
+enum di_err search_scores(const struct search_sources *s, const struct search_query *q,
+                          bool accepts_proposals, struct scores *out)
 {
-    const struct search alone = {.cards = s->cards, .fulltext = s->fulltext};
+    const struct search_sources alone = {.cards = s->cards, .fulltext = s->fulltext};
     struct search_query meant = *q;
-    if (takes_proposals) {
+    if (accepts_proposals) {
         fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
         return search_status(s);
     }
-    (void)understand(&(struct search_state){.from = &alone,
-                                            .own = {&alone},
-                                            .own_count = 1,
-                                            .query = &meant,
-                                            .libraries = out,
-                                            .count = 1});
+    (void)score_and_respell(&(struct search_state){.sources = &alone,
+                                                   .local = {&alone},
+                                                   .local_count = 1,
+                                                   .query = &meant,
+                                                   .libraries = out,
+                                                   .count = 1});
     /*
-     * An older peer, which takes no proposals, does not parse "9111#4.2" as a section. It shows
+     * An older peer, which accepts no proposals, does not parse "9111#4.2" as a section. It shows
      * only RFCs with a score.
      */
     for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
@@ -378,7 +383,7 @@ enum di_err search_scores(const struct search *s, const struct search_query *q,
     return search_status(s);
 }
 
-enum di_err search_describe(const struct search *s, const struct search_query *q,
+enum di_err search_describe(const struct search_sources *s, const struct search_query *q,
                             const struct number_set *rfcs, struct search_results *out)
 {
     struct search_hit *hits[SEARCH_LIMIT_MAX];

@@ -1,63 +1,67 @@
-/* Asks all peers which documents they hold, and keeps their offers. Equal indexes are kept once. */
+/*
+ * Asks all peers which documents they hold, and collects their offers. Equal indexes are stored
+ * once.
+ */
 #ifndef P2PDI_LOOKUP_SURVEY_H
 #define P2PDI_LOOKUP_SURVEY_H
 
 #include "lookup_impl.h"
 
 /*
- * Up to this many documents are looked up one by one, because an index may take minutes on a slow
- * line.
+ * Up to this many documents are probed individually, because an index may take minutes on a slow
+ * connection.
  */
-#define SURVEY_FEW 32
+#define SURVEY_PROBES_MAX 32
 
 struct offer {
     uint32_t rfc, ttl_s;
-    struct rfc_attrs facts;
+    struct rfc_attrs attrs;
     char *title; /* owned */
 };
 
-/* Offers that the same peers make. */
-struct offers {
-    struct offer *at;
+/* Offers that share the same set of holders. */
+struct offer_group {
+    struct offer *items;
     size_t count, cap;
     bool has_digest;      /* these are the matching rows of a whole index */
-    struct sha256 digest; /* of that index, as computed here */
-    struct addr *holders; /* ascending once the survey is over; none: a library here */
+    struct sha256 digest; /* of that index, computed locally */
+    struct addr *holders; /* sorted once the survey ends; none for a local library */
     size_t holder_count, holder_cap;
-    struct offers *next;
+    struct offer_group *next;
 };
 
-/* The caller sets consult and question, and leaves the rest zero. */
+/* The caller sets lookup and request, and leaves the rest zero. */
 struct survey {
     struct lookup_round round;
-    struct lookup *consult;
-    const struct lookup_holders *question;
-    uint32_t few[SURVEY_FEW];
-    size_t few_count; /* 0: the pattern names more than SURVEY_FEW RFCs, or is no list of numbers */
+    struct lookup *lookup;
+    const struct lookup_holders *request;
+    uint32_t probe_rfcs[SURVEY_PROBES_MAX];
+    /* 0: the pattern names more than SURVEY_PROBES_MAX RFCs, or is not a list of numbers */
+    size_t probe_count;
 
-    struct lock lock; /* guards all below while the peers are asked */
+    struct lock lock; /* guards all fields below while the peers are queried */
     struct cond changed;
-    struct survey_peer *peers;  /* one for each of consult->peers */
-    struct offers *offers;      /* a list */
-    struct number_set offered;  /* all offered RFCs, also those that do not match the pattern */
-    struct number_set answered; /* the RFCs of `few` for which a look-up has brought an offer */
-    size_t looked;      /* how many peers have answered the look-up of `few`, or have failed */
-    size_t ended;       /* how many peers are no longer asked */
-    int64_t index_us;   /* when the last index has come; 0: none has */
-    bool has_left_slow; /* the slow peers have nothing new, and were given up */
-    bool lacks_memory;
+    struct survey_peer *peers;    /* one for each of lookup->peers */
+    struct offer_group *offers;   /* linked list */
+    struct number_set offered;    /* including RFCs that do not match the pattern */
+    struct number_set probe_hits; /* the probe_rfcs for which a probe returned an offer */
+    size_t probed_peers;          /* peers whose probes have completed or failed */
+    size_t finished_peers;        /* peers with no request outstanding */
+    int64_t last_index_us;        /* when the last index arrived; 0: none yet */
+    bool has_abandoned_slow;      /* the slow peers were dropped, as they have nothing new */
+    bool is_out_of_memory;
 };
 
-/* Asks the peers, if there are any. Call survey_fini in any case. */
+/* Queries the peers, if there are any. Always call survey_fini afterwards. */
 enum di_err survey_run(struct survey *s) DI_MUST_CHECK;
 void survey_fini(struct survey *s);
-/* Adds empty offers to the list. NULL: no memory. */
-struct offers *survey_new_offers(struct survey *s);
-/* Notes that the RFC is offered, and adds the entry if it may match. false: no memory. */
-bool survey_add(struct survey *s, struct offers *to, const struct rfc_entry *e);
-/* Frees the offers, and leaves their holders. */
-void offers_clear(struct offers *o);
-/* Counts the peers that have not told what they have, and names them in the gaps. */
-void survey_name_silent(const struct survey *s, struct lookup_holders *h);
+/* Adds an empty group to the list. Returns NULL if out of memory. */
+struct offer_group *survey_new_offers(struct survey *s);
+/* Records that the RFC is offered, and adds the entry if it may match. False if out of memory. */
+bool survey_add(struct survey *s, struct offer_group *to, const struct rfc_entry *e);
+/* Frees the offers, but not their holders. */
+void offers_clear(struct offer_group *o);
+/* Counts the peers that did not report their documents, and names them in the gaps. */
+void survey_report_silent(const struct survey *s, struct lookup_holders *h);
 
 #endif

@@ -1,4 +1,4 @@
-/* What an answer of lookup.h lacks. It is a plain value, and travels with that answer. */
+/* Describes what is missing from a result of lookup.h. A plain value, returned with that result. */
 #ifndef P2PDI_LOOKUP_ANSWER_GAPS_H
 #define P2PDI_LOOKUP_ANSWER_GAPS_H
 
@@ -11,65 +11,66 @@
 
 #define LOOKUP_GAPS_MAX 24
 #define LOOKUP_SENTENCE_SIZE 320
-#define LOOKUP_NAMED_MAX 5 /* RFCs in a sentence */
+#define LOOKUP_NAMED_MAX 5 /* RFCs named in one warning */
 
-struct lookup_named {
+struct lookup_rfc_sample {
     uint32_t first[LOOKUP_NAMED_MAX];
     size_t count; /* all RFCs, including those that `first` has no room for */
 };
 
-/* Private to consult: the gaps noticed while answering. consult_end turns them into sentences. */
+/* Private to lookup: the gaps found during a query. lookup_end turns them into warnings. */
 struct lookup_gap_flags {
-    bool lacks_index;     /* some texts were searched neither here nor by a peer */
-    bool has_searched;    /* the answer depends on the words in the index */
-    bool has_asked_few;   /* the answer depends on peers, and there were too many to ask them all */
-    bool has_kept_words;  /* the query was withheld from peers that no server vouches for */
-    bool has_loose_facts; /* the answer has facts that the signed list does not vouch for */
-    bool tells_standing;  /* the answer says what is obsolete or updated, or implies it */
-    bool lacks_standing;  /* no rfc-index.txt confirms what is obsolete or updated */
-    int64_t told_date_s;  /* the date of the rfc-index.txt behind a peer's answer */
-    uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
+    bool is_index_incomplete; /* some texts were searched neither locally nor by a peer */
+    bool has_searched;        /* the result depends on the words in the index */
+    bool has_skipped_peers;  /* the result depends on peers, and there were too many to query all */
+    bool has_withheld_query; /* the query was withheld from peers that no server vouches for */
+    bool has_unsigned_metadata; /* the result has metadata that the signed list does not cover */
+    bool reports_standing;      /* the result states or implies what is obsolete or updated */
+    bool is_standing_unknown;   /* no rfc-index.txt confirms what is obsolete or updated */
+    int64_t peer_index_date_s;  /* date of the rfc-index.txt that a peer's response is based on */
+    uint32_t unlisted_rfc;      /* the RFC whose text is not in the signed list, or 0 */
     /* Local texts that differ from the signed list, cannot be read, or are too long. */
-    struct lookup_named differing, unread, cut;
-    struct lookup_named uncompared; /* later RFCs whose texts were not available for comparison */
-    bool lacks_authors;             /* an author was looked for without an rfc-index.txt */
-    size_t undated;  /* RFCs that --since has left out, because their year is not known */
-    size_t starting; /* peers that did not say in time whether they hold a text */
+    struct lookup_rfc_sample differing, unreadable, truncated;
+    struct lookup_rfc_sample
+        uncompared;              /* later RFCs whose texts were not available for comparison */
+    bool are_authors_incomplete; /* an author was searched for without an rfc-index.txt */
+    size_t undated_count;        /* RFCs that --since omitted because their year is unknown */
+    size_t starting_peers;       /* peers that did not report in time whether they hold a text */
 };
 
 struct lookup_gaps {
-    /* The caller shows these with the answer. The most important comes first. */
+    /* Warnings for the caller to show with the result, most important first. */
     char sentences[LOOKUP_GAPS_MAX][LOOKUP_SENTENCE_SIZE];
     size_t count;
 
-    bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
-    bool lacks_later;  /* some later RFC was not available for comparison */
-    char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
-    size_t old_index_at; /* with old_index: the position of its sentence, unless that did not fit */
+    bool is_unchecked;   /* with --trust: the list does not vouch for the briefs, notes or text */
+    bool has_uncompared; /* some later RFC was not available for comparison */
+    char old_index_date[RFC_INDEX_DATE_SIZE]; /* date of the index used if it is old, else "" */
+    size_t old_index_at; /* index of the warning about old_index_date, if there was room for it */
     /*
-     * No rfc-index.txt tells what is obsolete. The caller prints RFC_UNKNOWN_SENTENCE, which is not
-     * in `sentences`.
+     * No rfc-index.txt is available to show what is obsolete. The caller prints
+     * RFC_UNKNOWN_SENTENCE, which is not in `sentences`.
      */
-    bool lacks_standing;
+    bool is_standing_unknown;
 
-    /* These help to explain an empty answer. */
+    /* These help to explain an empty result. */
     bool has_texts;   /* a local library has at least one text */
     bool has_index;   /* a full-text index was used */
     bool is_indexing; /* the full-text index is not complete */
-    bool is_early;    /* asking again in a moment may bring more */
+    bool may_improve; /* retrying shortly may give more results */
     bool has_asked_peers;
-    bool has_unable; /* some peers cannot search */
+    bool has_incapable_peers; /* some peers cannot search */
 
-    struct lookup_gap_flags lacks;
+    struct lookup_gap_flags flags;
 };
 
 struct lookup;
 /* Do the libraries that have been opened hold nearly all RFCs? */
-bool lookup_is_whole(struct lookup *c);
+bool lookup_has_full_library(struct lookup *c);
 /*
- * Finds the next peer, from index *at on, that has not answered. Sets *at and name. false: there is
- * none.
+ * Finds the next peer that has not responded, starting at index *at, and sets *at and name. Returns
+ * false if there is none.
  */
-bool lookup_next_unheard(const struct lookup *c, size_t *at, char name[ADDR_TEXT_SIZE]);
+bool lookup_next_unresponsive(const struct lookup *c, size_t *at, char name[ADDR_TEXT_SIZE]);
 
 #endif

@@ -63,7 +63,7 @@ static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
 static struct lookup_config make_lookup_config(struct search_worker *l)
 {
     return (struct lookup_config){.library = l->config.library,
-                                  .second = l->config.fallback_library,
+                                  .second_library = l->config.fallback_library,
                                   .state = l->config.state,
                                   .arg = l,
                                   .walk_peers = l->config.peer != NULL ? walk_peers : NULL};
@@ -158,9 +158,9 @@ static void format_search_note(const struct lookup_gaps *gaps, struct tui_found 
     else if (!f->results.has_searched)
         note = "no RFCs are indexed";
     (void)snprintf(f->note, sizeof f->note, "%s", note);
-    if (gaps->count == 1 && gaps->old_index[0] != '\0')
-        (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index);
-    else if (gaps->count == 0 && gaps->lacks_standing)
+    if (gaps->count == 1 && gaps->old_index_date[0] != '\0')
+        (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index_date);
+    else if (gaps->count == 0 && gaps->is_standing_unknown)
         (void)snprintf(f->note, sizeof f->note, "%.64s%sresults " RFC_UNKNOWN_BRIEF, note,
                        *note != '\0' ? "; " : "");
 }
@@ -190,7 +190,7 @@ static void search_texts(struct search_worker *l, const struct search_query *q,
         cfg.walk_peers = NULL;
     cfg.walk_search_peers = cfg.walk_peers != NULL ? walk_search_peers : NULL;
     cfg.is_cancelled = is_superseded;
-    cfg.waiting = on_waiting;
+    cfg.on_waiting = on_waiting;
     cfg.progress = on_index_progress;
     enum di_err err = lookup_new(&cfg, &c);
     if (err == DI_OK)
@@ -301,8 +301,8 @@ static void on_look_up(void *arg, unsigned parts, struct lookup_rfc *doc)
 {
     struct lookup_config cfg = make_lookup_config(arg);
     struct lookup *c = NULL;
-    cfg.takes_earlier = true;
-    cfg.stake = URGENCY_HINT;
+    cfg.accepts_stale_cards = true;
+    cfg.urgency = URGENCY_HINT;
     if (doc->shown == NULL) /* the download that follows queries the peers, and can be cancelled */
         cfg.walk_peers = NULL;
     if (lookup_new(&cfg, &c) == DI_OK)

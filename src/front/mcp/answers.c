@@ -102,8 +102,8 @@ static void write_rfc_header(struct tool_result *a, const char *title)
         write_rfcs(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs, n->current.count);
     else if (!n->has_index) /* a trailing note explains why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
-    else if (a->doc.gaps.old_index[0] != '\0')
-        buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index);
+    else if (a->doc.gaps.old_index_date[0] != '\0')
+        buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index_date);
     else
         buf_append_str(a->out, ". Not obsolete.\n");
     write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);

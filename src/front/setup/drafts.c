@@ -67,8 +67,8 @@ static void report_difference(struct lookup_session *session, const struct looku
     if (standing >= RFC_STANDING_UPDATED)
         buf_append_str(&b, "; see ");
     rfc_notes_list(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
-    if (doc->gaps.old_index[0] != '\0')
-        buf_printf(&b, " (status as of %s)", doc->gaps.old_index);
+    if (doc->gaps.old_index_date[0] != '\0')
+        buf_printf(&b, " (status as of %s)", doc->gaps.old_index_date);
     if (doc->gaps.is_unchecked)
         buf_append_str(&b, " (unchecked)");
     buf_append_char(&b, '\0');

@@ -92,7 +92,7 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
     if (!q->has_texts || options_flag(o, OPT_DISCOVER))
         nearby_discover_server(q->context, q->events);
     const struct peers_request question = {
-        .purpose = need == LOOKUP_NEEDED ? PEERS_FOR_LOOKUP : PEERS_FOR_EXTRAS,
+        .purpose = need == LOOKUP_PEERS_REQUIRED ? PEERS_FOR_LOOKUP : PEERS_FOR_EXTRAS,
         .is_cancelled = q->is_cancelled,
         .cancelled_arg = q->cancelled_arg,
         .lookup = q->lookup,
@@ -113,8 +113,9 @@ static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     struct lookup_session *q = arg;
     q->has_texts |= walk->has_texts;
-    lookup_session_find_peers(
-        q, q->context->needs->needs_complete_data && !q->has_texts ? LOOKUP_NEEDED : walk->need);
+    lookup_session_find_peers(q, q->context->needs->needs_complete_data && !q->has_texts
+                                     ? LOOKUP_PEERS_REQUIRED
+                                     : walk->need);
     for (size_t i = 0; i < q->peers.count; i++)
         if (!walk->visit(walk->arg, &q->peers.rows[i]))
             break;
@@ -129,20 +130,20 @@ static enum di_err create_lookup(struct lookup_session *q)
     const struct options *o = w->options;
     const struct lookup_config cfg = {
         .library = w->library,
-        .second = w->second_library,
+        .second_library = w->second_library,
         .state = options_text(o, OPT_STATE),
         .arg = q,
         .may_index = options_flag(o, OPT_SEARCH),
         .skips_listing = w->needs->skips_texts,
         .walk_peers = walk_peers,
         .walk_search_peers = w->may_send_search_terms ? walk_peers : NULL,
-        .stake = w->needs->needs_complete_data ? URGENCY_CORRECTNESS : URGENCY_RESULT,
+        .urgency = w->needs->needs_complete_data ? URGENCY_CORRECTNESS : URGENCY_RESULT,
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
         .may_borrow = true,
-        .may_keep_signed = true,
+        .may_cache_signed = true,
         .is_cancelled = is_cancelled,
-        .waiting = on_waiting,
+        .on_waiting = on_waiting,
         .progress = on_progress};
     if (!w->needs->skips_texts && w->must_exist && access(cfg.library, F_OK) != 0)
         return di_err_from_errno(errno);
@@ -194,7 +195,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
     if (q.index_start_us != 0)
         events_set_bar(e, SLICE(""));
     char name[ADDR_TEXT_SIZE];
-    for (size_t i = 0; err == DI_OK && lookup_next_unheard(q.lookup, &i, name); i++)
+    for (size_t i = 0; err == DI_OK && lookup_next_unresponsive(q.lookup, &i, name); i++)
         no_response_print_event(e, "peer", name);
     lookup_free(q.lookup);
     peer_table_fini(&q.peers);
@@ -249,11 +250,11 @@ static const char *next_gap(const struct lookup_session *q, const char *gap)
 void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps *gaps)
 {
     q->has_texts |= gaps->has_texts;
-    q->is_status_unknown |= gaps->lacks_standing;
-    if (gaps->old_index[0] != '\0')
-        memcpy(q->old_index_date, gaps->old_index, sizeof q->old_index_date);
+    q->is_status_unknown |= gaps->is_standing_unknown;
+    if (gaps->old_index_date[0] != '\0')
+        memcpy(q->old_index_date, gaps->old_index_date, sizeof q->old_index_date);
     for (size_t i = 0; i < gaps->count; i++) {
-        if (gaps->old_index[0] != '\0' && i == gaps->old_index_at)
+        if (gaps->old_index_date[0] != '\0' && i == gaps->old_index_at)
             continue; /* lookup_session_report_gaps has a shorter sentence for an old index */
         const char *same = next_gap(q, NULL);
         while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
@@ -348,9 +349,9 @@ enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
         return CLI_EXIT_RS;
     }
     if (q->has_server)
-        peers = gaps->has_unable ? ", and some active peers do not support searching"
-                                 : ", and the active peers returned no results";
-    if (gaps->is_early)
+        peers = gaps->has_incapable_peers ? ", and some active peers do not support searching"
+                                          : ", and the active peers returned no results";
+    if (gaps->may_improve)
         hint = "run the same command again in a moment";
     else if (!gaps->has_texts)
         hint = "p2pdi get all";

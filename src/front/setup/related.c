@@ -251,7 +251,7 @@ static void find_successors(void *arg)
                                       .arg = s,
                                       .skips_listing = true,
                                       .walk_peers = walk_peers,
-                                      .stake = URGENCY_EXTRA_RESULTS,
+                                      .urgency = URGENCY_EXTRA_RESULTS,
                                       .is_cancelled = is_stopped};
     struct lookup *c = NULL;
     struct lookup_gaps gaps;

@@ -104,7 +104,7 @@ void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
     for (size_t i = 0; i < gaps->count; i++)
         html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
-    if (gaps->lacks_standing)
+    if (gaps->is_standing_unknown)
         html_put(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
 

@@ -51,7 +51,7 @@ static void trace(void *sink, bool received, const struct addr *remote, const ch
 
 static bool is_worth_asking(const struct writer *w, const struct lookup_walk *walk)
 {
-    return w->others_have_more || walk->need != LOOKUP_MAY_ADD;
+    return w->others_have_more || walk->need != LOOKUP_PEERS_OPTIONAL;
 }
 
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
@@ -153,14 +153,14 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
 {
     struct peer_env *env = w->with->env;
     struct lookup_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
-                                .second = env->cfg.second_library,
+                                .second_library = env->cfg.second_library,
                                 .state = env->cfg.search_state,
                                 .arg = w,
                                 .may_index = w->with->indexer != NULL,
                                 .indexer = w->with->indexer,
                                 .skips_listing = !lists_texts(w, v),
                                 /* Peers ask for cards only once, so old ones will not do. */
-                                .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
+                                .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
                                 .trace = env->cfg.trace != NULL ? trace : NULL,
                                 .trace_arg = &env->sink,
                                 .is_for_web_page = true,
@@ -176,7 +176,7 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
         cfg.walk_search_peers = walk_search_peers;
         cfg.may_borrow = true;
         /* A peer that shares gets the signed companions into its library instead. */
-        cfg.may_keep_signed = env->cfg.only_downloads;
+        cfg.may_cache_signed = env->cfg.only_downloads;
     }
     return lookup_new(&cfg, out);
 }

@@ -39,10 +39,10 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, LOOKUP_FINDINGS, &doc);
     /* The last sentence about gaps gives the date of an old index, which the reader shows anyway. */
-    if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U))
+    if (doc.gaps.count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
         app_say(a, "%s", doc.gaps.sentences[0]);
-    memcpy((*out)->old_index, doc.gaps.old_index, RFC_INDEX_DATE_SIZE);
-    (*out)->lacks_standing = doc.gaps.lacks_standing;
+    memcpy((*out)->old_index, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
+    (*out)->lacks_standing = doc.gaps.is_standing_unknown;
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken the notes */

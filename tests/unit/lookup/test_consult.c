@@ -62,7 +62,7 @@ static uint32_t first_erratum(const struct shelf *shelf, struct lookup_config cf
 
 TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, shelf_teardown)
 {
-    const struct lookup_config reader = {.takes_earlier = true};
+    const struct lookup_config reader = {.accepts_stale_cards = true};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     shelf_write(*state, "errata.json", ERRATA(7));
     assert_int_equal(first_erratum(*state, reader), 7);
@@ -91,7 +91,7 @@ static enum di_err search_for(const struct shelf *shelf, const char *words, size
     bool is_named = false;
     struct lookup *c = open_door(shelf, (struct lookup_config){.may_index = true,
                                                                .arg = &is_named,
-                                                               .waiting = note_wait,
+                                                               .on_waiting = note_wait,
                                                                .is_cancelled = once_named});
     struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
     struct search_results results;
@@ -132,7 +132,7 @@ TEST_WITH(a_search_for_changes_works_while_the_indexer_is_behind, shelf_setup, s
     struct lookup *c = open_door(shelf, (struct lookup_config){.indexer = idle});
     assert_int_equal(query_parse(SLICE("changes from RFC 8610"), &request.query), DI_OK);
     assert_int_equal(lookup_search(c, &request, &results, &gaps), DI_OK);
-    assert_true(gaps.is_early);
+    assert_true(gaps.may_improve);
     free(results.hits);
     lookup_free(c);
     indexer_free(idle);
@@ -189,7 +189,7 @@ TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the
     shelf_rfc(other, 1, "More Fish", "", BODY("Carp and pike."));
     shelf_rfc(other, 3, "New Fish", "Obsoletes: 2", BODY("Eel."));
     struct lookup *c =
-        open_door(*state, (struct lookup_config){.second = ((struct shelf *)other)->library,
+        open_door(*state, (struct lookup_config){.second_library = ((struct shelf *)other)->library,
                                                  .may_index = true});
     const struct search_results found = search_in(c, "carp");
     assert_int_equal(found.count, 2);
@@ -219,8 +219,8 @@ TEST_WITH(the_index_of_the_second_library_tells_of_a_text_in_the_first, shelf_se
     shelf_write(other, "rfc-index.txt",
                 "(CREATED ON: 01/02/2020.)\n\n1 Fish. A. Pike. May 2019. (Format: TXT) (Obsoleted "
                 "by\n     RFC2) (Status: UNKNOWN) (DOI: 10.17487/RFC1)\n\n");
-    struct lookup *c =
-        open_door(*state, (struct lookup_config){.second = ((struct shelf *)other)->library});
+    struct lookup *c = open_door(
+        *state, (struct lookup_config){.second_library = ((struct shelf *)other)->library});
     assert_int_equal(lookup_open(c, LOOKUP_CONTENTS | LOOKUP_NOTES, &doc), DI_OK);
     assert_true(doc.info.has_text && doc.info.erratum_count == 1 && doc.notes.errata_count == 1);
     assert_true(doc.info.lists[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
@@ -242,7 +242,7 @@ static bool are_errata_signed;
 
 /* The peer also has the RFCs from FIRST_UPDATER on, which it sends at once. Each updates RFC 1. */
 #define FIRST_UPDATER 100
-#define UPDATERS 35 /* more than twice TEXTS_AT_ONCE */
+#define UPDATERS 35 /* more than twice PARALLEL_TEXTS */
 static _Atomic(int) updater_downloads[UPDATERS];
 
 /* The caller frees the text. Its one section has the RFC's number in its title. */

@@ -33,7 +33,7 @@ enum di_err __wrap_cards_read_text(struct cards *c, uint32_t rfc, struct buf *ou
 static enum di_err try_search(const struct shelf *shelf, const char *words, char out[100],
                               struct search_hit *first)
 {
-    struct search s = {0};
+    struct search_sources s = {0};
     struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
     struct search_results results = {0};
     enum di_err err = query_parse(slice_of(words), &request.query);
@@ -510,7 +510,7 @@ static bool after_two(void *calls)
 TEST_WITH(work_in_the_background_keeps_what_it_did_before_it_gave_way, shelf_setup, shelf_teardown)
 {
     const struct shelf *shelf = *state;
-    struct search s = {0};
+    struct search_sources s = {0};
     struct number_set held = {0};
     int calls = 0;
     for (unsigned rfc = 1; rfc <= 4; rfc++)

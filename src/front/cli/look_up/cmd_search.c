@@ -120,7 +120,7 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
                              (r->count > 1 ? strlen(" Use -n 10 to list more.") : 0);
     if (same > 0) /* the repeated options may wrap the last line */
         reserved += rows_needed(last_line + same) - 1;
-    if (gaps->lacks_standing)
+    if (gaps->is_standing_unknown)
         reserved += rows_needed(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
     for (size_t i = 0; i < gaps->count; i++)
         reserved += rows_needed(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
