@@ -147,7 +147,7 @@ static void warn_index(const struct lookup_library *l, struct lookup_gaps *g)
 
 static void warn_companion(struct cards *cards, enum cards_part part, struct lookup_gaps *g)
 {
-    const char *trouble = cards_trouble(cards, part);
+    const char *trouble = cards_warning(cards, part);
     const char *before = part == CARDS_INDEX ? "in rfc-index.txt, " : "in errata.json, ";
     struct number_set damaged = {0};
     if (trouble != NULL)
@@ -170,7 +170,8 @@ static void warn_cards(const struct lookup_library *l, struct lookup_gaps *g)
 
 static const char *why_not_stored(const struct lookup_library *l, enum di_err err)
 {
-    return l->context.state == NULL ? "the directory is not available" : state_db_error_text(err);
+    return l->context.state_dir == NULL ? "the directory is not available"
+                                        : state_db_error_text(err);
 }
 
 static void warn_library(const struct lookup_library *l, struct lookup_gaps *g)

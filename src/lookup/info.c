@@ -59,8 +59,8 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     struct rfc_text *t = NULL;
     struct buf file;
     enum di_err err = DI_OK;
-    const struct search_place *context = cards_place(cards);
-    const enum trust_result verdict = cards_judge_text(cards, info->card.rfc);
+    const struct search_context *context = cards_context(cards);
+    const enum trust_result verdict = cards_verify_text(cards, info->card.rfc);
     buf_init(&file, INFO_TEXT_MAX);
     info->has_text =
         verdict != TRUST_DIFFERS && cards_read_text(cards, info->card.rfc, &file) == DI_OK;

@@ -38,17 +38,17 @@ enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out)
         return DI_NOMEM;
     c->cfg = *cfg;
     for (struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-        l->context = (struct search_place){cfg->state, NULL, is_cancelled, c};
-    c->libraries[LOOKUP_FIRST].context.library = cfg->library;
+        l->context = (struct search_context){cfg->state, NULL, is_cancelled, c};
+    c->libraries[LOOKUP_FIRST].context.library_dir = cfg->library;
     c->libraries[LOOKUP_FIRST].indexer = cfg->indexer;
-    c->libraries[LOOKUP_SECOND].context.library = cfg->second_library;
+    c->libraries[LOOKUP_SECOND].context.library_dir = cfg->second_library;
     c->current = c->libraries;
     c->gap_flags = &c->ignored_gap_flags;
-    c->is_trusting = cards_are_judged();
+    c->is_trusting = cards_trust_is_on();
     if (c->is_trusting && cfg->may_cache_signed && cfg->state != NULL &&
         snprintf(c->signed_dir, sizeof c->signed_dir, "%s/signed", cfg->state) <
             (int)sizeof c->signed_dir)
-        c->libraries[LOOKUP_SIGNED].context.library = c->signed_dir;
+        c->libraries[LOOKUP_SIGNED].context.library_dir = c->signed_dir;
     *out = c;
     return DI_OK;
 }
@@ -79,12 +79,11 @@ void lookup_free(struct lookup *c)
 /* If another thread is writing cards.db, or it cannot be stored, the cards are built in memory. */
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
 {
-    const unsigned flags =
-        CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_EARLIER_WILL_DO : 0U);
+    const unsigned flags = CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_ACCEPT_STALE : 0U);
     /* A peer's indexer lists only the peer's own library. */
     const bool skips_listing =
         c->cfg.skips_listing && (l == c->libraries || c->cfg.indexer == NULL);
-    if (l->context.library == NULL || (parts & ~l->parts) == 0)
+    if (l->context.library_dir == NULL || (parts & ~l->parts) == 0)
         return DI_OK;
     parts |= l->parts;
     lookup_close_files(l);

@@ -37,12 +37,12 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     struct rfc_card card;
     if (cards == NULL)
         return DI_OK;
-    cards_hold(cards, true);
+    cards_batch_reads(cards, true);
     cards_each(cards, 1, RFC_NUMBER_MAX, add_number, &all);
     for (size_t i = 0; i < all.count; i++)
         if (cards_get(cards, all.numbers[i], &card))
             (void)add_if_author(q, &card);
-    cards_hold(cards, false);
+    cards_batch_reads(cards, false);
     q->has_index = lookup_has_index(c->current);
     q->rfcs->failed |= all.failed;
     c->gap_flags->has_unsigned_metadata |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);

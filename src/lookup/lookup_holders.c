@@ -50,10 +50,10 @@ static enum di_err add_library(struct local_offers *local, const struct lookup_l
     bool are_offered = s->probe_count > 0;
     for (size_t i = 0; i < s->probe_count; i++)
         are_offered &= number_set_has(&s->offered, s->probe_rfcs[i]);
-    if (l->context.library == NULL || are_offered)
+    if (l->context.library_dir == NULL || are_offered)
         return DI_OK;
     if (!q.has_unoffered)
-        (void)!library_walk_texts(l->context.library, check_unoffered, NULL, &q);
+        (void)!library_walk_texts(l->context.library_dir, check_unoffered, NULL, &q);
     return q.has_unoffered ? lookup_list_local(s->lookup, l, on_local_entry, local) : DI_OK;
 }
 
@@ -87,7 +87,8 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
             continue;
         if (!e.own)
             e.holder = o->holders[0];
-        has_unchecked_title |= c->is_trusting && !is_known && (!e.own || !cards_is_listed(e.rfc));
+        has_unchecked_title |=
+            c->is_trusting && !is_known && (!e.own || !cards_is_in_signed_list(e.rfc));
         (void)number_set_add(visited, e.rfc);
         s->is_out_of_memory = !h->visit(h->arg, &e);
     }

@@ -24,7 +24,7 @@ struct lookup_library {
      * context.library_dir is NULL if there is no such library. context.is_cancelled also reports
      * long waits.
      */
-    struct search_place context;
+    struct search_context context;
     struct indexer *indexer;
     struct search_sources sources;    /* the library's open cards and full-text index */
     unsigned parts;                   /* enum cards_part bits of the cards that are up to date */

@@ -10,15 +10,15 @@
 
 bool lookup_has_index(const struct lookup_library *l)
 {
-    return l->context.library != NULL && cards_have_index(l->context.library);
+    return l->context.library_dir != NULL && cards_have_index(l->context.library_dir);
 }
 
 void lookup_select_for_index(struct lookup *c, unsigned parts)
 {
     struct lookup_library *all = c->libraries;
     c->current = &all[LOOKUP_FIRST];
-    if ((all[LOOKUP_SECOND].context.library == NULL &&
-         all[LOOKUP_SIGNED].context.library == NULL) ||
+    if ((all[LOOKUP_SECOND].context.library_dir == NULL &&
+         all[LOOKUP_SIGNED].context.library_dir == NULL) ||
         lookup_has_index(c->current))
         return;
     /* The caller's own lookup_run_query reports a failure. */
@@ -88,7 +88,7 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     for (size_t k = 0; k < 2; k++) {
         if (q->rfcs == NULL)
             cards_texts(both[k], &texts);
-        cards_hold(both[k], true);
+        cards_batch_reads(both[k], true);
     }
     for (size_t i = number_set_lower_bound(rfcs, q->next_rfc); i < rfcs->count && !q->is_done;
          i++) {
@@ -98,7 +98,7 @@ static enum di_err query_cards(struct lookup *c, void *arg)
                 cards_each(both[k], rfcs->numbers[i], rfcs->numbers[i], forward_card, q);
     }
     for (size_t k = 0; k < 2; k++)
-        cards_hold(both[k], false);
+        cards_batch_reads(both[k], false);
     number_set_fini(&texts);
     return err;
 }
@@ -108,7 +108,7 @@ enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup
 {
     struct lookup_library *second = &c->libraries[LOOKUP_SECOND];
     c->current = c->libraries;
-    if (second->context.library != NULL && !lookup_has_index(c->current))
+    if (second->context.library_dir != NULL && !lookup_has_index(c->current))
         c->current = second;
     return lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_cards,
                             &(struct cards_query){.rfcs = rfcs, .visit = visit, .arg = arg});
@@ -127,8 +127,8 @@ static enum di_err open_index(struct lookup_library *l)
     if (l->sources.fulltext != NULL)
         return DI_OK;
     l->has_tried_index = true;
-    return l->context.state == NULL ? DI_INVALID
-                                    : fulltext_open(l->sources.cards, &l->sources.fulltext);
+    return l->context.state_dir == NULL ? DI_INVALID
+                                        : fulltext_open(l->sources.cards, &l->sources.fulltext);
 }
 
 static enum di_err query_inventory(struct lookup *c, void *arg)
@@ -163,6 +163,6 @@ enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup
     const unsigned parts = should_update ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     *out = (struct lookup_inventory){0};
     c->current = c->libraries;
-    return lookup_run_query(c, parts | CARDS_LIST_ANEW, query_inventory,
+    return lookup_run_query(c, parts | CARDS_FORCE_LISTING, query_inventory,
                             &(struct inventory_query){should_update, out});
 }

@@ -18,7 +18,7 @@ static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
     const unsigned parts = doc->parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download enforce their own limits */
     doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
-    if (doc->text_err == DI_OK && c->cfg.may_cache_signed && !cards_is_listed(doc->rfc)) {
+    if (doc->text_err == DI_OK && c->cfg.may_cache_signed && !cards_is_in_signed_list(doc->rfc)) {
         /* This may download a signed list, so the text is read and checked again. */
         (void)lookup_select_for_rfc(c, doc->rfc);
         doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
@@ -38,7 +38,7 @@ static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
 
 static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 {
-    const struct search_place *context = &c->current->context;
+    const struct search_context *context = &c->current->context;
     if (doc->text_err != DI_OK)
         return DI_OK;
     doc->text_err = rfc_text_new_cancellable(
@@ -87,7 +87,8 @@ static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
     lookup_record_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
-    if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) && !cards_is_listed(doc->rfc))
+    if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) &&
+        !cards_is_in_signed_list(doc->rfc))
         c->gap_flags->unlisted_rfc = doc->rfc;
     return err;
 }
@@ -196,7 +197,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
     lookup_begin_step(c, NULL);
     if (err != DI_OK && is_needed)
         lookup_sample_add(&c->gap_flags->uncompared, rfc);
-    c->gap_flags->has_unsigned_metadata |= err == DI_OK && !cards_is_listed(rfc);
+    c->gap_flags->has_unsigned_metadata |= err == DI_OK && !cards_is_in_signed_list(rfc);
     return err;
 }
 
@@ -372,7 +373,7 @@ enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc
         if ((parts & s->parts) != 0 && add != NULL)
             err = add(c, doc);
     }
-    doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_listed(doc->rfc);
+    doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_in_signed_list(doc->rfc);
     return lookup_end(c, &doc->gaps, err);
 }
 

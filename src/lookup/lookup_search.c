@@ -38,7 +38,7 @@ static void apply_signed_list(struct lookup *c, const struct search_sources *fro
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
         struct cards *cards = cards_for_rfc(from, hit->rfc);
         const enum trust_result text =
-            hit->is_unchecked ? TRUST_UNLISTED : cards_judge_text(cards, hit->rfc);
+            hit->is_unchecked ? TRUST_UNLISTED : cards_verify_text(cards, hit->rfc);
         hit->is_unchecked =
             text != TRUST_OK || has_unchecked_card(cards, hit) ||
             (from->peers != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
@@ -169,7 +169,7 @@ static enum di_err search_all(struct lookup *c, const struct search_request *req
                               struct search_results *out)
 {
     struct search_job s = {.request = request, .results = out, .local = {c->libraries}};
-    if (c->libraries[LOOKUP_SECOND].context.library != NULL) {
+    if (c->libraries[LOOKUP_SECOND].context.library_dir != NULL) {
         s.local[1] = &c->libraries[LOOKUP_SECOND];
     } else {
         lookup_select_for_index(c, SEARCH_PARTS);

@@ -151,7 +151,7 @@ static void fetch_file(struct lookup *c, enum cards_part part, enum companion fi
 bool lookup_fetch_signed(struct lookup *c, unsigned parts)
 {
     const unsigned missing = (parts | CARDS_INDEX) & ~c->requested_signed_parts;
-    if (c->libraries[LOOKUP_SIGNED].context.library == NULL)
+    if (c->libraries[LOOKUP_SIGNED].context.library_dir == NULL)
         return false;
     if (c->requested_signed_parts == 0)
         lookup_fetch_signed_list(c, c->has_texts ? LOOKUP_PEERS_OPTIONAL : LOOKUP_PEERS_REQUIRED);

@@ -249,7 +249,7 @@ enum di_err lookup_read_current_text(struct lookup *c, uint32_t rfc, struct buf 
         return err;
     if (out->len == out->max)
         return DI_LIMIT;
-    if (cards_judge_bytes(rfc, out) != TRUST_DIFFERS)
+    if (cards_verify_bytes(rfc, out) != TRUST_DIFFERS)
         return DI_OK;
     lookup_sample_add(&c->gap_flags->differing, rfc);
     return DI_NOT_FOUND;

@@ -35,7 +35,7 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     ((struct scan *)arg)->is_done = true;
 }
 
-static bool await_scan(struct lookup *c, const struct search_place *context, const struct scan *s)
+static bool await_scan(struct lookup *c, const struct search_context *context, const struct scan *s)
 {
     lookup_begin_step(c, "scanning the library's files (the results will be cached)");
     while (!s->is_done && !context->is_cancelled(context->arg))
@@ -66,15 +66,15 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     static const struct library_events events = {
         .added = on_added, .removed = record_rfc, .scanned = on_scanned};
     char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
-    const struct library_config cfg = {.dir = l->context.library, .state = state};
+    const struct library_config cfg = {.dir = l->context.library_dir, .state = state};
     struct library *lib = NULL;
     struct scan s = {0};
 
     if (access(cfg.dir, F_OK) != 0 && errno == ENOENT)
         return DI_OK;
-    if (l->context.state == NULL)
+    if (l->context.state_dir == NULL)
         return DI_INVALID;
-    enum di_err err = state_library_directory(l->context.state, cfg.dir, state);
+    enum di_err err = state_library_directory(l->context.state_dir, cfg.dir, state);
     /* If the directory could not be created, the library warns and runs without a cache. */
     if (state[0] != '\0')
         err = library_open(&cfg, &events, &s, &lib, why);

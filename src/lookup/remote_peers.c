@@ -28,7 +28,7 @@ struct request_round {
 };
 
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
-                                      const struct search_place *context,
+                                      const struct search_context *context,
                                       const struct wire_peer_row *peers, size_t count)
 {
     struct remote_peers *o = calloc(1, sizeof *o);
@@ -218,7 +218,7 @@ static void cancel_round(void *arg)
 
 /* Each round has its own client, since a cancelled client cannot be reused. */
 enum di_err remote_peers_run_round(const struct lookup_config *cfg,
-                                   const struct search_place *context,
+                                   const struct search_context *context,
                                    const struct wire_peer_row *peers, size_t count,
                                    struct lookup_round *r)
 {

@@ -48,8 +48,8 @@ struct remote_peers {
     const struct wire_peer_row *rows;
     size_t count;
     const struct lookup_config *cfg;
-    const struct search_place *context; /* its is_cancelled ends a round */
-    struct lock lock;                   /* guards the states during a round */
+    const struct search_context *context; /* its is_cancelled ends a round */
+    struct lock lock;                     /* guards the states during a round */
 };
 
 /* One request to many peers, sent by the threads "fanout N". */
@@ -63,13 +63,13 @@ struct lookup_round {
  * member of the caller's own struct.
  */
 enum di_err remote_peers_run_round(const struct lookup_config *cfg,
-                                   const struct search_place *context,
+                                   const struct search_context *context,
                                    const struct wire_peer_row *peers, size_t count,
                                    struct lookup_round *r) DI_MUST_CHECK;
 
 /* Uses the first PEER_SAMPLE_MAX peers, and retains the pointers. Returns NULL if out of memory. */
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
-                                      const struct search_place *context,
+                                      const struct search_context *context,
                                       const struct wire_peer_row *peers, size_t count);
 void remote_peers_free(struct remote_peers *o);
 /* Sets a peer's state from the result of a request to it. */

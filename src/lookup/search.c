@@ -203,10 +203,10 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     }
     if (needs_peers)
         request_hits(s, s->sources->peers, out->hits);
-    cards_hold(s->sources->cards, true); /* otherwise each statement locks the file */
+    cards_batch_reads(s->sources->cards, true); /* otherwise each statement locks the file */
     for (size_t i = 0; i < out->count; i++)
         add_card(s->sources, r->lineage, &out->hits[i]);
-    cards_hold(s->sources->cards, false);
+    cards_batch_reads(s->sources->cards, false);
     for (size_t i = 0; i < s->local_count; i++)
         locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)

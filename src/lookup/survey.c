@@ -141,7 +141,7 @@ static void load_base(void *arg, struct buf *table)
 {
     const struct lookup *c = ((struct survey_peer *)arg)->survey->lookup;
     for (size_t i = 0; i < LOOKUP_LIBRARIES && table->len == 0; i++)
-        state_index_load(c->cfg.state, c->libraries[i].context.library, table);
+        state_index_load(c->cfg.state, c->libraries[i].context.library_dir, table);
 }
 
 static bool on_row(void *arg, const struct wire_index_row *row)

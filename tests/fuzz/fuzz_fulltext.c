@@ -46,7 +46,7 @@ static void search(struct fulltext *f, struct slice typed)
     scores_fini(&scores);
 }
 
-static void index_and_search(const struct search_place *place, struct slice typed)
+static void index_and_search(const struct search_context *place, struct slice typed)
 {
     struct cards *cards = NULL;
     struct fulltext *f = NULL;
@@ -85,7 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     must(file != NULL && (text.n == 0 || fwrite(text.p, text.n, 1, file) == 1) &&
          fclose(file) == 0);
-    index_and_search(&(struct search_place){.state = state, .library = library}, typed);
+    index_and_search(&(struct search_context){.state_dir = state, .library_dir = library}, typed);
     must(nftw(root, remove_file, 8, FTW_DEPTH | FTW_PHYS) == 0);
     return 0;
 }

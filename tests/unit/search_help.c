@@ -18,7 +18,7 @@ int shelf_setup(void **state)
     assert_non_null(mkdtemp(s->root));
     (void)snprintf(s->library, sizeof s->library, "%s/rfcs", s->root);
     (void)snprintf(s->state, sizeof s->state, "%s/state", s->root);
-    s->place = (struct search_place){.state = s->state, .library = s->library};
+    s->place = (struct search_context){.state_dir = s->state, .library_dir = s->library};
     *state = s;
     return mkdir(s->library, 0700);
 }

@@ -6,7 +6,7 @@
 
 struct shelf {
     char root[256], library[300], state[300];
-    struct search_place place;
+    struct search_context place;
 };
 
 /* Fixtures: the state is a struct shelf. */

@@ -24,7 +24,7 @@ static void read_absent(struct cards *c)
 {
     static const char *const paths[] = {"rfc-index.txt", HIDDEN_DIR "/rfc-index.txt"};
     const struct cards_edition e = cards_edition(c, CARDS_INDEX);
-    for (size_t i = 0; i < 2 && e.is_read && !c->knows_absent; i++) {
+    for (size_t i = 0; i < 2 && e.is_read && !c->has_read_absent; i++) {
         struct file_id id = {0};
         struct sha256 digest;
         char *bytes = NULL;
@@ -34,12 +34,12 @@ static void read_absent(struct cards *c)
         if (err != DI_OK)
             continue;
         sha256_of(bytes, (size_t)id.size_bytes, &digest);
-        c->knows_absent = sha256_equal(&digest, &e.sha256);
-        if (c->knows_absent)
+        c->has_read_absent = sha256_equal(&digest, &e.sha256);
+        if (c->has_read_absent)
             rfc_index_txt_absent((struct slice){bytes, (size_t)id.size_bytes}, add_absent, c);
         free(bytes);
     }
-    c->knows_absent = true;
+    c->has_read_absent = true;
 }
 
 static bool check_title(void *has_title, const struct card_brief *brief)
@@ -57,7 +57,7 @@ enum rfc_absence cards_absence(struct cards *c, uint32_t rfc)
         cards_each(c, rfc, rfc, check_title, &has_title);
     if (has_title)
         return RFC_NOT_ABSENT;
-    if (!c->knows_absent)
+    if (!c->has_read_absent)
         read_absent(c);
     if (number_set_has(&c->not_issued, rfc))
         return RFC_NOT_ISSUED;

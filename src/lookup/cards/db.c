@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STEPS_BETWEEN_LOOKS 2000 /* SQLite's steps between two checks for cancellation */
+#define STEPS_BETWEEN_CHECKS 2000 /* SQLite VM steps between checks for cancellation */
 
 /* Each lock is one byte of the lock file. */
 enum db_lock {
-    DB_LOCK_FILE,  /* to open, make or delete the database */
-    DB_LOCK_WRITE, /* exclusive for a transaction; open_read_only shares it to keep writers out */
-    DB_LOCK_PRESS  /* shared by connections that ask background writers to give way (db_press) */
+    DB_LOCK_FILE,    /* held to open, create or delete the database */
+    DB_LOCK_WRITE,   /* exclusive for a transaction; open_read_only shares it to keep writers out */
+    DB_LOCK_PRIORITY /* shared by connections that ask background writers to yield */
 };
 
 static int set_lock(const struct db *db, enum db_lock lock, short type)
@@ -34,8 +34,8 @@ static int set_lock(const struct db *db, enum db_lock lock, short type)
 
 static int is_cancelled(void *arg)
 {
-    const struct search_place *place = arg;
-    return place->is_cancelled != NULL && place->is_cancelled(place->arg);
+    const struct search_context *context = arg;
+    return context->is_cancelled != NULL && context->is_cancelled(context->arg);
 }
 
 static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
@@ -43,16 +43,16 @@ static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
     while (db->lock_fd >= 0 && set_lock(db, lock, F_WRLCK) != 0) {
         if (errno != EAGAIN && errno != EACCES)
             return di_err_from_errno(errno);
-        if (is_cancelled(&db->place))
+        if (is_cancelled(&db->context))
             return DI_CANCELLED;
         clock_retry_sleep();
     }
     return DI_OK;
 }
 
-void db_press(struct db *db)
+void db_request_priority(struct db *db)
 {
-    (void)set_lock(db, DB_LOCK_PRESS, F_RDLCK);
+    (void)set_lock(db, DB_LOCK_PRIORITY, F_RDLCK);
 }
 
 static bool is_held_by_another(const struct db *db, enum db_lock lock)
@@ -61,12 +61,12 @@ static bool is_held_by_another(const struct db *db, enum db_lock lock)
     return fcntl(db->lock_fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
 }
 
-bool db_is_pressed(const struct db *db)
+bool db_should_yield(const struct db *db)
 {
-    return is_held_by_another(db, DB_LOCK_PRESS);
+    return is_held_by_another(db, DB_LOCK_PRIORITY);
 }
 
-bool db_is_written(const struct db *db)
+bool db_has_writer(const struct db *db)
 {
     return is_held_by_another(db, DB_LOCK_WRITE);
 }
@@ -74,8 +74,8 @@ bool db_is_written(const struct db *db)
 bool db_wait_for_writer(struct db *db, int64_t wait_us)
 {
     const int64_t until_us = clock_mono_us() + wait_us;
-    while (db_is_written(db)) {
-        if (clock_mono_us() >= until_us || !db_goes_on(db))
+    while (db_has_writer(db)) {
+        if (clock_mono_us() >= until_us || !db_can_continue(db))
             return false;
         clock_retry_sleep();
     }
@@ -103,14 +103,14 @@ void db_fail(struct db *db, enum di_err err)
     db->err = err == DI_CORRUPT && db->why_unwritable != DI_OK ? db->why_unwritable : err;
     if (db->err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
-    if (inode_of(db->path) == db->inode) /* else another process has made it anew already */
+    if (inode_of(db->path) == db->inode) /* else another process has already recreated it */
         delete_locked(db);
     (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
 }
 
-bool db_goes_on(struct db *db)
+bool db_can_continue(struct db *db)
 {
-    if (is_cancelled(&db->place))
+    if (is_cancelled(&db->context))
         db_fail(db, DI_CANCELLED);
     return db->err == DI_OK;
 }
@@ -118,7 +118,7 @@ bool db_goes_on(struct db *db)
 static enum di_err open_locks(struct db *db, const char *name)
 {
     char dir[STATE_PATH_SIZE], locks[STATE_PATH_SIZE + 8];
-    enum di_err err = state_library_directory(db->place.state, db->place.library, dir);
+    enum di_err err = state_library_directory(db->context.state_dir, db->context.library_dir, dir);
     if (err != DI_OK)
         return err;
     if (snprintf(db->path, sizeof db->path, "%s/%s", dir, name) >= (int)sizeof db->path)
@@ -150,7 +150,7 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
 static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
 {
     db->err = sqlite_open_read_only(db->path, schema, is_frozen, &db->sql);
-    if (db_next(db, db_ask(db, "SELECT 1 FROM sqlite_master", "")))
+    if (db_next(db, db_query(db, "SELECT 1 FROM sqlite_master", "")))
         return DI_OK;
     (void)sqlite3_finalize(db->prepared[0].stmt);
     (void)sqlite3_close_v2(db->sql);
@@ -193,18 +193,18 @@ static enum di_err open_file(struct db *db, const char *name, const struct sqlit
     return err;
 }
 
-void db_open(struct db *db, const struct search_place *place, const char *name,
+void db_open(struct db *db, const struct search_context *context, const char *name,
              const struct sqlite_schema *schema)
 {
-    *db = (struct db){.place = *place, .lock_fd = -1};
+    *db = (struct db){.context = *context, .lock_fd = -1};
     db->err = name == NULL ? open_memory(db, schema) : open_file(db, name, schema);
     /* NORMAL: a power cut may cost the last transactions, never the file. */
     db_script(db, "PRAGMA synchronous = NORMAL");
     db_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
-    /* A query reads most pages once, and fresh memory costs more than to read a page again. */
+    /* A query reads most pages once, and touching fresh memory costs more than rereading a page. */
     db_script(db, "PRAGMA cache_size = 24");
     if (db->err == DI_OK)
-        sqlite3_progress_handler(db->sql, STEPS_BETWEEN_LOOKS, is_cancelled, &db->place);
+        sqlite3_progress_handler(db->sql, STEPS_BETWEEN_CHECKS, is_cancelled, &db->context);
 }
 
 void db_make_writable(struct db *db)
@@ -216,7 +216,7 @@ void db_make_writable(struct db *db)
     if (copy == NULL)
         return;
     db_close(db);
-    *db = (struct db){.sql = copy, .place = db->place, .lock_fd = -1};
+    *db = (struct db){.sql = copy, .context = db->context, .lock_fd = -1};
 }
 
 void db_close(struct db *db)
@@ -230,7 +230,7 @@ void db_close(struct db *db)
 
 /* ---- statements ------------------------------------------------------------------------------ */
 
-static void check(struct db *db, int rc)
+static void check_result(struct db *db, int rc)
 {
     /* Our statements never violate a constraint, so a violation means a damaged file. */
     db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sql, rc));
@@ -243,37 +243,39 @@ static sqlite3_stmt *prepare(struct db *db, const char *sql)
         i++;
     assert(i + 1 < DB_STATEMENTS_MAX);
     if (db->prepared[i].text == NULL)
-        check(db, sqlite3_prepare_v2(db->sql, sql, -1, &db->prepared[i].stmt, NULL));
+        check_result(db, sqlite3_prepare_v2(db->sql, sql, -1, &db->prepared[i].stmt, NULL));
     db->prepared[i].text = sql;
     (void)sqlite3_reset(db->prepared[i].stmt);
     return db->prepared[i].stmt;
 }
 
-static sqlite3_stmt *ask(struct db *db, const char *sql, const char *types, va_list values)
+static sqlite3_stmt *prepare_and_bind(struct db *db, const char *sql, const char *types,
+                                      va_list values)
 {
     sqlite3_stmt *stmt = db->err == DI_OK ? prepare(db, sql) : NULL;
     for (int i = 0; db->err == DI_OK && types[i] != '\0'; i++) {
         if (types[i] == 's') {
-            check(db, sqlite3_bind_text(stmt, i + 1, va_arg(values, const char *), -1, NULL));
+            check_result(db,
+                         sqlite3_bind_text(stmt, i + 1, va_arg(values, const char *), -1, NULL));
         } else if (types[i] == 't') {
             struct slice text = va_arg(values, struct slice);
-            check(db, sqlite3_bind_text64(stmt, i + 1, text.p, text.n, NULL, SQLITE_UTF8));
+            check_result(db, sqlite3_bind_text64(stmt, i + 1, text.p, text.n, NULL, SQLITE_UTF8));
         } else if (types[i] == 'b') {
             struct slice bytes = va_arg(values, struct slice);
-            check(db, sqlite3_bind_blob64(stmt, i + 1, bytes.p, bytes.n, NULL));
+            check_result(db, sqlite3_bind_blob64(stmt, i + 1, bytes.p, bytes.n, NULL));
         } else {
             int64_t n = types[i] == 'i' ? va_arg(values, int64_t) : va_arg(values, unsigned);
-            check(db, sqlite3_bind_int64(stmt, i + 1, n));
+            check_result(db, sqlite3_bind_int64(stmt, i + 1, n));
         }
     }
     return db->err == DI_OK ? stmt : NULL;
 }
 
-sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...)
+sqlite3_stmt *db_query(struct db *db, const char *sql, const char *types, ...)
 {
     va_list values;
     va_start(values, types);
-    sqlite3_stmt *stmt = ask(db, sql, types, values);
+    sqlite3_stmt *stmt = prepare_and_bind(db, sql, types, values);
     va_end(values);
     return stmt;
 }
@@ -283,7 +285,7 @@ bool db_next(struct db *db, sqlite3_stmt *rows)
     int rc = db->err == DI_OK ? sqlite3_step(rows) : SQLITE_DONE;
     if (rc == SQLITE_ROW)
         return true;
-    check(db, rc);
+    check_result(db, rc);
     (void)sqlite3_reset(rows);
     return false;
 }
@@ -292,7 +294,7 @@ int64_t db_run(struct db *db, const char *sql, const char *types, ...)
 {
     va_list values;
     va_start(values, types);
-    sqlite3_stmt *stmt = ask(db, sql, types, values);
+    sqlite3_stmt *stmt = prepare_and_bind(db, sql, types, values);
     va_end(values);
     int64_t n = db_next(db, stmt) ? sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_reset(stmt);
@@ -305,7 +307,7 @@ void db_script(struct db *db, const char *sql)
         db_fail(db, sqlite_run(db->sql, sql));
 }
 
-void db_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out)
+void db_collect_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out)
 {
     while (db_next(db, rows))
         (void)number_set_add(out, db_u32(rows, 0));
@@ -330,12 +332,12 @@ uint32_t db_u32(sqlite3_stmt *row, int column)
     return (uint32_t)sqlite3_column_int64(row, column);
 }
 
-int64_t db_note(struct db *db, const char *name)
+int64_t db_get_meta(struct db *db, const char *name)
 {
     return db_run(db, "SELECT value FROM note WHERE name = ?", "s", name);
 }
 
-void db_set_note(struct db *db, const char *name, int64_t value)
+void db_set_meta(struct db *db, const char *name, int64_t value)
 {
     (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "si", name, value);
 }

@@ -16,39 +16,40 @@ void lineage_fini(struct lineage *l)
     *l = (struct lineage){0};
 }
 
-static uint64_t key_of(struct lineage_step s)
+static uint64_t step_key(struct lineage_step s)
 {
     return (uint64_t)s.from << 32 | s.to;
 }
 
 /* Returns the index of the first step that does not sort before (from, to). */
-static size_t step_at(const struct lineage *l, enum lineage_way way, uint32_t from, uint32_t to)
+static size_t lower_bound(const struct lineage *l, enum lineage_direction way, uint32_t from,
+                          uint32_t to)
 {
     const struct lineage_step *steps = l->steps[way];
-    uint64_t key = key_of((struct lineage_step){from, to});
+    uint64_t key = step_key((struct lineage_step){from, to});
     size_t at = 0;
-    if (l->count == 0 || key_of(steps[l->count - 1]) < key) /* most are added in order */
+    if (l->count == 0 || step_key(steps[l->count - 1]) < key) /* most are added in order */
         return l->count;
     for (size_t left = l->count; left > 1; left -= left / 2)
-        at += key_of(steps[at + left / 2 - 1]) < key ? left / 2 : 0;
+        at += step_key(steps[at + left / 2 - 1]) < key ? left / 2 : 0;
     return at;
 }
 
-static void insert(struct lineage *l, enum lineage_way way, uint32_t from, uint32_t to)
+static void insert(struct lineage *l, enum lineage_direction way, uint32_t from, uint32_t to)
 {
-    size_t i = step_at(l, way, from, to);
+    size_t i = lower_bound(l, way, from, to);
     memmove(l->steps[way] + i + 1, l->steps[way] + i, (l->count - i) * sizeof *l->steps[way]);
     l->steps[way][i] = (struct lineage_step){from, to};
 }
 
 void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor)
 {
-    size_t i = step_at(l, LINEAGE_LATER, obsolete, successor);
-    if (obsolete == successor || i != step_at(l, LINEAGE_LATER, obsolete, successor + 1))
+    size_t i = lower_bound(l, LINEAGE_LATER, obsolete, successor);
+    if (obsolete == successor || i != lower_bound(l, LINEAGE_LATER, obsolete, successor + 1))
         return;
     if (l->count == STEPS_MAX || !ARRAY_ROOM(l->steps[0], l->count, l->cap[0]) ||
         !ARRAY_ROOM(l->steps[1], l->count, l->cap[1])) {
-        l->failed = true;
+        l->has_failed = true;
         return;
     }
     insert(l, LINEAGE_LATER, obsolete, successor);
@@ -62,9 +63,10 @@ void lineage_add_all(struct lineage *l, const struct lineage *others)
         lineage_add(l, others->steps[LINEAGE_LATER][i].from, others->steps[LINEAGE_LATER][i].to);
 }
 
-struct slice lineage_packed(const struct lineage *l, enum lineage_way way)
+struct slice lineage_packed(const struct lineage *l, enum lineage_direction direction)
 {
-    return (struct slice){(const char *)l->steps[way], l->count * sizeof *l->steps[way]};
+    return (struct slice){(const char *)l->steps[direction],
+                          l->count * sizeof *l->steps[direction]};
 }
 
 enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
@@ -72,7 +74,7 @@ enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice e
     const size_t count = later.n / sizeof(struct lineage_step);
     if (count == 0 || count > STEPS_MAX || earlier.n != later.n)
         return DI_CORRUPT;
-    for (enum lineage_way way = LINEAGE_LATER; way <= LINEAGE_EARLIER; way++) {
+    for (enum lineage_direction way = LINEAGE_LATER; way <= LINEAGE_EARLIER; way++) {
         if ((l->steps[way] = malloc(later.n)) == NULL)
             return DI_NOMEM;
         memcpy(l->steps[way], way == LINEAGE_LATER ? later.p : earlier.p, later.n);
@@ -83,28 +85,29 @@ enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice e
 
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc)
 {
-    size_t i = step_at(l, LINEAGE_LATER, rfc, 0);
+    size_t i = lower_bound(l, LINEAGE_LATER, rfc, 0);
     return i < l->count && l->steps[LINEAGE_LATER][i].from == rfc;
 }
 
-void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_way way,
+void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
                   struct number_set *out)
 {
-    for (size_t i = step_at(l, way, rfc, 0); i < l->count && l->steps[way][i].from == rfc; i++)
-        (void)number_set_add(out, l->steps[way][i].to);
+    for (size_t i = lower_bound(l, direction, rfc, 0);
+         i < l->count && l->steps[direction][i].from == rfc; i++)
+        (void)number_set_add(out, l->steps[direction][i].to);
 }
 
-void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_way way,
+void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
                     struct number_set *out)
 {
     uint32_t queue[FAMILY_MAX] = {rfc};
     size_t queued = 1;
     (void)number_set_add(out, rfc);
     for (size_t k = 0; k < queued; k++)
-        for (size_t i = step_at(l, way, queue[k], 0);
-             i < l->count && l->steps[way][i].from == queue[k] && queued < FAMILY_MAX; i++)
-            if (number_set_add(out, l->steps[way][i].to))
-                queue[queued++] = l->steps[way][i].to;
+        for (size_t i = lower_bound(l, direction, queue[k], 0);
+             i < l->count && l->steps[direction][i].from == queue[k] && queued < FAMILY_MAX; i++)
+            if (number_set_add(out, l->steps[direction][i].to))
+                queue[queued++] = l->steps[direction][i].to;
 }
 
 void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out)

@@ -7,20 +7,20 @@
 
 #define BLOCK 32
 
-/* Folds one character that is not ASCII. Returns the bytes written; 0: it is no part of a word. */
-static size_t fold_wide(struct slice s, char *out, size_t *taken)
+/* Folds one non-ASCII character. Returns the bytes written, or 0 if it is not part of a word. */
+static size_t fold_non_ascii(struct slice s, char *out, size_t *consumed)
 {
     uint32_t cp = 0;
-    *taken = text_utf8_next(s, &cp);
+    *consumed = text_utf8_next(s, &cp);
     const char letter = user_text_latin_letter(cp);
     if (letter != '\0') {
         *out = letter;
         return *out != ' ' ? 1 : 0;
     }
-    bool is_sign = cp < 0xC0 || (cp >= 0x2000 && cp < 0x3040) || (cp >= 0xFE00 && cp < 0x10000);
-    if (!is_sign)
-        memcpy(out, s.p, *taken);
-    return is_sign ? 0 : *taken;
+    bool is_symbol = cp < 0xC0 || (cp >= 0x2000 && cp < 0x3040) || (cp >= 0xFE00 && cp < 0x10000);
+    if (!is_symbol)
+        memcpy(out, s.p, *consumed);
+    return is_symbol ? 0 : *consumed;
 }
 
 static inline uint8_t is_word_byte(unsigned c)
@@ -32,14 +32,14 @@ size_t words_next(struct slice *rest, char *out, const char **begin)
 {
     const char *p = rest->p, *end = p + rest->n;
     size_t len = 0;
-    for (size_t taken = 1; p < end; p += taken) {
+    for (size_t consumed = 1; p < end; p += consumed) {
         unsigned c = (unsigned char)*p;
         size_t n = is_word_byte(c);
-        taken = 1;
+        consumed = 1;
         if (c < 0x80)
             out[len] = (char)(c | 0x20); /* to lower case; digits have that bit already */
         else
-            n = fold_wide((struct slice){p, (size_t)(end - p)}, out + len, &taken);
+            n = fold_non_ascii((struct slice){p, (size_t)(end - p)}, out + len, &consumed);
         if (n == 0 && len > 0)
             break;
         if (len == 0)
@@ -57,8 +57,8 @@ static inline uint8_t count_word_start(const uint8_t *p, size_t i)
 }
 
 /*
- * All bytes of a library pass this loop. It has blocks of fixed length and no branch, so that
- * compilers vectorize it.
+ * Every byte of a library passes through this loop. It uses fixed-length blocks and no branches, so
+ * that compilers vectorise it.
  */
 bool words_count_ascii(struct slice text, uint32_t *count)
 {
@@ -84,20 +84,20 @@ bool words_count_ascii(struct slice text, uint32_t *count)
     return true;
 }
 
-/* The loop has no branch on where words end: those are hard to predict. */
+/* The loop does not branch on word boundaries, which are hard to predict. */
 size_t words_fold(struct slice text, char *out, uint32_t *count)
 {
-    size_t len = 0, taken = 1;
+    size_t len = 0, consumed = 1;
     uint32_t words = 0, was_word = 0;
     for (size_t i = 0; i < text.n; i++) {
         unsigned c = (unsigned char)text.p[i];
         uint32_t is_word = is_word_byte(c);
-        out[len] = (char)((c & -is_word) | 0x20); /* in lower case, or a blank */
+        out[len] = (char)((c & -is_word) | 0x20); /* lower case, or a space */
         if (c >= 0x80) {
-            size_t n = fold_wide((struct slice){text.p + i, text.n - i}, out + len, &taken);
+            size_t n = fold_non_ascii((struct slice){text.p + i, text.n - i}, out + len, &consumed);
             is_word = n > 0;
             len += n - is_word;
-            i += taken - 1;
+            i += consumed - 1;
         }
         len += is_word | was_word;
         words += is_word & ~was_word;

@@ -65,7 +65,7 @@ void match_define(struct fulltext *f, const char *name, fts5_extension_function 
 {
     fts5_api *api = NULL;
     f->match_arg = arg;
-    sqlite3_stmt *stmt = db_ask(&f->db, "SELECT fts5(?)", "");
+    sqlite3_stmt *stmt = db_query(&f->db, "SELECT fts5(?)", "");
     if (stmt != NULL)
         (void)sqlite3_bind_pointer(stmt, 1, (void *)&api, "fts5_api_ptr", NULL);
     while (db_next(&f->db, stmt))

@@ -146,7 +146,7 @@ static void add_citations(struct db *db, struct text_rows *a, int64_t row)
     uint32_t words = 0;
     choose_links(a, is_to_other_rfc);
     buf_clear(&a->run);
-    for (size_t i = 0; i < a->link_count && db_goes_on(db); i++) {
+    for (size_t i = 0; i < a->link_count && db_can_continue(db); i++) {
         const struct rfc_link *link = a->links[i];
         /* In the list of references, the words before the number are the end of a title. */
         if (link->kind == RFC_LINK_SECTION)

@@ -36,8 +36,8 @@ void defined_prepare(struct fulltext *f, struct number_set *pending)
     db_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
                       "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
                       " again, at, PRIMARY KEY (name, kind, rfc, digest)) WITHOUT ROWID");
-    db_set_note(&f->db, NOTE_DEFINES, 1);
-    db_numbers(&f->db, db_ask(&f->db, UNMINED, ""), pending);
+    db_set_meta(&f->db, NOTE_DEFINES, 1);
+    db_collect_numbers(&f->db, db_query(&f->db, UNMINED, ""), pending);
 }
 
 bool defined_is_kept(struct fulltext *f, uint32_t rfc)
@@ -96,7 +96,7 @@ void defined_add(struct fulltext *f, const struct new_text *n)
             " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
             "suuiuu", mark.name, n->rfc, mark.kind, n->digest, mark.strength, mark.at);
     }
-    if (db_goes_on(&f->db)) /* after a cancel or failure, definitions may be missing */
+    if (db_can_continue(&f->db)) /* after a cancel or failure, definitions may be missing */
         (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", n->rfc, n->digest);
 }
 
@@ -133,10 +133,10 @@ static void look_up(struct definition_query *a, const struct part *name, unsigne
                     unsigned others, bool is_sure)
 {
     const bool is_word = !text_is_digit(*name->words) && kind != RFC_KIND_MAIL;
-    sqlite3_stmt *rows = db_ask(&a->f->db,
-                                "SELECT rfc, strength, min(again, ?), at FROM defined"
-                                " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
-                                "usu", AGAIN_MAX, name->words, kind);
+    sqlite3_stmt *rows = db_query(&a->f->db,
+                                  "SELECT rfc, strength, min(again, ?), at FROM defined"
+                                  " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
+                                  "usu", AGAIN_MAX, name->words, kind);
     while (db_next(&a->f->db, rows)) {
         const uint32_t mark = db_u32(rows, 1);
         struct defined d = {db_u32(rows, 0), mark + db_u32(rows, 2), db_u32(rows, 3), is_sure};
@@ -265,7 +265,7 @@ void defined_find(struct fulltext *f, const struct search_query *q,
                   const struct term_places *places, struct scores *out)
 {
     struct definition_query a = {.f = f, .places = places, .out = out};
-    if (q->quoted != 0 || db_note(&f->db, NOTE_DEFINES) == 0)
+    if (q->quoted != 0 || db_get_meta(&f->db, NOTE_DEFINES) == 0)
         return;
     for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
         struct part *p = &a.parts[a.count];

@@ -29,7 +29,8 @@ struct sources {
 
 static int64_t rules_stamp(void)
 {
-    return (int64_t)hash_sip13((const uint64_t[]){RULES, (uint64_t)cards_list_stamp()}, "", 0);
+    return (int64_t)hash_sip13((const uint64_t[]){RULES, (uint64_t)cards_signed_list_stamp()}, "",
+                               0);
 }
 
 /*
@@ -41,7 +42,7 @@ static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
     char title[RFC_TITLE_SIZE];
     const uint64_t text = (uint64_t)cards_text_stamp(cards, rfc, title);
     *stamp = (int64_t)hash_sip13((const uint64_t[]){(uint64_t)*stamp, text}, &rfc, sizeof rfc);
-    return text != 0 && cards_is_listed(rfc);
+    return text != 0 && cards_is_in_signed_list(rfc);
 }
 
 /* Returns false if the RFC is neither obsolete nor updated. */
@@ -73,7 +74,7 @@ static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
     struct text_reader *r = arg;
     const enum di_err err = cards_read_text(r->cards, rfc, out);
     r->has_failed |= err != DI_OK && err != DI_NOT_FOUND;
-    return err == DI_OK && cards_judge_bytes(rfc, out) != TRUST_OK ? DI_NOT_FOUND : err;
+    return err == DI_OK && cards_verify_bytes(rfc, out) != TRUST_OK ? DI_NOT_FOUND : err;
 }
 
 /*
@@ -88,7 +89,7 @@ static int64_t partial_stamp(const struct sources *s)
 static void keep(struct db *db, const struct rfc_text *t, const struct sources *s, int64_t stamp)
 {
     db_begin(db);
-    db_set_note(db, NOTE_COMPARED, 0);
+    db_set_meta(db, NOTE_COMPARED, 0);
     (void)db_run(db, "REPLACE INTO compared VALUES (?, ?, ?)", "uii", t->rfc, stamp,
                  (int64_t)t->size_bytes);
     (void)db_run(db, "DELETE FROM finding WHERE rfc = ?", "u", t->rfc);
@@ -104,7 +105,7 @@ static void keep(struct db *db, const struct rfc_text *t, const struct sources *
 /* A text that cannot be read is tried again after the library's next change. */
 static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 {
-    const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *t = NULL;
     db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &t));
@@ -121,10 +122,10 @@ enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_wor
     struct number_set texts = {0};
     const int64_t stamp = (cards_stamp(f->cards) ^ rules_stamp()) | 1;
     bool gives_way = false;
-    if (db_note(&f->db, NOTE_COMPARED) == stamp)
+    if (db_get_meta(&f->db, NOTE_COMPARED) == stamp)
         return fulltext_status(f);
     cards_texts(f->cards, &texts);
-    for (size_t i = 0; i < texts.count && !gives_way && db_goes_on(&f->db); i++) {
+    for (size_t i = 0; i < texts.count && !gives_way && db_can_continue(&f->db); i++) {
         struct sources s;
         if (find_sources(f->cards, texts.numbers[i], &s) &&
             db_run(&f->db, "SELECT stamp FROM compared WHERE rfc = ?", "u", texts.numbers[i]) !=
@@ -135,7 +136,7 @@ enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_wor
     }
     if (!gives_way && cards_status(f->cards) == DI_OK) {
         db_begin(&f->db);
-        db_set_note(&f->db, NOTE_COMPARED, stamp);
+        db_set_meta(&f->db, NOTE_COMPARED, stamp);
         db_end(&f->db);
     }
     number_set_fini(&texts);
@@ -148,13 +149,13 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
     bool is_kept = false;
     if (!find_sources(f->cards, t->rfc, &s))
         return false;
-    sqlite3_stmt *rows = db_ask(&f->db,
-                                "SELECT own, kind, later, section, title, stamp FROM compared"
-                                " LEFT JOIN finding USING (rfc)"
-                                " WHERE rfc = ? AND stamp IN (?, ?) AND size = ? "
-                                " ORDER BY own, kind % ?, kind, later",
-                                "uiiiu", t->rfc, s.stamp, partial_stamp(&s), (int64_t)t->size_bytes,
-                                1U << RANK_SHIFT);
+    sqlite3_stmt *rows = db_query(&f->db,
+                                  "SELECT own, kind, later, section, title, stamp FROM compared"
+                                  " LEFT JOIN finding USING (rfc)"
+                                  " WHERE rfc = ? AND stamp IN (?, ?) AND size = ? "
+                                  " ORDER BY own, kind % ?, kind, later",
+                                  "uiiiu", t->rfc, s.stamp, partial_stamp(&s),
+                                  (int64_t)t->size_bytes, 1U << RANK_SHIFT);
     for (; db_next(&f->db, rows); is_kept = true) {
         struct rfc_finding found = {.from = db_u32(rows, 0),
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
@@ -189,8 +190,8 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
              end = strrchr(number, '.')) {
             *end = '\0';
             sqlite3_stmt *rows =
-                db_ask(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = ?", "uu",
-                       hit->rfc, passage_key(number));
+                db_query(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = ?", "uu",
+                         hit->rfc, passage_key(number));
             while (db_next(&f->db, rows))
                 (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
         }
@@ -222,11 +223,11 @@ void hit_insert_update(struct hit_section *s, size_t at, struct hit_update updat
 
 static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *hit)
 {
-    const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
     struct hit_update kept[HIT_SECTIONS_MAX] = {0};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *later = NULL;
-    if (cards_judge_text(f->cards, rfc) != TRUST_OK)
+    if (cards_verify_text(f->cards, rfc) != TRUST_OK)
         return;
     if (!mentions_find(f, rfc, hit, kept))
         db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));
@@ -253,10 +254,10 @@ static void find_updates(struct fulltext *f, struct search_hit *hit)
 void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count)
 {
     db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
-    cards_hold(f->cards, true);
+    cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         if (hits[i]->updaters.count > 0)
             find_updates(f, hits[i]);
-    cards_hold(f->cards, false);
+    cards_batch_reads(f->cards, false);
     db_end(&f->db);
 }

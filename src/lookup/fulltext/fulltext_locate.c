@@ -31,7 +31,7 @@ struct locator {
 static void read_headings(struct locator *l)
 {
     struct db *db = &l->f->db;
-    sqlite3_stmt *row = db_ask(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
+    sqlite3_stmt *row = db_query(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
     buf_clear(&l->headings);
     while (db_next(db, row)) {
         const struct slice packed = db_blob(row, 0);
@@ -122,7 +122,7 @@ static const struct passage *named_passage(struct locator *l)
     struct rfc_text *t = NULL;
     if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
         return NULL;
-    const struct rfc_cancel cancel = {l->f->db.place.is_cancelled, l->f->db.place.arg};
+    const struct rfc_cancel cancel = {l->f->db.context.is_cancelled, l->f->db.context.arg};
     db_fail(&l->f->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
     const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, l->query->anchor);
     const size_t section = s == NULL ? 0 : (size_t)(s - t->sections) + 1;
@@ -292,7 +292,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
     db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
-    cards_hold(f->cards, true);
+    cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
     find_passages(f, q, known->weights, scores, lacks, count);
@@ -305,14 +305,14 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     find_passages(f, &loose, equal, scores, lacks, count);
     buf_init(&l.headings, HEADINGS_MAX);
     buf_init(&l.file, FULLTEXT_TEXT_MAX);
-    for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
+    for (size_t i = 0; i < count && db_can_continue(&f->db); i++) {
         l.query = lacks[i] ? &loose : q;
         l.weights = lacks[i] ? equal : known->weights;
         scores[i].is_subject &= query_may_be_subject(q);
         const bool is_whole = is_shown_whole(q, hits[i]->rfc);
         describe(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc), hits[i]);
     }
-    cards_hold(f->cards, false);
+    cards_batch_reads(f->cards, false);
     db_end(&f->db);
     buf_fini(&l.headings);
     passages_fini(&l.passages);

@@ -38,7 +38,7 @@ void mentions_prepare(struct fulltext *f)
     db_script(&f->db,
               "CREATE TABLE IF NOT EXISTS mention (cited, rfc, digest, section, counts,"
               " is_change, place, PRIMARY KEY (cited, rfc, digest, section)) WITHOUT ROWID");
-    db_set_note(&f->db, NOTE_MENTIONS, 1);
+    db_set_meta(&f->db, NOTE_MENTIONS, 1);
 }
 
 struct mention_collector {
@@ -84,13 +84,13 @@ bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *
                    struct hit_update out[HIT_SECTIONS_MAX])
 {
     bool is_kept = false;
-    if (db_note(&f->db, NOTE_MENTIONS) == 0)
+    if (db_get_meta(&f->db, NOTE_MENTIONS) == 0)
         return false;
     size_t longest[HIT_SECTIONS_MAX] = {0};
-    sqlite3_stmt *rows = db_ask(&f->db,
-                                "SELECT section, counts, is_change, place FROM doc CROSS JOIN"
-                                " mention USING (rfc, digest) WHERE cited = ? AND rfc = ?",
-                                "uu", hit->rfc, later);
+    sqlite3_stmt *rows = db_query(&f->db,
+                                  "SELECT section, counts, is_change, place FROM doc CROSS JOIN"
+                                  " mention USING (rfc, digest) WHERE cited = ? AND rfc = ?",
+                                  "uu", hit->rfc, later);
     for (; db_next(&f->db, rows); is_kept = true) {
         const struct slice named = slice_of(db_text(rows, 0));
         for (size_t i = 0; i < hit->section_count; i++) {

@@ -170,9 +170,10 @@ static void survey_texts(struct survey *s)
     const struct search_query *q = s->q;
     struct db *db = &s->f->db;
     size_t kept = 0;
-    db_numbers(db, db_ask(db, "SELECT row % ? FROM dead", "u", 1U << ROW_RFC_BITS), &s->changed);
+    db_collect_numbers(db, db_query(db, "SELECT row % ? FROM dead", "u", 1U << ROW_RFC_BITS),
+                       &s->changed);
     match_define(s->f, "survey", survey_row, s);
-    for (s->form = 0; s->form < q->form_count && db_goes_on(db); s->form++)
+    for (s->form = 0; s->form < q->form_count && db_can_continue(db); s->form++)
         survey_form(s);
     for (size_t k = 0; k < s->count; k++) {
         const struct candidate *c = &s->at[k];
@@ -234,7 +235,7 @@ static void count_called(struct survey *s, unsigned terms)
     buf_init(&match, MATCH_MAX);
     match_called(&match, s->q, s->is_found, terms);
     sqlite3_stmt *rows =
-        db_ask(db, "SELECT rowid FROM called WHERE called MATCH ?", "s", match_end(s->f, &match));
+        db_query(db, "SELECT rowid FROM called WHERE called MATCH ?", "s", match_end(s->f, &match));
     while (db_next(db, rows)) {
         const int64_t row = sqlite3_column_int64(rows, 0);
         struct candidate *c =
@@ -371,7 +372,7 @@ static void choose(struct survey *s, unsigned parts)
     for (const struct defined *d = defined; d < end; d++)
         /* A defining text may contain no term: RFC 3463 has "X.7.1" for "550 5.7.1". */
         (void)candidate_of(s, d->rfc);
-    for (const struct defined *d = defined; d < end && db_goes_on(&s->f->db); d++) {
+    for (const struct defined *d = defined; d < end && db_can_continue(&s->f->db); d++) {
         const struct candidate *c = find_candidate(s, d->rfc);
         if (d->is_sure && c != NULL)
             offer(&by_definition, c, c->total + (float)d->strength);
@@ -420,7 +421,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
 {
     struct survey s = {.f = f, .q = q, .out = out};
     db_script(&f->db, "BEGIN");
-    cards_hold(f->cards, true);
+    cards_batch_reads(f->cards, true);
     fulltext_held(f, &out->held);
     s.places = calloc(CITED_END + out->held.count + 1, sizeof *s.places);
     db_fail(&f->db, s.places == NULL ? DI_NOMEM : DI_OK);
@@ -437,7 +438,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
         if ((parts & SCORES_CANDIDATES) != 0)
             score(&s, parts);
     }
-    cards_hold(f->cards, false);
+    cards_batch_reads(f->cards, false);
     db_end(&f->db);
     number_set_fini(&s.changed);
     free(s.places);

@@ -67,7 +67,7 @@ static bool find_neighbour(const struct speller *s, struct slice word, uint32_t 
     struct spelling best = {0};
     if (!is_letters(word) || !is_rare(s, texts))
         return false;
-    for (size_t i = 0; i <= word.n && db_goes_on(&f->db); i++) {
+    for (size_t i = 0; i <= word.n && db_can_continue(&f->db); i++) {
         for (char letter[] = "a"; *letter <= 'z'; ++*letter) {
             try_change(f, word, i, 0, letter, &best);
             if (i < word.n)

@@ -70,7 +70,7 @@ static inline void write_successors(struct buf *out, const struct lineage *linea
 
 static inline void read_successors(const json_t *steps, struct lineage *lineage)
 {
-    for (size_t i = 0; i < json_array_size(steps) && !lineage->failed; i++) {
+    for (size_t i = 0; i < json_array_size(steps) && !lineage->has_failed; i++) {
         uint32_t from = number_of(json_array_get(json_array_get(steps, i), 0), RFC_NUMBER_MAX);
         uint32_t to = number_of(json_array_get(json_array_get(steps, i), 1), RFC_NUMBER_MAX);
         if (from != 0 && to != 0)

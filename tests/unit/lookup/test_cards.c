@@ -40,7 +40,7 @@ TEST_WITH(the_index_tells_cards_series_and_successors, shelf_setup, shelf_teardo
     assert_numbers(&current, "30-31");
     cards_series(c, RFC_SERIES_BCP, 7, &parts);
     assert_numbers(&parts, "30-31");
-    assert_null(cards_trouble(c, CARDS_INDEX));
+    assert_null(cards_warning(c, CARDS_INDEX));
     cards_close(c);
 
     shelf_write(*state, "rfc-index.txt", NULL);
@@ -55,7 +55,7 @@ TEST_WITH(texts_tell_what_the_index_lacks_as_long_as_they_are_there, shelf_setup
     shelf_write(*state, "rfc-index.txt", INDEX "40 Perch");
     shelf_rfc(*state, 40, "Perches", "Obsoletes: 30", "1.  Introduction\n\n   Birds sit.\n");
     struct cards *c = open_all(*state);
-    assert_non_null(strstr(cards_trouble(c, CARDS_INDEX), "truncated"));
+    assert_non_null(strstr(cards_warning(c, CARDS_INDEX), "truncated"));
     assert_true(cards_get(c, 40, &card));
     assert_string_equal(card.title, "Perches");
     assert_true(card.year == 2001 && card.status == RFC_STATUS_INFORMATIONAL);
@@ -109,10 +109,10 @@ TEST_WITH(an_index_that_could_not_be_read_is_read_the_next_time, shelf_setup, sh
     disk_fails = true;
     struct cards *c = open_all(*state);
     disk_fails = false;
-    assert_non_null(cards_trouble(c, CARDS_INDEX));
+    assert_non_null(cards_warning(c, CARDS_INDEX));
     cards_close(c);
     c = open_all(*state);
-    assert_null(cards_trouble(c, CARDS_INDEX));
+    assert_null(cards_warning(c, CARDS_INDEX));
     assert_true(cards_get(c, 10, &card));
     cards_close(c);
 }

@@ -23,7 +23,7 @@ struct kept {
 /* Tells what a page gets, after the findings were brought up to date or not. */
 static struct kept look(const struct shelf *shelf, bool updates)
 {
-    const struct search_place place = {.state = shelf->state, .library = shelf->library};
+    const struct search_context place = {.state_dir = shelf->state, .library_dir = shelf->library};
     struct cards *cards = NULL;
     struct fulltext *index = NULL;
     struct rfc_text *t = NULL;
@@ -32,7 +32,7 @@ static struct kept look(const struct shelf *shelf, bool updates)
     struct buf bytes;
 
     buf_init(&bytes, 4096);
-    assert_int_equal(cards_open(&place, CARDS_ALL | CARDS_LIST_ANEW, &cards), DI_OK);
+    assert_int_equal(cards_open(&place, CARDS_ALL | CARDS_FORCE_LISTING, &cards), DI_OK);
     assert_int_equal(fulltext_open(cards, &index), DI_OK);
     if (updates)
         assert_int_equal(fulltext_keep_findings(index, &(struct fulltext_work){0}), DI_OK);

@@ -1,7 +1,7 @@
 /*
- * A cache in SQLite that several processes and threads use at a time, each with its own struct db.
- * Callers do not check each statement: the first failure sticks in err, and then no more run. A file
- * that turns out to be damaged is deleted, so that the next db_open makes it anew.
+ * An SQLite cache shared by several processes and threads, each with its own struct db. Callers
+ * need not check each statement: the first failure is sticky in err, and later statements are
+ * skipped. A file that turns out to be damaged is deleted, so that the next db_open recreates it.
  */
 #ifndef P2PDI_CARDS_DB_H
 #define P2PDI_CARDS_DB_H
@@ -17,11 +17,11 @@
 struct db {
     sqlite3 *sql;
     enum di_err err;
-    struct search_place place; /* its strings are the caller's */
+    struct search_context context; /* the caller owns its strings */
     char path[STATE_PATH_SIZE];
-    ino_t inode; /* of the file that is open */
+    ino_t inode; /* of the open file */
     int lock_fd;
-    enum di_err why_unwritable; /* DI_ACCESS or DI_READ_ONLY: db_begin fails with that */
+    enum di_err why_unwritable; /* DI_ACCESS or DI_READ_ONLY; db_begin fails with it */
     struct {
         const char *text;
         sqlite3_stmt *stmt;
@@ -29,53 +29,55 @@ struct db {
 };
 
 /*
- * Opens the file of that name for the library. With the name NULL, the database is in memory and
- * private. Call db_close also after a failure.
+ * Opens the library's database file `name`, or a private in-memory database if name is NULL. Call
+ * db_close even on failure.
  */
-void db_open(struct db *db, const struct search_place *place, const char *name,
+void db_open(struct db *db, const struct search_context *context, const char *name,
              const struct sqlite_schema *schema);
 /* Switches to a private copy in memory if the file is read-only. No statement may be in progress. */
 void db_make_writable(struct db *db);
 void db_close(struct db *db);
-/* Notes a failure, unless there was one before. DI_OK changes nothing. */
+/* Records a failure, unless one is already recorded. DI_OK is ignored. */
 void db_fail(struct db *db, enum di_err err);
-/* May the work go on? It may not after a failure, or if place.is_cancelled returns true. */
-bool db_goes_on(struct db *db);
+/* Returns false after a failure, or once context.is_cancelled returns true. */
+bool db_can_continue(struct db *db);
 
 /*
- * Prepares a statement, and binds its parameters. sql is a string constant. types has a letter for
- * each of its parameters, whose values follow: 'i' int64_t, 'u' unsigned or uint32_t, 's' a string,
- * 't' and 'b' a struct slice as text or blob. Strings must last as long as rows are read. Returns
+ * Prepares a statement and binds its parameters. sql must be a string constant. types has one
+ * letter per parameter, and the values follow: 'i' int64_t, 'u' unsigned or uint32_t, 's' a string,
+ * 't' and 'b' a struct slice as text or blob. Strings must stay valid while rows are read. Returns
  * NULL after a failure; the other functions accept NULL.
  */
-sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...);
-/* Steps to the next row. A caller that ends before the last one calls sqlite3_reset. */
+sqlite3_stmt *db_query(struct db *db, const char *sql, const char *types, ...);
+/* Steps to the next row. A caller that stops before the last row must call sqlite3_reset. */
 bool db_next(struct db *db, sqlite3_stmt *rows);
 /* Runs a statement, and returns the number in its first row; 0 if there is none. */
 int64_t db_run(struct db *db, const char *sql, const char *types, ...);
 /* Runs several statements without parameters. */
 void db_script(struct db *db, const char *sql);
-/* Adds the first column of all rows. */
-void db_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out);
+/* Adds the first column of every row to out. */
+void db_collect_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out);
 const char *db_text(sqlite3_stmt *row, int column); /* never NULL */
 struct slice db_blob(sqlite3_stmt *row, int column);
 uint32_t db_u32(sqlite3_stmt *row, int column);
 
-/* The table `note` has the database's metadata as named values. A missing note reads as 0. */
-#define DB_NOTES "CREATE TABLE note (name TEXT PRIMARY KEY, value INTEGER) WITHOUT ROWID;"
-int64_t db_note(struct db *db, const char *name);
-void db_set_note(struct db *db, const char *name, int64_t value);
+/* The table `note` stores the database's metadata as named values. A missing value reads as 0. */
+#define DB_META_SCHEMA "CREATE TABLE note (name TEXT PRIMARY KEY, value INTEGER) WITHOUT ROWID;"
+int64_t db_get_meta(struct db *db, const char *name);
+void db_set_meta(struct db *db, const char *name, int64_t value);
 
-/* Waits until nobody else writes, and begins a transaction. Readers are not held up. */
+/* Waits for any other writer, and begins a transaction. Readers are not blocked. */
 void db_begin(struct db *db);
-/* Does another thread or process write at the moment? */
-bool db_is_written(const struct db *db);
-/* Waits at most that long until nobody else writes. Returns false if somebody still does. */
+/* Is another thread or process currently writing? */
+bool db_has_writer(const struct db *db);
+/* Waits up to wait_us for other writers to finish. Returns false if one is still writing. */
 bool db_wait_for_writer(struct db *db, int64_t wait_us);
-/* Commits, or rolls back after a failure, and lets others write. */
+/* Commits, or rolls back after a failure, and releases the write lock. */
 void db_end(struct db *db);
-/* Asks background writers to give way to this connection, until db_close. They poll db_is_pressed. */
-void db_press(struct db *db);
-bool db_is_pressed(const struct db *db);
+/*
+ * Asks background writers to yield to this connection, until db_close. They poll db_should_yield.
+ */
+void db_request_priority(struct db *db);
+bool db_should_yield(const struct db *db);
 
 #endif

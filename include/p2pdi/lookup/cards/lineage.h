@@ -5,35 +5,35 @@
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/rfc/metadata/card.h"
 
-/* All zero is an empty lineage. */
+/* A zeroed struct is an empty lineage. */
 struct lineage {
     struct lineage_step {
         uint32_t from, to;
-    } * steps[2]; /* by enum lineage_way; each sorted */
+    } * steps[2]; /* indexed by direction; each sorted */
     size_t count, cap[2];
-    bool failed; /* steps are missing: there was no memory, or they were too many */
+    bool has_failed; /* steps were dropped: out of memory, or too many */
 };
 
-enum lineage_way { LINEAGE_LATER, LINEAGE_EARLIER };
+enum lineage_direction { LINEAGE_LATER, LINEAGE_EARLIER };
 
 void lineage_fini(struct lineage *l);
 void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor);
 void lineage_add_all(struct lineage *l, const struct lineage *others);
 /* Returns the steps of one direction as bytes, in this machine's byte order. */
-struct slice lineage_packed(const struct lineage *l, enum lineage_way way);
+struct slice lineage_packed(const struct lineage *l, enum lineage_direction direction);
 /* Fills an empty lineage with copies of the bytes from lineage_packed. DI_CORRUPT, DI_NOMEM. */
 enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
     DI_MUST_CHECK;
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc);
 /* Adds the RFC's direct successors (LINEAGE_LATER), or the RFCs that it obsoletes (LINEAGE_EARLIER). */
-void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_way way,
+void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
                   struct number_set *out);
 /* Fills an empty set with the RFC and all its direct and indirect successors, or predecessors. */
-void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_way way,
+void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
                     struct number_set *out);
-/* Adds the RFCs in force that replace this RFC; none if it is not obsolete. */
+/* Adds the current RFCs that replace this RFC; none if it is not obsolete. */
 void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out);
-/* Like lineage_current, but writes a list, as far as it has room. */
+/* Like lineage_current, but writes a list, truncated to its capacity. */
 void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out);
 
 #endif

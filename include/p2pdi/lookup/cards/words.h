@@ -8,15 +8,16 @@
 #include "p2pdi/common/base/text.h"
 
 /*
- * Writes the words of a text, each with a blank behind it. out has room for text.n + 1 bytes.
+ * Writes the words of a text, each followed by a space. out must have room for text.n + 1 bytes.
  * Returns the number of bytes written, and adds the number of words to *count.
  */
 size_t words_fold(struct slice text, char *out, uint32_t *count);
 /* Is the text all ASCII? If so, adds the number of its words to *count. */
 bool words_count_ascii(struct slice text, uint32_t *count);
 /*
- * Folds the next word into out, which has room for rest->n bytes, and moves *rest behind it. *begin
- * gets the word's start in the text. Returns the folded length; 0 at the end of the text.
+ * Folds the next word into out, which must have room for rest->n bytes, and advances *rest past it.
+ * Sets *begin to the word's start in the text. Returns the folded length, or 0 at the end of the
+ * text.
  */
 size_t words_next(struct slice *rest, char *out, const char **begin);
 
