@@ -137,9 +137,10 @@ static void warn_unreadable(void *gaps, const struct number_set *rfcs, const cha
 static void warn_index(const struct lookup_library *l, struct lookup_gaps *g)
 {
     struct fulltext *f = l->sources.fulltext;
-    const size_t cut = g->flags.has_searched ? fulltext_cut(f) : 0;
-    if (!fulltext_each_unread(f, warn_unreadable, g))
-        warn_count(g, fulltext_unread(f), "RFC could not be read", "RFCs could not be read");
+    const size_t cut = g->flags.has_searched ? fulltext_truncated_count(f) : 0;
+    if (!fulltext_each_unreadable(f, warn_unreadable, g))
+        warn_count(g, fulltext_unreadable_count(f), "RFC could not be read",
+                   "RFCs could not be read");
     if (cut > 0)
         lookup_warn(g, INCOMPLETE "%zu very long RFC%s truncated to %zu MiB for searching", cut,
                     cut == 1 ? " was" : "s were", FULLTEXT_TEXT_MAX >> 20);
@@ -195,7 +196,7 @@ static bool is_index_stuck(const struct lookup *c)
 {
     for (const struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
         if (l->sources.is_partial && fulltext_is_read_only(l->sources.fulltext) &&
-            !fulltext_is_written(l->sources.fulltext))
+            !fulltext_has_writer(l->sources.fulltext))
             return true;
     return false;
 }

@@ -56,7 +56,7 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
     if (err != DI_OK)
         return continue_without_index(l, err);
     const bool is_complete = fulltext_is_complete(from->fulltext);
-    const bool has_work = !is_complete || fulltext_unread(from->fulltext) > 0;
+    const bool has_work = !is_complete || fulltext_unreadable_count(from->fulltext) > 0;
     if (l->indexer != NULL && !fulltext_is_read_only(from->fulltext)) {
         from->is_partial = !is_complete || indexer_is_behind(l->indexer);
         if (has_work || from->is_partial)
@@ -97,5 +97,5 @@ bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bo
 {
     return c->cfg.may_index && c->cfg.indexer == NULL &&
            !fulltext_is_read_only(l->sources.fulltext) &&
-           !(has_result && fulltext_is_written(l->sources.fulltext));
+           !(has_result && fulltext_has_writer(l->sources.fulltext));
 }

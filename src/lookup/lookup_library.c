@@ -153,7 +153,7 @@ static enum di_err query_inventory(struct lookup *c, void *arg)
     for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
         if (number_set_has(&out->texts, pending.numbers[i]))
             out->unindexed++;
-    out->is_indexing = fulltext_is_written(from->fulltext);
+    out->is_indexing = fulltext_has_writer(from->fulltext);
     number_set_fini(&pending);
     return DI_OK;
 }

@@ -226,7 +226,7 @@ static enum di_err add_cached_findings(struct lookup *c, struct lookup_rfc *doc)
     /* The step LOOKUP_INFO has opened the index. */
     struct fulltext *f = c->libraries[LOOKUP_FIRST].sources.fulltext;
     doc->has_cached_findings =
-        f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
+        f != NULL && doc->shown != NULL && fulltext_load_findings(f, doc->shown, &doc->notes);
     return DI_OK;
 }
 

@@ -270,7 +270,7 @@ static enum di_err serve_peer_request(struct lookup *c, void *arg)
         return c->current->index_err != DI_OK ? c->current->index_err : DI_NOT_FOUND;
     if (q->holdings != NULL) {
         holdings_fini(q->holdings);
-        fulltext_held(from->fulltext, &q->holdings->rfcs);
+        fulltext_indexed_rfcs(from->fulltext, &q->holdings->rfcs);
         lineage_add_all(&q->holdings->lineage, cards_lineage(from->cards));
         q->holdings->is_indexing = from->is_partial;
         q->holdings->index_date_s = cards_index_date_s(from->cards);

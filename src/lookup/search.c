@@ -189,7 +189,8 @@ static void locate_sections(const struct search_state *s, size_t library, struct
             own[count++] = &r->hits[i];
     if (count == 0)
         return;
-    fulltext_locate(s->local[library]->fulltext, s->query, &s->libraries[library], own, count);
+    fulltext_locate_sections(s->local[library]->fulltext, s->query, &s->libraries[library], own,
+                             count);
     fulltext_find_updates(s->local[library]->fulltext, own, count);
 }
 
@@ -210,7 +211,7 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     for (size_t i = 0; i < s->local_count; i++)
         locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)
-        out->hits[i].fame = r->best[i].score - r->best[i].text;
+        out->hits[i].extra_score = r->best[i].score - r->best[i].text;
     hit_updates_weigh(out, r);
 }
 
@@ -399,7 +400,7 @@ enum di_err search_describe(const struct search_sources *s, const struct search_
     }
     /* The candidates' citations show whether the query is the usual name of an RFC. */
     fulltext_scores(s->fulltext, q, query_may_be_subject(q) ? SCORES_CANDIDATES : 0, &known);
-    fulltext_locate(s->fulltext, q, &known, hits, count);
+    fulltext_locate_sections(s->fulltext, q, &known, hits, count);
     fulltext_find_updates(s->fulltext, hits, count);
     scores_fini(&known);
     return search_status(s);

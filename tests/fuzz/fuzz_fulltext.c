@@ -37,7 +37,7 @@ static void search(struct fulltext *f, struct slice typed)
     if (query_parse(typed, &query) != DI_OK)
         return;
     fulltext_scores(f, &query, SCORES_RFCS | SCORES_SPELLINGS, &scores);
-    fulltext_locate(f, &query, &scores, hits, 1);
+    fulltext_locate_sections(f, &query, &scores, hits, 1);
     for (size_t i = 0; i < hit.section_count; i++) {
         check_clean(hit.sections[i].number);
         check_clean(hit.sections[i].title);

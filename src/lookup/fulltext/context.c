@@ -15,22 +15,23 @@
 #include <string.h>
 
 #define PASSAGE_BYTES_MAX 65536 /* the rest of a longer passage is ignored */
-#define LEAD_BYTES 160   /* a sentence with more bytes before its first term loses its beginning */
-#define KNOWN_WEIGHT 0.4 /* the factor for a term that the title or the heading has, too */
-/* The factor for a term that only the next sentence has, if that is shown. */
+#define LEAD_BYTES 160          /* a longer lead-in before the first term is trimmed */
+#define TITLE_TERM_WEIGHT 0.4   /* factor for a term that is also in the title or heading */
+/* Factor for a term that occurs only in the next sentence, if that is shown. */
 #define NEXT_WEIGHT 0.5
-#define INSIDE_WEIGHT 0.9 /* the factor for a snippet that begins in the middle of a sentence */
+#define MID_SENTENCE_WEIGHT                                                                        \
+    0.9 /* the factor for a snippet that begins in the middle of a sentence */
 /* The bonus for a sentence with a term and an amount, if the query asks for an amount. */
-#define AMOUNT_WORTH 0.3
+#define AMOUNT_BONUS 0.3
 #define BREAK '\f' /* marks where a snippet must end; no line contains this character */
 /* The bonus for the first sentence under a heading with all terms, which is often a definition. */
-#define FIRST_WORTH 0.15
+#define FIRST_SENTENCE_BONUS 0.15
 
 /* The next weights apply only if the query is a question. */
-#define ASKED_AMOUNT_WORTH 0.4 /* in place of AMOUNT_WORTH */
-#define RULE_WORTH 0.2         /* the bonus for a sentence with a term and a key word of BCP 14 */
-#define FOLLOWING_WORTH 0.4    /* the bonus for the sentence after a quoted sentence */
-#define SENTENCE_WEIGHT 6.0    /* the weight of the best sentence in the score of its section */
+#define QUESTION_AMOUNT_BONUS 0.4 /* instead of AMOUNT_BONUS */
+#define RULE_BONUS 0.2      /* the bonus for a sentence with a term and a key word of BCP 14 */
+#define FOLLOWING_BONUS 0.4 /* the bonus for the sentence after a quoted sentence */
+#define SENTENCE_WEIGHT 6.0 /* the weight of the best sentence in the score of its section */
 #define QUOTED_BYTES (HIT_TEXT_SIZE - sizeof "...")
 #define NUMBER_WORDS                                                                               \
     "two|three|four|five|six|seven|eight|nine|ten|eleven|twelve|thirteen|fourteen|fifteen|"        \
@@ -38,7 +39,7 @@
     "hundred|thousand|million"
 #define UNITS "bit|byte|octet|character|millisecond|second|minute|hour|day|week|month|year"
 
-/* Returns the first line behind the heading. The text may go on in the heading's own line. */
+/* Returns the first line after the heading. The text may continue on the heading's own line. */
 static size_t skip_heading(const struct rfc_text *t, struct slice title)
 {
     size_t first = 0, bytes = 0;
@@ -48,7 +49,7 @@ static size_t skip_heading(const struct rfc_text *t, struct slice title)
 }
 
 /* Does the line belong to a drawing or a table? A single leading bar only marks a side note. */
-static bool is_drawn(const char *line)
+static bool is_diagram_line(const char *line)
 {
     const char *bar = strchr(line + 1, '|');
     return strstr(line, "---") != NULL || strstr(line, "+-+") != NULL ||
@@ -61,10 +62,10 @@ static bool is_ruler_top(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *line = &t->lines[i];
     return strspn(line->text, " 0123456789") == line->len && i + 1 < t->count && line[1].len > 0 &&
-           is_drawn(line[1].text + line[1].indent);
+           is_diagram_line(line[1].text + line[1].indent);
 }
 
-/* Appends a line up to byte `end`, with single blanks, and the blank or line feed that follows it. */
+/* Appends a line up to byte `end`, collapsing spaces, followed by a space or line feed. */
 static void append_line(struct buf *out, const struct rfc_line *line, size_t end,
                         bool ends_paragraph)
 {
@@ -84,12 +85,12 @@ static void append_line(struct buf *out, const struct rfc_line *line, size_t end
 }
 
 /*
- * Joins the lines with single blanks. Each paragraph ends with a line feed. Drawings, tables and the
- * comments of a grammar are left out. BREAK stands in their place, and before and behind each rule.
+ * Joins the lines with single spaces. Each paragraph ends with a line feed. Diagrams, tables and
+ * grammar comments are omitted. BREAK replaces them, and also surrounds each grammar rule.
  */
 static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
 {
-    /* A grammar rule or figure lasts to the next empty line. */
+    /* A grammar rule or figure extends to the next empty line. */
     bool is_rule = false, is_figure = false;
     for (size_t i = first; i < t->count; i++) {
         const struct rfc_line *line = &t->lines[i];
@@ -98,7 +99,7 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
         const bool was_shape = is_rule || is_figure;
         is_rule = line->len > 0 && (is_rule || begins_rule);
         is_figure = line->len > 0 && !is_rule &&
-                    (is_figure || is_drawn(line->text + line->indent) || is_ruler_top(t, i));
+                    (is_figure || is_diagram_line(line->text + line->indent) || is_ruler_top(t, i));
         if (begins_rule || was_shape != (is_rule || is_figure))
             buf_append_char(out, BREAK);
         const char *comment = is_rule ? strstr(line->text, " ;") : NULL;
@@ -109,8 +110,11 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
     }
 }
 
-/* Takes a sentence and the blank after it. An abbreviation such as "e.g." does not end a sentence. */
-static struct slice take_sentence(struct slice *rest)
+/*
+ * Consumes a sentence and the space after it. An abbreviation such as "e.g." does not end a
+ * sentence.
+ */
+static struct slice next_sentence(struct slice *rest)
 {
     const char *p = rest->p;
     size_t n = 0;
@@ -126,48 +130,49 @@ static struct slice take_sentence(struct slice *rest)
     return (struct slice){p, n};
 }
 
-/* A place where the snippet may begin. */
-struct start {
-    const char *at;
-    bool is_inside; /* the place is in the middle of a sentence */
+/* A position at which the snippet may begin. */
+struct snippet_start {
+    const char *pos;
+    bool is_mid_sentence;
     unsigned terms;
-    size_t len; /* the sentence's bytes; 0 if it is empty, or cannot be quoted as a whole */
+    size_t len; /* of the sentence; 0 if it is empty, or cannot be quoted in full */
     double score;
     bool needs_next; /* the next sentence has further terms, or this one ends with a colon */
     bool is_quoted;
 };
 
-struct starts {
-    struct start *at;
+struct snippet_starts {
+    struct snippet_start *items;
     size_t count, cap, best;
 };
 
 /*
- * Takes the next sentence. A long one, such as a table, is taken in parts that fit into a snippet,
- * each from shortly before a term on.
+ * Consumes the next sentence. A long one, such as a table, is split into parts that fit in a
+ * snippet, each starting shortly before a term.
  */
-static struct start take_start(const struct search_query *q, struct slice *sentence,
-                               struct slice *rest)
+static struct snippet_start next_start(const struct search_query *q, struct slice *sentence,
+                                       struct slice *rest)
 {
-    struct start start = {.is_inside = sentence->n > 0};
+    struct snippet_start start = {.is_mid_sentence = sentence->n > 0};
     struct slice found;
     if (sentence->n == 0)
-        *sentence = take_sentence(rest);
-    start.at = sentence->p;
-    if (q->is_question && !start.is_inside && sentence->n <= QUOTED_BYTES)
+        *sentence = next_sentence(rest);
+    start.pos = sentence->p;
+    if (q->is_question && !start.is_mid_sentence && sentence->n <= QUOTED_BYTES)
         start.len = sentence->n;
-    while (start.len > 0 && (unsigned char)start.at[start.len - 1] <= ' ')
+    while (start.len > 0 && (unsigned char)start.pos[start.len - 1] <= ' ')
         start.len--;
     for (;;) {
         const struct slice before = *sentence;
         const unsigned terms = query_find(q, sentence, &found);
         if (terms == 0)
             return start;
-        if (start.len == 0 && start.terms == 0 && found.p - start.at > LEAD_BYTES) {
-            const char *blank = memchr(found.p - LEAD_BYTES / 4, ' ', LEAD_BYTES / 4);
-            start = (struct start){.at = blank != NULL ? blank + 1 : found.p, .is_inside = true};
+        if (start.len == 0 && start.terms == 0 && found.p - start.pos > LEAD_BYTES) {
+            const char *space = memchr(found.p - LEAD_BYTES / 4, ' ', LEAD_BYTES / 4);
+            start = (struct snippet_start){.pos = space != NULL ? space + 1 : found.p,
+                                           .is_mid_sentence = true};
         } else if (start.len == 0 && start.terms != 0 &&
-                   sentence->p - start.at > HIT_TEXT_SIZE - LEAD_BYTES / 4) {
+                   sentence->p - start.pos > HIT_TEXT_SIZE - LEAD_BYTES / 4) {
             *sentence = before;
             return start;
         }
@@ -175,15 +180,15 @@ static struct start take_start(const struct search_query *q, struct slice *sente
     }
 }
 
-static double worth(const struct context_request *w, unsigned terms)
+static double score_terms(const struct snippet_request *w, unsigned terms)
 {
-    return share_of(w->weights, terms & ~w->known) +
-           KNOWN_WEIGHT * share_of(w->weights, terms & w->known) +
-           share_of(w->weights, terms & w->query->quoted);
+    return sum_weights(w->weights, terms & ~w->title_terms) +
+           TITLE_TERM_WEIGHT * sum_weights(w->weights, terms & w->title_terms) +
+           sum_weights(w->weights, terms & w->query->quoted);
 }
 
 /*
- * Is the word an amount, as in "three seconds" or "is 4096."? "The two ends" and "one of" are no
+ * Is the word an amount, as in "three seconds" or "is 4096."? "The two ends" and "one of" are not
  * amounts.
  */
 static bool is_amount_in_prose(const char *before, struct slice word, const char *next)
@@ -201,8 +206,8 @@ static bool is_amount_in_prose(const char *before, struct slice word, const char
 }
 
 /*
- * Does the text state an amount, as in "is 255 octets"? A number after a capitalized word, as in
- * "Section 4 of", is none.
+ * Does the text state an amount, as in "is 255 octets"? A number after a capitalised word, as in
+ * "Section 4 of", does not count.
  */
 static bool has_amount(struct slice text, bool is_question)
 {
@@ -224,102 +229,106 @@ static bool has_amount(struct slice text, bool is_question)
 }
 
 /* Scores a start by its terms, the terms of the next start, and an amount that it states. */
-static void score_start(const struct context_request *w, struct start *start,
-                        const struct start *next, double bonus)
+static void score_start(const struct snippet_request *w, struct snippet_start *start,
+                        const struct snippet_start *next, double bonus)
 {
     const struct search_query *q = w->query;
-    const ptrdiff_t bytes = next->at - start->at;
-    start->score = worth(w, start->terms) * (start->is_inside ? INSIDE_WEIGHT : 1) + bonus;
-    start->needs_next = start->len > 0 && start->at[start->len - 1] == ':';
+    const ptrdiff_t bytes = next->pos - start->pos;
+    start->score =
+        score_terms(w, start->terms) * (start->is_mid_sentence ? MID_SENTENCE_WEIGHT : 1) + bonus;
+    start->needs_next = start->len > 0 && start->pos[start->len - 1] == ':';
     if (start->terms == 0)
         return;
     if (bytes < HIT_TEXT_SIZE / 2) {
         const unsigned further_terms = next->terms & ~start->terms;
-        start->score += NEXT_WEIGHT * worth(w, further_terms);
-        if ((further_terms & ~w->known) != 0)
+        start->score += NEXT_WEIGHT * score_terms(w, further_terms);
+        if ((further_terms & ~w->title_terms) != 0)
             start->needs_next = true;
     }
     if (q->asks_amount && bytes > 0 &&
-        has_amount((struct slice){start->at, (size_t)bytes}, q->is_question))
-        start->score += q->is_question ? ASKED_AMOUNT_WORTH : AMOUNT_WORTH;
+        has_amount((struct slice){start->pos, (size_t)bytes}, q->is_question))
+        start->score += q->is_question ? QUESTION_AMOUNT_BONUS : AMOUNT_BONUS;
 }
 
 /*
- * Scores the places where the snippet may begin, at least one. Stops at a perfect score, unless the
- * query is a question. The text ends with a NUL. DI_NOMEM.
+ * Scores the positions at which the snippet may begin; there is at least one. Stops at a perfect
+ * score, unless the query is a question. The text must be NUL-terminated. DI_NOMEM.
  */
-static enum di_err score_starts(const struct context_request *w, struct slice text,
-                                struct starts *out)
+static enum di_err score_starts(const struct snippet_request *w, struct slice text,
+                                struct snippet_starts *out)
 {
     const struct search_query *q = w->query;
     const char *const first = text.p, *const last = text.p + text.n;
     const char *key_word = q->is_question ? rfc_key_word_next(first, first).p : last;
     struct slice sentence = {0};
-    struct start start = take_start(q, &sentence, &text);
-    double most = 0;
-    double bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
+    struct snippet_start start = next_start(q, &sentence, &text);
+    double best_score = 0;
+    double bonus =
+        w->heading.p != NULL ? FIRST_SENTENCE_BONUS * sum_weights(w->weights, w->title_terms) : 0;
     /* The highest score that a sentence can reach, apart from the bonus for the first sentence. */
-    const double top = worth(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_WORTH : 0);
+    const double top = score_terms(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_BONUS : 0);
     for (;;) {
         const bool is_last = text.n + sentence.n == 0;
-        struct start next = {.at = last};
+        struct snippet_start next = {.pos = last};
         if (!is_last)
-            next = take_start(q, &sentence, &text);
+            next = next_start(q, &sentence, &text);
         score_start(w, &start, &next, bonus);
-        if (key_word < start.at)
-            key_word = rfc_key_word_next(first, start.at).p;
-        const char *end = start.len > 0 ? start.at + start.len : next.at;
+        if (key_word < start.pos)
+            key_word = rfc_key_word_next(first, start.pos).p;
+        const char *end = start.len > 0 ? start.pos + start.len : next.pos;
         if (start.terms != 0 && key_word < end)
-            start.score += RULE_WORTH;
-        if (start.score > most) {
-            most = start.score;
+            start.score += RULE_BONUS;
+        if (start.score > best_score) {
+            best_score = start.score;
             out->best = out->count;
         }
-        if (!ARRAY_ROOM(out->at, out->count, out->cap))
+        if (!ARRAY_ROOM(out->items, out->count, out->cap))
             return DI_NOMEM;
-        out->at[out->count++] = start;
-        if (is_last || (!q->is_question && most >= top))
+        out->items[out->count++] = start;
+        if (is_last || (!q->is_question && best_score >= top))
             return DI_OK;
         start = next;
         bonus = 0;
     }
 }
 
-/* Writes the snippet from `start` on. If it is too long, cuts it after a word and adds "...". */
-static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SIZE])
+/*
+ * Writes the snippet that begins at `start`. If too long, truncates it after a word and adds "...".
+ */
+static void write_truncated(struct slice text, struct snippet_start start, char out[HIT_TEXT_SIZE])
 {
-    struct slice shown = {start.at, (size_t)(text.p + text.n - start.at)};
+    struct slice shown = {start.pos, (size_t)(text.p + text.n - start.pos)};
     while (shown.n > 0 && *shown.p == BREAK)
         shown = (struct slice){shown.p + 1, shown.n - 1};
     shown = slice_split(shown, BREAK, &text);
     if (shown.n > 0 && shown.p[shown.n - 1] == '\n')
         shown.n--;
-    size_t lead = start.is_inside ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
+    size_t lead = start.is_mid_sentence ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
     shown = slice_trim(shown);
     size_t len = text_clean(out + lead, HIT_TEXT_SIZE - lead - 3, shown);
-    char *blank = strrchr(out, ' ');
+    char *space = strrchr(out, ' ');
     if (len < shown.n)
-        memcpy(blank != NULL ? blank : out + lead + len, "...", 4);
+        memcpy(space != NULL ? space : out + lead + len, "...", 4);
 }
 
 /*
- * Marks the best sentence that still fits as quoted, and subtracts its size from *room. false: none
- * fits.
+ * Marks the best sentence that still fits as quoted, and subtracts its size from *room. Returns
+ * false if none fits.
  */
-static bool quote_another(struct starts *all, size_t *room)
+static bool quote_another(struct snippet_starts *all, size_t *room)
 {
-    struct start *best = NULL;
-    double most = 0;
+    struct snippet_start *best = NULL;
+    double best_score = 0;
     size_t taken = 0;
-    for (struct start *s = all->at; s < all->at + all->count; s++) {
-        const bool follows = s > all->at && s[-1].is_quoted;
+    for (struct snippet_start *s = all->items; s < all->items + all->count; s++) {
+        const bool follows = s > all->items && s[-1].is_quoted;
         const size_t bytes = s->len + strlen(follows ? " " : RFC_PHRASE_GAP);
         double score = s->score;
         if (follows)
-            score += FOLLOWING_WORTH + (s[-1].needs_next ? s[-1].score : 0);
-        if (!s->is_quoted && s->len > 0 && bytes <= *room && score > most) {
+            score += FOLLOWING_BONUS + (s[-1].needs_next ? s[-1].score : 0);
+        if (!s->is_quoted && s->len > 0 && bytes <= *room && score > best_score) {
             best = s;
-            most = score;
+            best_score = score;
             taken = bytes;
         }
     }
@@ -329,18 +338,19 @@ static bool quote_another(struct starts *all, size_t *room)
     return best != NULL;
 }
 
-/* Writes the best whole sentences in the order of the text. false: the very best does not fit. */
-static bool quote_sentences(struct starts *all, struct hit_section *out)
+/* Writes the best complete sentences in text order. Returns false if the best one does not fit. */
+static bool quote_sentences(struct snippet_starts *all, struct hit_section *out)
 {
-    struct start *best = &all->at[all->best];
-    const struct start *last = best->needs_next && all->best + 1 < all->count ? best + 1 : best;
+    struct snippet_start *best = &all->items[all->best];
+    const struct snippet_start *last =
+        best->needs_next && all->best + 1 < all->count ? best + 1 : best;
     size_t room = QUOTED_BYTES - best->len, n = 0;
     if (best->len == 0 || (last != best && (last->len == 0 || last->len >= room)))
         return false;
     best->is_quoted = true;
     while (quote_another(all, &room))
         continue;
-    for (const struct start *s = all->at; s < all->at + all->count; s++) {
+    for (const struct snippet_start *s = all->items; s < all->items + all->count; s++) {
         if (!s->is_quoted)
             continue;
         if (n > 0)
@@ -348,21 +358,21 @@ static bool quote_sentences(struct starts *all, struct hit_section *out)
                             slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
         if (s == best)
             out->best.from = (uint16_t)n;
-        n += text_clean(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->at, s->len});
+        n += text_clean(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->pos, s->len});
         if (s == best || s == last)
             out->best.len = (uint16_t)(n - out->best.from);
     }
     return true;
 }
 
-enum di_err context_write(const struct context_request *request, struct slice passage,
+enum di_err snippet_write(const struct snippet_request *request, struct slice passage,
                           struct hit_section *out)
 {
     struct rfc_text *t = NULL;
-    struct context_request stemmed = *request;
+    struct snippet_request stemmed = *request;
     struct search_query stems;
     struct buf joined;
-    struct starts all = {0};
+    struct snippet_starts all = {0};
     passage.n = DI_MIN(passage.n, (size_t)PASSAGE_BYTES_MAX);
     enum di_err err = rfc_text_new_lines(passage, &t);
     if (err != DI_OK)
@@ -379,11 +389,11 @@ enum di_err context_write(const struct context_request *request, struct slice pa
         err = score_starts(&stemmed, text, &all);
     if (err == DI_OK) {
         if (stems.is_question)
-            out->score += SENTENCE_WEIGHT * all.at[all.best].score;
+            out->score += SENTENCE_WEIGHT * all.items[all.best].score;
         if (!quote_sentences(&all, out))
-            cut_line(text, all.at[all.best], out->text);
+            write_truncated(text, all.items[all.best], out->text);
     }
-    free(all.at);
+    free(all.items);
     buf_fini(&joined);
     rfc_text_free(t);
     return err;

@@ -1,4 +1,7 @@
-/* Writes expressions for FTS5. They have only folded words, so nothing typed is read as syntax. */
+/*
+ * Builds FTS5 match expressions. They contain only folded words, so user input is never parsed as
+ * syntax.
+ */
 #include "fulltext_impl.h"
 
 #define LIGHT_WORDS_MAX 24
@@ -35,7 +38,8 @@ static void append_words(struct buf *out, const struct search_query *q, size_t f
     }
 }
 
-void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms)
+void match_citations(struct buf *out, const struct search_query *q, const bool *forms,
+                     unsigned terms)
 {
     const char *between = "(";
     for (size_t term = 0; term < q->count; term++) {
@@ -61,7 +65,8 @@ const char *match_end(struct fulltext *f, struct buf *match)
 }
 
 /* FTS5 gets f as its user data, not arg: a prepared statement would keep the arg of an earlier call. */
-void match_define(struct fulltext *f, const char *name, fts5_extension_function function, void *arg)
+void match_register_function(struct fulltext *f, const char *name, fts5_extension_function function,
+                             void *arg)
 {
     fts5_api *api = NULL;
     f->match_arg = arg;

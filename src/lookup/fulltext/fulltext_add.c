@@ -1,6 +1,6 @@
 /*
- * Turns one text into rows of the full-text index. Run by the thread that updates it; a thread *parse*
- * may run new_text_parse.
+ * Turns one text into rows of the full-text index. Run by the thread that updates it; a "parse"
+ * thread may run new_text_parse.
  */
 #include "fulltext_impl.h"
 
@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * A section is cut into passages at the first empty line after this many bytes, or else after twice
- * as many.
+ * A section is split into passages at the first empty line after this many bytes, or else after
+ * twice as many.
  */
 #define PASSAGE_BYTES 3000
 /*
@@ -27,22 +27,22 @@
  * How many words around a link are indexed as a description of its target. "TCP/IP" or "4.2.1" is
  * one word.
  */
-struct reach {
+struct word_window {
     unsigned before, after;
 };
-static const struct reach citation_reach = {4, 2}, section_reach = {8, 3};
+static const struct word_window citation_window = {4, 2}, section_window = {8, 3};
 
 struct text_rows {
-    const struct rfc_text *t;
+    const struct rfc_text *text;
     /* The links being indexed: at first those within the text, later those to other RFCs. */
     const struct rfc_link **links;
     size_t link_count, next_link;
-    size_t around_bytes; /* the remaining budget for the words around links */
-    struct slice rest;   /* the text from the next passage on */
+    size_t link_words_budget; /* the remaining budget for the words around links */
+    struct slice rest;        /* the remaining text, starting at the next passage */
     size_t passage_count;
-    uint32_t aside_level; /* the level of the enclosing section for which is_aside holds; 0: none */
+    uint32_t aside_level; /* level of the enclosing is_aside section; 0: none */
     struct buf columns[TEXT_COLUMNS], passages, headings;
-    struct buf run; /* gathers lines of one column */
+    struct buf scratch; /* collects consecutive lines of one column */
 };
 
 static void append_folded(struct buf *out, struct slice text, uint32_t *words)
@@ -76,10 +76,10 @@ static struct slice first_words(struct slice text, unsigned wanted)
 }
 
 /* Appends the words around a link, and its label if that is a name such as [SMTP]. */
-static void append_around(struct text_rows *a, const struct rfc_link *link, struct reach reach,
-                          struct buf *out, uint32_t *words)
+static void append_link_words(struct text_rows *a, const struct rfc_link *link,
+                              struct word_window reach, struct buf *out, uint32_t *words)
 {
-    const struct rfc_line *line = &a->t->lines[link->line];
+    const struct rfc_line *line = &a->text->lines[link->line];
     const char *label = link->reference != NULL ? link->reference->label : "";
     struct slice parts[4] = {{0}};
     parts[1] = last_words((struct slice){line->text, link->from}, &reach.before);
@@ -89,8 +89,8 @@ static void append_around(struct text_rows *a, const struct rfc_link *link, stru
                            reach.after);
     if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
         parts[3] = slice_of(label);
-    for (size_t i = 0; i < 4 && parts[i].n <= a->around_bytes; i++) {
-        a->around_bytes -= parts[i].n;
+    for (size_t i = 0; i < 4 && parts[i].n <= a->link_words_budget; i++) {
+        a->link_words_budget -= parts[i].n;
         append_folded(out, parts[i], words);
     }
 }
@@ -112,7 +112,7 @@ static bool is_to_other_rfc(const struct rfc_text *t, const struct rfc_link *lin
            part != RFC_PART_BOILERPLATE && part != RFC_PART_HEAD;
 }
 
-static int by_target(const void *a, const void *b)
+static int compare_targets(const void *a, const void *b)
 {
     const struct rfc_link *x = *(const struct rfc_link *const *)a;
     const struct rfc_link *y = *(const struct rfc_link *const *)b;
@@ -129,11 +129,11 @@ static void choose_links(struct text_rows *a,
                          bool (*is_wanted)(const struct rfc_text *, const struct rfc_link *))
 {
     a->link_count = 0;
-    a->around_bytes = a->t->size_bytes;
-    for (size_t i = 0; i < a->t->link_count; i++)
-        if (is_wanted(a->t, &a->t->links[i]))
-            a->links[a->link_count++] = &a->t->links[i];
-    qsort((void *)a->links, a->link_count, sizeof(const struct rfc_link *), by_target);
+    a->link_words_budget = a->text->size_bytes;
+    for (size_t i = 0; i < a->text->link_count; i++)
+        if (is_wanted(a->text, &a->text->links[i]))
+            a->links[a->link_count++] = &a->text->links[i];
+    qsort((void *)a->links, a->link_count, sizeof(const struct rfc_link *), compare_targets);
 }
 
 static void add_cite(struct db *db, int64_t row, uint32_t cited, uint32_t section)
@@ -145,27 +145,27 @@ static void add_citations(struct db *db, struct text_rows *a, int64_t row)
 {
     uint32_t words = 0;
     choose_links(a, is_to_other_rfc);
-    buf_clear(&a->run);
+    buf_clear(&a->scratch);
     for (size_t i = 0; i < a->link_count && db_can_continue(db); i++) {
         const struct rfc_link *link = a->links[i];
         /* In the list of references, the words before the number are the end of a title. */
         if (link->kind == RFC_LINK_SECTION)
             add_cite(db, row, link->rfc, passage_key(link->section));
-        else if (a->t->lines[link->line].part != RFC_PART_REFERENCES)
-            append_around(a, link, citation_reach, &a->run, &words);
+        else if (a->text->lines[link->line].part != RFC_PART_REFERENCES)
+            append_link_words(a, link, citation_window, &a->scratch, &words);
         if (i + 1 < a->link_count && a->links[i + 1]->rfc == link->rfc)
             continue;
         add_cite(db, row, link->rfc, 0);
-        db_fail(db, buf_status(&a->run));
+        db_fail(db, buf_status(&a->scratch));
         (void)db_run(db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
-                     row << CITED_BITS | link->rfc, buf_slice(&a->run));
-        buf_clear(&a->run);
+                     row << CITED_BITS | link->rfc, buf_slice(&a->scratch));
+        buf_clear(&a->scratch);
     }
 }
 
 /* ---- passages -------------------------------------------------------------------------------- */
 
-static enum text_column column_of(const struct rfc_line *line)
+static enum text_column line_column(const struct rfc_line *line)
 {
     switch (line->part) {
     case RFC_PART_BODY:
@@ -188,8 +188,8 @@ static void append_words(struct buf *out, struct slice text, uint32_t *words)
         append_folded(out, text, words);
 }
 
-/* Takes that many lines off the front of a text, and returns their size. */
-static uint32_t take_lines(struct slice *text, uint32_t count)
+/* Skips `count` lines at the start of a text, and returns their size. */
+static uint32_t skip_lines(struct slice *text, uint32_t count)
 {
     size_t before = text->n;
     for (uint32_t i = 0; i < count && text->n > 0; i++)
@@ -197,12 +197,13 @@ static uint32_t take_lines(struct slice *text, uint32_t count)
     return (uint32_t)(before - text->n);
 }
 
-/* text_at: if not 0, the first line has a heading up to that byte, and text behind it. */
+/* If text_at is not 0, the first line has a heading up to that byte, followed by body text. */
 static void add_passage(struct text_rows *a, struct passage p, size_t first, size_t end,
                         size_t text_at)
 {
-    const struct rfc_text *t = a->t;
-    const bool runs_on = text_at > 0 && first < end && column_of(&t->lines[first]) == TEXT_HEADINGS;
+    const struct rfc_text *t = a->text;
+    const bool runs_on =
+        text_at > 0 && first < end && line_column(&t->lines[first]) == TEXT_HEADINGS;
     if (runs_on) {
         const struct rfc_line *line = &t->lines[first];
         append_folded(&a->columns[TEXT_HEADINGS], (struct slice){line->text, text_at},
@@ -211,28 +212,28 @@ static void add_passage(struct text_rows *a, struct passage p, size_t first, siz
     }
     for (size_t i = runs_on ? first + 1 : first; i < end; i++) {
         const struct rfc_line *line = &t->lines[i];
-        enum text_column c = column_of(line);
-        buf_append(&a->run, line->text + line->indent, (size_t)(line->len - line->indent));
-        buf_append_char(&a->run, ' ');
-        if ((i + 1 == end || column_of(line + 1) != c) && buf_status(&a->run) == DI_OK) {
-            append_words(&a->columns[c], buf_slice(&a->run), &p.words[c]);
-            buf_clear(&a->run);
+        enum text_column c = line_column(line);
+        buf_append(&a->scratch, line->text + line->indent, (size_t)(line->len - line->indent));
+        buf_append_char(&a->scratch, ' ');
+        if ((i + 1 == end || line_column(line + 1) != c) && buf_status(&a->scratch) == DI_OK) {
+            append_words(&a->columns[c], buf_slice(&a->scratch), &p.words[c]);
+            buf_clear(&a->scratch);
         }
     }
     for (; a->next_link < a->link_count && a->links[a->next_link]->target_line < end;
          a->next_link++)
-        append_around(a, a->links[a->next_link], section_reach, &a->columns[TEXT_LINKS],
-                      &p.words[TEXT_LINKS]);
+        append_link_words(a, a->links[a->next_link], section_window, &a->columns[TEXT_LINKS],
+                          &p.words[TEXT_LINKS]);
     uint32_t from = a->passage_count == 0 ? 1 : t->lines[first].source;
     uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
-    p.size_bytes = take_lines(&a->rest, to > from ? to - from : 0);
+    p.size_bytes = skip_lines(&a->rest, to > from ? to - from : 0);
     passages_append(&a->passages, &p);
     a->passage_count++;
 }
 
 /*
- * Returns the end of the passage that begins at line `first`. A short rest of the section joins the
- * passage.
+ * Returns the end of the passage that begins at line `first`. A short remainder of the section is
+ * included in the passage.
  */
 static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
 {
@@ -267,7 +268,7 @@ static bool is_aside(const struct rfc_section *s, const char *folded_title)
  */
 static bool add_section(struct text_rows *a, size_t number)
 {
-    const struct rfc_text *t = a->t;
+    const struct rfc_text *t = a->text;
     size_t first = 0, end = number < t->section_count ? t->sections[number].line : t->count;
     struct passage p = {0};
     if (number > 0) {
@@ -294,7 +295,7 @@ static bool add_section(struct text_rows *a, size_t number)
     return first < t->count;
 }
 
-/* Fills the columns and passages of the text. Leaves the compressed headings in a->run. */
+/* Fills the columns and passages of the text. Leaves the compressed headings in a->scratch. */
 static enum di_err fill_columns(struct text_rows *a, const char *title)
 {
     uint32_t words = 0;
@@ -303,10 +304,11 @@ static enum di_err fill_columns(struct text_rows *a, const char *title)
     append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
     passages_begin(&a->passages, a->rest.n);
     choose_links(a, is_to_own_section);
-    for (size_t i = 0; a->t->count > 0 && !rfc_text_is_cancelled(a->t, i) && add_section(a, i); i++)
+    for (size_t i = 0;
+         a->text->count > 0 && !rfc_text_is_cancelled(a->text, i) && add_section(a, i); i++)
         continue;
     return coding_encode(CODING_ZSTD, CODING_LEVEL_FAST, buf_bytes(&a->headings), a->headings.len,
-                         &a->run);
+                         &a->scratch);
 }
 
 void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
@@ -323,8 +325,8 @@ void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
                  "itttttt", row, buf_slice(&a->columns[0]), buf_slice(&a->columns[1]),
                  buf_slice(&a->columns[2]), buf_slice(&a->columns[3]), buf_slice(&a->columns[4]),
                  buf_slice(&a->columns[5]));
-    (void)db_run(db, "REPLACE INTO passages VALUES (?, ?, ?)", "ubb", a->t->rfc,
-                 buf_slice(&a->passages), buf_slice(&a->run));
+    (void)db_run(db, "REPLACE INTO passages VALUES (?, ?, ?)", "ubb", a->text->rfc,
+                 buf_slice(&a->passages), buf_slice(&a->scratch));
     add_citations(db, a, row);
 }
 
@@ -334,7 +336,7 @@ static void each_buf(struct text_rows *a, void (*apply)(struct buf *))
         apply(&a->columns[c]);
     apply(&a->passages);
     apply(&a->headings);
-    apply(&a->run);
+    apply(&a->scratch);
 }
 
 static void init_unbounded(struct buf *b)
@@ -345,18 +347,18 @@ static void init_unbounded(struct buf *b)
 void new_text_parse(void *new_text)
 {
     struct new_text *n = new_text;
-    n->err = rfc_text_new_cancellable(n->rfc, new_text_bytes(n), n->cancel, &n->t);
+    n->err = rfc_text_new_cancellable(n->rfc, new_text_bytes(n), n->cancel, &n->parsed);
     n->plain = titles_plain(new_text_bytes(n), &n->decoded);
     if (n->err == DI_OK)
-        defined_mine(n);
+        defined_extract(n);
     if (n->err != DI_OK)
         return;
-    mentions_mine(n);
+    mentions_extract(n);
     n->rows = malloc(sizeof *n->rows);
     if (n->rows != NULL) {
         *n->rows = (struct text_rows){
-            .t = n->t,
-            .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
+            .text = n->parsed,
+            .links = calloc(n->parsed->link_count + 1, sizeof(const struct rfc_link *)),
             .rest = n->plain};
         each_buf(n->rows, init_unbounded);
     }
@@ -371,9 +373,9 @@ void new_text_fini(struct new_text *n)
         free((void *)n->rows->links);
     }
     free(n->rows);
-    rfc_text_free(n->t);
+    rfc_text_free(n->parsed);
     buf_fini(&n->file);
     buf_fini(&n->decoded);
-    buf_fini(&n->marks);
+    buf_fini(&n->definitions);
     buf_fini(&n->mentions);
 }

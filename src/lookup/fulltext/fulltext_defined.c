@@ -1,9 +1,10 @@
 /*
- * Keeps the definitions of the texts, and finds those that a query asks for. Run by the thread that
- * opened the index; a thread *parse* may run defined_mine.
+ * Stores the definitions found in the texts, and looks up those that a query asks for. Run by the
+ * thread that opened the index; a "parse" thread may run defined_extract.
  *
- * `mined` and `defined` are outside the schema's version, so p2pdi 1.1.0 shares the file. It may change
- * `doc` without them; a definition counts only while its digest is the one in `doc`.
+ * The tables `mined` and `defined` are not covered by the schema version, so that p2pdi 1.1.0 can
+ * share the file. That version may change `doc` without updating them, so a definition is valid
+ * only while its digest matches the one in `doc`.
  */
 #include "fulltext_impl.h"
 
@@ -14,19 +15,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_DEFINES "defines" /* this note is 1 if the tables `mined` and `defined` exist */
+#define META_DEFINES "defines" /* 1 if the tables `mined` and `defined` exist */
 #define UNMINED                                                                                    \
     "SELECT rfc FROM doc LEFT JOIN mined USING (rfc) WHERE mined.digest IS NOT doc.digest"
-#define MARKS_MAX 20000 /* the most definitions stored for one text */
+#define DEFINITIONS_MAX 20000 /* the most definitions stored for one text */
 #define PARTS_MAX 24
 /*
- * Further words that a query may have beside a number, as in "404 not found". Beside a name it may
- * have one.
+ * How many other words a query may have besides a number, as in "404 not found". Besides a name it
+ * may have one.
  */
 #define NUMBER_OTHERS_MAX 5
-#define AGAIN_MAX 5    /* each repeated definition in a text adds 1 to the strength, up to this */
-#define TITLE_WORTH 15 /* added to the strength if the title has the other words of the query */
-#define STANDARD_WORTH 5
+#define REPEATS_MAX 5  /* each repeated definition in a text adds 1 to the strength, up to this */
+#define TITLE_BONUS 15 /* added to the strength if the title has the other words of the query */
+#define STANDARD_BONUS 5
 /* A word is a surname if this share of the texts with the word have it only outside their body. */
 #define SURNAME_SHARE 0.5
 #define FULL_NAME_SHARE 0.2 /* replaces SURNAME_SHARE if the query has a first name, too */
@@ -36,92 +37,94 @@ void defined_prepare(struct fulltext *f, struct number_set *pending)
     db_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
                       "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
                       " again, at, PRIMARY KEY (name, kind, rfc, digest)) WITHOUT ROWID");
-    db_set_meta(&f->db, NOTE_DEFINES, 1);
+    db_set_meta(&f->db, META_DEFINES, 1);
     db_collect_numbers(&f->db, db_query(&f->db, UNMINED, ""), pending);
 }
 
-bool defined_is_kept(struct fulltext *f, uint32_t rfc)
+bool defined_is_stored(struct fulltext *f, uint32_t rfc)
 {
     return db_run(&f->db, UNMINED " AND rfc = ?", "u", rfc) == 0;
 }
 
-/* One definition in a text. The buffer `marks` of struct new_text is an array of these. */
-struct mark {
+/* One definition in a text. The buffer `definitions` of struct new_text is an array of these. */
+struct definition_record {
     char name[RFC_NAME_SIZE + 4];
-    uint32_t kind, strength, at;
+    uint32_t kind, strength, offset;
 };
 
-struct mark_collector {
-    struct buf *marks;
-    uint32_t *starts; /* for each line: its first byte in the file */
+struct definition_collector {
+    struct buf *records;
+    uint32_t *line_offsets; /* byte offset of each line in the file */
 };
 
-static void note_mark(void *arg, const struct rfc_definition *d)
+static void collect_definition(void *arg, const struct rfc_definition *d)
 {
-    const struct mark_collector *m = arg;
-    struct mark mark = {.kind = d->kind, .strength = d->strength, .at = m->starts[d->line]};
+    const struct definition_collector *m = arg;
+    struct definition_record mark = {
+        .kind = d->kind, .strength = d->strength, .offset = m->line_offsets[d->line]};
     uint32_t words = 0;
     mark.name[words_fold(d->name, mark.name, &words)] = '\0';
-    if (m->marks->len < MARKS_MAX * sizeof mark)
-        buf_append(m->marks, &mark, sizeof mark);
+    if (m->records->len < DEFINITIONS_MAX * sizeof mark)
+        buf_append(m->records, &mark, sizeof mark);
 }
 
-void defined_mine(struct new_text *n)
+void defined_extract(struct new_text *n)
 {
-    struct mark_collector m = {&n->marks, calloc(n->t->count + 1, sizeof *m.starts)};
+    struct definition_collector m = {&n->definitions,
+                                     calloc(n->parsed->count + 1, sizeof *m.line_offsets)};
     struct slice rest = n->plain;
     uint32_t source = 1;
-    for (size_t i = 0; i < n->t->count && m.starts != NULL; i++) {
-        for (; source < n->t->lines[i].source && rest.n > 0; source++)
+    for (size_t i = 0; i < n->parsed->count && m.line_offsets != NULL; i++) {
+        for (; source < n->parsed->lines[i].source && rest.n > 0; source++)
             (void)slice_split(rest, '\n', &rest);
-        m.starts[i] = (uint32_t)(n->plain.n - rest.n);
+        m.line_offsets[i] = (uint32_t)(n->plain.n - rest.n);
     }
-    if (m.starts != NULL)
-        rfc_definitions_find(n->t, n->title, note_mark, &m);
-    n->err = m.starts == NULL ? DI_NOMEM : buf_status(&n->marks);
-    free(m.starts);
+    if (m.line_offsets != NULL)
+        rfc_definitions_find(n->parsed, n->title, collect_definition, &m);
+    n->err = m.line_offsets == NULL ? DI_NOMEM : buf_status(&n->definitions);
+    free(m.line_offsets);
 }
 
 void defined_add(struct fulltext *f, const struct new_text *n)
 {
-    struct mark mark;
+    struct definition_record mark;
     if (db_run(&f->db, "SELECT digest FROM mined WHERE rfc = ?", "u", n->rfc) == n->digest)
         return;
-    for (size_t at = 0; at < n->marks.len; at += sizeof mark) {
-        memcpy(&mark, buf_bytes(&n->marks) + at, sizeof mark);
+    for (size_t at = 0; at < n->definitions.len; at += sizeof mark) {
+        memcpy(&mark, buf_bytes(&n->definitions) + at, sizeof mark);
         (void)db_run(
             &f->db,
             "INSERT INTO defined VALUES (?, ?, ?, ?, ?5, 0, ?6)"
             " ON CONFLICT (name, kind, rfc, digest) DO UPDATE SET again = again + 1,"
             " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
-            "suuiuu", mark.name, n->rfc, mark.kind, n->digest, mark.strength, mark.at);
+            "suuiuu", mark.name, n->rfc, mark.kind, n->digest, mark.strength, mark.offset);
     }
     if (db_can_continue(&f->db)) /* after a cancel or failure, definitions may be missing */
         (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", n->rfc, n->digest);
 }
 
-/* ---- finding --------------------------------------------------------------------------------- */
+/* ---- lookup ---------------------------------------------------------------------------------- */
 
-/* A part of a query between two blanks. */
-struct part {
+/* A space-delimited part of a query. */
+struct query_part {
     struct slice typed;
-    char words[RFC_NAME_SIZE]; /* folded, with a blank after each word */
+    char words[RFC_NAME_SIZE]; /* folded, with a space after each word */
     /* The index of the query's term; QUERY_TERMS_MAX for a filler, such as "From" in "From header". */
     size_t term;
 };
 
 struct definition_query {
-    struct fulltext *f;
-    const struct term_places *places;
+    struct fulltext *index;
+    const struct term_locations *places;
     struct scores *out;
-    struct part parts[PARTS_MAX];
+    struct query_part parts[PARTS_MAX];
     size_t count;
 };
 
-static bool note_standard(void *strength, const struct card_brief *brief)
+static bool add_standard_bonus(void *strength, const struct card_brief *brief)
 {
     if (status_is_standard(brief->status))
-        *(uint32_t *)strength += STANDARD_WORTH;
+        *(uint32_t *)strength += STANDARD_BONUS;
     return false;
 }
 
@@ -129,15 +132,15 @@ static bool note_standard(void *strength, const struct card_brief *brief)
  * Adds the definitions of a name. `others` are the terms that a text must have in its title,
  * abstract or headings.
  */
-static void look_up(struct definition_query *a, const struct part *name, unsigned kind,
-                    unsigned others, bool is_sure)
+static void add_definitions(struct definition_query *a, const struct query_part *name,
+                            unsigned kind, unsigned others, bool is_sure)
 {
     const bool is_word = !text_is_digit(*name->words) && kind != RFC_KIND_MAIL;
-    sqlite3_stmt *rows = db_query(&a->f->db,
+    sqlite3_stmt *rows = db_query(&a->index->db,
                                   "SELECT rfc, strength, min(again, ?), at FROM defined"
                                   " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
-                                  "usu", AGAIN_MAX, name->words, kind);
-    while (db_next(&a->f->db, rows)) {
+                                  "usu", REPEATS_MAX, name->words, kind);
+    while (db_next(&a->index->db, rows)) {
         const uint32_t mark = db_u32(rows, 1);
         struct defined d = {db_u32(rows, 0), mark + db_u32(rows, 2), db_u32(rows, 3), is_sure};
         const uint16_t *in = a->places->columns(a->places->arg, d.rfc);
@@ -146,7 +149,7 @@ static void look_up(struct definition_query *a, const struct part *name, unsigne
         if ((others & ~(shown | in[TEXT_TITLE])) != 0)
             continue;
         if (others != 0 && (others & ~(unsigned)in[TEXT_TITLE]) == 0)
-            d.strength += TITLE_WORTH;
+            d.strength += TITLE_BONUS;
         /*
          * A weak definition may be a mere entry in a list. The ordinary search then finds a better
          * section.
@@ -155,7 +158,7 @@ static void look_up(struct definition_query *a, const struct part *name, unsigne
             d.at = DEFINED_ANYWHERE;
         if (is_word && mark <= RFC_MARK_HINT)
             d.is_sure = false;
-        cards_each(a->f->cards, d.rfc, d.rfc, note_standard, &d.strength);
+        cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
         scores_define(a->out, d);
         a->out->has_all_words |= d.is_sure;
         if (name->term < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
@@ -164,13 +167,13 @@ static void look_up(struct definition_query *a, const struct part *name, unsigne
 }
 
 /* Returns the set with the part's term; it is empty for a filler. */
-static unsigned term_set_of(const struct part *p)
+static unsigned part_term_set(const struct query_part *p)
 {
     return p->term < QUERY_TERMS_MAX ? 1U << p->term : 0;
 }
 
 /* Returns how many further terms a query may have if it asks for the definition of this name. */
-static int other_terms_max(const struct part *name, bool is_number)
+static int other_terms_max(const struct query_part *name, bool is_number)
 {
     if (is_number)
         return NUMBER_OTHERS_MAX;
@@ -181,7 +184,7 @@ static int other_terms_max(const struct part *name, bool is_number)
  * Looks up `name` as a name of that kind, if the other parts of the query fit the kind, as "header"
  * does in "ETag header".
  */
-static void try_kind(struct definition_query *a, const struct part *name, unsigned kind)
+static void try_kind(struct definition_query *a, const struct query_part *name, unsigned kind)
 {
     const struct rfc_kind *row = &rfc_kinds[kind];
     const bool is_joined = strchr(name->words, ' ')[1] != '\0';
@@ -189,7 +192,7 @@ static void try_kind(struct definition_query *a, const struct part *name, unsign
     /* The colon in "mailto:" or "wss://" replaces a word for the kind, such as "scheme". */
     bool has_word = row->needs_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
     unsigned others = 0;
-    for (const struct part *p = a->parts; p < a->parts + a->count; p++) {
+    for (const struct query_part *p = a->parts; p < a->parts + a->count; p++) {
         const bool is_typed = rfc_kind_phrase(row->typed, p->words) > 0;
         const bool is_beside = rfc_kind_phrase(row->beside, p->words) > 0;
         /* In "type 3 code 4", the 4 only refines the 3. */
@@ -200,7 +203,7 @@ static void try_kind(struct definition_query *a, const struct part *name, unsign
         } else if (is_typed) {
             has_word = true;
         } else if (!is_beside && !is_detail) {
-            others |= term_set_of(p);
+            others |= part_term_set(p);
         }
     }
     if (__builtin_popcount(others) > other_terms_max(name, is_number))
@@ -212,16 +215,16 @@ static void try_kind(struct definition_query *a, const struct part *name, unsign
     const bool is_distinctive = !row->needs_word && (is_joined || kind == RFC_KIND_STATUS);
     /* Ordinary words such as "Case" and "Page" are surnames, too, so their use in the texts decides. */
     const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone && name->term < QUERY_TERMS_MAX &&
-                            a->places->only_outside[name->term] >= SURNAME_SHARE;
+                            a->places->outside_body_share[name->term] >= SURNAME_SHARE;
     const bool is_sure = has_word || is_distinctive || is_surname;
     const bool is_plain_word =
         is_alone && !is_number && !row->needs_word && kind != RFC_KIND_AUTHOR;
     if (is_sure || is_plain_word)
-        look_up(a, name, kind, others, is_sure);
+        add_definitions(a, name, kind, others, is_sure);
 }
 
-/* Does the part stand alone, after a reply code, or beside a word that suggests a mail status? */
-static bool has_mail_context(const struct definition_query *a, const struct part *p)
+/* Is the part alone, after a reply code, or next to a word that suggests a mail status? */
+static bool has_mail_context(const struct definition_query *a, const struct query_part *p)
 {
     const char *mail_words = rfc_kinds[RFC_KIND_MAIL].typed;
     if (a->count == 1)
@@ -235,9 +238,9 @@ static bool has_mail_context(const struct definition_query *a, const struct part
  * Looks up a mail status such as "5.7.1", which RFCs define as "X.7.1". A pasted reply has a reply
  * code before the status, and any text after it.
  */
-static bool try_mail_status(struct definition_query *a, const struct part *p)
+static bool try_mail_status(struct definition_query *a, const struct query_part *p)
 {
-    struct part name = *p;
+    struct query_part name = *p;
     const size_t at = *p->typed.p == '(' || *p->typed.p == '[' ? strspn(p->typed.p, "([#") : 0;
     const bool looks_like_status =
         strchr("245x", *p->words) != NULL && p->typed.n >= at + 5 && p->typed.p[at + 1] == '.';
@@ -247,30 +250,30 @@ static bool try_mail_status(struct definition_query *a, const struct part *p)
         return false;
     name.words[0] = 'x';
     if (has_mail_context(a, p))
-        look_up(a, &name, RFC_KIND_MAIL, 0, true);
+        add_definitions(a, &name, RFC_KIND_MAIL, 0, true);
     return a->out->defined_count > 0;
 }
 
 /* Looks up "Roy Fielding" as the author "R Fielding", in the texts that contain "Roy". */
 static void try_full_name(struct definition_query *a)
 {
-    struct part name = a->parts[a->count - 1];
+    struct query_part name = a->parts[a->count - 1];
     (void)snprintf(name.words, sizeof name.words, "%c %.70s", *a->parts[0].words,
                    a->parts[a->count - 1].words);
-    if (name.term < QUERY_TERMS_MAX && a->places->only_outside[name.term] >= FULL_NAME_SHARE)
-        look_up(a, &name, RFC_KIND_AUTHOR, term_set_of(&a->parts[0]), true);
+    if (name.term < QUERY_TERMS_MAX && a->places->outside_body_share[name.term] >= FULL_NAME_SHARE)
+        add_definitions(a, &name, RFC_KIND_AUTHOR, part_term_set(&a->parts[0]), true);
 }
 
 void defined_find(struct fulltext *f, const struct search_query *q,
-                  const struct term_places *places, struct scores *out)
+                  const struct term_locations *places, struct scores *out)
 {
-    struct definition_query a = {.f = f, .places = places, .out = out};
-    if (q->quoted != 0 || db_get_meta(&f->db, NOTE_DEFINES) == 0)
+    struct definition_query a = {.index = f, .places = places, .out = out};
+    if (q->quoted != 0 || db_get_meta(&f->db, META_DEFINES) == 0)
         return;
     for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
-        struct part *p = &a.parts[a.count];
+        struct query_part *p = &a.parts[a.count];
         uint32_t words = 0;
-        *p = (struct part){.typed = slice_split(rest, ' ', &rest), .term = QUERY_TERMS_MAX};
+        *p = (struct query_part){.typed = slice_split(rest, ' ', &rest), .term = QUERY_TERMS_MAX};
         for (size_t i = 0; i < q->count; i++)
             if (q->typed + q->terms[i].typed.from == p->typed.p)
                 p->term = i;

@@ -1,7 +1,7 @@
 /*
- * Stores the findings of the library's RFCs: where later RFCs replace or update their sections. A
- * web page then need not wait for the comparison. Also finds the updates of a search's hits. Run by
- * the thread that opened the index.
+ * Stores the findings for the library's RFCs, which record where later RFCs replace or update their
+ * sections, so that a web page need not wait for the comparison. Also finds the updates to a
+ * search's hits. Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -11,31 +11,31 @@
 #include <string.h>
 
 /* A stamp of the cards and signed list for which all findings are stored. */
-#define NOTE_COMPARED "compared"
+#define META_COMPARED "compared"
 /*
- * The version of the comparison, hashed into each stamp. Raise it when the same texts give other
- * findings.
+ * The version of the comparison, hashed into each stamp. Increase it when the same texts would give
+ * different findings.
  */
-#define RULES 2
+#define RULES_VERSION 2
 #define RANK_SHIFT 8      /* the column `kind` stores kind | rank << RANK_SHIFT */
 #define TEXTS_READ_MAX 16 /* the most updating RFCs that are examined for one hit */
 
-/* What the findings of an RFC are made from. */
-struct sources {
+/* The inputs from which an RFC's findings are computed. */
+struct finding_inputs {
     struct rfc_notes notes; /* names the successors and updaters */
-    int64_t stamp; /* changes with the RFC's text, the later RFCs' texts and the signed list */
-    bool is_whole; /* the library has the RFC's text, and that of each successor in force */
+    int64_t stamp;    /* changes with the RFC's text, the later RFCs' texts and the signed list */
+    bool is_complete; /* the library has the texts of the RFC and all its current successors */
 };
 
 static int64_t rules_stamp(void)
 {
-    return (int64_t)hash_sip13((const uint64_t[]){RULES, (uint64_t)cards_signed_list_stamp()}, "",
-                               0);
+    return (int64_t)hash_sip13(
+        (const uint64_t[]){RULES_VERSION, (uint64_t)cards_signed_list_stamp()}, "", 0);
 }
 
 /*
- * Mixes the stamp of an RFC's text into *stamp. Returns whether the text is here and, with --trust,
- * in the signed list.
+ * Mixes the stamp of an RFC's text into *stamp. Returns whether the text is in the library and,
+ * with --trust, in the signed list.
  */
 static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
 {
@@ -46,16 +46,16 @@ static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
 }
 
 /* Returns false if the RFC is neither obsolete nor updated. */
-static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
+static bool find_inputs(struct cards *cards, uint32_t rfc, struct finding_inputs *out)
 {
     struct rfc_card card;
-    *out = (struct sources){.stamp = rules_stamp()};
+    *out = (struct finding_inputs){.stamp = rules_stamp()};
     (void)cards_get(cards, rfc, &card);
     out->notes.updated_by = card.relatives[RFC_UPDATED_BY];
     lineage_list_current(cards_lineage(cards), rfc, &out->notes.current);
-    out->is_whole = add_stamp(cards, rfc, &out->stamp);
+    out->is_complete = add_stamp(cards, rfc, &out->stamp);
     for (size_t i = 0; i < out->notes.current.count; i++)
-        out->is_whole &= add_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
+        out->is_complete &= add_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
     /* The stamp must change if an updater becomes a successor. */
     out->stamp ^= (int64_t)out->notes.current.count;
     for (size_t i = 0; i < out->notes.updated_by.count; i++)
@@ -65,10 +65,10 @@ static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
 
 struct text_reader {
     struct cards *cards;
-    bool has_failed; /* some text is here, but could not be read */
+    bool has_failed; /* some text exists, but could not be read */
 };
 
-/* A page does not mark its findings as unchecked, so they come only from signed texts. */
+/* A page does not mark its findings as unchecked, so only signed texts are used. */
 static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 {
     struct text_reader *r = arg;
@@ -78,18 +78,19 @@ static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 }
 
 /*
- * Returns the stamp for findings that lack an unreadable text. A page shows them as incomplete, and
- * they are made again after the library's next change.
+ * Returns the stamp for findings computed without an unreadable text. A page shows them as
+ * incomplete, and they are recomputed after the library's next change.
  */
-static int64_t partial_stamp(const struct sources *s)
+static int64_t partial_stamp(const struct finding_inputs *s)
 {
     return ~s->stamp;
 }
 
-static void keep(struct db *db, const struct rfc_text *t, const struct sources *s, int64_t stamp)
+static void store_findings(struct db *db, const struct rfc_text *t, const struct finding_inputs *s,
+                           int64_t stamp)
 {
     db_begin(db);
-    db_set_meta(db, NOTE_COMPARED, 0);
+    db_set_meta(db, META_COMPARED, 0);
     (void)db_run(db, "REPLACE INTO compared VALUES (?, ?, ?)", "uii", t->rfc, stamp,
                  (int64_t)t->size_bytes);
     (void)db_run(db, "DELETE FROM finding WHERE rfc = ?", "u", t->rfc);
@@ -103,7 +104,7 @@ static void keep(struct db *db, const struct rfc_text *t, const struct sources *
 }
 
 /* A text that cannot be read is tried again after the library's next change. */
-static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
+static void compute_findings(struct fulltext *f, uint32_t rfc, struct finding_inputs *s)
 {
     const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
     struct text_reader reader = {.cards = f->cards};
@@ -111,43 +112,43 @@ static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
     db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &t));
     if (t != NULL) {
         db_fail(&f->db, rfc_findings_add(&s->notes, t, RFC_FINDINGS_ALL, read_text, &reader));
-        keep(&f->db, t, s, reader.has_failed ? partial_stamp(s) : s->stamp);
+        store_findings(&f->db, t, s, reader.has_failed ? partial_stamp(s) : s->stamp);
     }
     rfc_text_free(t);
     rfc_notes_fini(&s->notes);
 }
 
-enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
+enum di_err fulltext_store_findings(struct fulltext *f, const struct fulltext_work *work)
 {
     struct number_set texts = {0};
     const int64_t stamp = (cards_stamp(f->cards) ^ rules_stamp()) | 1;
-    bool gives_way = false;
-    if (db_get_meta(&f->db, NOTE_COMPARED) == stamp)
+    bool should_yield = false;
+    if (db_get_meta(&f->db, META_COMPARED) == stamp)
         return fulltext_status(f);
     cards_texts(f->cards, &texts);
-    for (size_t i = 0; i < texts.count && !gives_way && db_can_continue(&f->db); i++) {
-        struct sources s;
-        if (find_sources(f->cards, texts.numbers[i], &s) &&
+    for (size_t i = 0; i < texts.count && !should_yield && db_can_continue(&f->db); i++) {
+        struct finding_inputs s;
+        if (find_inputs(f->cards, texts.numbers[i], &s) &&
             db_run(&f->db, "SELECT stamp FROM compared WHERE rfc = ?", "u", texts.numbers[i]) !=
                 s.stamp) {
-            compare(f, texts.numbers[i], &s);
-            gives_way = work->gives_way != NULL && work->gives_way(work->arg);
+            compute_findings(f, texts.numbers[i], &s);
+            should_yield = work->should_yield != NULL && work->should_yield(work->arg);
         }
     }
-    if (!gives_way && cards_status(f->cards) == DI_OK) {
+    if (!should_yield && cards_status(f->cards) == DI_OK) {
         db_begin(&f->db);
-        db_set_meta(&f->db, NOTE_COMPARED, stamp);
+        db_set_meta(&f->db, META_COMPARED, stamp);
         db_end(&f->db);
     }
     number_set_fini(&texts);
     return fulltext_status(f);
 }
 
-bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes)
+bool fulltext_load_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes)
 {
-    struct sources s;
-    bool is_kept = false;
-    if (!find_sources(f->cards, t->rfc, &s))
+    struct finding_inputs s;
+    bool is_stored = false;
+    if (!find_inputs(f->cards, t->rfc, &s))
         return false;
     sqlite3_stmt *rows = db_query(&f->db,
                                   "SELECT own, kind, later, section, title, stamp FROM compared"
@@ -156,7 +157,7 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
                                   " ORDER BY own, kind % ?, kind, later",
                                   "uiiiu", t->rfc, s.stamp, partial_stamp(&s),
                                   (int64_t)t->size_bytes, 1U << RANK_SHIFT);
-    for (; db_next(&f->db, rows); is_kept = true) {
+    for (; db_next(&f->db, rows); is_stored = true) {
         struct rfc_finding found = {.from = db_u32(rows, 0),
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
                                     .rank = db_u32(rows, 1) >> RANK_SHIFT,
@@ -164,10 +165,10 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
         (void)text_clean(found.section, sizeof found.section, slice_of(db_text(rows, 3)));
         (void)text_clean(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
         if (found.rfc != 0 && found.from < t->section_count)
-            s.is_whole &= rfc_notes_add_finding(notes, &found);
-        s.is_whole &= sqlite3_column_int64(rows, 5) == s.stamp;
+            s.is_complete &= rfc_notes_add_finding(notes, &found);
+        s.is_complete &= sqlite3_column_int64(rows, 5) == s.stamp;
     }
-    return is_kept && s.is_whole;
+    return is_stored && s.is_complete;
 }
 
 /* ---- the updates of hits --------------------------------------------------------------------- */
@@ -224,16 +225,16 @@ void hit_insert_update(struct hit_section *s, size_t at, struct hit_update updat
 static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *hit)
 {
     const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
-    struct hit_update kept[HIT_SECTIONS_MAX] = {0};
+    struct hit_update stored[HIT_SECTIONS_MAX] = {0};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *later = NULL;
     if (cards_verify_text(f->cards, rfc) != TRUST_OK)
         return;
-    if (!mentions_find(f, rfc, hit, kept))
+    if (!mentions_find(f, rfc, hit, stored))
         db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));
     for (size_t i = 0; i < hit->section_count; i++) {
         struct hit_section *s = &hit->sections[i];
-        add_update(s, later != NULL ? mentions_read(later, hit->rfc, s->number) : kept[i]);
+        add_update(s, later != NULL ? mentions_read(later, hit->rfc, s->number) : stored[i]);
     }
     rfc_text_free(later);
 }

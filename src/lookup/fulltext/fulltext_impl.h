@@ -1,17 +1,17 @@
 /*
- * The inside of struct fulltext. Its tables:
+ * Internals of struct fulltext. Its tables:
  *
- *   texts     FTS5 without content: a row for each text, with the columns of passages.h
- *   doc       for each RFC: its row, and what the row was made from
- *   passages  for each RFC: its passages, and a compressed line for the heading of each section
- *   called    FTS5 without content: for each text and RFC that it cites, the words around the citations
- *   cite      the same pairs with section 0, and once more for each cited section; `cited` counts them
- *   dead      rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
- *   defined   for each name or number: the texts that define it, and the best place in each
- *   mined     for each RFC: the digest of the text whose definitions are kept
- *   mention   for each text: where it names the sections of the RFCs that it updates
- *   compared  for each obsolete or updated RFC: what its findings were made from
- *   finding   these findings; `own` is the index of the RFC's section
+ *    texts     contentless FTS5: a row for each text, with the columns of passages.h
+ *    doc       for each RFC: its row, and what the row was built from
+ *    passages  for each RFC: its passages, and its section headings, one per line, compressed
+ *    called    contentless FTS5: for each text and cited RFC, the words around the citations
+ *    cite      the same pairs with section 0, and again for each cited section; `cited` counts them
+ *    dead      rows of changed or removed texts, which contentless FTS5 cannot delete
+ *    defined   for each name or number: the texts that define it, and the best location in each
+ *    mined     for each RFC: the digest of the text whose definitions are stored
+ *    mention   for each text: where it names the sections of the RFCs that it updates
+ *    compared  for each obsolete or updated RFC: what its findings were computed from
+ *    finding   these findings; `own` is the index of the RFC's section
  */
 #ifndef P2PDI_FULLTEXT_FULLTEXT_IMPL_H
 #define P2PDI_FULLTEXT_FULLTEXT_IMPL_H
@@ -31,13 +31,13 @@
 #define CITED_BITS 17
 #define CITED_END (1U << CITED_BITS)
 
-#define MATCH_MAX 16384                /* the most bytes in an expression for FTS5 */
+#define MATCH_MAX 16384                /* maximum size of an FTS5 expression, in bytes */
 #define HEADINGS_MAX ((size_t)1 << 20) /* bytes for one text; further sections have no name */
 
 struct fulltext {
     struct db db;
     struct cards *cards;
-    void *match_arg; /* the argument of the last call of match_define */
+    void *match_arg; /* the argument of the last call of match_register_function */
 };
 
 static inline uint32_t row_rfc(int64_t row)
@@ -45,7 +45,7 @@ static inline uint32_t row_rfc(int64_t row)
     return (uint32_t)(row & ((1 << ROW_RFC_BITS) - 1));
 }
 
-/* A text on its way into the index. */
+/* A text that is being indexed. */
 struct new_text {
     uint32_t rfc;
     char title[RFC_TITLE_SIZE];
@@ -57,9 +57,9 @@ struct new_text {
     struct thread thread; /* the parser; while it runs, no other thread touches the fields below */
 
     enum di_err err;
-    struct rfc_text *t;
+    struct rfc_text *parsed;
     struct slice plain; /* the text as decoded by titles_plain */
-    struct buf decoded, marks, mentions;
+    struct buf decoded, definitions, mentions;
     struct text_rows *rows; /* what fulltext_add writes */
 };
 
@@ -69,7 +69,7 @@ static inline struct slice new_text_bytes(const struct new_text *n)
                           n->file.len > FULLTEXT_TEXT_MAX ? FULLTEXT_TEXT_MAX : n->file.len};
 }
 
-/* These are in fulltext_add.c. */
+/* ---- fulltext_add.c ---- */
 
 /* Parses a struct new_text, and fills the fields below its `thread`. Any thread. */
 void new_text_parse(void *new_text);
@@ -78,80 +78,80 @@ void new_text_fini(struct new_text *n);
 /* Indexes a parsed text as that row, with its passages and citations. */
 void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
 
-/* These are in fulltext_defined.c. */
+/* ---- fulltext_defined.c ---- */
 
-/* Makes the tables if they are missing, and adds the RFCs that are indexed without definitions. */
+/*
+ * Creates the tables if they are missing, and adds the RFCs that are indexed without definitions.
+ */
 void defined_prepare(struct fulltext *f, struct number_set *pending);
-bool defined_is_kept(struct fulltext *f, uint32_t rfc);
-/* Finds the definitions in a parsed text, and writes them to n->marks. Any thread. */
-void defined_mine(struct new_text *n);
+bool defined_is_stored(struct fulltext *f, uint32_t rfc);
+/* Finds the definitions in a parsed text, and writes them to n->definitions. Any thread. */
+void defined_extract(struct new_text *n);
 void defined_add(struct fulltext *f, const struct new_text *n);
 
-/* Where the texts have the terms of a query. */
-struct term_places {
+/* Where the terms of a query occur in the texts. */
+struct term_locations {
     /* Returns an RFC's set of terms for each column except TEXT_LINKS. */
     const uint16_t *(*columns)(void *arg, uint32_t rfc);
     void *arg;
     /* For each term: the share of its texts that have it only in the column TEXT_REST. */
-    double only_outside[QUERY_TERMS_MAX];
+    double outside_body_share[QUERY_TERMS_MAX];
 };
 
 /* Adds the definitions that the query asks for. */
 void defined_find(struct fulltext *f, const struct search_query *q,
-                  const struct term_places *places, struct scores *out);
+                  const struct term_locations *places, struct scores *out);
 
-/* These are in fulltext_mentions.c. A struct hit_update with rfc 0 means that nothing was found. */
+/* ---- fulltext_mentions.c; a struct hit_update with rfc 0 means "not found" ---- */
 
 /* Returns where a later text names or changes that section. */
 struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section);
 /*
- * Like mentions_read for each section of a hit, but reads the index. `out` must be all zero. false:
- * the index has no mentions of the hit by `later`.
+ * Like mentions_read for each section of a hit, but reads the index. `out` must be zeroed. Returns
+ * false if the index has no mentions of the hit by `later`.
  */
 bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
                    struct hit_update out[HIT_SECTIONS_MAX]);
-/* Makes the table if it is missing. */
+/* Creates the table if it is missing. */
 void mentions_prepare(struct fulltext *f);
 /*
  * Finds where a parsed text names sections of the RFCs that it updates, and fills n->mentions. Any
  * thread.
  */
-void mentions_mine(struct new_text *n);
+void mentions_extract(struct new_text *n);
 void mentions_add(struct fulltext *f, const struct new_text *n);
 
-/*
- * These are in fts_expression.c. `forms` selects forms of the query by one bool each; NULL selects
- * all.
- */
+/* ---- fts_expression.c; `forms` has one bool per query form, or is NULL for all ---- */
 
 /*
- * Appends an expression for the texts that have any of these forms. FTS5's phrases get the order of
- * the forms.
+ * Appends an expression that matches texts with any of these forms. The FTS5 phrases are in the
+ * same order as the forms.
  */
 void match_any(struct buf *out, const struct search_query *q, const bool *forms);
 /* Appends an expression for the rows of `called` that have all these terms. */
-void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms);
+void match_citations(struct buf *out, const struct search_query *q, const bool *forms,
+                     unsigned terms);
 /*
- * May one pass of this query over the index take a good part of a second? Then callers make at most
- * two passes.
+ * Might one pass of this query over the index take a large fraction of a second? If so, callers
+ * make at most two passes.
  */
 bool match_is_heavy(const struct search_query *q);
-/* Ends the expression, and returns it. */
+/* Terminates the expression, and returns it. */
 const char *match_end(struct fulltext *f, struct buf *match);
 /*
  * Registers an auxiliary function with FTS5. match_arg returns arg to it, until the next
- * match_define.
+ * match_register_function.
  */
-void match_define(struct fulltext *f, const char *name, fts5_extension_function function,
-                  void *arg);
+void match_register_function(struct fulltext *f, const char *name, fts5_extension_function function,
+                             void *arg);
 void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
-/* Is it the row of a text that has changed or gone? */
+/* Does the row belong to a text that was changed or removed? */
 bool row_is_dead(struct fulltext *f, int64_t row);
 
-/* These are in sections.c. */
+/* ---- sections.c ---- */
 
 /* Returns the sum of the weights of these terms. */
-static inline double share_of(const double weights[QUERY_TERMS_MAX], unsigned terms)
+static inline double sum_weights(const double weights[QUERY_TERMS_MAX], unsigned terms)
 {
     double sum = 0;
     for (; terms != 0; terms &= terms - 1)
@@ -160,22 +160,22 @@ static inline double share_of(const double weights[QUERY_TERMS_MAX], unsigned te
 }
 
 /* Returns the terms that are the number of that RFC, as in "8259 numbers". */
-unsigned terms_of_number(const struct search_query *q, uint32_t rfc);
+unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc);
 void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out);
 /*
- * Sets `text` and `passages` in these scores, unless their text has none of the terms. Only these
- * forms are looked for.
+ * Sets text_score and passages in these scores, unless their text has none of the terms. Only the
+ * selected forms are matched.
  */
 void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count);
 
 /* How the texts of a library use a term. */
 struct term_use {
-    uint32_t texts; /* how many texts contain the term */
-    uint32_t times; /* occurrences in all texts; at most COUNTED_MAX count in one text */
+    uint32_t text_count;  /* how many texts contain the term */
+    uint32_t occurrences; /* occurrences in all texts; at most COUNTED_MAX count in one text */
 };
 
-/* Proposes another spelling for a term, or notes that it needs none (spelling.c). */
+/* Proposes another spelling for a term, or records that it needs none (spelling.c). */
 void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
                     struct term_use use, struct scores *scores);
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 struct locator {
-    struct fulltext *f;
+    struct fulltext *index;
     const struct search_query *query;
     const double *weights;
 
@@ -23,14 +23,14 @@ struct locator {
     struct passages passages;
     struct buf headings;
     int fd;                 /* the text's file; -1: single passages cannot be read from it */
-    size_t start;           /* the text's offset in the file, after a byte order mark */
+    size_t text_offset;     /* the text's offset in the file, after a byte order mark */
     struct buf file, plain; /* the whole file, raw and decoded; read only when needed */
     struct slice text;
 };
 
 static void read_headings(struct locator *l)
 {
-    struct db *db = &l->f->db;
+    struct db *db = &l->index->db;
     sqlite3_stmt *row = db_query(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
     buf_clear(&l->headings);
     while (db_next(db, row)) {
@@ -41,7 +41,7 @@ static void read_headings(struct locator *l)
 }
 
 /* Returns the title of a section, and its number in *number. */
-static struct slice heading_of(const struct locator *l, uint32_t section, struct slice *number)
+static struct slice section_heading(const struct locator *l, uint32_t section, struct slice *number)
 {
     struct slice rest = buf_slice(&l->headings), line = SLICE(""), title;
     for (uint32_t i = 0; i < section; i++)
@@ -53,8 +53,8 @@ static struct slice heading_of(const struct locator *l, uint32_t section, struct
 static struct slice whole_text(struct locator *l)
 {
     if (l->text.p == NULL) {
-        enum di_err err = cards_read_text(l->f->cards, l->rfc, &l->file);
-        db_fail(&l->f->db, err == DI_NOMEM ? err : DI_OK);
+        enum di_err err = cards_read_text(l->index->cards, l->rfc, &l->file);
+        db_fail(&l->index->db, err == DI_NOMEM ? err : DI_OK);
         l->text = titles_plain(buf_slice(&l->file), &l->plain);
     }
     return l->text;
@@ -65,13 +65,14 @@ static struct slice read_passage(struct locator *l, const struct passage *p, str
 {
     char *bytes = l->fd >= 0 && l->text.p == NULL ? buf_reserve(room, p->size_bytes) : NULL;
     const ssize_t got =
-        bytes == NULL ? -1 : pread(l->fd, bytes, p->size_bytes, (off_t)(l->start + p->from));
+        bytes == NULL ? -1
+                      : pread(l->fd, bytes, p->size_bytes, (off_t)(l->text_offset + p->offset));
     if (got >= 0)
         return (struct slice){bytes, (size_t)got};
     const struct slice text = whole_text(l);
-    if (p->from > text.n || p->size_bytes > text.n - p->from)
+    if (p->offset > text.n || p->size_bytes > text.n - p->offset)
         return SLICE("");
-    return (struct slice){text.p + p->from, p->size_bytes};
+    return (struct slice){text.p + p->offset, p->size_bytes};
 }
 
 static unsigned terms_in(const struct search_query *q, struct slice text)
@@ -96,23 +97,23 @@ static void add_section(struct locator *l, const struct passage *p, size_t skipp
                         struct search_hit *hit)
 {
     struct hit_section *out = &hit->sections[hit->section_count++];
-    struct slice number, title = heading_of(l, p->section, &number);
-    struct context_request request = {l->query, l->weights, 0, {0}};
+    struct slice number, title = section_heading(l, p->section, &number);
+    struct snippet_request request = {l->query, l->weights, 0, {0}};
     struct buf room;
     (void)text_clean(out->number, sizeof out->number, number);
     (void)text_clean(out->title, sizeof out->title, title);
-    request.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
+    request.title_terms = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
     /* A heading may have nothing but subsections under it. */
     while (skipped == 0 && p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
-           p + 1 < l->passages.at + l->passages.count && p[1].level > p->level)
+           p + 1 < l->passages.items + l->passages.count && p[1].level > p->level)
         p++;
     if (p->level > 0 && skipped == 0)
-        request.heading = heading_of(l, p->section, &number);
+        request.heading = section_heading(l, p->section, &number);
     buf_init(&room, FULLTEXT_TEXT_MAX);
     struct slice text = read_passage(l, p, &room);
     if (skipped < text.n)
         text = (struct slice){text.p + skipped, text.n - skipped};
-    db_fail(&l->f->db, context_write(&request, text, out));
+    db_fail(&l->index->db, snippet_write(&request, text, out));
     buf_fini(&room);
 }
 
@@ -122,14 +123,14 @@ static const struct passage *named_passage(struct locator *l)
     struct rfc_text *t = NULL;
     if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
         return NULL;
-    const struct rfc_cancel cancel = {l->f->db.context.is_cancelled, l->f->db.context.arg};
-    db_fail(&l->f->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
+    const struct rfc_cancel cancel = {l->index->db.context.is_cancelled, l->index->db.context.arg};
+    db_fail(&l->index->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
     const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, l->query->anchor);
     const size_t section = s == NULL ? 0 : (size_t)(s - t->sections) + 1;
     rfc_text_free(t);
     for (size_t i = 0; i < l->passages.count && section != 0; i++)
-        if (l->passages.at[i].section == section)
-            return &l->passages.at[i];
+        if (l->passages.items[i].section == section)
+            return &l->passages.items[i];
     return NULL;
 }
 
@@ -137,8 +138,8 @@ static const struct passage *named_passage(struct locator *l)
 static const struct passage *passage_at(const struct locator *l, uint32_t at)
 {
     for (size_t i = 0; i < l->passages.count; i++)
-        if (at - l->passages.at[i].from < l->passages.at[i].size_bytes)
-            return &l->passages.at[i];
+        if (at - l->passages.items[i].offset < l->passages.items[i].size_bytes)
+            return &l->passages.items[i];
     return NULL;
 }
 
@@ -146,7 +147,7 @@ static const struct passage *passage_at(const struct locator *l, uint32_t at)
  * Adds passage_score to the hit's last section, and moves the section up by its score, at most to
  * index `top`.
  */
-static void rank_last(struct search_hit *hit, double passage_score, size_t top)
+static void rank_last_section(struct search_hit *hit, double passage_score, size_t top)
 {
     size_t at = hit->section_count - 1;
     struct hit_section last = hit->sections[at];
@@ -164,10 +165,10 @@ static const struct passage *opening_passage(const struct passages *passages)
 {
     const struct passage *first = NULL;
     for (size_t i = 0; i < passages->count; i++)
-        if (passages->at[i].words[TEXT_ABSTRACT] > 0)
-            return &passages->at[i];
+        if (passages->items[i].words[TEXT_ABSTRACT] > 0)
+            return &passages->items[i];
     for (size_t i = 0; i < passages->count; i++) {
-        const struct passage *p = &passages->at[i];
+        const struct passage *p = &passages->items[i];
         if (!has_text(p))
             continue;
         if (p->section > 0)
@@ -187,9 +188,9 @@ static bool is_boilerplate(const struct locator *l, const struct passage *p)
     struct slice number;
     if (!has_text(p) && p->words[TEXT_HEADINGS] == 0)
         return true;
-    while (p > l->passages.at && p->level != 1)
+    while (p > l->passages.items && p->level != 1)
         p--;
-    (void)text_clean(title, sizeof title, heading_of(l, p->section, &number));
+    (void)text_clean(title, sizeof title, section_heading(l, p->section, &number));
     return rfc_kind_phrase(headings, title) > 0;
 }
 
@@ -200,13 +201,14 @@ static bool opens_at_start(const struct score *score, const struct defined *defi
            (defined == NULL || (!defined->is_sure && defined->strength < RFC_MARK_HEADING));
 }
 
-static void describe(struct locator *l, const struct score *score, const struct defined *defined,
-                     struct search_hit *hit)
+static void fill_sections(struct locator *l, const struct score *score,
+                          const struct defined *defined, struct search_hit *hit)
 {
     l->rfc = hit->rfc;
-    fulltext_passages(l->f, l->rfc, &l->passages);
+    fulltext_passages(l->index, l->rfc, &l->passages);
     read_headings(l);
-    if (cards_open_text(l->f->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->start) != DI_OK)
+    if (cards_open_text(l->index->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->text_offset) !=
+        DI_OK)
         l->fd = -1;
     const struct passage *first = opening_passage(&l->passages), *named = named_passage(l);
     const bool is_subject = named == NULL && first != NULL && opens_at_start(score, defined);
@@ -217,17 +219,17 @@ static void describe(struct locator *l, const struct score *score, const struct 
     } else if (defined != NULL) {
         named = passage_at(l, defined->at);
         if (named != NULL)
-            add_section(l, named, defined->at - named->from, hit);
+            add_section(l, named, defined->at - named->offset, hit);
     }
     for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++) {
         if (score->passages[i] >= l->passages.count)
             continue;
-        const struct passage *p = &l->passages.at[score->passages[i]];
+        const struct passage *p = &l->passages.items[score->passages[i]];
         if ((named != NULL && p->section == named->section) || (is_subject && is_boilerplate(l, p)))
             continue;
         add_section(l, p, 0, hit);
         if (l->query->is_question)
-            rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
+            rank_last_section(hit, score->passage_scores[i], named != NULL ? 1 : 0);
     }
     /* If no word matches, show the beginning. */
     if (hit->section_count == 0 && first != NULL)
@@ -240,10 +242,10 @@ static void describe(struct locator *l, const struct score *score, const struct 
 }
 
 /*
- * Did the user type just this RFC's number? Its hit then shows the beginning, not where the number
- * occurs.
+ * Is the query just this RFC's number? Its hit then shows the beginning of the RFC, not where the
+ * number occurs.
  */
-static bool is_shown_whole(const struct search_query *q, uint32_t rfc)
+static bool is_bare_rfc_query(const struct search_query *q, uint32_t rfc)
 {
     return query_is_place(q) && query_names(q, rfc);
 }
@@ -267,13 +269,13 @@ static void find_passages(struct fulltext *f, const struct search_query *q, cons
  * Copies the RFC's score from `known`. Returns whether its passages have yet to be scored. The RFC
  * may be missing from `known` if it owes its rank to citations in other libraries.
  */
-static bool take_known(const struct search_query *q, const struct scores *known, uint32_t rfc,
-                       struct score *out)
+static bool copy_known_score(const struct search_query *q, const struct scores *known, uint32_t rfc,
+                             struct score *out)
 {
     /* A heavy query gets only one pass over the passages. */
     const bool may_score = !known->has_passages || !match_is_heavy(q);
     *out = (struct score){.rfc = rfc};
-    if (is_shown_whole(q, rfc))
+    if (is_bare_rfc_query(q, rfc))
         return false;
     for (size_t i = 0; i < known->count; i++)
         if (known->at[i].rfc == rfc) {
@@ -283,34 +285,40 @@ static bool take_known(const struct search_query *q, const struct scores *known,
     return may_score;
 }
 
-void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
-                     struct search_hit *const *hits, size_t count)
+void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
+                              const struct scores *known, struct search_hit *const *hits,
+                              size_t count)
 {
-    struct locator l = {.f = f, .query = q, .weights = known->weights};
+    struct locator l = {.index = f, .query = q, .weights = known->weights};
     struct score scores[SEARCH_LIMIT_MAX];
-    bool lacks[SEARCH_LIMIT_MAX] = {0};
+    bool needs_passages[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
     db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
     cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
-        lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
-    find_passages(f, q, known->weights, scores, lacks, count);
-    /* Other texts may cite an RFC as "audio/ogg", although its own text has these words only apart. */
+        needs_passages[i] = copy_known_score(q, known, hits[i]->rfc, &scores[i]);
+    find_passages(f, q, known->weights, scores, needs_passages, count);
+    /*
+     * Other texts may cite an RFC as "audio/ogg" although these words are never adjacent in its
+     * text.
+     */
     const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
     for (size_t i = 0; i < count; i++)
-        lacks[i] = is_loosened && scores[i].text == 0 && !is_shown_whole(q, scores[i].rfc);
+        needs_passages[i] =
+            is_loosened && scores[i].text == 0 && !is_bare_rfc_query(q, scores[i].rfc);
     for (size_t i = 0; i < loose.count; i++)
         equal[i] = 1.0 / (double)loose.count;
-    find_passages(f, &loose, equal, scores, lacks, count);
+    find_passages(f, &loose, equal, scores, needs_passages, count);
     buf_init(&l.headings, HEADINGS_MAX);
     buf_init(&l.file, FULLTEXT_TEXT_MAX);
     for (size_t i = 0; i < count && db_can_continue(&f->db); i++) {
-        l.query = lacks[i] ? &loose : q;
-        l.weights = lacks[i] ? equal : known->weights;
+        l.query = needs_passages[i] ? &loose : q;
+        l.weights = needs_passages[i] ? equal : known->weights;
         scores[i].is_subject &= query_may_be_subject(q);
-        const bool is_whole = is_shown_whole(q, hits[i]->rfc);
-        describe(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc), hits[i]);
+        const bool is_whole = is_bare_rfc_query(q, hits[i]->rfc);
+        fill_sections(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc),
+                      hits[i]);
     }
     cards_batch_reads(f->cards, false);
     db_end(&f->db);

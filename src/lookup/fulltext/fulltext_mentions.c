@@ -1,9 +1,9 @@
 /*
- * Keeps what a text says of the sections that it updates, so that a search need not parse it. Run by
- * the thread that opened the index; a thread *parse* may run mentions_mine.
+ * Stores where a text mentions the sections that it updates, so that a search need not parse it.
+ * Run by the thread that opened the index; a "parse" thread may run mentions_extract.
  *
- * A section that the text names has two rows: "4.2" for itself, and "4.2." for those below it. Like
- * the definitions, the table is no part of the file's version. A text may lack its rows.
+ * Each mentioned section has two rows: "4.2" for itself, and "4.2." for its subsections. Like the
+ * definitions, the table is not covered by the schema version, so a text's rows may be missing.
  */
 #include "fulltext_impl.h"
 
@@ -14,10 +14,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define NOTE_MENTIONS "mentions" /* this note is 1 if the table `mention` exists */
+#define META_MENTIONS "mentions" /* 1 if the table `mention` exists */
 #define ROWS_MAX 512 /* each row costs a pass over the links; a text with more rows stores none */
 
-struct row {
+struct mention_row {
     uint32_t cited;
     char section[RFC_SECTION_SIZE + 1];
     struct hit_update update;
@@ -38,39 +38,39 @@ void mentions_prepare(struct fulltext *f)
     db_script(&f->db,
               "CREATE TABLE IF NOT EXISTS mention (cited, rfc, digest, section, counts,"
               " is_change, place, PRIMARY KEY (cited, rfc, digest, section)) WITHOUT ROWID");
-    db_set_meta(&f->db, NOTE_MENTIONS, 1);
+    db_set_meta(&f->db, META_MENTIONS, 1);
 }
 
 struct mention_collector {
-    struct new_text *n;
+    struct new_text *text;
     uint32_t cited;
 };
 
-static void note_section(void *arg, const char *number, struct rfc_mention mention)
+static void collect_section(void *arg, const char *number, struct rfc_mention mention)
 {
     const struct mention_collector *m = arg;
     (void)mention;
-    for (int dots = 0; dots < 2 && buf_status(&m->n->mentions) == DI_OK; dots++) {
-        struct row row = {.cited = m->cited};
+    for (int dots = 0; dots < 2 && buf_status(&m->text->mentions) == DI_OK; dots++) {
+        struct mention_row row = {.cited = m->cited};
         (void)snprintf(row.section, sizeof row.section, "%s%.*s", number, dots, ".");
-        row.update = mentions_read(m->n->t, row.cited, row.section);
-        buf_append(&m->n->mentions, &row, sizeof row);
+        row.update = mentions_read(m->text->parsed, row.cited, row.section);
+        buf_append(&m->text->mentions, &row, sizeof row);
     }
 }
 
-void mentions_mine(struct new_text *n)
+void mentions_extract(struct new_text *n)
 {
     struct rfc_head head;
-    rfc_text_head(n->t, &head);
-    buf_init(&n->mentions, ROWS_MAX * sizeof(struct row));
+    rfc_text_head(n->parsed, &head);
+    buf_init(&n->mentions, ROWS_MAX * sizeof(struct mention_row));
     for (size_t i = 0; i < head.updates_count && buf_status(&n->mentions) == DI_OK; i++)
-        rfc_mentions_find(n->t, head.updates[i], note_section,
+        rfc_mentions_find(n->parsed, head.updates[i], collect_section,
                           &(struct mention_collector){n, head.updates[i]});
 }
 
 void mentions_add(struct fulltext *f, const struct new_text *n)
 {
-    struct row row;
+    struct mention_row row;
     for (size_t at = 0; at < n->mentions.len && buf_status(&n->mentions) == DI_OK;
          at += sizeof row) {
         memcpy(&row, buf_bytes(&n->mentions) + at, sizeof row);
@@ -83,15 +83,15 @@ void mentions_add(struct fulltext *f, const struct new_text *n)
 bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
                    struct hit_update out[HIT_SECTIONS_MAX])
 {
-    bool is_kept = false;
-    if (db_get_meta(&f->db, NOTE_MENTIONS) == 0)
+    bool is_stored = false;
+    if (db_get_meta(&f->db, META_MENTIONS) == 0)
         return false;
     size_t longest[HIT_SECTIONS_MAX] = {0};
     sqlite3_stmt *rows = db_query(&f->db,
                                   "SELECT section, counts, is_change, place FROM doc CROSS JOIN"
                                   " mention USING (rfc, digest) WHERE cited = ? AND rfc = ?",
                                   "uu", hit->rfc, later);
-    for (; db_next(&f->db, rows); is_kept = true) {
+    for (; db_next(&f->db, rows); is_stored = true) {
         const struct slice named = slice_of(db_text(rows, 0));
         for (size_t i = 0; i < hit->section_count; i++) {
             const char *number = hit->sections[i].number;
@@ -104,5 +104,5 @@ bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *
             (void)text_clean(out[i].section, sizeof out[i].section, slice_of(db_text(rows, 3)));
         }
     }
-    return is_kept;
+    return is_stored;
 }

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MORE 0x80 /* another byte of the number follows */
+#define VARINT_MORE 0x80 /* another byte of the number follows */
 #define KEYS (1U << 21)
 
 uint32_t passage_key(const char *number)
@@ -19,38 +19,39 @@ uint32_t passage_key(const char *number)
     return number[0] == '\0' ? 0 : 1 + (uint32_t)(hash % (KEYS - 1));
 }
 
-static void append_number(struct buf *out, uint32_t n)
+static void append_varint(struct buf *out, uint32_t n)
 {
-    for (; n >= MORE; n >>= 7)
-        buf_append_char(out, (char)(n | MORE));
+    for (; n >= VARINT_MORE; n >>= 7)
+        buf_append_char(out, (char)(n | VARINT_MORE));
     buf_append_char(out, (char)n);
 }
 
 void passages_begin(struct buf *out, size_t text_bytes)
 {
-    append_number(out, (uint32_t)text_bytes);
+    append_varint(out, (uint32_t)text_bytes);
 }
 
 void passages_append(struct buf *out, const struct passage *p)
 {
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
-        append_number(out, p->words[c]);
-    append_number(out, p->size_bytes);
-    append_number(out, p->level);
-    append_number(out, p->is_aside);
-    append_number(out, p->key);
+        append_varint(out, p->words[c]);
+    append_varint(out, p->size_bytes);
+    append_varint(out, p->level);
+    append_varint(out, p->is_aside);
+    append_varint(out, p->key);
 }
 
-static inline uint32_t take_number(struct slice *rest)
+static inline uint32_t read_varint(struct slice *rest)
 {
-    uint32_t n = 0, byte = MORE;
-    if (rest->n > 0 && (uint8_t)*rest->p < MORE) { /* most have one byte */
+    uint32_t n = 0, byte = VARINT_MORE;
+    if (rest->n > 0 && (uint8_t)*rest->p < VARINT_MORE) { /* most have one byte */
         rest->n--;
         return (uint8_t)*rest->p++;
     }
-    for (unsigned shift = 0; byte >= MORE && shift < 32 && rest->n > 0; shift += 7, rest->n--) {
+    for (unsigned shift = 0; byte >= VARINT_MORE && shift < 32 && rest->n > 0;
+         shift += 7, rest->n--) {
         byte = (uint8_t)*rest->p++;
-        n |= (byte % MORE) << shift;
+        n |= (byte % VARINT_MORE) << shift;
     }
     return n;
 }
@@ -59,22 +60,22 @@ enum di_err passages_read(struct slice packed, struct passages *out)
 {
     uint32_t from = 0, section = 0;
     out->count = 0;
-    out->text_bytes = take_number(&packed);
+    out->text_bytes = read_varint(&packed);
     while (packed.n > 0) {
-        if (!ARRAY_ROOM(out->at, out->count, out->cap))
+        if (!ARRAY_ROOM(out->items, out->count, out->cap))
             return DI_NOMEM;
-        struct passage *p = &out->at[out->count];
+        struct passage *p = &out->items[out->count];
         for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
-            p->words[c] = take_number(&packed);
-        p->size_bytes = take_number(&packed);
-        p->level = take_number(&packed);
-        p->is_aside = take_number(&packed) != 0;
-        p->key = take_number(&packed);
+            p->words[c] = read_varint(&packed);
+        p->size_bytes = read_varint(&packed);
+        p->level = read_varint(&packed);
+        p->is_aside = read_varint(&packed) != 0;
+        p->key = read_varint(&packed);
         if (out->count == PASSAGES_MAX || p->size_bytes > out->text_bytes - from)
             return DI_CORRUPT;
         if (p->level > 0)
             section++;
-        p->from = from;
+        p->offset = from;
         p->section = section;
         from += p->size_bytes;
         out->count++;
@@ -84,6 +85,6 @@ enum di_err passages_read(struct slice packed, struct passages *out)
 
 void passages_fini(struct passages *list)
 {
-    free(list->at);
+    free(list->items);
     *list = (struct passages){0};
 }

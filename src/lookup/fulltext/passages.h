@@ -1,7 +1,7 @@
 /*
- * The passages of a text: its sections, of which long ones are cut into several. The index has how
- * many words and bytes each has. So the place of a word tells its passage, and a search need not
- * read whole texts. Bytes are those of titles_plain. Pure.
+ * The passages of a text: its sections, with long ones split into several. The index stores the
+ * number of words and bytes in each, so a word's position identifies its passage, and a search need
+ * not read whole texts. Byte offsets refer to the output of titles_plain. Pure.
  */
 #ifndef P2PDI_FULLTEXT_PASSAGES_H
 #define P2PDI_FULLTEXT_PASSAGES_H
@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
 
-#define PASSAGES_MAX 20000 /* of one text; the last one then takes the rest */
+#define PASSAGES_MAX 20000 /* per text; the last passage gets the remainder */
 
 /* The columns of the table `texts`. */
 enum text_column {
@@ -18,7 +18,7 @@ enum text_column {
     TEXT_HEADINGS,
     TEXT_BODY,
     TEXT_REST,  /* first page, boilerplate, contents and references */
-    TEXT_LINKS, /* once more, the words around the text's links to its own sections */
+    TEXT_LINKS, /* a copy of the words around the text's links to its own sections */
     TEXT_COLUMNS
 };
 
@@ -27,22 +27,24 @@ struct passage {
     uint32_t size_bytes;
     uint32_t level; /* the section's depth plus 1; 0: the passage continues the previous section */
     uint32_t key;   /* see passage_key */
-    bool is_aside;  /* in an appendix, or in the considerations of security or privacy */
+    bool is_aside;  /* in an appendix, or in the security or privacy considerations */
 
     /* passages_read computes the fields below. */
-    uint32_t from; /* the passage's byte offset in the text */
+    uint32_t offset; /* the passage's byte offset in the text */
     /* The section's index in struct rfc_text plus 1; 0: before the first heading. */
     uint32_t section;
 };
 
-/* All zero is an empty list. */
+/* A zeroed struct is an empty list. */
 struct passages {
-    struct passage *at;
+    struct passage *items;
     size_t count, cap;
     size_t text_bytes;
 };
 
-/* Returns a hash of a section's number, by which the index names the section; 0 for an empty number. */
+/*
+ * Returns a hash of a section number, which identifies the section in the index; 0 if it is empty.
+ */
 uint32_t passage_key(const char *number);
 /* Begins a packed list of passages with the size of the text. */
 void passages_begin(struct buf *out, size_t text_bytes);

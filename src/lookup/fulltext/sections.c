@@ -1,5 +1,5 @@
 /*
- * Scores the passages of some texts by the places of the terms in the index (docs/SEARCH.md,
+ * Scores the passages of some texts from the positions of the terms in the index (docs/SEARCH.md,
  * "Ranking"). Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
@@ -12,27 +12,28 @@
 #include <string.h>
 
 #define WINDOW_WORDS 10
-#define LEVELS_MAX 16          /* deeper sections count as that deep */
-#define CITED_SECTIONS_MAX 512 /* the most cited sections that count for one RFC */
-/* For more texts, one scan of all matches is quicker than a look-up of each. */
+#define LEVELS_MAX 16          /* deeper sections are clamped to this level */
+#define CITED_SECTIONS_MAX 512 /* maximum number of cited sections per RFC */
+/* With more texts, one scan of all matches is faster than looking up each text. */
 #define LOOKED_UP_MAX 12
 
-#define JUDGE "SELECT 1 FROM texts WHERE texts MATCH ? AND judge(texts)"
+#define SCORE_SQL "SELECT 1 FROM texts WHERE texts MATCH ? AND judge(texts)"
 
-#define WHOLE 0.999 /* a share above this means all terms, allowing for rounding */
+#define FULL_SHARE 0.999 /* a share above this means all terms, allowing for rounding */
 
 /*
- * The score of a passage is a sum of signals, each times its weight. A *share* is the sum of the
- * weights of some terms, from 0 to 1. "Is" gives 0 or 1. `make bench-library` judges the weights.
+ * The score of a passage is a weighted sum of signals. A *share* is the sum of the weights of some
+ * terms, from 0 to 1. A signal described by a question is 0 or 1. `make bench-library` evaluates
+ * the weights.
  */
 // clang-format off
 #define SIGNAL_MAP(X)                                                                              \
     X(ANYWHERE, 5.5)        /* share in the passage, its headings, or the title */                 \
     X(OFTEN, 3.7)           /* share in the passage, where repeated terms count more */            \
     X(WINDOW, 2.5)          /* share in its best WINDOW_WORDS words, or its heading */             \
-    X(PHRASE, 1.0)          /* has the passage the whole query, in the order typed? */             \
+    X(PHRASE, 1.0)          /* does it contain the whole query, in the order typed? */             \
     X(HEADING, 0.9)         /* share in the passage's heading */                                   \
-    X(HEADING_NEW, 1.7)     /* share in the heading, of the terms that the title lacks */          \
+    X(HEADING_NEW, 1.7)     /* share in the heading, of the terms not in the title */          \
     X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
     X(HEADING_WHOLE, 2.0)   /* is its heading the query, apart from terms in the title? */         \
     X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
@@ -40,7 +41,7 @@
     X(CITED, 0.9)           /* ln(1 + n), if n texts cite its section */                           \
     X(ABSTRACT, 1.5)        /* is the passage the abstract? */                                     \
     X(ASIDE, -1.3)          /* is it in an appendix, or on security or privacy? */                 \
-    X(LENGTH, -1.5)         /* the passage's length, from 0 to 1; a half for 100 words */          \
+    X(LENGTH, -1.5)         /* the passage's length, from 0 to 1; 0.5 for 100 words */          \
     /* These are the same for all passages of a text. */                                           \
     X(TITLE, 2.7)           /* share in the title */                                               \
     X(TITLE_WHOLE, 2.0)     /* are there several terms, and all in the title? */                   \
@@ -48,7 +49,7 @@
     X(TEXT, 1.6)            /* share in the whole text */                                          \
     X(TEXT_PHRASES, 1.7)    /* n / (n + 2), if the text has the whole query n times */             \
     X(NO_STANDARD, -0.7)    /* is the RFC neither on the standards track nor a BCP? */             \
-    X(NUMBER, 6.0)          /* is the first term the RFC's number, and has it all other terms? */
+    X(NUMBER, 6.0)          /* is the first term the RFC's number, and do all others occur? */
 // clang-format on
 
 enum signal {
@@ -64,35 +65,35 @@ static const double signal_weights[] = {
 #undef X
 };
 
-/* Where the terms stand in a passage, or in the title. */
-struct found {
+/* Where the terms occur in a passage, or in the title. */
+struct term_matches {
     uint16_t in_text, in_heading, in_links, in_rest; /* sets of terms */
     uint16_t heading_words; /* how many words of the heading belong to a term */
-    uint8_t times[QUERY_TERMS_MAX];
+    uint8_t occurrences[QUERY_TERMS_MAX];
     bool has_phrase;
-    float window; /* the largest weighted share of the terms within WINDOW_WORDS words */
+    float window_share; /* the largest weighted share of the terms within WINDOW_WORDS words */
 };
 
 /* Iterates over the matches of one form in the text. */
-struct cursor {
-    Fts5PhraseIter places;
+struct match_cursor {
+    Fts5PhraseIter iter;
     int column, word;
     const struct query_form *form;
 };
 
 /* The last match of each term in the current passage and column. */
-struct trail {
+struct recent_matches {
     unsigned terms;
     int end[QUERY_TERMS_MAX]; /* the position of the word after the term's last match */
     /* The summed weight of the terms that precede the match in the typed order, including its own. */
-    double phrase[QUERY_TERMS_MAX];
-    int covered; /* the position of the word after all matches so far */
+    double phrase_weight[QUERY_TERMS_MAX];
+    int covered_end; /* the position of the word after all matches so far */
 };
 
 struct passage_scorer {
-    struct fulltext *f;
-    const struct search_query *q;
-    const struct query_form *forms[QUERY_FORMS_MAX]; /* by the number of FTS5's phrase */
+    struct fulltext *index;
+    const struct search_query *query;
+    const struct query_form *forms[QUERY_FORMS_MAX]; /* indexed by FTS5 phrase number */
     size_t form_count;
     const double *weights;
     bool asks_section;
@@ -102,17 +103,18 @@ struct passage_scorer {
 
     /* The fields below belong to the text that is being scored. */
     struct passages passages;
-    struct found *found, title; /* the matches in each passage, and in the RFC's title */
-    size_t found_cap;
-    unsigned numbers; /* the set of terms that are the RFC's own number */
-    unsigned terms, phrases;
+    struct term_matches *matches,
+        title_matches; /* the matches in each passage, and in the RFC's title */
+    size_t matches_cap;
+    unsigned number_terms; /* the set of terms that are the RFC's own number */
+    unsigned terms, phrase_count;
     struct cited_section {
-        uint32_t key, texts;
+        uint32_t key, text_count;
     } cited[CITED_SECTIONS_MAX]; /* sorted by key */
     size_t cited_count;
 };
 
-unsigned terms_of_number(const struct search_query *q, uint32_t rfc)
+unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc)
 {
     unsigned terms = 0;
     uint32_t number = 0;
@@ -131,79 +133,81 @@ void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
         db_fail(&f->db, passages_read(db_blob(row, 0), out));
 }
 
-/* ---- where the terms stand ------------------------------------------------------------------- */
+/* ---- term positions -------------------------------------------------------------------------- */
 
 /*
- * Records a match in the trail. Returns the summed weight of the terms that end here in the typed
- * order.
+ * Records a match in t. Returns the total weight of the run of terms, in typed order, that ends at
+ * this match.
  */
-static double follow(const struct passage_scorer *ps, struct trail *t, const struct cursor *c)
+static double extend_phrase(const struct passage_scorer *ps, struct recent_matches *t,
+                            const struct match_cursor *c)
 {
     const unsigned terms = c->form->terms;
     const int first = __builtin_ctz(terms);
-    double phrase = share_of(ps->weights, terms);
+    double phrase = sum_weights(ps->weights, terms);
     if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end[first - 1] &&
-        c->word <= t->end[first - 1] + ps->q->terms[first].gap)
-        phrase += t->phrase[first - 1];
+        c->word <= t->end[first - 1] + ps->query->terms[first].gap)
+        phrase += t->phrase_weight[first - 1];
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
         t->end[__builtin_ctz(rest)] = c->word + c->form->length;
-        t->phrase[__builtin_ctz(rest)] = phrase;
+        t->phrase_weight[__builtin_ctz(rest)] = phrase;
     }
     t->terms |= terms;
     return phrase;
 }
 
-static void note_heading(struct found *found, struct trail *t, const struct cursor *c)
+static void record_heading_match(struct term_matches *found, struct recent_matches *t,
+                                 const struct match_cursor *c)
 {
-    const int from = DI_MAX(c->word, t->covered);
+    const int from = DI_MAX(c->word, t->covered_end);
     const int end = c->word + c->form->length;
     found->in_heading |= c->form->terms;
     if (end > from) {
         found->heading_words += (uint16_t)(end - from);
-        t->covered = end;
+        t->covered_end = end;
     }
 }
 
-static void note_text(struct passage_scorer *ps, struct found *found, struct trail *t,
-                      const struct cursor *c)
+static void record_text_match(struct passage_scorer *ps, struct term_matches *found,
+                              struct recent_matches *t, const struct match_cursor *c)
 {
-    const bool ends_phrase = follow(ps, t, c) > WHOLE;
+    const bool ends_phrase = extend_phrase(ps, t, c) > FULL_SHARE;
     double window = 0;
     for (unsigned rest = t->terms; rest != 0; rest &= rest - 1)
         if (t->end[__builtin_ctz(rest)] + WINDOW_WORDS > c->word + 1)
             window += ps->weights[__builtin_ctz(rest)];
     for (unsigned rest = c->form->terms; rest != 0; rest &= rest - 1) {
         const int term = __builtin_ctz(rest);
-        if (found->times[term] < UINT8_MAX)
-            found->times[term]++;
+        if (found->occurrences[term] < UINT8_MAX)
+            found->occurrences[term]++;
     }
     found->in_text |= c->form->terms;
-    if (window > found->window)
-        found->window = (float)window;
+    if (window > found->window_share)
+        found->window_share = (float)window;
     if (ends_phrase) {
         found->has_phrase = true;
-        ps->phrases++;
+        ps->phrase_count++;
     }
 }
 
-static void note_place(struct passage_scorer *ps, struct found *found, struct trail *t,
-                       const struct cursor *c)
+static void record_match(struct passage_scorer *ps, struct term_matches *found,
+                         struct recent_matches *t, const struct match_cursor *c)
 {
     if (c->column == TEXT_LINKS)
         found->in_links |= c->form->terms;
     else if (c->column == TEXT_REST)
         found->in_rest |= c->form->terms;
     else if (c->column == TEXT_TITLE || c->column == TEXT_HEADINGS)
-        note_heading(found, t, c);
+        record_heading_match(found, t, c);
     else
-        note_text(ps, found, t, c);
+        record_text_match(ps, found, t, c);
     ps->terms |= found->in_heading | found->in_text;
 }
 
-static struct cursor *first_cursor(struct cursor *cursors, size_t count)
+static struct match_cursor *first_cursor(struct match_cursor *cursors, size_t count)
 {
-    struct cursor *first = cursors;
-    for (struct cursor *c = cursors + 1; c < cursors + count; c++)
+    struct match_cursor *first = cursors;
+    for (struct match_cursor *c = cursors + 1; c < cursors + count; c++)
         if (c->column < first->column || (c->column == first->column && c->word < first->word))
             first = c;
     return first;
@@ -213,34 +217,35 @@ static struct cursor *first_cursor(struct cursor *cursors, size_t count)
  * Is the match only a heading's section number? The number precedes the title, which ends at word
  * `end`.
  */
-static bool is_own_number(const struct passage_scorer *ps, const struct cursor *c,
+static bool is_own_number(const struct passage_scorer *ps, const struct match_cursor *c,
                           const struct passage *p, int64_t end)
 {
-    return c->column == TEXT_HEADINGS && !ps->asks_section && ps->numbers == 0 && p->key != 0 &&
-           c->word < end - p->words[TEXT_TITLE] && text_is_digit(ps->q->pool[c->form->at]);
+    return c->column == TEXT_HEADINGS && !ps->asks_section && ps->number_terms == 0 &&
+           p->key != 0 && c->word < end - p->words[TEXT_TITLE] &&
+           text_is_digit(ps->query->pool[c->form->at]);
 }
 
 /*
  * Assigns the matches of all forms to their passages. Matches come sorted by column, then by
  * position.
  */
-static void read_places(struct passage_scorer *ps, const Fts5ExtensionApi *api, Fts5Context *fts)
+static void read_matches(struct passage_scorer *ps, const Fts5ExtensionApi *api, Fts5Context *fts)
 {
-    struct cursor cursors[QUERY_FORMS_MAX];
-    struct trail trail = {0};
+    struct match_cursor cursors[QUERY_FORMS_MAX];
+    struct recent_matches trail = {0};
     size_t count = 0, next = 0;
     int column = TEXT_TITLE;
     int64_t end = INT64_MAX; /* the word at which passage next - 1 ends in `column` */
     for (size_t i = 0; i < ps->form_count; i++) {
-        struct cursor *c = &cursors[count];
+        struct match_cursor *c = &cursors[count];
         c->form = ps->forms[i];
         c->column = -1;
-        (void)api->xPhraseFirst(fts, (int)i, &c->places, &c->column, &c->word);
-        if (c->column >= 0 && (c->form->terms & ps->numbers) == 0)
+        (void)api->xPhraseFirst(fts, (int)i, &c->iter, &c->column, &c->word);
+        if (c->column >= 0 && (c->form->terms & ps->number_terms) == 0)
             count++;
     }
     while (count > 0) {
-        struct cursor *c = first_cursor(cursors, count);
+        struct match_cursor *c = first_cursor(cursors, count);
         if (c->column >= TEXT_COLUMNS || c->word < 0 || c->word > INT32_MAX / 2)
             return; /* the file is damaged */
         if (c->column != column) {
@@ -249,15 +254,15 @@ static void read_places(struct passage_scorer *ps, const Fts5ExtensionApi *api, 
             next = 0;
         }
         for (; c->word >= end && next < ps->passages.count; next++) {
-            end += ps->passages.at[next].words[column];
+            end += ps->passages.items[next].words[column];
             trail.terms = 0;
-            trail.covered = 0;
+            trail.covered_end = 0;
         }
         if (next == 0)
-            note_place(ps, &ps->title, &trail, c);
-        else if (!is_own_number(ps, c, &ps->passages.at[next - 1], end))
-            note_place(ps, &ps->found[next - 1], &trail, c);
-        api->xPhraseNext(fts, &c->places, &c->column, &c->word);
+            record_match(ps, &ps->title_matches, &trail, c);
+        else if (!is_own_number(ps, c, &ps->passages.items[next - 1], end))
+            record_match(ps, &ps->matches[next - 1], &trail, c);
+        api->xPhraseNext(fts, &c->iter, &c->column, &c->word);
         if (c->column < 0)
             *c = cursors[--count];
     }
@@ -266,13 +271,13 @@ static void read_places(struct passage_scorer *ps, const Fts5ExtensionApi *api, 
 static void read_cited(struct passage_scorer *ps, uint32_t rfc)
 {
     sqlite3_stmt *rows = db_query(
-        &ps->f->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?", "uu",
-        rfc, CITED_SECTIONS_MAX);
-    for (ps->cited_count = 0; db_next(&ps->f->db, rows); ps->cited_count++)
+        &ps->index->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
+        "uu", rfc, CITED_SECTIONS_MAX);
+    for (ps->cited_count = 0; db_next(&ps->index->db, rows); ps->cited_count++)
         ps->cited[ps->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
 }
 
-static int by_key(const void *key, const void *cited)
+static int compare_key(const void *key, const void *cited)
 {
     const uint32_t a = *(const uint32_t *)key, b = ((const struct cited_section *)cited)->key;
     if (a != b)
@@ -280,9 +285,9 @@ static int by_key(const void *key, const void *cited)
     return 0;
 }
 
-/* ---- what that is worth ---------------------------------------------------------------------- */
+/* ---- scoring --------------------------------------------------------------------------------- */
 
-static double covered(const struct found *found, uint32_t words)
+static double covered(const struct term_matches *found, uint32_t words)
 {
     if (found->heading_words == 0)
         return 0;
@@ -291,57 +296,58 @@ static double covered(const struct found *found, uint32_t words)
     return (double)found->heading_words / words;
 }
 
-static bool note_status(void *signals, const struct card_brief *brief)
+static bool set_status_signal(void *signals, const struct card_brief *brief)
 {
     ((double *)signals)[SIGNAL_NO_STANDARD] = !status_is_standard(brief->status);
     return false;
 }
 
-static void signals_of_text(const struct passage_scorer *ps, uint32_t rfc, uint32_t title_words,
-                            double signals[SIGNAL_COUNT])
+static void set_text_signals(const struct passage_scorer *ps, uint32_t rfc, uint32_t title_words,
+                             double signals[SIGNAL_COUNT])
 {
-    signals[SIGNAL_TITLE] = share_of(ps->weights, ps->title.in_heading);
-    signals[SIGNAL_TITLE_WHOLE] = ps->q->count > 1 && signals[SIGNAL_TITLE] > WHOLE;
-    signals[SIGNAL_TITLE_COVERED] = covered(&ps->title, title_words);
-    signals[SIGNAL_TEXT] = share_of(ps->weights, ps->terms);
-    signals[SIGNAL_TEXT_PHRASES] = ps->phrases / (ps->phrases + 2.0);
-    signals[SIGNAL_NUMBER] = (ps->numbers & 1) != 0 && signals[SIGNAL_TEXT] > WHOLE;
-    cards_each(ps->f->cards, rfc, rfc, note_status, signals);
+    signals[SIGNAL_TITLE] = sum_weights(ps->weights, ps->title_matches.in_heading);
+    signals[SIGNAL_TITLE_WHOLE] = ps->query->count > 1 && signals[SIGNAL_TITLE] > FULL_SHARE;
+    signals[SIGNAL_TITLE_COVERED] = covered(&ps->title_matches, title_words);
+    signals[SIGNAL_TEXT] = sum_weights(ps->weights, ps->terms);
+    signals[SIGNAL_TEXT_PHRASES] = ps->phrase_count / (ps->phrase_count + 2.0);
+    signals[SIGNAL_NUMBER] = (ps->number_terms & 1) != 0 && signals[SIGNAL_TEXT] > FULL_SHARE;
+    cards_each(ps->index->cards, rfc, rfc, set_status_signal, signals);
 }
 
 /*
  * Sets the signals of passage i. `heading` has the matches in the first passage of its section, and
  * `above` the terms in the parent headings.
  */
-static void signals_of_passage(const struct passage_scorer *ps, size_t i,
-                               const struct found *heading, unsigned above,
-                               double signals[SIGNAL_COUNT])
+static void set_passage_signals(const struct passage_scorer *ps, size_t i,
+                                const struct term_matches *heading, unsigned above,
+                                double signals[SIGNAL_COUNT])
 {
-    const struct passage *p = &ps->passages.at[i];
-    const struct found *found = &ps->found[i];
-    const unsigned title = ps->title.in_heading, headings = heading->in_heading | above;
+    const struct passage *p = &ps->passages.items[i];
+    const struct term_matches *found = &ps->matches[i];
+    const unsigned title = ps->title_matches.in_heading, headings = heading->in_heading | above;
     const double words = p->words[TEXT_BODY] + p->words[TEXT_ABSTRACT];
     const struct cited_section *cited =
-        bsearch(&p->key, ps->cited, ps->cited_count, sizeof *ps->cited, by_key);
+        bsearch(&p->key, ps->cited, ps->cited_count, sizeof *ps->cited, compare_key);
     signals[SIGNAL_OFTEN] = 0;
     for (unsigned rest = found->in_text; rest != 0; rest &= rest - 1) {
-        const double times = found->times[__builtin_ctz(rest)];
+        const double times = found->occurrences[__builtin_ctz(rest)];
         signals[SIGNAL_OFTEN] +=
             ps->weights[__builtin_ctz(rest)] * times / (times + 0.5 + words / 400);
     }
-    signals[SIGNAL_ANYWHERE] = share_of(ps->weights, found->in_text | headings | title);
-    signals[SIGNAL_WINDOW] = fmax(found->window, share_of(ps->weights, found->in_heading));
+    signals[SIGNAL_ANYWHERE] = sum_weights(ps->weights, found->in_text | headings | title);
+    signals[SIGNAL_WINDOW] = fmax(found->window_share, sum_weights(ps->weights, found->in_heading));
     signals[SIGNAL_PHRASE] = found->has_phrase;
-    signals[SIGNAL_HEADING_NEW] = share_of(ps->weights, heading->in_heading & ~title);
+    signals[SIGNAL_HEADING_NEW] = sum_weights(ps->weights, heading->in_heading & ~title);
     signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
-    signals[SIGNAL_HEADING_WHOLE] = ps->q->count > 1 && heading->heading_words > 1 &&
-                                    signals[SIGNAL_HEADING_COVERED] > WHOLE &&
-                                    share_of(ps->weights, heading->in_heading | title) > WHOLE;
-    signals[SIGNAL_HEADINGS] = share_of(ps->weights, headings);
-    signals[SIGNAL_HEADING] = share_of(ps->weights, heading->in_heading);
+    signals[SIGNAL_HEADING_WHOLE] =
+        ps->query->count > 1 && heading->heading_words > 1 &&
+        signals[SIGNAL_HEADING_COVERED] > FULL_SHARE &&
+        sum_weights(ps->weights, heading->in_heading | title) > FULL_SHARE;
+    signals[SIGNAL_HEADINGS] = sum_weights(ps->weights, headings);
+    signals[SIGNAL_HEADING] = sum_weights(ps->weights, heading->in_heading);
     signals[SIGNAL_ABSTRACT] = p->words[TEXT_ABSTRACT] > 0;
-    signals[SIGNAL_CITED] = cited == NULL ? 0 : log1p(cited->texts);
-    signals[SIGNAL_LINKS] = share_of(ps->weights, heading->in_links);
+    signals[SIGNAL_CITED] = cited == NULL ? 0 : log1p(cited->text_count);
+    signals[SIGNAL_LINKS] = sum_weights(ps->weights, heading->in_links);
     signals[SIGNAL_ASIDE] = p->is_aside;
     signals[SIGNAL_LENGTH] = words / (words + 100);
 }
@@ -354,8 +360,8 @@ static double worth(const double signals[SIGNAL_COUNT])
     return sum;
 }
 
-/* The best passages so far, each of another section. */
-struct podium {
+/* The best passages so far, each from a different section. */
+struct top_passages {
     struct {
         double worth;
         uint16_t passage;
@@ -363,12 +369,12 @@ struct podium {
     size_t count;
 };
 
-static void offer(struct podium *best, const struct passages *passages, size_t passage,
-                  double worth)
+static void top_insert(struct top_passages *best, const struct passages *passages, size_t passage,
+                       double worth)
 {
     size_t i = 0;
     while (i < best->count &&
-           passages->at[best->at[i].passage].section != passages->at[passage].section)
+           passages->items[best->at[i].passage].section != passages->items[passage].section)
         i++;
     if (i < best->count && best->at[i].worth >= worth)
         return;
@@ -386,11 +392,11 @@ static void offer(struct podium *best, const struct passages *passages, size_t p
  */
 static bool is_headed_by_query(const struct passage_scorer *ps, size_t i, unsigned implied)
 {
-    while (i > 0 && ps->passages.at[i].level == 0)
+    while (i > 0 && ps->passages.items[i].level == 0)
         i--;
-    const unsigned terms = ps->found[i].in_heading;
-    return covered(&ps->found[i], ps->passages.at[i].words[TEXT_TITLE]) > WHOLE &&
-           (terms & ~implied) != 0 && share_of(ps->weights, terms | implied) > WHOLE;
+    const unsigned terms = ps->matches[i].in_heading;
+    return covered(&ps->matches[i], ps->passages.items[i].words[TEXT_TITLE]) > FULL_SHARE &&
+           (terms & ~implied) != 0 && sum_weights(ps->weights, terms | implied) > FULL_SHARE;
 }
 
 /*
@@ -401,7 +407,7 @@ static void prefer_topic(const struct passage_scorer *ps, struct score *out)
 {
     size_t i = 0;
     while (i < out->passage_count &&
-           !is_headed_by_query(ps, out->passages[i], ps->title.in_heading))
+           !is_headed_by_query(ps, out->passages[i], ps->title_matches.in_heading))
         i++;
     for (; i > 0 && i < out->passage_count; i--) {
         const uint16_t topic = out->passages[i];
@@ -413,17 +419,17 @@ static void prefer_topic(const struct passage_scorer *ps, struct score *out)
 static void score_passages(const struct passage_scorer *ps, double signals[SIGNAL_COUNT],
                            struct score *out)
 {
-    const double of_text = worth(signals);
-    const unsigned wanted = ps->q->quoted != 0 ? ps->q->quoted : ~0U;
-    const struct found *heading = ps->found;
-    struct podium best = {0}, of_rest = {0};
-    /* In above[n] are the terms of the enclosing headings down to level n. */
+    const double text_score = worth(signals);
+    const unsigned wanted = ps->query->quoted != 0 ? ps->query->quoted : ~0U;
+    const struct term_matches *heading = ps->matches;
+    struct top_passages best = {0}, best_in_rest = {0};
+    /* above[n] has the terms of the enclosing headings down to level n. */
     unsigned above[LEVELS_MAX + 1] = {0}, level = 1;
     for (size_t i = 0; i < ps->passages.count; i++) {
-        const struct found *found = &ps->found[i];
-        if (ps->passages.at[i].level > 0) {
+        const struct term_matches *found = &ps->matches[i];
+        if (ps->passages.items[i].level > 0) {
             heading = found;
-            level = ps->passages.at[i].level;
+            level = ps->passages.items[i].level;
             if (level > LEVELS_MAX)
                 level = LEVELS_MAX;
             for (unsigned deeper = level; deeper <= LEVELS_MAX; deeper++)
@@ -432,67 +438,67 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         const unsigned terms = found->in_text | found->in_heading;
         /* The passage that has a quoted term must be shown, however well others match. */
         if ((terms & wanted) != 0) {
-            signals_of_passage(ps, i, heading, above[level - 1], signals);
-            offer(&best, &ps->passages, i, worth(signals));
+            set_passage_signals(ps, i, heading, above[level - 1], signals);
+            top_insert(&best, &ps->passages, i, worth(signals));
         } else if ((found->in_rest & wanted) != 0) {
-            offer(&of_rest, &ps->passages, i, share_of(ps->weights, found->in_rest));
+            top_insert(&best_in_rest, &ps->passages, i, sum_weights(ps->weights, found->in_rest));
         }
     }
-    const double text = best.count > 0 ? best.at[0].worth : of_text;
-    const bool is_in_title = signals[SIGNAL_TITLE] > WHOLE;
-    const unsigned implied = is_in_title ? 0 : ps->title.in_heading;
+    const double text = best.count > 0 ? best.at[0].worth : text_score;
+    const bool is_in_title = signals[SIGNAL_TITLE] > FULL_SHARE;
+    const unsigned implied = is_in_title ? 0 : ps->title_matches.in_heading;
     if (best.count > 0 && is_headed_by_query(ps, best.at[0].passage, implied))
         out->is_subject = false;
     else if (is_in_title)
         out->is_subject = true;
-    if (best.count == 0 && ps->title.in_heading == 0)
-        best = of_rest;
+    if (best.count == 0 && ps->title_matches.in_heading == 0)
+        best = best_in_rest;
     out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
     for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
         out->passages[out->passage_count] = best.at[out->passage_count].passage;
         out->passage_scores[out->passage_count] = (float)best.at[out->passage_count].worth;
     }
-    if (ps->title.in_heading != 0 && query_may_be_subject(ps->q))
+    if (ps->title_matches.in_heading != 0 && query_may_be_subject(ps->query))
         prefer_topic(ps, out);
 }
 
 static bool begin_text(struct passage_scorer *ps, uint32_t rfc)
 {
-    fulltext_passages(ps->f, rfc, &ps->passages);
+    fulltext_passages(ps->index, rfc, &ps->passages);
     read_cited(ps, rfc);
-    while (ps->found_cap <= ps->passages.count)
-        if (!ARRAY_ROOM(ps->found, ps->found_cap, ps->found_cap)) {
-            db_fail(&ps->f->db, DI_NOMEM);
+    while (ps->matches_cap <= ps->passages.count)
+        if (!ARRAY_ROOM(ps->matches, ps->matches_cap, ps->matches_cap)) {
+            db_fail(&ps->index->db, DI_NOMEM);
             return false;
         }
-    memset(ps->found, 0, ps->passages.count * sizeof *ps->found);
-    ps->terms = ps->numbers = terms_of_number(ps->q, rfc);
-    ps->title = (struct found){.in_heading = (uint16_t)ps->numbers};
-    ps->phrases = 0;
-    return ps->f->db.err == DI_OK;
+    memset(ps->matches, 0, ps->passages.count * sizeof *ps->matches);
+    ps->terms = ps->number_terms = terms_matching_rfc(ps->query, rfc);
+    ps->title_matches = (struct term_matches){.in_heading = (uint16_t)ps->number_terms};
+    ps->phrase_count = 0;
+    return ps->index->db.err == DI_OK;
 }
 
 /*
  * The SQL function judge(texts), which scores one text. It returns NULL, so one sqlite3_step visits
  * all rows.
  */
-static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
-                      int argc, sqlite3_value **argv)
+static void fts_score_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
+                          int argc, sqlite3_value **argv)
 {
     struct passage_scorer *ps = match_arg(api, fts);
     const int64_t row = api->xRowid(fts);
     const uint32_t rfc = row_rfc(row);
     (void)result, (void)argc, (void)argv;
-    if (!number_set_has(&ps->rfcs, rfc) || row_is_dead(ps->f, row))
+    if (!number_set_has(&ps->rfcs, rfc) || row_is_dead(ps->index, row))
         return;
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
     for (struct score *s = ps->scores; s != NULL && s < ps->scores + ps->count; s++)
         if (s->rfc == rfc && begin_text(ps, rfc)) {
-            read_places(ps, api, fts);
-            if (ps->title.in_heading != 0)
+            read_matches(ps, api, fts);
+            if (ps->title_matches.in_heading != 0)
                 (void)api->xColumnSize(fts, TEXT_TITLE, &title_words);
-            signals_of_text(ps, rfc, (uint32_t)title_words, signals);
+            set_text_signals(ps, rfc, (uint32_t)title_words, signals);
             score_passages(ps, signals, s);
         }
 }
@@ -501,14 +507,14 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count)
 {
     struct passage_scorer ps = {
-        .f = f, .q = q, .weights = weights, .scores = scores, .count = count};
+        .index = f, .query = q, .weights = weights, .scores = scores, .count = count};
     struct buf match;
-    bool passes_all = count > LOOKED_UP_MAX;
+    bool scans_all = count > LOOKED_UP_MAX;
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
             ps.forms[ps.form_count++] = &q->forms[i];
-            /* FTS5 would expand a prefix again for each look-up. */
-            passes_all |= q->forms[i].is_prefix;
+            /* FTS5 would expand a prefix again for each lookup. */
+            scans_all |= q->forms[i].is_prefix;
         }
     if (count == 0 || ps.form_count == 0)
         return;
@@ -520,16 +526,16 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     for (size_t i = 0; i < count; i++)
         (void)number_set_add(&ps.rfcs, scores[i].rfc);
     db_fail(&f->db, ps.rfcs.failed ? DI_NOMEM : DI_OK);
-    match_define(f, "judge", judge_row, &ps);
-    if (passes_all)
-        (void)db_run(&f->db, JUDGE, "s", expression);
-    for (size_t i = 0; i < ps.rfcs.count && !passes_all; i++) {
+    match_register_function(f, "judge", fts_score_row, &ps);
+    if (scans_all)
+        (void)db_run(&f->db, SCORE_SQL, "s", expression);
+    for (size_t i = 0; i < ps.rfcs.count && !scans_all; i++) {
         const int64_t row =
             db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", ps.rfcs.numbers[i]);
-        (void)db_run(&f->db, JUDGE " AND rowid = ?", "si", expression, row);
+        (void)db_run(&f->db, SCORE_SQL " AND rowid = ?", "si", expression, row);
     }
     number_set_fini(&ps.rfcs);
     buf_fini(&match);
     passages_fini(&ps.passages);
-    free(ps.found);
+    free(ps.matches);
 }

@@ -11,14 +11,15 @@
 #include <string.h>
 
 #define LETTERS_MIN 4  /* shorter words are not corrected: too many differ by only one letter */
-#define LETTERS_MAX 24 /* each letter costs 52 look-ups */
-#define MORE_COMMON 20 /* a correction must be in this many times as many texts as the typed word */
-#define SLIP_RARITY 1000 /* a typo occurs in at most 1 + (all texts / SLIP_RARITY) texts */
+#define LETTERS_MAX 24 /* each letter costs 52 lookups */
+/* a correction must occur in this many times as many texts as the typed word */
+#define FREQUENCY_RATIO_MIN 20
+#define TYPO_RARITY 1000 /* a typo occurs in at most 1 + (all texts / TYPO_RARITY) texts */
 #define WORD_RARITY 2000 /* a correction must occur in more than (all texts / WORD_RARITY) texts */
 
 struct speller {
-    struct fulltext *f;
-    size_t texts; /* how many texts the library has */
+    struct fulltext *index;
+    size_t text_count; /* in the library */
 };
 
 static uint32_t count_texts(struct fulltext *f, const char *word)
@@ -31,8 +32,8 @@ static uint32_t count_texts(struct fulltext *f, const char *word)
  * Replaces the `cut` letters at offset `at` by `middle`, and keeps the result in *best if more
  * texts have it.
  */
-static void try_change(struct fulltext *f, struct slice word, size_t at, size_t cut,
-                       const char *middle, struct spelling *best)
+static void try_edit(struct fulltext *f, struct slice word, size_t at, size_t cut,
+                     const char *middle, struct spelling *best)
 {
     struct spelling other = {0};
     (void)snprintf(other.meant, sizeof other.meant, "%.*s%s%.*s", (int)at, word.p, middle,
@@ -53,7 +54,7 @@ static bool is_letters(struct slice word)
 
 static bool is_rare(const struct speller *s, uint32_t texts)
 {
-    return texts <= 1 + s->texts / SLIP_RARITY;
+    return texts <= 1 + s->text_count / TYPO_RARITY;
 }
 
 /*
@@ -63,22 +64,22 @@ static bool is_rare(const struct speller *s, uint32_t texts)
 static bool find_neighbour(const struct speller *s, struct slice word, uint32_t texts,
                            struct spelling *out)
 {
-    struct fulltext *f = s->f;
+    struct fulltext *f = s->index;
     struct spelling best = {0};
     if (!is_letters(word) || !is_rare(s, texts))
         return false;
     for (size_t i = 0; i <= word.n && db_can_continue(&f->db); i++) {
         for (char letter[] = "a"; *letter <= 'z'; ++*letter) {
-            try_change(f, word, i, 0, letter, &best);
+            try_edit(f, word, i, 0, letter, &best);
             if (i < word.n)
-                try_change(f, word, i, 1, letter, &best);
+                try_edit(f, word, i, 1, letter, &best);
         }
         if (i < word.n && word.n > LETTERS_MIN)
-            try_change(f, word, i, 1, "", &best);
+            try_edit(f, word, i, 1, "", &best);
         if (i + 1 < word.n)
-            try_change(f, word, i, 2, (char[]){word.p[i + 1], word.p[i], '\0'}, &best);
+            try_edit(f, word, i, 2, (char[]){word.p[i + 1], word.p[i], '\0'}, &best);
     }
-    if (best.texts <= s->texts / WORD_RARITY || best.texts < MORE_COMMON * texts)
+    if (best.texts <= s->text_count / WORD_RARITY || best.texts < FREQUENCY_RATIO_MIN * texts)
         return false;
     *out = best;
     return true;
@@ -98,12 +99,12 @@ static bool find_american(struct fulltext *f, const char *word, struct spelling 
 }
 
 /*
- * Handles a term of several words that no text has in a row. Corrects one word, or else proposes
- * each word as a term.
+ * Handles a multi-word term whose words are adjacent in no text. Corrects one word, or else
+ * proposes each word as a separate term.
  */
 static void check_joined(const struct speller *s, const char *words, struct spelling *out)
 {
-    struct fulltext *f = s->f;
+    struct fulltext *f = s->index;
     size_t tries = 0;
     (void)text_clean(out->meant, sizeof out->meant, slice_of(words));
     for (struct slice rest = slice_of(words); rest.p != NULL && tries < 2;) {
@@ -122,17 +123,17 @@ static void check_joined(const struct speller *s, const char *words, struct spel
                        LETTERS_MAX + 1, other.meant, word.p + word.n);
         (void)snprintf(phrase, sizeof phrase, "\"%s\"", whole.meant);
         whole.texts = count_texts(f, phrase);
-        for (char *blank = whole.meant; whole.texts > 0 && (blank = strchr(blank, ' ')) != NULL;)
-            *blank = '-';
+        for (char *space = whole.meant; whole.texts > 0 && (space = strchr(space, ' ')) != NULL;)
+            *space = '-';
         if (whole.texts > out->texts)
             *out = whole;
     }
 }
 
 /* Does the term look like a typo? A text that really means a word tends to use it more than once. */
-static bool may_be_slip(struct term_use use)
+static bool may_be_typo(struct term_use use)
 {
-    return use.texts == 0 || use.times < 2 * use.texts;
+    return use.text_count == 0 || use.occurrences < 2 * use.text_count;
 }
 
 void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
@@ -141,13 +142,13 @@ void spelling_check(struct fulltext *f, const struct search_query *q, size_t ter
     const struct speller s = {f, scores->held.count};
     struct spelling *out = &scores->spellings[term];
     const char *words = query_words(q, term);
-    *out = (struct spelling){.texts = use.texts};
+    *out = (struct spelling){.texts = use.text_count};
     if (q->terms[term].is_quoted || q->forms[term].is_prefix || strlen(words) + 1 >= SPELLING_SIZE)
         return;
     if (q->forms[term].length > 1) {
-        if (use.texts == 0)
+        if (use.text_count == 0)
             check_joined(&s, words, out);
-    } else if (!find_american(f, words, out) && may_be_slip(use)) {
-        (void)find_neighbour(&s, slice_of(words), use.texts, out);
+    } else if (!find_american(f, words, out) && may_be_typo(use)) {
+        (void)find_neighbour(&s, slice_of(words), use.text_count, out);
     }
 }

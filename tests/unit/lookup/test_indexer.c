@@ -1,5 +1,5 @@
 /* The indexer warns of its state directory only if that directory is at fault, and loses no work. */
-/* ld: -Wl,--wrap=fulltext_keep_findings */
+/* ld: -Wl,--wrap=fulltext_store_findings */
 #include "../../support/test.h"
 #include "../search_help.h"
 
@@ -71,10 +71,10 @@ TEST(an_absent_state_directory_is_reported)
 static atomic_uint findings_rounds;
 static sem_t findings_may_end;
 
-__typeof__(fulltext_keep_findings) __wrap_fulltext_keep_findings;
+__typeof__(fulltext_store_findings) __wrap_fulltext_store_findings;
 
 /* The first round lasts until the test ends it. */
-enum di_err __wrap_fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
+enum di_err __wrap_fulltext_store_findings(struct fulltext *f, const struct fulltext_work *work)
 {
     (void)f;
     (void)work;

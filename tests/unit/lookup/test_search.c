@@ -517,10 +517,10 @@ TEST_WITH(work_in_the_background_keeps_what_it_did_before_it_gave_way, shelf_set
         shelf_rfc(shelf, rfc, "Many", "", BODY("Doves.", ""));
     assert_int_equal(cards_open(&shelf->place, CARDS_ALL, &s.cards), DI_OK);
     assert_int_equal(fulltext_open(s.cards, &s.fulltext), DI_OK);
-    const struct fulltext_work work = {.gives_way = after_two, .arg = &calls};
+    const struct fulltext_work work = {.should_yield = after_two, .arg = &calls};
     assert_int_equal(fulltext_update(s.fulltext, &work), DI_IN_USE);
     assert_false(fulltext_is_complete(s.fulltext));
-    fulltext_held(s.fulltext, &held);
+    fulltext_indexed_rfcs(s.fulltext, &held);
     assert_numbers(&held, "1-2");
     fulltext_close(s.fulltext);
     cards_close(s.cards);

@@ -1,7 +1,7 @@
 /*
  * Keeps the cards and the full-text index of a peer's library up to date. Its thread "indexer" has
- * the lowest priority, and works only after the library has been at rest for a moment. In between it
- * has no file open and does not wake up.
+ * the lowest priority, and runs only after the library has been idle briefly. Between runs it has
+ * no file open and does not wake up.
  */
 #ifndef P2PDI_FULLTEXT_INDEXER_H
 #define P2PDI_FULLTEXT_INDEXER_H
@@ -15,14 +15,13 @@ struct indexer;
 
 /* Borrows the paths of the state directory and the library. */
 enum di_err indexer_new(const char *state, const char *library, struct indexer **out) DI_MUST_CHECK;
-/*
- * Stops the work, and waits for that at most until until_us. Returns whether it has ended. x may be
- * NULL.
- */
+/* Stops the work, waiting no later than until_us. Returns whether it has stopped. x may be NULL. */
 bool indexer_stop_by(struct indexer *x, int64_t until_us);
 /* Stops the work and the threads. x may be NULL, as for indexer_on_change and indexer_start. */
 void indexer_free(struct indexer *x);
-/* A text has come, changed or gone. Work under way is put off. Any thread; quick. */
+/*
+ * Signals that a text was added, changed or removed. Postpones work in progress. Any thread; fast.
+ */
 void indexer_on_change(struct indexer *x);
 /* Starts the threads. Call it after the first scan of the library. */
 void indexer_start(struct indexer *x);

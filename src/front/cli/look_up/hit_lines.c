@@ -217,7 +217,7 @@ static bool choose_next_section(struct quote_cursor *c, const struct search_resu
         const size_t candidates = is_quoted ? hit->section_count : 1;
 
         for (size_t i = 0; i < candidates; i++) {
-            const double score = hit->fame + hit->sections[i].score;
+            const double score = hit->extra_score + hit->sections[i].score;
 
             if (!c->is_tried[h][i] && score > best) {
                 best = score;
