@@ -149,7 +149,7 @@ static enum di_err expand_series(struct lookup *c, struct search_query *q)
     const enum di_err err = lookup_find_briefs(c, &question, &parts);
     for (; count < parts.count && count < QUERY_RFCS_MAX; count++)
         rfcs[count] = parts.at[count].rfc;
-    (void)query_name_rfcs(q, rfcs, count);
+    (void)query_expand_series(q, rfcs, count);
     briefs_fini(&parts);
     return err;
 }

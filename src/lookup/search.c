@@ -46,7 +46,7 @@ static void prefer_finished(struct search_state *s, const struct remote_peers *o
         const bool is_partial = i < s->local_count
                                     ? s->local[i]->is_partial
                                     : o->items[i - s->local_count].holdings.is_indexing;
-        if (is_partial && remote_peers_cover(o, &s->libraries[i].held)) {
+        if (is_partial && remote_peers_cover(o, &s->libraries[i].searched_rfcs)) {
             scores_fini(&s->libraries[i]);
             s->libraries[i] = (struct scores){0};
         }
@@ -63,7 +63,7 @@ static void request_scores(struct search_state *s, struct remote_peers *o)
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
     const struct number_set none = {0};
-    const struct number_set *held = s->sources->is_partial ? &none : &s->libraries[0].held;
+    const struct number_set *held = s->sources->is_partial ? &none : &s->libraries[0].searched_rfcs;
     const bool is_signed = has_signed_index(s->sources) || has_signed_index(s->sources->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
@@ -79,7 +79,7 @@ static void request_scores(struct search_state *s, struct remote_peers *o)
             p->state = REMOTE_SILENT;
             continue;
         }
-        number_set_add_all(&s->libraries[s->local_count + i].held, &p->holdings.rfcs);
+        number_set_add_all(&s->libraries[s->local_count + i].searched_rfcs, &p->holdings.rfcs);
     }
     prefer_finished(s, o);
 }
@@ -211,7 +211,7 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     for (size_t i = 0; i < s->local_count; i++)
         locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)
-        out->hits[i].extra_score = r->best[i].score - r->best[i].text;
+        out->hits[i].extra_score = r->best[i].score - r->best[i].text_score;
     hit_updates_weigh(out, r);
 }
 
@@ -234,11 +234,11 @@ static void gather_scores(struct search_state *s, unsigned parts)
 }
 
 /* Gathers the scores, correcting the query's spelling if necessary. */
-static enum respelt score_and_respell(struct search_state *s)
+static enum respell_result score_and_respell(struct search_state *s)
 {
     gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
-    const enum respelt respelt = rank_respell(s->libraries, s->count, s->query);
-    if (respelt == RESPELT_NOTHING)
+    const enum respell_result respelt = rank_respell(s->libraries, s->count, s->query);
+    if (respelt == RESPELL_NONE)
         return respelt;
     gather_scores(s, SCORES_RFCS);
     for (size_t i = 0; i < s->count; i++)
@@ -249,7 +249,7 @@ static enum respelt score_and_respell(struct search_state *s)
 static bool is_held(const struct search_state *s, uint32_t rfc)
 {
     for (size_t i = 0; i < s->count; i++)
-        if (number_set_has(&s->libraries[i].held, rfc))
+        if (number_set_has(&s->libraries[i].searched_rfcs, rfc))
             return true;
     return false;
 }
@@ -278,16 +278,17 @@ static void write_remark(const struct search_state *s, struct search_results *r)
     else if (r->count == 0 && q->rfc_count == 1 &&
              lineage_is_obsolete(s->ranking.lineage, q->rfcs[0]))
         (void)snprintf(out, size, "only RFC %u was searched, and it is obsolete", q->rfcs[0]);
-    else if (r->count == 0 && q->is_within && q->count > 0)
+    else if (r->count == 0 && q->is_within_rfcs && q->term_count > 0)
         (void)snprintf(out, size, "only the specified RFC was searched");
     else if (r->count > 0 && !has_named_section(r))
         (void)snprintf(out, size, "section %s was not found in RFC %u", q->anchor, q->rfcs[0]);
-    else if (q->is_cut)
+    else if (q->is_truncated)
         (void)snprintf(out, size, "only the first %d words are used, with at most %d wildcards (*)",
                        QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
-    else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
+    else if (r->count > 0 && !r->has_all_words && !query_is_location(q))
         (void)snprintf(out, size, "%s all of these words as typed; showing the closest matches",
-                       q->is_within ? "none of the specified RFCs contains" : "no RFC contains");
+                       q->is_within_rfcs ? "none of the specified RFCs contains"
+                                         : "no RFC contains");
 }
 
 static bool names_standard(const struct search_sources *s, const struct search_query *q)
@@ -330,8 +331,8 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
      * terms from the same query.
      */
     (void)query_drop_ok(s.query);
-    out->is_corrected = query_unjoin(s.query);
-    out->is_corrected |= score_and_respell(&s) == RESPELT_LETTERS;
+    out->is_corrected = query_split_log_terms(s.query);
+    out->is_corrected |= score_and_respell(&s) == RESPELL_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,
@@ -348,7 +349,7 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
         out->count = request->limit;
     out->has_all_words = s.ranking.has_all_words;
     for (size_t i = 0; i < count; i++)
-        out->has_searched |= s.libraries[i].held.count > 0;
+        out->has_searched |= s.libraries[i].searched_rfcs.count > 0;
     if (err == DI_OK)
         write_remark(&s, out);
     for (size_t i = 0; i < count; i++)
@@ -378,9 +379,9 @@ enum di_err search_scores(const struct search_sources *s, const struct search_qu
      * An older peer, which accepts no proposals, does not parse "9111#4.2" as a section. It shows
      * only RFCs with a score.
      */
-    for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
-        if (number_set_has(&out->held, q->rfcs[i]))
-            (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text = SCORE_TEXT_MAX});
+    for (size_t i = 0; i < q->rfc_count && q->term_count == 0; i++)
+        if (number_set_has(&out->searched_rfcs, q->rfcs[i]))
+            (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text_score = SCORE_TEXT_MAX});
     return search_status(s);
 }
 

@@ -17,10 +17,10 @@ static void try_words(struct slice bytes, struct search_query *q)
         if (*query_words(q, i) == '\0' || strpbrk(query_words(q, i), "\"*\n") != NULL)
             abort(); /* FTS5 would read it as syntax */
     struct search_query other = *q;
-    (void)query_unjoin(&other);
+    (void)query_split_log_terms(&other);
     (void)query_loosen(&other);
     if (other.series != RFC_SERIES_NONE)
-        (void)query_name_rfcs(&other, (const uint32_t[]){7, 8}, 2);
+        (void)query_expand_series(&other, (const uint32_t[]){7, 8}, 2);
     while (query_find(q, &bytes, &found) != 0)
         if (found.n == 0)
             abort();
@@ -33,8 +33,9 @@ static void try_scores(struct slice bytes, const struct search_query *q)
     struct ranking r = {.query = q, .lineage = &holdings.lineage};
     (void)search_json_read_holdings(bytes, &holdings);
     (void)search_json_read_scores(bytes, &scores);
-    number_set_add_all(&scores.held, &holdings.rfcs);
-    if (rank(&scores, 1, &r) == DI_OK && r.count > 0 && !number_set_has(&scores.held, r.best->rfc))
+    number_set_add_all(&scores.searched_rfcs, &holdings.rfcs);
+    if (rank(&scores, 1, &r) == DI_OK && r.count > 0 &&
+        !number_set_has(&scores.searched_rfcs, r.best->rfc))
         abort();
     free(r.best);
     struct search_query respelt = *q;

@@ -184,7 +184,7 @@ static double score_terms(const struct snippet_request *w, unsigned terms)
 {
     return sum_weights(w->weights, terms & ~w->title_terms) +
            TITLE_TERM_WEIGHT * sum_weights(w->weights, terms & w->title_terms) +
-           sum_weights(w->weights, terms & w->query->quoted);
+           sum_weights(w->weights, terms & w->query->quoted_terms);
 }
 
 /*
@@ -266,7 +266,8 @@ static enum di_err score_starts(const struct snippet_request *w, struct slice te
     double bonus =
         w->heading.p != NULL ? FIRST_SENTENCE_BONUS * sum_weights(w->weights, w->title_terms) : 0;
     /* The highest score that a sentence can reach, apart from the bonus for the first sentence. */
-    const double top = score_terms(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_BONUS : 0);
+    const double top =
+        score_terms(w, (1U << q->term_count) - 1) + (q->asks_amount ? AMOUNT_BONUS : 0);
     for (;;) {
         const bool is_last = text.n + sentence.n == 0;
         struct snippet_start next = {.pos = last};
@@ -357,10 +358,10 @@ static bool quote_sentences(struct snippet_starts *all, struct hit_section *out)
             n += text_clean(out->text + n, HIT_TEXT_SIZE - n,
                             slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
         if (s == best)
-            out->best.from = (uint16_t)n;
+            out->best.offset = (uint16_t)n;
         n += text_clean(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->pos, s->len});
         if (s == best || s == last)
-            out->best.len = (uint16_t)(n - out->best.from);
+            out->best.len = (uint16_t)(n - out->best.offset);
     }
     return true;
 }

@@ -9,8 +9,8 @@
 bool match_is_heavy(const struct search_query *q)
 {
     size_t words = 0;
-    for (size_t i = 0; i < q->count; i++)
-        words += q->forms[i].is_prefix ? LIGHT_WORDS_MAX + 1 : q->forms[i].length;
+    for (size_t i = 0; i < q->term_count; i++)
+        words += q->forms[i].is_prefix ? LIGHT_WORDS_MAX + 1 : q->forms[i].word_count;
     return words > LIGHT_WORDS_MAX;
 }
 
@@ -42,13 +42,13 @@ void match_citations(struct buf *out, const struct search_query *q, const bool *
                      unsigned terms)
 {
     const char *between = "(";
-    for (size_t term = 0; term < q->count; term++) {
+    for (size_t term = 0; term < q->term_count; term++) {
         if ((terms >> term & 1) == 0)
             continue;
         buf_append_str(out, between);
         between = " AND (";
         append_words(out, q, term);
-        for (size_t i = q->count; i < q->form_count; i++)
+        for (size_t i = q->term_count; i < q->form_count; i++)
             if ((q->forms[i].terms >> term & 1) != 0 && (forms == NULL || forms[i])) {
                 buf_append_str(out, " OR");
                 append_words(out, q, i);

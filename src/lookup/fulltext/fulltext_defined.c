@@ -155,14 +155,14 @@ static void add_definitions(struct definition_query *a, const struct query_part 
          * section.
          */
         if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)
-            d.at = DEFINED_ANYWHERE;
+            d.offset = DEFINED_ANYWHERE;
         if (is_word && mark <= RFC_MARK_HINT)
             d.is_sure = false;
         cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
-        scores_define(a->out, d);
+        scores_add_definition(a->out, d);
         a->out->has_all_words |= d.is_sure;
         if (name->term < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
-            a->out->spellings[name->term] = (struct spelling){.texts = 1};
+            a->out->spellings[name->term] = (struct spelling){.text_count = 1};
     }
 }
 
@@ -251,7 +251,7 @@ static bool try_mail_status(struct definition_query *a, const struct query_part 
     name.words[0] = 'x';
     if (has_mail_context(a, p))
         add_definitions(a, &name, RFC_KIND_MAIL, 0, true);
-    return a->out->defined_count > 0;
+    return a->out->definition_count > 0;
 }
 
 /* Looks up "Roy Fielding" as the author "R Fielding", in the texts that contain "Roy". */
@@ -268,14 +268,14 @@ void defined_find(struct fulltext *f, const struct search_query *q,
                   const struct term_locations *places, struct scores *out)
 {
     struct definition_query a = {.index = f, .places = places, .out = out};
-    if (q->quoted != 0 || db_get_meta(&f->db, META_DEFINES) == 0)
+    if (q->quoted_terms != 0 || db_get_meta(&f->db, META_DEFINES) == 0)
         return;
     for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
         struct query_part *p = &a.parts[a.count];
         uint32_t words = 0;
         *p = (struct query_part){.typed = slice_split(rest, ' ', &rest), .term = QUERY_TERMS_MAX};
-        for (size_t i = 0; i < q->count; i++)
-            if (q->typed + q->terms[i].typed.from == p->typed.p)
+        for (size_t i = 0; i < q->term_count; i++)
+            if (q->typed + q->terms[i].typed.offset == p->typed.p)
                 p->term = i;
         if (p->typed.n + 1 >= sizeof p->words || words_fold(p->typed, p->words, &words) == 0)
             continue;

@@ -217,9 +217,9 @@ static void fill_sections(struct locator *l, const struct score *score,
     if (named != NULL) {
         add_section(l, named, 0, hit);
     } else if (defined != NULL) {
-        named = passage_at(l, defined->at);
+        named = passage_at(l, defined->offset);
         if (named != NULL)
-            add_section(l, named, defined->at - named->offset, hit);
+            add_section(l, named, defined->offset - named->offset, hit);
     }
     for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++) {
         if (score->passages[i] >= l->passages.count)
@@ -247,7 +247,7 @@ static void fill_sections(struct locator *l, const struct score *score,
  */
 static bool is_bare_rfc_query(const struct search_query *q, uint32_t rfc)
 {
-    return query_is_place(q) && query_names(q, rfc);
+    return query_is_location(q) && query_names_rfc(q, rfc);
 }
 
 /* Finds the best passages for the scores that are wanted. */
@@ -278,9 +278,9 @@ static bool copy_known_score(const struct search_query *q, const struct scores *
     if (is_bare_rfc_query(q, rfc))
         return false;
     for (size_t i = 0; i < known->count; i++)
-        if (known->at[i].rfc == rfc) {
-            *out = known->at[i];
-            return out->text > 0 && out->passage_count == 0 && may_score;
+        if (known->items[i].rfc == rfc) {
+            *out = known->items[i];
+            return out->text_score > 0 && out->passage_count == 0 && may_score;
         }
     return may_score;
 }
@@ -306,9 +306,9 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
     const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
     for (size_t i = 0; i < count; i++)
         needs_passages[i] =
-            is_loosened && scores[i].text == 0 && !is_bare_rfc_query(q, scores[i].rfc);
-    for (size_t i = 0; i < loose.count; i++)
-        equal[i] = 1.0 / (double)loose.count;
+            is_loosened && scores[i].text_score == 0 && !is_bare_rfc_query(q, scores[i].rfc);
+    for (size_t i = 0; i < loose.term_count; i++)
+        equal[i] = 1.0 / (double)loose.term_count;
     find_passages(f, &loose, equal, scores, needs_passages, count);
     buf_init(&l.headings, HEADINGS_MAX);
     buf_init(&l.file, FULLTEXT_TEXT_MAX);

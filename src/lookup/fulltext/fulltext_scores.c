@@ -58,8 +58,9 @@ struct scoring_pass {
  */
 static uint32_t *candidate_slot(const struct scoring_pass *s, uint32_t rfc)
 {
-    return &s->slots[rfc < CITED_END ? rfc
-                                     : CITED_END + number_set_lower_bound(&s->out->held, rfc)];
+    return &s->slots[rfc < CITED_END
+                         ? rfc
+                         : CITED_END + number_set_lower_bound(&s->out->searched_rfcs, rfc)];
 }
 
 /* Returns NULL if the RFC is not a candidate. */
@@ -124,7 +125,7 @@ static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
         uint8_t *sum = &c->occurrences[__builtin_ctz(rest)];
         *sum = (uint8_t)DI_MIN(*sum + times, (unsigned)COUNTED_MAX);
     }
-    if (s->form < s->query->count)
+    if (s->form < s->query->term_count)
         c->exact_terms++;
     s->is_found[s->form] = true;
     return SQLITE_OK;
@@ -140,7 +141,7 @@ static void fts_count_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3
 {
     struct scoring_pass *s = match_arg(api, fts);
     const struct query_form *form = &s->query->forms[s->form];
-    const bool is_word = form->length == 1 && !form->is_prefix;
+    const bool is_word = form->word_count == 1 && !form->is_prefix;
     const int rc = is_word ? api->xQueryPhrase(fts, 0, s, count_form) : count_form(api, fts, s);
     (void)argc, (void)argv;
     if (rc == SQLITE_OK || rc == SQLITE_DONE)
@@ -175,14 +176,14 @@ static void count_all_terms(struct scoring_pass *s)
     for (size_t k = 0; k < s->count; k++) {
         const struct candidate *c = &s->candidates[k];
         const unsigned terms = terms_anywhere(c);
-        for (size_t i = 0; i < q->count; i++) {
+        for (size_t i = 0; i < q->term_count; i++) {
             s->uses[i].text_count += terms >> i & 1;
             s->uses[i].occurrences += c->occurrences[i];
         }
         *candidate_slot(s, c->rfc) = 0;
-        if ((q->quoted & ~terms) != 0 || (q->is_within && !query_names(q, c->rfc)))
+        if ((q->quoted_terms & ~terms) != 0 || (q->is_within_rfcs && !query_names_rfc(q, c->rfc)))
             continue;
-        s->out->has_all_words |= c->exact_terms == q->count;
+        s->out->has_all_words |= c->exact_terms == q->term_count;
         s->candidates[kept++] = *c;
         *candidate_slot(s, c->rfc) = (uint32_t)kept;
     }
@@ -192,13 +193,13 @@ static void count_all_terms(struct scoring_pass *s)
 /* Gives rarer terms more weight. Very rare terms all weigh about the same. */
 static void weigh_terms(struct scoring_pass *s)
 {
-    const double texts = (double)s->out->held.count + 1;
+    const double texts = (double)s->out->searched_rfcs.count + 1;
     double sum = 0, *weights = s->out->weights;
-    for (size_t i = 0; i < s->query->count; i++) {
+    for (size_t i = 0; i < s->query->term_count; i++) {
         weights[i] = log1p(COUNTED_MAX * texts / (s->uses[i].occurrences + texts / 1000 + 1));
         sum += weights[i];
     }
-    for (size_t i = 0; i < s->query->count; i++)
+    for (size_t i = 0; i < s->query->term_count; i++)
         weights[i] /= sum;
 }
 
@@ -216,7 +217,7 @@ static void find_definitions(struct scoring_pass *s)
     for (size_t k = 0; k < s->count; k++)
         for (unsigned rest = s->candidates[k].terms[TEXT_REST]; rest != 0; rest &= rest - 1)
             places.outside_body_share[__builtin_ctz(rest)]++;
-    for (size_t i = 0; i < s->query->count; i++)
+    for (size_t i = 0; i < s->query->term_count; i++)
         places.outside_body_share[i] /= fmax(s->uses[i].text_count, 1);
     defined_find(s->index, s->query, &places, s->out);
 }
@@ -226,7 +227,8 @@ static void find_definitions(struct scoring_pass *s)
 /* Counts the texts that cite an RFC with these terms, in any order. */
 static void count_citations(struct scoring_pass *s, unsigned terms)
 {
-    const bool is_all = terms == (1U << s->query->count) - 1, is_one = (terms & (terms - 1)) == 0;
+    const bool is_all = terms == (1U << s->query->term_count) - 1,
+               is_one = (terms & (terms - 1)) == 0;
     struct db *db = &s->index->db;
     struct buf match;
     buf_init(&match, MATCH_MAX);
@@ -240,9 +242,9 @@ static void count_citations(struct scoring_pass *s, unsigned terms)
                                   : find_or_add_candidate(s, (uint32_t)row % CITED_END);
         if (c == NULL)
             continue;
-        uint16_t *by_term = &c->citations.by_term[__builtin_ctz(terms)];
-        if (is_all && c->citations.by_all < UINT16_MAX)
-            c->citations.by_all++;
+        uint16_t *by_term = &c->citations.with_term[__builtin_ctz(terms)];
+        if (is_all && c->citations.with_all_terms < UINT16_MAX)
+            c->citations.with_all_terms++;
         if (is_one && *by_term < UINT16_MAX)
             ++*by_term;
     }
@@ -263,7 +265,7 @@ static struct citation_counts inherited_citations(const struct scoring_pass *s,
     lineage_follow(cards_lineage(s->index->cards), c->rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
         if (replaced.numbers[i] < CITED_END && s->slots[replaced.numbers[i]] != 0)
-            rank_add_called(&sum, &s->candidates[s->slots[replaced.numbers[i]] - 1].citations);
+            rank_add_citations(&sum, &s->candidates[s->slots[replaced.numbers[i]] - 1].citations);
     number_set_fini(&replaced);
     return sum;
 }
@@ -289,7 +291,7 @@ static double rough_text_score(const struct scoring_pass *s, const struct candid
     double score = ROUGH_TITLE * sum_weights(weights, title) +
                    ROUGH_HEADINGS * sum_weights(weights, c->terms[TEXT_HEADINGS]) +
                    ROUGH_ABSTRACT * sum_weights(weights, c->terms[TEXT_ABSTRACT]);
-    for (size_t i = 0; i < s->query->count; i++)
+    for (size_t i = 0; i < s->query->term_count; i++)
         if (c->occurrences[i] > 0 || (title >> i & 1) != 0)
             score += weights[i] *
                      (ROUGH_ANYWHERE + ROUGH_OFTEN * c->occurrences[i] / (c->occurrences[i] + 3.0));
@@ -314,7 +316,7 @@ static void score_roughly(struct scoring_pass *s)
     for (struct candidate *c = s->candidates; c != NULL && c < s->candidates + s->count; c++) {
         const struct citation_counts called = inherited_citations(s, c);
         c->text_score = (float)rough_text_score(s, c);
-        c->citation_score = (float)rank_called(s->query, s->out->weights, &called);
+        c->citation_score = (float)rank_citation_score(s->query, s->out->weights, &called);
         c->total_score = c->text_score + c->citation_score;
         if (c->is_obsolete)
             c->total_score -= (float)RANK_OBSOLETE_COST;
@@ -356,8 +358,9 @@ static void add_scores(struct scoring_pass *s, const struct top_candidates *b,
         if (!number_set_add(reported, c->rfc))
             continue;
         const struct score score = {.rfc = c->rfc,
-                                    .text = (uint32_t)ceil(1000 * ROUGH_DISCOUNT * c->text_score),
-                                    .called = c->citations};
+                                    .text_score =
+                                        (uint32_t)ceil(1000 * ROUGH_DISCOUNT * c->text_score),
+                                    .citations = c->citations};
         if (!scores_add(s->out, score))
             db_fail(&s->index->db, DI_NOMEM);
     }
@@ -368,7 +371,7 @@ static void select_best(struct scoring_pass *s, unsigned parts)
 {
     struct top_candidates by_total = {0}, by_citations = {0}, by_definition = {0};
     struct number_set reported = {0};
-    const struct defined *defined = s->out->defined, *end = defined + s->out->defined_count;
+    const struct defined *defined = s->out->defined, *end = defined + s->out->definition_count;
     for (const struct defined *d = defined; d < end; d++)
         /* A defining text may contain no term: RFC 3463 has "X.7.1" for "550 5.7.1". */
         (void)find_or_add_candidate(s, d->rfc);
@@ -393,24 +396,24 @@ static void select_best(struct scoring_pass *s, unsigned parts)
     for (size_t i = 0; i < reported.count; i++)
         cited[i] = count_cited(s->index, reported.numbers[i]);
     for (size_t i = 0; i < s->out->count; i++) {
-        struct score *score = &s->out->at[i];
+        struct score *score = &s->out->items[i];
         const struct citation_counts called = inherited_citations(s, find_candidate(s, score->rfc));
-        score->cited = cited[number_set_lower_bound(&reported, score->rfc)];
-        score->is_subject = rank_is_usual_name(&called, score->cited);
+        score->cited_count = cited[number_set_lower_bound(&reported, score->rfc)];
+        score->is_subject = rank_is_usual_name(&called, score->cited_count);
     }
     s->out->has_passages = (parts & SCORES_SECTIONS) != 0;
     if (s->out->has_passages)
-        sections_score(s->index, s->query, s->is_found, s->out->weights, s->out->at,
+        sections_score(s->index, s->query, s->is_found, s->out->weights, s->out->items,
                        match_is_heavy(s->query) ? s->out->count : scored);
     number_set_fini(&reported);
 }
 
 static void score(struct scoring_pass *s, unsigned parts)
 {
-    const size_t count = s->query->count;
-    for (size_t i = 0; i < count && !s->query->is_within; i++)
+    const size_t count = s->query->term_count;
+    for (size_t i = 0; i < count && !s->query->is_within_rfcs; i++)
         count_citations(s, 1U << i);
-    if (count > 1 && !s->query->is_within)
+    if (count > 1 && !s->query->is_within_rfcs)
         count_citations(s, (1U << count) - 1);
     score_roughly(s);
     select_best(s, parts);
@@ -422,17 +425,17 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     struct scoring_pass s = {.index = f, .query = q, .out = out};
     db_script(&f->db, "BEGIN");
     cards_batch_reads(f->cards, true);
-    fulltext_indexed_rfcs(f, &out->held);
-    s.slots = calloc(CITED_END + out->held.count + 1, sizeof *s.slots);
+    fulltext_indexed_rfcs(f, &out->searched_rfcs);
+    s.slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.slots);
     db_fail(&f->db, s.slots == NULL ? DI_NOMEM : DI_OK);
     /* Allocate the maximum up front: a growing array would touch twice the memory. */
-    s.candidates = malloc((out->held.count + 1) * sizeof *s.candidates);
-    s.cap = s.candidates == NULL ? 0 : out->held.count + 1;
-    out->has_all_words = q->count == 0;
-    if (q->count > 0 && s.slots != NULL) {
+    s.candidates = malloc((out->searched_rfcs.count + 1) * sizeof *s.candidates);
+    s.cap = s.candidates == NULL ? 0 : out->searched_rfcs.count + 1;
+    out->has_all_words = q->term_count == 0;
+    if (q->term_count > 0 && s.slots != NULL) {
         count_all_terms(&s);
         weigh_terms(&s);
-        for (size_t i = 0; i < q->count && (parts & SCORES_SPELLINGS) != 0; i++)
+        for (size_t i = 0; i < q->term_count && (parts & SCORES_SPELLINGS) != 0; i++)
             spelling_check(f, q, i, s.uses[i], out);
         find_definitions(&s);
         if ((parts & SCORES_CANDIDATES) != 0)

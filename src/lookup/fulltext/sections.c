@@ -118,7 +118,7 @@ unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc)
 {
     unsigned terms = 0;
     uint32_t number = 0;
-    for (size_t i = 0; i < q->count && rfc >= RFC_BARE_MIN; i++)
+    for (size_t i = 0; i < q->term_count && rfc >= RFC_BARE_MIN; i++)
         if (text_is_digit(*query_words(q, i)) &&
             text_parse_u32(slice_of(query_words(q, i)), rfc, &number) && number == rfc)
             terms |= 1U << i;
@@ -149,7 +149,7 @@ static double extend_phrase(const struct passage_scorer *ps, struct recent_match
         c->word <= t->end[first - 1] + ps->query->terms[first].gap)
         phrase += t->phrase_weight[first - 1];
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
-        t->end[__builtin_ctz(rest)] = c->word + c->form->length;
+        t->end[__builtin_ctz(rest)] = c->word + c->form->word_count;
         t->phrase_weight[__builtin_ctz(rest)] = phrase;
     }
     t->terms |= terms;
@@ -160,7 +160,7 @@ static void record_heading_match(struct term_matches *found, struct recent_match
                                  const struct match_cursor *c)
 {
     const int from = DI_MAX(c->word, t->covered_end);
-    const int end = c->word + c->form->length;
+    const int end = c->word + c->form->word_count;
     found->in_heading |= c->form->terms;
     if (end > from) {
         found->heading_words += (uint16_t)(end - from);
@@ -222,7 +222,7 @@ static bool is_own_number(const struct passage_scorer *ps, const struct match_cu
 {
     return c->column == TEXT_HEADINGS && !ps->asks_section && ps->number_terms == 0 &&
            p->key != 0 && c->word < end - p->words[TEXT_TITLE] &&
-           text_is_digit(ps->query->pool[c->form->at]);
+           text_is_digit(ps->query->pool[c->form->pool_offset]);
 }
 
 /*
@@ -306,7 +306,7 @@ static void set_text_signals(const struct passage_scorer *ps, uint32_t rfc, uint
                              double signals[SIGNAL_COUNT])
 {
     signals[SIGNAL_TITLE] = sum_weights(ps->weights, ps->title_matches.in_heading);
-    signals[SIGNAL_TITLE_WHOLE] = ps->query->count > 1 && signals[SIGNAL_TITLE] > FULL_SHARE;
+    signals[SIGNAL_TITLE_WHOLE] = ps->query->term_count > 1 && signals[SIGNAL_TITLE] > FULL_SHARE;
     signals[SIGNAL_TITLE_COVERED] = covered(&ps->title_matches, title_words);
     signals[SIGNAL_TEXT] = sum_weights(ps->weights, ps->terms);
     signals[SIGNAL_TEXT_PHRASES] = ps->phrase_count / (ps->phrase_count + 2.0);
@@ -340,7 +340,7 @@ static void set_passage_signals(const struct passage_scorer *ps, size_t i,
     signals[SIGNAL_HEADING_NEW] = sum_weights(ps->weights, heading->in_heading & ~title);
     signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
     signals[SIGNAL_HEADING_WHOLE] =
-        ps->query->count > 1 && heading->heading_words > 1 &&
+        ps->query->term_count > 1 && heading->heading_words > 1 &&
         signals[SIGNAL_HEADING_COVERED] > FULL_SHARE &&
         sum_weights(ps->weights, heading->in_heading | title) > FULL_SHARE;
     signals[SIGNAL_HEADINGS] = sum_weights(ps->weights, headings);
@@ -420,7 +420,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
                            struct score *out)
 {
     const double text_score = worth(signals);
-    const unsigned wanted = ps->query->quoted != 0 ? ps->query->quoted : ~0U;
+    const unsigned wanted = ps->query->quoted_terms != 0 ? ps->query->quoted_terms : ~0U;
     const struct term_matches *heading = ps->matches;
     struct top_passages best = {0}, best_in_rest = {0};
     /* above[n] has the terms of the enclosing headings down to level n. */
@@ -453,7 +453,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         out->is_subject = true;
     if (best.count == 0 && ps->title_matches.in_heading == 0)
         best = best_in_rest;
-    out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
+    out->text_score = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
     for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
         out->passages[out->passage_count] = best.at[out->passage_count].passage;
         out->passage_scores[out->passage_count] = (float)best.at[out->passage_count].worth;
@@ -518,7 +518,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
         }
     if (count == 0 || ps.form_count == 0)
         return;
-    ps.asks_section = q->is_within || strcasestr(q->typed, "section") != NULL ||
+    ps.asks_section = q->is_within_rfcs || strcasestr(q->typed, "section") != NULL ||
                       strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
     buf_init(&match, MATCH_MAX);
     match_any(&match, q, forms);

@@ -36,11 +36,11 @@ static void try_edit(struct fulltext *f, struct slice word, size_t at, size_t cu
                      const char *middle, struct spelling *best)
 {
     struct spelling other = {0};
-    (void)snprintf(other.meant, sizeof other.meant, "%.*s%s%.*s", (int)at, word.p, middle,
+    (void)snprintf(other.correction, sizeof other.correction, "%.*s%s%.*s", (int)at, word.p, middle,
                    (int)(word.n - at - cut), word.p + at + cut);
-    if (!slice_equal(word, slice_of(other.meant)))
-        other.texts = count_texts(f, other.meant);
-    if (other.texts > best->texts)
+    if (!slice_equal(word, slice_of(other.correction)))
+        other.text_count = count_texts(f, other.correction);
+    if (other.text_count > best->text_count)
         *best = other;
 }
 
@@ -79,7 +79,8 @@ static bool find_neighbour(const struct speller *s, struct slice word, uint32_t 
         if (i + 1 < word.n)
             try_edit(f, word, i, 2, (char[]){word.p[i + 1], word.p[i], '\0'}, &best);
     }
-    if (best.texts <= s->text_count / WORD_RARITY || best.texts < FREQUENCY_RATIO_MIN * texts)
+    if (best.text_count <= s->text_count / WORD_RARITY ||
+        best.text_count < FREQUENCY_RATIO_MIN * texts)
         return false;
     *out = best;
     return true;
@@ -93,8 +94,8 @@ static bool find_american(struct fulltext *f, const char *word, struct spelling 
     const uint32_t texts = count_texts(f, american);
     if (texts == 0 || texts <= count_texts(f, word))
         return false;
-    out->texts = texts;
-    (void)text_clean(out->meant, sizeof out->meant, slice_of(american));
+    out->text_count = texts;
+    (void)text_clean(out->correction, sizeof out->correction, slice_of(american));
     return true;
 }
 
@@ -106,7 +107,7 @@ static void check_joined(const struct speller *s, const char *words, struct spel
 {
     struct fulltext *f = s->index;
     size_t tries = 0;
-    (void)text_clean(out->meant, sizeof out->meant, slice_of(words));
+    (void)text_clean(out->correction, sizeof out->correction, slice_of(words));
     for (struct slice rest = slice_of(words); rest.p != NULL && tries < 2;) {
         const struct slice word = slice_split(rest, ' ', &rest);
         char alone[SPELLING_SIZE];
@@ -119,13 +120,15 @@ static void check_joined(const struct speller *s, const char *words, struct spel
             continue;
         struct spelling whole = {0};
         char phrase[SPELLING_SIZE + 2];
-        (void)snprintf(whole.meant, sizeof whole.meant, "%.*s%.*s%s", (int)(word.p - words), words,
-                       LETTERS_MAX + 1, other.meant, word.p + word.n);
-        (void)snprintf(phrase, sizeof phrase, "\"%s\"", whole.meant);
-        whole.texts = count_texts(f, phrase);
-        for (char *space = whole.meant; whole.texts > 0 && (space = strchr(space, ' ')) != NULL;)
+        (void)snprintf(whole.correction, sizeof whole.correction, "%.*s%.*s%s",
+                       (int)(word.p - words), words, LETTERS_MAX + 1, other.correction,
+                       word.p + word.n);
+        (void)snprintf(phrase, sizeof phrase, "\"%s\"", whole.correction);
+        whole.text_count = count_texts(f, phrase);
+        for (char *space = whole.correction;
+             whole.text_count > 0 && (space = strchr(space, ' ')) != NULL;)
             *space = '-';
-        if (whole.texts > out->texts)
+        if (whole.text_count > out->text_count)
             *out = whole;
     }
 }
@@ -139,13 +142,13 @@ static bool may_be_typo(struct term_use use)
 void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
                     struct term_use use, struct scores *scores)
 {
-    const struct speller s = {f, scores->held.count};
+    const struct speller s = {f, scores->searched_rfcs.count};
     struct spelling *out = &scores->spellings[term];
     const char *words = query_words(q, term);
-    *out = (struct spelling){.texts = use.text_count};
+    *out = (struct spelling){.text_count = use.text_count};
     if (q->terms[term].is_quoted || q->forms[term].is_prefix || strlen(words) + 1 >= SPELLING_SIZE)
         return;
-    if (q->forms[term].length > 1) {
+    if (q->forms[term].word_count > 1) {
         if (use.text_count == 0)
             check_joined(&s, words, out);
     } else if (!find_american(f, words, out) && may_be_typo(use)) {

@@ -1,6 +1,6 @@
 /*
  * Adds the variants of a term: split, joined, singular or plural, British or American. Most
- * variants are no real words, and cost one look-up in the index. Pure.
+ * variants are not real words, and cost one lookup in the index. Pure.
  */
 #include "p2pdi/lookup/query/forms.h"
 
@@ -30,8 +30,8 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
 }
 
 /* Adds a form made from `words`: the `cut` bytes at offset `at` are replaced by `middle`. */
-static void add_changed(struct search_query *q, unsigned terms, const char *words, size_t at,
-                        size_t cut, const char *middle)
+static void add_edited_form(struct search_query *q, unsigned terms, const char *words, size_t at,
+                            size_t cut, const char *middle)
 {
     char form[FORM_SIZE];
     (void)snprintf(form, sizeof form, "%.*s%s%s", (int)at, words, middle, words + at + cut);
@@ -48,7 +48,7 @@ static bool has_variants(const struct search_query *q, size_t term)
 }
 
 /*
- * Adds the form without blanks: "email" for "e-mail", "TLS1.3" for "TLS 1.3". Digits are not
+ * Adds the form without spaces: "email" for "e-mail", "TLS1.3" for "TLS 1.3". Digits are not
  * joined: "1.3" is not "13".
  */
 static void add_joined(struct search_query *q, unsigned terms, const char *words)
@@ -60,7 +60,7 @@ static void add_joined(struct search_query *q, unsigned terms, const char *words
             form[len++] = *p;
     form[len] = '\0';
     if (len < strlen(words))
-        add_changed(q, terms, form, 0, 0, "");
+        add_edited_form(q, terms, form, 0, 0, "");
 }
 
 /*
@@ -71,16 +71,16 @@ static void add_numbered(struct search_query *q, unsigned terms, const char *wor
 {
     for (size_t i = 1; words[i] != '\0'; i++) {
         if (text_is_digit(words[i - 1]) && words_is_letter(words[i]))
-            add_changed(q, terms, words, i, 0, " ");
+            add_edited_form(q, terms, words, i, 0, " ");
         if (!words_is_letter(words[i - 1]) || !text_is_digit(words[i]))
             continue;
-        add_changed(q, terms, words, i, 0, " ");
+        add_edited_form(q, terms, words, i, 0, " ");
         if (i > PART_MIN && words[i - 1] == 'v' && words[i - 2] != ' ') {
-            add_changed(q, terms, words, i - 1, 1, " ");
-            add_changed(q, terms, words, i - 1, 1, " version ");
+            add_edited_form(q, terms, words, i - 1, 1, " ");
+            add_edited_form(q, terms, words, i - 1, 1, " version ");
         }
         if (text_is_digit(words[i + 1]) && words[i + 2] == '\0')
-            add_changed(q, terms, words, i, 1, (char[]){' ', words[i], ' ', '\0'});
+            add_edited_form(q, terms, words, i, 1, (char[]){' ', words[i], ' ', '\0'});
     }
 }
 
@@ -91,12 +91,13 @@ static void add_numbered(struct search_query *q, unsigned terms, const char *wor
 static void add_address(struct search_query *q, size_t term)
 {
     const char *words = query_words(q, term), *last = strrchr(words, ' ');
-    if (q->forms[term].length != 5 || *words == '0' || words[strspn(words, "0123456789 ")] != '\0')
+    if (q->forms[term].word_count != 5 || *words == '0' ||
+        words[strspn(words, "0123456789 ")] != '\0')
         return;
     const size_t end = (size_t)(last - words), second = strcspn(words, " ") + 1;
-    add_changed(q, 1U << term, words, end, strlen(last), "");
+    add_edited_form(q, 1U << term, words, end, strlen(last), "");
     for (size_t at = end; at > second + 2 && memcmp(words + at - 2, " 0", 2) == 0; at -= 2)
-        add_changed(q, 1U << term, words, at - 2, end - at + 2, "");
+        add_edited_form(q, 1U << term, words, at - 2, end - at + 2, "");
 }
 
 static bool is_one_word(const char *words)
@@ -112,7 +113,7 @@ static bool ends_with(const char *words, const char *end)
     return len >= end_len && strcmp(words + len - end_len, end) == 0;
 }
 
-/* Adds the plural of a singular, and the other way round. */
+/* Adds the plural of a singular, and vice versa. */
 static void add_plural_or_singular(struct search_query *q, unsigned terms, const char *words)
 {
     static const char *const endings[][2] = {{"ies", "y"},   {"sses", "ss"}, {"xes", "x"},
@@ -122,9 +123,9 @@ static void add_plural_or_singular(struct search_query *q, unsigned terms, const
     while (!ends_with(words, endings[i][0]))
         i++;
     size_t cut = strlen(endings[i][0]);
-    /* "HTTPS" and "DNS" are no plurals: the stem of a word has a vowel. */
+    /* "HTTPS" and "DNS" are not plurals: a real stem has a vowel. */
     if (len - cut >= PART_MIN && strcspn(words, "aeiou") < len - cut && is_one_word(words))
-        add_changed(q, terms, words, len - cut, cut, endings[i][1]);
+        add_edited_form(q, terms, words, len - cut, cut, endings[i][1]);
 }
 
 enum english { BRITISH, AMERICAN };
@@ -154,7 +155,7 @@ bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1])
     return respell(word, BRITISH, out);
 }
 
-static void add_likely(struct search_query *q, size_t term)
+static void add_likely_variants(struct search_query *q, size_t term)
 {
     const char *words = query_words(q, term);
     char other[QUERY_BYTES_MAX + 1];
@@ -165,7 +166,7 @@ static void add_likely(struct search_query *q, size_t term)
         add_address(q, term);
     add_plural_or_singular(q, 1U << term, words);
     if (respell(words, BRITISH, other) || respell(words, AMERICAN, other))
-        add_changed(q, 1U << term, other, 0, 0, "");
+        add_edited_form(q, 1U << term, other, 0, 0, "");
     if (q->terms[term].gap == 0 && term != 0 && has_variants(q, term - 1)) {
         (void)snprintf(other, sizeof other, "%.*s %.*s", WORD_MAX, query_words(q, term - 1),
                        WORD_MAX, words);
@@ -178,16 +179,16 @@ static void add_splits(struct search_query *q, size_t term)
 {
     const char *words = query_words(q, term);
     for (size_t i = PART_MIN; is_one_word(words) && i + PART_MIN <= strlen(words); i++)
-        add_changed(q, 1U << term, words, i, 0, " ");
+        add_edited_form(q, 1U << term, words, i, 0, " ");
 }
 
 void query_add_variants(struct search_query *q)
 {
-    for (size_t i = 0; i < q->count; i++)
+    for (size_t i = 0; i < q->term_count; i++)
         if (has_variants(q, i))
-            add_likely(q, i);
+            add_likely_variants(q, i);
     /* A word has many splits, so they come last and get the room that is left. */
-    for (size_t i = 0; i < q->count; i++)
+    for (size_t i = 0; i < q->term_count; i++)
         if (has_variants(q, i))
             add_splits(q, i);
 }
@@ -195,8 +196,8 @@ void query_add_variants(struct search_query *q)
 void query_stem(struct search_query *q)
 {
     static const char *const endings[] = {"ing", "ed", "es", "e", "s", ""};
-    for (size_t i = 0; i < q->count; i++) {
-        char *words = q->pool + q->forms[i].at;
+    for (size_t i = 0; i < q->term_count; i++) {
+        char *words = q->pool + q->forms[i].pool_offset;
         size_t k = 0;
         while (!ends_with(words, endings[k]))
             k++;

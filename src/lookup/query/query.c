@@ -1,4 +1,4 @@
-/* Turns what somebody typed into terms. Pure. */
+/* Parses a typed query into terms. Pure. */
 #include "query_impl.h"
 
 #include "p2pdi/common/base/user_text.h"
@@ -11,7 +11,7 @@
 #define QUESTION_WORDS_MIN 3
 #define PREFIX_MIN 2 /* letters; a shorter prefix would match most words of the library */
 
-/* Words that make a sentence or a question, and say nothing about its subject. */
+/* Stop words, which carry no information about a query's subject. */
 static const char fillers[] =
     "|a|about|after|am|an|and|any|anyone|are|aren t|as|at|be|been|being|between|but|by|can|can t"
     "|could|did|difference|do|does|doesn t|don t|exactly|explain|for|from|had|happen|happens|has"
@@ -33,17 +33,17 @@ static bool is_listed(const char *list, const char *words)
 }
 
 /*
- * Takes a quoted text, or else the text up to the next blank. An unclosed quote runs to the end of
- * the query.
+ * Consumes a quoted text, or else the text up to the next space. An unclosed quote runs to the end
+ * of the query.
  */
-static struct piece take_piece(struct slice *rest)
+static struct query_piece next_piece(struct slice *rest)
 {
     size_t len = 0;
     (void)user_text_skip(rest, USER_TEXT_SPACES);
     bool is_quoted = rest->n > 0 && user_text_char(*rest, &len) == '"';
     if (is_quoted)
         *rest = (struct slice){rest->p + len, rest->n - len};
-    struct piece piece = {.text = {rest->p, 0}, .is_quoted = is_quoted};
+    struct query_piece piece = {.text = {rest->p, 0}, .is_quoted = is_quoted};
     while (rest->n > 0) {
         char c = user_text_char(*rest, &len);
         *rest = (struct slice){rest->p + len, rest->n - len};
@@ -54,7 +54,7 @@ static struct piece take_piece(struct slice *rest)
     return piece;
 }
 
-/* Makes "client" of "client's". */
+/* Turns "client's" into "client". */
 static struct slice without_possessive(struct slice text)
 {
     for (size_t at = 0, len = 0; at < text.n; at += len)
@@ -65,8 +65,8 @@ static struct slice without_possessive(struct slice text)
 }
 
 /*
- * Is the word in capitals, and so no filler? Examples are "AS", "SHOULD", and the "A" in "an A
- * record".
+ * Is the word in capitals, and therefore not a filler? Examples are "AS", "SHOULD", and the "A" in
+ * "an A record".
  */
 static bool is_capitals(struct slice text, bool is_first)
 {
@@ -83,9 +83,9 @@ static bool is_filler(const char *words, struct slice text, bool is_first)
 
 static bool is_prefix(struct slice text, const char *words)
 {
-    const char *blank = strrchr(words, ' ');
+    const char *space = strrchr(words, ' ');
     text = slice_trim(text);
-    return text.p[text.n - 1] == '*' && strlen(blank == NULL ? words : blank + 1) >= PREFIX_MIN;
+    return text.p[text.n - 1] == '*' && strlen(space == NULL ? words : space + 1) >= PREFIX_MIN;
 }
 
 /* Is it a word that asks for an amount only in a question? */
@@ -94,11 +94,11 @@ static bool asks_amount_in_question(const char *words, bool follows_how)
     return is_listed(follows_how ? "|short|" : "|highest|lowest|shortest|", words);
 }
 
-static void take_terms(struct search_query *q, const struct piece *pieces, size_t count,
-                       bool with_fillers)
+static void parse_terms(struct search_query *q, const struct query_piece *pieces, size_t count,
+                        bool with_fillers)
 {
     unsigned gap = 0, prefixes = 0;
-    for (const struct piece *p = pieces; p < pieces + count; p++) {
+    for (const struct query_piece *p = pieces; p < pieces + count; p++) {
         char words[QUERY_BYTES_MAX + 1];
         uint32_t length = 0;
         struct slice text = p->is_quoted ? p->text : without_possessive(p->text);
@@ -122,22 +122,22 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
             gap += length;
             continue;
         }
-        if (q->count == QUERY_TERMS_MAX) {
-            q->is_cut = true;
+        if (q->term_count == QUERY_TERMS_MAX) {
+            q->is_truncated = true;
             break;
         }
         if (has_star && prefixes == QUERY_PREFIXES_MAX) {
-            q->is_cut = true;
+            q->is_truncated = true;
             has_star = false;
         }
         if (has_star)
             prefixes++;
 
-        query_add_form(q, words, 1U << q->count, has_star);
+        query_add_form(q, words, 1U << q->term_count, has_star);
         if (p->is_quoted)
-            q->quoted |= 1U << q->count;
+            q->quoted_terms |= 1U << q->term_count;
         const struct query_span typed = {(uint16_t)(text.p - q->typed), (uint16_t)text.n};
-        q->terms[q->count++] = (struct query_term){typed, (uint8_t)gap, p->is_quoted};
+        q->terms[q->term_count++] = (struct query_term){typed, (uint8_t)gap, p->is_quoted};
         gap = 0;
     }
 }
@@ -145,42 +145,42 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
 enum di_err query_parse(struct slice typed, struct search_query *out)
 {
     char clean[3 * QUERY_BYTES_MAX + 1];
-    struct piece pieces[PIECES_MAX];
+    struct query_piece pieces[PIECES_MAX];
     size_t count = 0;
     memset(out, 0, sizeof *out);
     if (typed.n > QUERY_BYTES_MAX || text_clean(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
         return DI_LIMIT;
     memcpy(out->typed, clean, strlen(clean));
     for (struct slice rest = slice_of(out->typed); rest.n > 0 && count < PIECES_MAX;) {
-        pieces[count] = take_piece(&rest);
+        pieces[count] = next_piece(&rest);
         if (pieces[count].text.n > 0)
             count++;
     }
     query_read_names(out, pieces, count);
-    take_terms(out, pieces, count, false);
-    if (out->count == 0 && out->rfc_count == 0)
-        take_terms(out, pieces, count, true);
+    parse_terms(out, pieces, count, false);
+    if (out->term_count == 0 && out->rfc_count == 0)
+        parse_terms(out, pieces, count, true);
     query_add_variants(out);
     return DI_OK;
 }
 
 bool query_is_empty(const struct search_query *q)
 {
-    return q->count == 0 && q->rfc_count == 0;
+    return q->term_count == 0 && q->rfc_count == 0;
 }
 
 bool query_may_be_subject(const struct search_query *q)
 {
-    return q->count > 0 && !q->is_question && q->quoted == 0 && !q->is_within &&
+    return q->term_count > 0 && !q->is_question && q->quoted_terms == 0 && !q->is_within_rfcs &&
            !text_is_digit(*query_words(q, 0)) && strchr(q->typed, '_') == NULL;
 }
 
-bool query_is_place(const struct search_query *q)
+bool query_is_location(const struct search_query *q)
 {
-    return q->rfc_count > 0 && (q->count == 0 || !q->is_within);
+    return q->rfc_count > 0 && (q->term_count == 0 || !q->is_within_rfcs);
 }
 
-/* ---- other queries --------------------------------------------------------------------------- */
+/* ---- rewriting queries ----------------------------------------------------------------------- */
 
 /*
  * Replaces each span by its text, unless that is NULL, and parses the query again. The spans are in
@@ -194,15 +194,15 @@ static bool rewrite(struct search_query *q, const struct query_span *spans,
     for (size_t i = 0; i < count && len < sizeof typed; i++)
         if (texts[i] != NULL) {
             len += (size_t)snprintf(typed + len, sizeof typed - len, "%.*s%s",
-                                    (int)(spans[i].from - from), q->typed + from, texts[i]);
-            from = spans[i].from + spans[i].len;
+                                    (int)(spans[i].offset - from), q->typed + from, texts[i]);
+            from = spans[i].offset + spans[i].len;
         }
     if (len < sizeof typed)
         len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed + from);
     return len < sizeof typed && query_parse((struct slice){typed, len}, q) == DI_OK;
 }
 
-bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count)
+bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t count)
 {
     char names[QUERY_RFCS_MAX * sizeof " rfc99999999"] = "";
     size_t len = 0;
@@ -216,19 +216,19 @@ bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count)
 bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX])
 {
     struct query_span spans[QUERY_TERMS_MAX];
-    for (size_t i = 0; i < q->count; i++)
+    for (size_t i = 0; i < q->term_count; i++)
         spans[i] = q->terms[i].typed;
-    return rewrite(q, spans, texts, q->count);
+    return rewrite(q, spans, texts, q->term_count);
 }
 
 bool query_drop_ok(struct search_query *q)
 {
-    for (size_t i = 0; i < q->count && q->is_question && q->count > 1; i++) {
+    for (size_t i = 0; i < q->term_count && q->is_question && q->term_count > 1; i++) {
         struct query_span word = q->terms[i].typed;
-        const char *ok = q->typed + word.from;
-        if (word.from < 3 || ok[-1] != ' ' || !is_listed("|ok|okay|", query_words(q, i)))
+        const char *ok = q->typed + word.offset;
+        if (word.offset < 3 || ok[-1] != ' ' || !is_listed("|ok|okay|", query_words(q, i)))
             continue;
-        word = (struct query_span){(uint16_t)(word.from - 1), (uint16_t)(word.len + 1)};
+        word = (struct query_span){(uint16_t)(word.offset - 1), (uint16_t)(word.len + 1)};
         /* In "200 ok" and "an OK" the word names a reply, so it stays. */
         if (!text_is_digit(ok[-2]) && (ok[1] == 'k' || strncmp(ok - 3, "it ", 3) == 0))
             return rewrite(q, &word, (const char *[]){""}, 1);
@@ -240,8 +240,8 @@ bool query_loosen(struct search_query *q)
 {
     const char *texts[QUERY_TERMS_MAX] = {0};
     bool has_joined = false;
-    for (size_t i = 0; i < q->count; i++)
-        if (q->forms[i].length > 1 && !q->terms[i].is_quoted) {
+    for (size_t i = 0; i < q->term_count; i++)
+        if (q->forms[i].word_count > 1 && !q->terms[i].is_quoted) {
             texts[i] = query_words(q, i);
             has_joined = true;
         }

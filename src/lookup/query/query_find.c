@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-/* Does the text begin with these words? Then *text is moved behind them. */
-static bool take_words(const char *words, bool is_prefix, struct slice *text)
+/* Does the text begin with these words? If so, advances *text past them. */
+static bool match_words(const char *words, bool is_prefix, struct slice *text)
 {
     struct slice wanted = slice_of(words), rest = *text;
     while (wanted.p != NULL) {
@@ -16,8 +16,8 @@ static bool take_words(const char *words, bool is_prefix, struct slice *text)
         char folded[QUERY_BYTES_MAX + 1];
         const char *begin = NULL;
         size_t len = words_next(&near, folded, &begin);
-        bool may_go_on = is_prefix && wanted.p == NULL;
-        if (len < word.n || (len > word.n && !may_go_on) || memcmp(folded, word.p, word.n) != 0)
+        bool may_continue = is_prefix && wanted.p == NULL;
+        if (len < word.n || (len > word.n && !may_continue) || memcmp(folded, word.p, word.n) != 0)
             return false;
         rest = (struct slice){near.p, rest.n - (size_t)(near.p - rest.p)};
     }
@@ -31,9 +31,9 @@ static inline bool may_begin(const char *words, const char *folded, size_t len)
     return words[0] == folded[0] && (len == 1 || words[1] == folded[1]);
 }
 
-/* Returns the terms that the text begins with, and moves *text behind the longest of them. */
-static unsigned take_terms(const struct search_query *q, const char *folded, size_t len,
-                           struct slice *text)
+/* Returns the terms that the text begins with, and advances *text past the longest of them. */
+static unsigned match_terms(const struct search_query *q, const char *folded, size_t len,
+                            struct slice *text)
 {
     const struct slice from = *text;
     unsigned terms = 0;
@@ -41,7 +41,7 @@ static unsigned take_terms(const struct search_query *q, const char *folded, siz
         const struct query_form *form = &q->forms[i];
         const char *words = query_words(q, i);
         struct slice rest = from;
-        if (may_begin(words, folded, len) && take_words(words, form->is_prefix, &rest)) {
+        if (may_begin(words, folded, len) && match_words(words, form->is_prefix, &rest)) {
             terms |= form->terms;
             if (rest.p > text->p)
                 *text = rest;
@@ -59,7 +59,7 @@ unsigned query_find(const struct search_query *q, struct slice *rest, struct sli
         size_t len = words_next(&near, folded, &begin);
         if (len > 0) {
             *rest = (struct slice){begin, (size_t)(end - begin)};
-            unsigned terms = take_terms(q, folded, len, rest);
+            unsigned terms = match_terms(q, folded, len, rest);
             *found = (struct slice){begin, (size_t)(rest->p - begin)};
             if (terms != 0)
                 return terms;

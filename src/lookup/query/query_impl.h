@@ -4,14 +4,14 @@
 
 #include "p2pdi/lookup/query/forms.h"
 
-/* A piece of a query: the text between two blanks, or in quotes. */
-struct piece {
+/* A piece of a query: text delimited by spaces or quotes. */
+struct query_piece {
     struct slice text;
     bool is_quoted;
-    bool is_name; /* the piece names an RFC or a section, so it is no search term */
+    bool is_name; /* the piece names an RFC or a section, so it is not a search term */
 };
 
 /* Finds the RFCs, the section and the series that the pieces name (query_names.c). */
-void query_read_names(struct search_query *q, struct piece *pieces, size_t count);
+void query_read_names(struct search_query *q, struct query_piece *pieces, size_t count);
 
 #endif

@@ -1,4 +1,4 @@
-/* Rewrites numbers and names from logs as one would type them. Pure. */
+/* Rewrites numbers and names pasted from logs into the form that a user would type. Pure. */
 #include "query_impl.h"
 
 #include "p2pdi/rfc/extract/definitions.h"
@@ -26,26 +26,26 @@ static bool begins_with_mail_status(const char *text)
  * Does term[at] join a number to its kind ("udp/53"), or a reply code to a mail status
  * ("550-5.7.1")?
  */
-static bool is_joint(const char *term, size_t at)
+static bool is_joining_char(const char *term, size_t at)
 {
-    const char *behind = term + at + 1;
+    const char *after = term + at + 1;
     if (strspn(term, DIGITS) == at)
-        return begins_with_mail_status(behind) || (term[at] == '/' && begins_with_kind(behind));
+        return begins_with_mail_status(after) || (term[at] == '/' && begins_with_kind(after));
     /* A number with a leading zero is part of a name, as in "dns-01". */
-    return text_is_digit(*behind) && *behind != '0' && begins_with_kind(term);
+    return text_is_digit(*after) && *after != '0' && begins_with_kind(term);
 }
 
-bool query_unjoin(struct search_query *q)
+bool query_split_log_terms(struct search_query *q)
 {
     char typed[sizeof q->typed];
     memcpy(typed, q->typed, sizeof typed);
-    for (size_t i = 0; i < q->count && q->rfc_count == 0 && q->quoted == 0; i++) {
-        char *term = typed + q->terms[i].typed.from, *end = term + q->terms[i].typed.len;
+    for (size_t i = 0; i < q->term_count && q->rfc_count == 0 && q->quoted_terms == 0; i++) {
+        char *term = typed + q->terms[i].typed.offset, *end = term + q->terms[i].typed.len;
         char *word = term + strspn(term, "(["), *parameters = strchr(word, ';');
         const size_t at = strcspn(word, "/=:-#(");
         if (word + at + 1 >= end)
             continue;
-        if (is_joint(word, at)) {
+        if (is_joining_char(word, at)) {
             memset(term, ' ', (size_t)(word - term));
             word[at] = ' ';
         } else if (word[at] == '/' && parameters != NULL && parameters < end &&

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-bool query_names(const struct search_query *q, uint32_t rfc)
+bool query_names_rfc(const struct search_query *q, uint32_t rfc)
 {
     for (size_t i = 0; i < q->rfc_count; i++)
         if (q->rfcs[i] == rfc)
@@ -15,7 +15,7 @@ bool query_names(const struct search_query *q, uint32_t rfc)
 }
 
 /* Returns the text of `count` pieces. */
-static struct slice text_of(const struct piece *first, size_t count)
+static struct slice pieces_text(const struct query_piece *first, size_t count)
 {
     const struct slice last = first[count - 1].text;
     return rfc_location_trim(
@@ -27,7 +27,7 @@ static bool has_byte(struct slice text, char c)
     return memchr(text.p, c, text.n) != NULL;
 }
 
-static bool says_rfc(struct slice text)
+static bool contains_rfc(struct slice text)
 {
     for (size_t i = 0; i + 3 <= text.n; i++)
         if (slice_equal_nocase((struct slice){text.p + i, 3}, SLICE("rfc")))
@@ -37,25 +37,25 @@ static bool says_rfc(struct slice text)
 
 static void add_rfc(struct search_query *q, uint32_t rfc)
 {
-    if (q->rfc_count < QUERY_RFCS_MAX && !query_names(q, rfc))
+    if (q->rfc_count < QUERY_RFCS_MAX && !query_names_rfc(q, rfc))
         q->rfcs[q->rfc_count++] = rfc;
 }
 
 /*
- * Parses a text that names only an RFC or a place in it. Refuses a media type such as
+ * Parses a text that names only an RFC or a location in it. Rejects a media type such as
  * "message/rfc822".
  */
-static bool read_place(struct slice text, struct rfc_location *out)
+static bool parse_location(struct slice text, struct rfc_location *out)
 {
     const bool is_path = has_byte(text, '/') && !has_byte(text, '.') && *text.p != '/';
     return !is_path && rfc_location_parse(text, out) == RFC_LOCATION_SURE && out->rfc != 0;
 }
 
-static void add_place(struct search_query *q, const struct rfc_location *place)
+static void add_location(struct search_query *q, const struct rfc_location *location)
 {
     if (q->rfc_count == 0)
-        (void)text_clean(q->anchor, sizeof q->anchor, slice_of(place->anchor));
-    add_rfc(q, place->rfc);
+        (void)text_clean(q->anchor, sizeof q->anchor, slice_of(location->anchor));
+    add_rfc(q, location->rfc);
 }
 
 /*
@@ -70,7 +70,7 @@ static bool read_list(struct search_query *q)
     if (has_byte(rest, '"') || has_byte(rest, '#'))
         return false;
     while ((part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE) {
-        const bool means_rfcs = range.first >= RFC_BARE_MIN || says_rfc(word);
+        const bool means_rfcs = range.first >= RFC_BARE_MIN || contains_rfc(word);
         const bool has_room = range.last - range.first < QUERY_RFCS_MAX - q->rfc_count;
         if (!means_rfcs || !has_room)
             break;
@@ -86,98 +86,99 @@ static bool read_list(struct search_query *q)
  * Reads "rfc5280", "RFC 5280", "9111#4.2" or a link at that piece. Returns the number of pieces
  * used.
  */
-static size_t take_rfc(struct search_query *q, const struct piece *p, size_t left)
+static size_t parse_rfc_name(struct search_query *q, const struct query_piece *p, size_t left)
 {
-    struct rfc_location place;
-    size_t taken = left > 1 && !p[1].is_quoted && user_text_equals(text_of(p, 1), "rfc") ? 2 : 1;
-    if (!read_place(text_of(p, taken), &place) ||
-        (!says_rfc(text_of(p, taken)) && place.anchor[0] == '\0'))
+    struct rfc_location location;
+    size_t used = left > 1 && !p[1].is_quoted && user_text_equals(pieces_text(p, 1), "rfc") ? 2 : 1;
+    if (!parse_location(pieces_text(p, used), &location) ||
+        (!contains_rfc(pieces_text(p, used)) && location.anchor[0] == '\0'))
         return 0;
-    add_place(q, &place);
-    return taken;
+    add_location(q, &location);
+    return used;
 }
 
 /* Reads "section 4.2", "appendix A" or "§4.2" at that piece. Returns the number of pieces used. */
-static size_t take_section(const struct piece *p, size_t left, bool is_bare,
-                           char anchor[RFC_ANCHOR_SIZE])
+static size_t parse_section_name(const struct query_piece *p, size_t left, bool is_bare,
+                                 char anchor[RFC_ANCHOR_SIZE])
 {
-    for (size_t taken = 1; taken <= 2 && taken <= left; taken++)
-        if (!p[taken - 1].is_quoted && rfc_location_section(text_of(p, taken), is_bare, anchor))
-            return taken;
+    for (size_t used = 1; used <= 2 && used <= left; used++)
+        if (!p[used - 1].is_quoted && rfc_location_section(pieces_text(p, used), is_bare, anchor))
+            return used;
     return 0;
 }
 
-static void mark_names(struct piece *first, size_t count)
+static void mark_names(struct query_piece *first, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         first[i].is_name = true;
 }
 
 /* A bare number is an RFC if it comes first and a section follows: "9110 section 8.3". */
-static void read_number_and_section(struct search_query *q, struct piece *p, size_t count)
+static void read_number_and_section(struct search_query *q, struct query_piece *p, size_t count)
 {
     uint32_t rfc = 0;
-    size_t taken = 0;
-    if (count < 2 || p->is_quoted || !text_parse_u32(text_of(p, 1), RFC_NUMBER_MAX, &rfc) ||
+    size_t used = 0;
+    if (count < 2 || p->is_quoted || !text_parse_u32(pieces_text(p, 1), RFC_NUMBER_MAX, &rfc) ||
         rfc == 0)
         return;
-    taken = take_section(p + 1, count - 1, false, q->anchor);
-    if (taken > 0) {
+    used = parse_section_name(p + 1, count - 1, false, q->anchor);
+    if (used > 0) {
         add_rfc(q, rfc);
-        mark_names(p, 1 + taken);
+        mark_names(p, 1 + used);
     }
 }
 
-static void read_section_of_rfc(struct search_query *q, struct piece *pieces, size_t count)
+static void read_section_of_rfc(struct search_query *q, struct query_piece *pieces, size_t count)
 {
     for (size_t i = 0; i < count && q->anchor[0] == '\0'; i++) {
         const bool is_bare = i > 0 && i + 1 == count && pieces[i - 1].is_name; /* "rfc 9110 8.3" */
-        mark_names(pieces + i, take_section(pieces + i, count - i, is_bare, q->anchor));
+        mark_names(pieces + i, parse_section_name(pieces + i, count - i, is_bare, q->anchor));
     }
 }
 
 /*
- * Reads "bcp14", "STD 97", or a link with such an end. The name stays a search term, in case no
- * library knows the series.
+ * Parses "bcp14", "STD 97", or a link that ends in such a name. The name remains a search term, in
+ * case no library knows the series.
  */
-static void read_series(struct search_query *q, const struct piece *p, size_t left)
+static void read_series(struct search_query *q, const struct query_piece *p, size_t left)
 {
-    for (size_t taken = 1; taken <= 2 && taken <= left && q->series == RFC_SERIES_NONE; taken++) {
-        const struct slice text = text_of(p, taken);
-        struct rfc_location place;
-        if (!p[taken - 1].is_quoted && !(taken > 1 && has_byte(text, '/')) &&
-            rfc_location_parse(text, &place) == RFC_LOCATION_SURE) {
-            q->series = place.series;
-            q->series_number = place.series_number;
+    for (size_t used = 1; used <= 2 && used <= left && q->series == RFC_SERIES_NONE; used++) {
+        const struct slice text = pieces_text(p, used);
+        struct rfc_location location;
+        if (!p[used - 1].is_quoted && !(used > 1 && has_byte(text, '/')) &&
+            rfc_location_parse(text, &location) == RFC_LOCATION_SURE) {
+            q->series = location.series;
+            q->series_number = location.series_number;
         }
         q->series_typed = (struct query_span){(uint16_t)(text.p - q->typed), (uint16_t)text.n};
     }
 }
 
-void query_read_names(struct search_query *q, struct piece *pieces, size_t count)
+void query_read_names(struct search_query *q, struct query_piece *pieces, size_t count)
 {
     const struct slice all = slice_of(q->typed);
-    struct rfc_location place;
+    struct rfc_location location;
     if (count == 0)
         return;
-    /* Words may follow "9110#8.3", and are then no part of the anchor. */
-    if (!has_byte(all, '"') && !has_byte(all, '/') && read_place(all, &place) &&
-        strchr(place.anchor, ' ') == NULL) {
-        add_place(q, &place);
-        q->is_within = place.anchor[0] != '\0';
-        mark_names(pieces, q->is_within ? count : 0); /* "3478" stays a term: it is a port, too */
+    /* Words may follow "9110#8.3"; they are not part of the anchor. */
+    if (!has_byte(all, '"') && !has_byte(all, '/') && parse_location(all, &location) &&
+        strchr(location.anchor, ' ') == NULL) {
+        add_location(q, &location);
+        q->is_within_rfcs = location.anchor[0] != '\0';
+        mark_names(pieces,
+                   q->is_within_rfcs ? count : 0); /* "3478" stays a term: it is a port, too */
         return;
     }
     if (read_list(q))
         mark_names(pieces, count);
     for (size_t i = 0; i < count; i++)
         if (!pieces[i].is_quoted && !pieces[i].is_name) {
-            mark_names(pieces + i, take_rfc(q, pieces + i, count - i));
+            mark_names(pieces + i, parse_rfc_name(q, pieces + i, count - i));
             read_series(q, pieces + i, count - i);
         }
     if (q->rfc_count == 0)
         read_number_and_section(q, pieces, count);
     else if (q->rfc_count == 1)
         read_section_of_rfc(q, pieces, count);
-    q->is_within = q->rfc_count > 0;
+    q->is_within_rfcs = q->rfc_count > 0;
 }

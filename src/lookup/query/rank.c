@@ -9,27 +9,27 @@
 #include <string.h>
 
 /* Each of these weights multiplies ln(1 + n), where n is a number of citing texts. */
-#define CALLED_BY_TERM_WEIGHT 2.2
-#define CALLED_BY_ALL_WEIGHT 1.8
+#define CITED_WITH_TERM_WEIGHT 2.2
+#define CITED_WITH_ALL_WEIGHT 1.8
 #define CITED_WEIGHT 0.33
 /*
- * A lower text score is raised towards this value: the further, the more texts cite the RFC with
- * all terms.
+ * A lower text score is raised towards this value. The more texts cite the RFC with all terms, the
+ * closer it gets.
  */
-#define CALLED_TEXT 15.0
+#define CITED_TEXT_SCORE 15.0
 /* The query is an RFC's usual name if this share and this number of the citing texts use it. */
 #define NAME_SHARE 0.1
 #define NAME_TEXTS_MIN 2
 /*
- * If the usual name is a single word, the text score is raised towards NAME_TEXT, which is about the
+ * If the usual name is a single word, the text score is raised towards NAME_TEXT_SCORE, which is about the
  * highest score that one word can reach. NAME_TEXTS_HALF citing texts raise it halfway.
  */
-#define NAME_TEXT 22.0
+#define NAME_TEXT_SCORE 22.0
 #define NAME_TEXTS_HALF 5
 
 /*
- * A sure definition in an RFC in force gets this base score, and so ranks first. The weights order
- * several definitions.
+ * A definition with is_sure set, in a current RFC, gets this base score and so ranks first. The
+ * weights order several such definitions.
  */
 #define DEFINED_SCORE 200.0
 #define DEFINED_STRENGTH_WEIGHT 0.3
@@ -38,28 +38,28 @@
 #define PLAIN_WORD_WEIGHT 0.1 /* the weight of a definition that is unsure, or in an obsolete RFC */
 
 /* A successor ranks above an obsolete RFC if it has more than this share of that RFC's text score. */
-#define HEIR_SHARE 0.8
-#define UNTOLD_WEIGHT 1e-6 /* makes all terms equal if no library tells their weights */
-#define NAMED_SCORE 1000.0 /* for an RFC whose number was typed */
+#define SUCCESSOR_SHARE 0.8
+#define FALLBACK_WEIGHT 1e-6 /* makes all terms equal if no library reports weights */
+#define NAMED_SCORE 1000.0   /* for an RFC whose number was typed */
 
 void scores_fini(struct scores *s)
 {
-    number_set_fini(&s->held);
-    free(s->at);
+    number_set_fini(&s->searched_rfcs);
+    free(s->items);
     *s = (struct scores){0};
 }
 
 bool scores_add(struct scores *s, struct score score)
 {
-    if (s->count == SCORES_MAX || !ARRAY_ROOM(s->at, s->count, s->cap))
+    if (s->count == SCORES_MAX || !ARRAY_ROOM(s->items, s->count, s->cap))
         return false;
-    s->at[s->count++] = score;
+    s->items[s->count++] = score;
     return true;
 }
 
 const struct defined *scores_definition(const struct scores *s, uint32_t rfc)
 {
-    for (size_t i = 0; i < s->defined_count; i++)
+    for (size_t i = 0; i < s->definition_count; i++)
         if (s->defined[i].rfc == rfc)
             return &s->defined[i];
     return NULL;
@@ -72,11 +72,11 @@ static bool is_better_definition(const struct defined *d, const struct defined *
     return d->strength > old->strength;
 }
 
-void scores_define(struct scores *s, struct defined d)
+void scores_add_definition(struct scores *s, struct defined d)
 {
     const struct defined *old = scores_definition(s, d.rfc);
-    if (old == NULL && s->defined_count < DEFINED_MAX)
-        s->defined[s->defined_count++] = d;
+    if (old == NULL && s->definition_count < DEFINED_MAX)
+        s->defined[s->definition_count++] = d;
     else if (old != NULL && is_better_definition(&d, old))
         s->defined[old - s->defined] = d;
 }
@@ -89,59 +89,61 @@ static const char *agreed_spelling(const struct scores *libraries, size_t count,
     const struct spelling *best = NULL;
     for (size_t i = 0; i < count; i++) {
         const struct spelling *s = &libraries[i].spellings[term];
-        if (s->meant[0] == '\0' && s->texts > 0)
+        if (s->correction[0] == '\0' && s->text_count > 0)
             return NULL;
-        if (s->meant[0] != '\0' && (best == NULL || s->texts > best->texts))
+        if (s->correction[0] != '\0' && (best == NULL || s->text_count > best->text_count))
             best = s;
     }
-    return best == NULL ? NULL : best->meant;
+    return best == NULL ? NULL : best->correction;
 }
 
-enum respelt rank_respell(const struct scores *libraries, size_t count, struct search_query *q)
+enum respell_result rank_respell(const struct scores *libraries, size_t count,
+                                 struct search_query *q)
 {
     const char *texts[QUERY_TERMS_MAX] = {0};
-    enum respelt respelt = RESPELT_NOTHING;
-    for (size_t i = 0; i < q->count; i++) {
+    enum respell_result respelt = RESPELL_NONE;
+    for (size_t i = 0; i < q->term_count; i++) {
         texts[i] = q->terms[i].is_quoted ? NULL : agreed_spelling(libraries, count, i);
-        if (texts[i] != NULL && respelt != RESPELT_LETTERS)
-            respelt = strcmp(texts[i], query_words(q, i)) == 0 ? RESPELT_BLANKS : RESPELT_LETTERS;
+        if (texts[i] != NULL && respelt != RESPELL_LETTERS)
+            respelt = strcmp(texts[i], query_words(q, i)) == 0 ? RESPELL_SPACING : RESPELL_LETTERS;
     }
-    return respelt != RESPELT_NOTHING && query_replace(q, texts) ? respelt : RESPELT_NOTHING;
+    return respelt != RESPELL_NONE && query_replace(q, texts) ? respelt : RESPELL_NONE;
 }
 
 /* ---- adding up ------------------------------------------------------------------------------- */
 
-static uint16_t sum_of(uint16_t a, uint16_t b)
+static uint16_t add_saturating(uint16_t a, uint16_t b)
 {
     return a < UINT16_MAX - b ? (uint16_t)(a + b) : UINT16_MAX;
 }
 
-void rank_add_called(struct citation_counts *to, const struct citation_counts *more)
+void rank_add_citations(struct citation_counts *to, const struct citation_counts *more)
 {
-    to->by_all = sum_of(to->by_all, more->by_all);
+    to->with_all_terms = add_saturating(to->with_all_terms, more->with_all_terms);
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
-        to->by_term[i] = sum_of(to->by_term[i], more->by_term[i]);
+        to->with_term[i] = add_saturating(to->with_term[i], more->with_term[i]);
 }
 
-double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
-                   const struct citation_counts *called)
+double rank_citation_score(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
+                           const struct citation_counts *called)
 {
-    double score = called->by_all > 0 ? CALLED_BY_ALL_WEIGHT * log1p(called->by_all) : 0;
-    for (size_t i = 0; i < q->count; i++)
-        if (called->by_term[i] > 0)
-            score += CALLED_BY_TERM_WEIGHT * weights[i] * log1p(called->by_term[i]);
+    double score =
+        called->with_all_terms > 0 ? CITED_WITH_ALL_WEIGHT * log1p(called->with_all_terms) : 0;
+    for (size_t i = 0; i < q->term_count; i++)
+        if (called->with_term[i] > 0)
+            score += CITED_WITH_TERM_WEIGHT * weights[i] * log1p(called->with_term[i]);
     return score;
 }
 
 bool rank_is_usual_name(const struct citation_counts *called, double cited)
 {
-    return called->by_all >= NAME_TEXTS_MIN && called->by_all >= NAME_SHARE * cited;
+    return called->with_all_terms >= NAME_TEXTS_MIN && called->with_all_terms >= NAME_SHARE * cited;
 }
 
 /* The parts of one RFC's score, over all libraries. */
-struct sum {
-    double text, cited;
-    struct citation_counts called;
+struct score_parts {
+    double text_score, cited_count;
+    struct citation_counts citations;
     struct defined defined; /* all zero: the RFC has no definition */
 };
 
@@ -149,7 +151,7 @@ struct tally {
     const struct scores *libraries;
     size_t count;
     struct number_set rfcs;
-    struct sum *sums; /* in the order of rfcs */
+    struct score_parts *sums; /* in the order of rfcs */
     double weights[QUERY_TERMS_MAX];
 };
 
@@ -157,10 +159,10 @@ struct tally {
  * Returns the index of the first library that holds the RFC. Searches the indexes below `before`,
  * and returns `before` if none holds it.
  */
-static size_t holder_of(const struct scores *libraries, size_t before, uint32_t rfc)
+static size_t first_holder(const struct scores *libraries, size_t before, uint32_t rfc)
 {
     size_t i = 0;
-    while (i < before && !number_set_has(&libraries[i].held, rfc))
+    while (i < before && !number_set_has(&libraries[i].searched_rfcs, rfc))
         i++;
     return i;
 }
@@ -169,11 +171,11 @@ static size_t holder_of(const struct scores *libraries, size_t before, uint32_t 
 static size_t count_new(const struct scores *libraries, size_t i)
 {
     size_t count = 0, holder = i;
-    for (size_t k = 0; k < libraries[i].held.count; k++) {
-        const uint32_t rfc = libraries[i].held.numbers[k];
-        /* Trying the holder of the text before spares most searches through a thousand peers. */
-        if (holder == i || !number_set_has(&libraries[holder].held, rfc))
-            holder = holder_of(libraries, i, rfc);
+    for (size_t k = 0; k < libraries[i].searched_rfcs.count; k++) {
+        const uint32_t rfc = libraries[i].searched_rfcs.numbers[k];
+        /* Trying the previous text's holder first avoids most searches through a thousand peers. */
+        if (holder == i || !number_set_has(&libraries[holder].searched_rfcs, rfc))
+            holder = first_holder(libraries, i, rfc);
         if (holder == i)
             count++;
     }
@@ -181,54 +183,56 @@ static size_t count_new(const struct scores *libraries, size_t i)
 }
 
 /* Adds that share of the citations to the RFC and to all that have replaced it. */
-static void add_called(struct tally *t, const struct lineage *lineage, const struct score *s,
-                       double share)
+static void add_citations(struct tally *t, const struct lineage *lineage, const struct score *s,
+                          double share)
 {
-    struct number_set heirs = {0};
-    struct citation_counts part = {.by_all = (uint16_t)lround(share * s->called.by_all)};
+    struct number_set successors = {0};
+    struct citation_counts part = {.with_all_terms =
+                                       (uint16_t)lround(share * s->citations.with_all_terms)};
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
-        part.by_term[i] = (uint16_t)lround(share * s->called.by_term[i]);
-    lineage_follow(lineage, s->rfc, LINEAGE_LATER, &heirs);
-    for (size_t i = 0; i < heirs.count; i++)
-        if (number_set_has(&t->rfcs, heirs.numbers[i]))
-            rank_add_called(&t->sums[number_set_lower_bound(&t->rfcs, heirs.numbers[i])].called,
-                            &part);
-    number_set_fini(&heirs);
+        part.with_term[i] = (uint16_t)lround(share * s->citations.with_term[i]);
+    lineage_follow(lineage, s->rfc, LINEAGE_LATER, &successors);
+    for (size_t i = 0; i < successors.count; i++)
+        if (number_set_has(&t->rfcs, successors.numbers[i]))
+            rank_add_citations(
+                &t->sums[number_set_lower_bound(&t->rfcs, successors.numbers[i])].citations, &part);
+    number_set_fini(&successors);
 }
 
 /*
- * A text that several libraries hold must count once. So a library's citations count by the share
- * of its texts that are new. The weights of the terms are the mean over those texts.
+ * A text that several libraries hold must count only once, so a library's citations are scaled by
+ * the share of its texts that are new. The term weights are the mean over those texts.
  */
 static void add_up(struct tally *t, const struct ranking *r)
 {
     double sum_of_weights = 0;
     for (size_t i = 0; i < t->count; i++) {
         const struct scores *l = &t->libraries[i];
-        if (l->held.count == 0)
+        if (l->searched_rfcs.count == 0)
             continue;
-        double texts = (double)count_new(t->libraries, i), share = texts / (double)l->held.count;
-        for (size_t k = 0; k < r->query->count; k++) {
-            t->weights[k] += texts * l->weights[k] + UNTOLD_WEIGHT;
-            sum_of_weights += texts * l->weights[k] + UNTOLD_WEIGHT;
+        double texts = (double)count_new(t->libraries, i),
+               share = texts / (double)l->searched_rfcs.count;
+        for (size_t k = 0; k < r->query->term_count; k++) {
+            t->weights[k] += texts * l->weights[k] + FALLBACK_WEIGHT;
+            sum_of_weights += texts * l->weights[k] + FALLBACK_WEIGHT;
         }
-        for (const struct score *s = l->at; s != NULL && s < l->at + l->count; s++) {
-            struct sum *sum = &t->sums[number_set_lower_bound(&t->rfcs, s->rfc)];
-            if (holder_of(t->libraries, i, s->rfc) == i)
-                sum->text = s->text / 1000.0;
+        for (const struct score *s = l->items; s != NULL && s < l->items + l->count; s++) {
+            struct score_parts *sum = &t->sums[number_set_lower_bound(&t->rfcs, s->rfc)];
+            if (first_holder(t->libraries, i, s->rfc) == i)
+                sum->text_score = s->text_score / 1000.0;
             if (sum->defined.rfc == 0 && scores_definition(l, s->rfc) != NULL)
                 sum->defined = *scores_definition(l, s->rfc);
-            sum->cited += share * s->cited;
-            add_called(t, r->lineage, s, share);
+            sum->cited_count += share * s->cited_count;
+            add_citations(t, r->lineage, s, share);
         }
     }
-    for (size_t k = 0; k < r->query->count && sum_of_weights > 0; k++)
+    for (size_t k = 0; k < r->query->term_count && sum_of_weights > 0; k++)
         t->weights[k] /= sum_of_weights;
 }
 
-static int by_score(const void *a, const void *b)
+static int compare_scores(const void *a, const void *b)
 {
-    const struct ranked *x = a, *y = b;
+    const struct ranked_rfc *x = a, *y = b;
     if (x->score > y->score || x->score < y->score)
         return x->score > y->score ? -1 : 1;
     if (x->rfc != y->rfc)
@@ -236,82 +240,87 @@ static int by_score(const void *a, const void *b)
     return 0;
 }
 
-static bool matches(const struct search_query *q, uint32_t rfc, const struct sum *sum)
+static bool matches(const struct search_query *q, uint32_t rfc, const struct score_parts *sum)
 {
-    if (query_names(q, rfc))
-        return sum->text > 0 || query_is_place(q) || q->anchor[0] != '\0';
+    if (query_names_rfc(q, rfc))
+        return sum->text_score > 0 || query_is_location(q) || q->anchor[0] != '\0';
     /*
-     * RFC 791 never says "IPv4", but other texts cite it with that word. A quoted term must be in
-     * the text itself.
+     * RFC 791 does not contain "IPv4", but other texts cite it with that word. A quoted term must
+     * be in the text itself.
      */
-    return !q->is_within &&
-           (sum->text > 0 || sum->defined.is_sure || (sum->called.by_all > 0 && q->quoted == 0));
+    return !q->is_within_rfcs && (sum->text_score > 0 || sum->defined.is_sure ||
+                                  (sum->citations.with_all_terms > 0 && q->quoted_terms == 0));
 }
 
 /* Returns how much the text score is raised because other texts cite the RFC with the query. */
-static double citation_bonus(const struct search_query *q, const struct sum *sum)
+static double citation_bonus(const struct search_query *q, const struct score_parts *sum)
 {
-    const double by_all = sum->called.by_all;
-    const double bonus = fmax(CALLED_TEXT - sum->text, 0) * by_all / (by_all + 1);
+    const double by_all = sum->citations.with_all_terms;
+    const double bonus = fmax(CITED_TEXT_SCORE - sum->text_score, 0) * by_all / (by_all + 1);
     /* Citations match words in any order, so they are reliable only for a single word. */
-    const bool is_word = q->count == 1 && q->forms[0].length == 1;
-    if (!is_word || !query_may_be_subject(q) || !rank_is_usual_name(&sum->called, sum->cited))
+    const bool is_word = q->term_count == 1 && q->forms[0].word_count == 1;
+    if (!is_word || !query_may_be_subject(q) ||
+        !rank_is_usual_name(&sum->citations, sum->cited_count))
         return bonus;
-    return fmax(bonus, (NAME_TEXT - sum->text) * by_all / (by_all + NAME_TEXTS_HALF));
+    return fmax(bonus, (NAME_TEXT_SCORE - sum->text_score) * by_all / (by_all + NAME_TEXTS_HALF));
 }
 
-static double score_of(const struct tally *t, const struct ranking *r, size_t i)
+static double total_score(const struct tally *t, const struct ranking *r, size_t i)
 {
-    const struct sum *sum = &t->sums[i];
-    if (query_is_place(r->query) && query_names(r->query, t->rfcs.numbers[i]))
+    const struct score_parts *sum = &t->sums[i];
+    if (query_is_location(r->query) && query_names_rfc(r->query, t->rfcs.numbers[i]))
         return NAMED_SCORE - log(t->rfcs.numbers[i]); /* the lowest number comes first */
     const double lift = citation_bonus(r->query, sum);
     const bool is_obsolete = lineage_is_obsolete(r->lineage, t->rfcs.numbers[i]);
-    const double score = sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
-                         CITED_WEIGHT * log1p(sum->cited) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
+    const double score =
+        sum->text_score + lift + rank_citation_score(r->query, t->weights, &sum->citations) +
+        CITED_WEIGHT * log1p(sum->cited_count) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
     if (!sum->defined.is_sure || is_obsolete)
         return score + PLAIN_WORD_WEIGHT * sum->defined.strength;
     return DEFINED_SCORE + DEFINED_STRENGTH_WEIGHT * sum->defined.strength +
-           DEFINED_CITED_WEIGHT * log1p(sum->cited) + DEFINED_SEARCH_WEIGHT * score;
+           DEFINED_CITED_WEIGHT * log1p(sum->cited_count) + DEFINED_SEARCH_WEIGHT * score;
 }
 
-/* Lifts the successors that match about as well just above an obsolete RFC that was not named. */
-static void lift_heirs(struct ranking *r, const struct ranked *old)
+/*
+ * If an obsolete RFC was not named, ranks its successors just above it if they match about as well.
+ */
+static void promote_successors(struct ranking *r, const struct ranked_rfc *old)
 {
-    struct rfc_relatives heirs = {0};
+    struct rfc_relatives successors = {0};
     char number[16];
     (void)snprintf(number, sizeof number, "%u", old->rfc);
-    if (!query_names(r->query, old->rfc) && strstr(r->query->typed, number) == NULL)
-        lineage_list_current(r->lineage, old->rfc, &heirs);
-    for (struct ranked *h = r->best; heirs.count > 0 && h < r->best + r->count; h++)
-        if (h->text > HEIR_SHARE * old->text && rfc_relatives_has(&heirs, h->rfc))
+    if (!query_names_rfc(r->query, old->rfc) && strstr(r->query->typed, number) == NULL)
+        lineage_list_current(r->lineage, old->rfc, &successors);
+    for (struct ranked_rfc *h = r->best; successors.count > 0 && h < r->best + r->count; h++)
+        if (h->text_score > SUCCESSOR_SHARE * old->text_score &&
+            rfc_relatives_has(&successors, h->rfc))
             h->score = fmax(h->score, old->score + h->score / NAMED_SCORE);
 }
 
-static void choose(const struct tally *t, struct ranking *r)
+static void rank_matches(const struct tally *t, struct ranking *r)
 {
     for (size_t i = 0; i < t->rfcs.count; i++) {
         uint32_t rfc = t->rfcs.numbers[i];
-        const struct sum *sum = &t->sums[i];
-        size_t holder = holder_of(t->libraries, t->count, rfc);
+        const struct score_parts *sum = &t->sums[i];
+        size_t holder = first_holder(t->libraries, t->count, rfc);
         if (holder < t->count && matches(r->query, rfc, sum) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
-            r->best[r->count++] = (struct ranked){
+            r->best[r->count++] = (struct ranked_rfc){
                 .rfc = rfc,
-                .score = score_of(t, r, i),
-                .text = sum->text,
+                .score = total_score(t, r, i),
+                .text_score = sum->text_score,
                 .library = holder,
                 .is_definition = sum->defined.is_sure,
-                .is_usual_name = rank_is_usual_name(&sum->called, sum->cited),
+                .is_usual_name = rank_is_usual_name(&sum->citations, sum->cited_count),
             };
     }
     for (size_t i = 0; i < r->count; i++)
-        lift_heirs(r, &r->best[i]);
-    qsort(r->best, r->count, sizeof *r->best, by_score);
+        promote_successors(r, &r->best[i]);
+    qsort(r->best, r->count, sizeof *r->best, compare_scores);
     /* For "404", the definition of the status code ranks above RFC 404. */
-    if (r->count > 1 && r->best[1].is_definition && query_is_place(r->query) &&
-        query_names(r->query, r->best[0].rfc) && !r->names_standard) {
-        const struct ranked named = r->best[0];
+    if (r->count > 1 && r->best[1].is_definition && query_is_location(r->query) &&
+        query_names_rfc(r->query, r->best[0].rfc) && !r->names_standard) {
+        const struct ranked_rfc named = r->best[0];
         r->best[0] = r->best[1];
         r->best[1] = named;
     }
@@ -327,10 +336,10 @@ enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r
     for (size_t i = 0; i < count; i++) {
         r->has_all_words |= libraries[i].has_all_words;
         for (size_t k = 0; k < libraries[i].count; k++) {
-            struct number_set heirs = {0};
-            lineage_follow(r->lineage, libraries[i].at[k].rfc, LINEAGE_LATER, &heirs);
-            number_set_add_all(&t.rfcs, &heirs);
-            number_set_fini(&heirs);
+            struct number_set successors = {0};
+            lineage_follow(r->lineage, libraries[i].items[k].rfc, LINEAGE_LATER, &successors);
+            number_set_add_all(&t.rfcs, &successors);
+            number_set_fini(&successors);
         }
     }
     t.sums = calloc(t.rfcs.count + 1, sizeof *t.sums);
@@ -338,7 +347,7 @@ enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r
     bool has_room = t.sums != NULL && r->best != NULL && !t.rfcs.failed;
     if (has_room) {
         add_up(&t, r);
-        choose(&t, r);
+        rank_matches(&t, r);
     }
     free(t.sums);
     number_set_fini(&t.rfcs);

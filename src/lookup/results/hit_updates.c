@@ -50,16 +50,16 @@ static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
 static void name_found(struct search_results *r, const struct ranking *ranking, size_t of)
 {
     struct hit_section *s = &r->hits[of].sections[0];
-    const struct ranked *best = NULL;
+    const struct ranked_rfc *best = NULL;
     size_t at = 0;
     while (at < s->update_count && s->updates[at].is_change)
         at++;
-    for (const struct ranked *u = ranking->best; u < ranking->best + ranking->count; u++) {
-        const bool is_near =
-            r->query.count >= RULE_TERMS_MIN && u->text >= NEAR_SHARE * ranking->best[of].text;
+    for (const struct ranked_rfc *u = ranking->best; u < ranking->best + ranking->count; u++) {
+        const bool is_near = r->query.term_count >= RULE_TERMS_MIN &&
+                             u->text_score >= NEAR_SHARE * ranking->best[of].text_score;
         if (!is_near || !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
             continue;
-        if (best == NULL || u->text > best->text)
+        if (best == NULL || u->text_score > best->text_score)
             best = u;
         if (place_of(s, u->rfc) >= at)
             name_at(s, u->rfc, at++);
@@ -98,14 +98,14 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
  * Moves an RFC that changes a hit's rule above that hit. It gets the hit's score plus its own lead
  * in text score.
  */
-static void lift(struct search_results *r, const struct ranked *ranked)
+static void lift(struct search_results *r, const struct ranked_rfc *ranked)
 {
     const size_t count = DI_MIN(r->count, (size_t)HIT_UPDATES_WINDOW);
     double scores[HIT_UPDATES_WINDOW];
     for (size_t i = 0; i < count; i++) {
         scores[i] = ranked[i].score;
         for (size_t k = 0; k < i; k++) {
-            const double lead = ranked[i].text - ranked[k].text;
+            const double lead = ranked[i].text_score - ranked[k].text_score;
             const double score = ranked[k].score + DI_MAX(lead, 0.0) + 0.001;
             if (score > scores[i] && changes_rule(&r->query, &r->hits[i], &r->hits[k], lead))
                 scores[i] = score;
@@ -126,12 +126,12 @@ static void lift(struct search_results *r, const struct ranked *ranked)
 
 void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
 {
-    if (r->count == 0 || query_is_place(&r->query))
+    if (r->count == 0 || query_is_location(&r->query))
         return;
     for (size_t i = 0; i < r->count; i++)
         name_found(r, ranking, i);
     const bool is_name = ranking->best[0].is_definition || ranking->best[0].is_usual_name;
-    if (r->query.count >= RULE_TERMS_MIN && !is_name)
+    if (r->query.term_count >= RULE_TERMS_MIN && !is_name)
         lift(r, ranking->best);
 }
 

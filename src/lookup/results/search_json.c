@@ -52,14 +52,14 @@ bool search_json_read_holdings(struct slice json, struct holdings *out)
 
 static void write_score(struct buf *out, const struct score *s)
 {
-    const uint32_t old_text = (s->text + OLD_TEXT_STEP - 1) / OLD_TEXT_STEP;
+    const uint32_t old_text = (s->text_score + OLD_TEXT_STEP - 1) / OLD_TEXT_STEP;
     uint32_t row[SCORE_BY_TERM + QUERY_TERMS_MAX] = {
-        s->rfc, old_text < OLD_TEXT_MAX ? old_text : OLD_TEXT_MAX, s->called.by_all, s->cited,
-        s->text};
+        s->rfc, old_text < OLD_TEXT_MAX ? old_text : OLD_TEXT_MAX, s->citations.with_all_terms,
+        s->cited_count, s->text_score};
     size_t count = SCORE_BY_TERM;
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
-        row[SCORE_BY_TERM + i] = s->called.by_term[i];
-        if (s->called.by_term[i] > 0)
+        row[SCORE_BY_TERM + i] = s->citations.with_term[i];
+        if (s->citations.with_term[i] > 0)
             count = SCORE_BY_TERM + i + 1;
     }
     json_numbers(out, NULL, row, count);
@@ -72,19 +72,19 @@ void search_json_scores(struct buf *out, const struct scores *s)
     for (size_t i = 0; i < QUERY_TERMS_MAX && s->weights[i] > 0; i++) {
         json_object_begin(out, NULL);
         json_u64(out, "weight", (uint64_t)lround(1000 * s->weights[i]));
-        json_u64(out, "texts", s->spellings[i].texts);
-        json_text(out, "meant", s->spellings[i].meant);
+        json_u64(out, "texts", s->spellings[i].text_count);
+        json_text(out, "meant", s->spellings[i].correction);
         json_object_end(out);
     }
     json_array_end(out);
     json_array_begin(out, "scores");
     for (size_t i = 0; i < s->count; i++)
-        write_score(out, &s->at[i]);
+        write_score(out, &s->items[i]);
     json_array_end(out);
-    if (s->defined_count == 0)
+    if (s->definition_count == 0)
         return;
     json_array_begin(out, "definitions");
-    for (const struct defined *d = s->defined; d < s->defined + s->defined_count; d++)
+    for (const struct defined *d = s->defined; d < s->defined + s->definition_count; d++)
         json_numbers(out, NULL, (uint32_t[]){d->rfc, d->strength, d->is_sure}, 3);
     json_array_end(out);
 }
@@ -92,17 +92,17 @@ void search_json_scores(struct buf *out, const struct scores *s)
 static struct score read_score(const json_t *row, bool has_all_words)
 {
     struct score s = {.rfc = number_of(json_array_get(row, SCORE_RFC), RFC_NUMBER_MAX),
-                      .text = number_of(json_array_get(row, SCORE_TEXT), SCORE_TEXT_MAX),
-                      .cited = number_of(json_array_get(row, SCORE_CITED), NUMBER_SET_MAX),
-                      .called.by_all =
+                      .text_score = number_of(json_array_get(row, SCORE_TEXT), SCORE_TEXT_MAX),
+                      .cited_count = number_of(json_array_get(row, SCORE_CITED), NUMBER_SET_MAX),
+                      .citations.with_all_terms =
                           (uint16_t)number_of(json_array_get(row, SCORE_CALLED), UINT16_MAX)};
     const bool is_old = json_array_size(row) <= SCORE_TEXT;
     if (is_old)
-        s.text = number_of(json_array_get(row, SCORE_OLD_TEXT), OLD_TEXT_MAX) *
-                 (has_all_words ? OLD_TEXT_STEP : OLD_TEXT_STEP / 2);
+        s.text_score = number_of(json_array_get(row, SCORE_OLD_TEXT), OLD_TEXT_MAX) *
+                       (has_all_words ? OLD_TEXT_STEP : OLD_TEXT_STEP / 2);
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
-        s.called.by_term[i] =
-            is_old ? s.called.by_all
+        s.citations.with_term[i] =
+            is_old ? s.citations.with_all_terms
                    : (uint16_t)number_of(json_array_get(row, SCORE_BY_TERM + i), UINT16_MAX);
     return s;
 }
@@ -111,9 +111,9 @@ static struct score read_score(const json_t *row, bool has_all_words)
 static void read_term(const json_t *term, double *weight, struct spelling *spelling)
 {
     *weight = READ_NUMBER(term, "weight", 1000) / 1000.0;
-    spelling->texts = READ_NUMBER(term, "texts", NUMBER_SET_MAX);
-    READ_TEXT(term, "meant", spelling->meant);
-    if (strpbrk(spelling->meant, "\"*#") != NULL)
+    spelling->text_count = READ_NUMBER(term, "texts", NUMBER_SET_MAX);
+    READ_TEXT(term, "meant", spelling->correction);
+    if (strpbrk(spelling->correction, "\"*#") != NULL)
         *spelling = (struct spelling){0};
 }
 
@@ -125,7 +125,7 @@ static void read_definitions(const json_t *rows, struct scores *out)
                                   number_of(json_array_get(row, 1), DEFINED_STRENGTH_MAX),
                                   DEFINED_ANYWHERE, number_of(json_array_get(row, 2), 1) == 1};
         if (d.rfc != 0 && d.strength != 0)
-            scores_define(out, d);
+            scores_add_definition(out, d);
     }
 }
 
@@ -139,7 +139,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
         read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
         /* An older peer sends no terms; if it has all words, none is corrected. */
         if (terms == NULL)
-            out->spellings[i].texts = out->has_all_words ? 1 : 0;
+            out->spellings[i].text_count = out->has_all_words ? 1 : 0;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const struct score s = read_score(json_array_get(rows, i), out->has_all_words);
@@ -204,7 +204,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
         json_text(out, "text", s->text);
         if (s->update_count > 0)
             write_updates(out, s);
-        const uint32_t best[] = {s->best.from, s->best.len, (uint32_t)fmax(1000 * s->score, 0)};
+        const uint32_t best[] = {s->best.offset, s->best.len, (uint32_t)fmax(1000 * s->score, 0)};
         if (s->score > 0)
             json_numbers(out, "best", best, 3);
         json_object_end(out);

@@ -302,7 +302,7 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
         wire_fault_set(fault, 414, "'q' is too long");
     else if (v->route->write == write_results && q->typed[0] == '\0')
         wire_fault_set(fault, 302, "./");
-    else if (v->route->write == write_results && query_is_place(q) && q->rfc_count == 1)
+    else if (v->route->write == write_results && query_is_location(q) && q->rfc_count == 1)
         lead_to_place(q, fault);
     else if (q->typed[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");

@@ -60,13 +60,13 @@ static void put_section(struct buf *out, const struct search_query *q, const str
 {
     html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
-        begin_link_to_hit(out, hit->rfc, s->number, s->text + s->best.from);
+        begin_link_to_hit(out, hit->rfc, s->number, s->text + s->best.offset);
         html_put(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
                  s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0' || s->text[0] != '\0') {
         char name[RFC_ID_SIZE];
         rfc_anchor_name(s->title, name);
-        begin_link_to_hit(out, hit->rfc, name, s->text + s->best.from);
+        begin_link_to_hit(out, hit->rfc, name, s->text + s->best.offset);
         html_put(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
     put_marked(out, q, s->text);

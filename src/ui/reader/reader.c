@@ -302,24 +302,24 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
     for (size_t line = 0; line < r->text->count; line++) {
         const unsigned terms = terms_in(r, line) & r->term;
 
-        for (size_t i = 0; i < q->count; i++)
+        for (size_t i = 0; i < q->term_count; i++)
             if ((terms & (1U << i)) != 0)
                 lines[i]++;
     }
-    for (size_t i = 0; i < q->count; i++)
+    for (size_t i = 0; i < q->term_count; i++)
         if (is_better_term(lines[i], lines[best]))
             best = i;
     r->term = 1U << best;
     (void)text_clean(
         r->search, sizeof(r->search),
-        (struct slice){q->typed + q->terms[best].typed.from, q->terms[best].typed.len});
+        (struct slice){q->typed + q->terms[best].typed.offset, q->terms[best].typed.len});
 }
 
 void reader_show_hit(struct reader *r, const struct search_query *q, const char *context)
 {
     struct rfc_phrase p;
 
-    if (q->count == 0) /* the query has no words, and only names an RFC or a section */
+    if (q->term_count == 0) /* the query has no words, and only names an RFC or a section */
         return;
     search_rarest(r, q, slice_of(context));
     if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))

@@ -32,7 +32,7 @@ const struct search_hit *hits_chosen(const struct hits *h)
 /* Skips the first words of a snippet, so that a word of the query is within its first `cells`. */
 static const char *visible_part(const struct hits *h, const struct hit_section *s, int cells)
 {
-    const char *text = s->text + s->best.from;
+    const char *text = s->text + s->best.offset;
     struct slice rest = slice_of(text), found;
 
     if (query_find(&h->found.results.query, &rest, &found) == 0 || rest.p - text <= cells)

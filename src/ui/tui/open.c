@@ -67,7 +67,7 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
 
     const struct hit_section *s = &hit->sections[a->hits.section];
 
-    reader_show_hit(&a->reader, &a->hits.found.results.query, s->text + s->best.from);
+    reader_show_hit(&a->reader, &a->hits.found.results.query, s->text + s->best.offset);
 }
 
 /* ---- a document that is not here ------------------------------------------------------------- */

@@ -19,7 +19,7 @@ static void assert_read_as(const char *typed, const char *expected)
     if (q.series != RFC_SERIES_NONE)
         buf_printf(&out, "%s%u", rfc_series_text(q.series), q.series_number);
     buf_append_char(&out, ':');
-    for (size_t i = 0; i < q.count; i++)
+    for (size_t i = 0; i < q.term_count; i++)
         buf_printf(&out, "%s%s", i > 0 ? "|" : "", query_words(&q, i));
     buf_append(&out, "", 1);
     if (strcmp(buf_bytes(&out), expected) != 0)
@@ -72,7 +72,7 @@ TEST(only_what_a_log_has_joined_is_parted)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct search_query q;
         assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
-        assert_int_equal(query_unjoin(&q), cases[i][1] != NULL);
+        assert_int_equal(query_split_log_terms(&q), cases[i][1] != NULL);
         assert_string_equal(q.typed, cases[i][cases[i][1] != NULL]);
     }
 }
@@ -112,18 +112,18 @@ TEST(a_series_gives_way_to_its_rfcs)
 {
     struct search_query q;
     assert_int_equal(query_parse(SLICE("may in BCP 14?"), &q), DI_OK);
-    assert_true(query_name_rfcs(&q, (const uint32_t[]){2119, 8174}, 2));
+    assert_true(query_expand_series(&q, (const uint32_t[]){2119, 8174}, 2));
     assert_read_as(q.typed, "2119,8174:may");
-    assert_true(q.is_within && !query_is_place(&q));
+    assert_true(q.is_within_rfcs && !query_is_location(&q));
 }
 
 TEST(a_query_says_if_it_was_cut)
 {
     struct search_query q;
     assert_int_equal(query_parse(SLICE("b c d e f g h j k l m n o p q r"), &q), DI_OK);
-    assert_false(q.is_cut);
+    assert_false(q.is_truncated);
     assert_int_equal(query_parse(SLICE("b c d e f g h j k l m n o p q r s"), &q), DI_OK);
-    assert_true(q.is_cut);
+    assert_true(q.is_truncated);
     assert_int_equal(query_parse(SLICE("aa* bb* cc* dd*"), &q), DI_OK);
-    assert_true(q.is_cut && !q.forms[3].is_prefix);
+    assert_true(q.is_truncated && !q.forms[3].is_prefix);
 }

@@ -186,9 +186,9 @@ TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teard
         BODY("A nest is in Section 2 of this memo.  A nest takes 4 eggs.  Eggs are hatched.", ""));
     assert_finds(*state, "how large is a nest", "1");
     const struct hit_section *s = first_hit.sections;
-    assert_memory_equal(s->text + s->best.from, "A nest takes", 12);
+    assert_memory_equal(s->text + s->best.offset, "A nest takes", 12);
     assert_finds(*state, "what is a nest", "1");
-    assert_memory_equal(s->text + s->best.from, "A nest is in", 12);
+    assert_memory_equal(s->text + s->best.offset, "A nest is in", 12);
 }
 
 TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)
@@ -536,12 +536,15 @@ TEST(a_text_that_two_libraries_hold_counts_once)
     assert_int_equal(query_parse(SLICE("doves"), &q), DI_OK);
     for (size_t i = 0; i < 2; i++) {
         struct ranking r = {.query = &q, .lineage = &none};
-        assert_true(number_set_parse(&libraries[i].held, SLICE("1-9")));
-        assert_true(scores_add(
-            &libraries[i], (struct score){.rfc = 3, .text = 500, .cited = 8, .called.by_all = 4}));
-        assert_true(scores_add(
-            &libraries[i],
-            (struct score){.rfc = 77, .cited = 90, .called.by_all = 50})); /* nobody has it */
+        assert_true(number_set_parse(&libraries[i].searched_rfcs, SLICE("1-9")));
+        assert_true(scores_add(&libraries[i], (struct score){.rfc = 3,
+                                                             .text_score = 500,
+                                                             .cited_count = 8,
+                                                             .citations.with_all_terms = 4}));
+        assert_true(scores_add(&libraries[i],
+                               (struct score){.rfc = 77,
+                                              .cited_count = 90,
+                                              .citations.with_all_terms = 50})); /* nobody has it */
         assert_int_equal(rank(libraries, i + 1, &r), DI_OK);
         assert_true(r.count == 1 && r.best[0].rfc == 3 && r.best[0].library == 0);
         scores[i] = r.best[0].score;
@@ -557,9 +560,9 @@ TEST(a_word_that_one_library_knows_is_not_corrected)
     struct scores libraries[3] = {{.spellings = {{2, "char"}}}, {.spellings = {{9, "tzar"}}}};
     struct search_query q;
     assert_int_equal(query_parse(SLICE("tchar"), &q), DI_OK);
-    libraries[2].spellings[0].texts = 1;
-    assert_int_equal(rank_respell(libraries, 3, &q), RESPELT_NOTHING);
-    assert_int_equal(rank_respell(libraries, 2, &q), RESPELT_LETTERS);
+    libraries[2].spellings[0].text_count = 1;
+    assert_int_equal(rank_respell(libraries, 3, &q), RESPELL_NONE);
+    assert_int_equal(rank_respell(libraries, 2, &q), RESPELL_LETTERS);
     assert_string_equal(q.typed, "tzar");
 }
 
@@ -571,8 +574,9 @@ TEST(scores_and_hits_pass_to_and_from_earlier_peers)
     struct buf json;
     assert_true(
         search_json_read_scores(SLICE("{\"all_words\":true,\"scores\":[[7,2000,3,4]]}"), &theirs));
-    assert_true(theirs.count == 1 && theirs.at->text > 0 && theirs.at->cited == 4);
-    assert_true(theirs.at->called.by_all == 3 && theirs.spellings[0].texts > 0);
+    assert_true(theirs.count == 1 && theirs.items->text_score > 0 &&
+                theirs.items->cited_count == 4);
+    assert_true(theirs.items->citations.with_all_terms == 3 && theirs.spellings[0].text_count > 0);
     assert_true(search_json_read_results(SLICE("{\"hits\":[{\"rfc\":7,\"section\":\"2\",\"section_"
                                                "title\":\"Two\",\"text\":\"Coo.\"}]}"),
                                          &results));
@@ -582,8 +586,10 @@ TEST(scores_and_hits_pass_to_and_from_earlier_peers)
     assert_string_equal(first_hit.sections[0].text, "Coo.");
 
     buf_init(&json, 1000);
-    assert_true(scores_add(
-        &ours, (struct score){.rfc = 7, .text = SCORE_TEXT_MAX, .cited = 4, .called.by_all = 3}));
+    assert_true(scores_add(&ours, (struct score){.rfc = 7,
+                                                 .text_score = SCORE_TEXT_MAX,
+                                                 .cited_count = 4,
+                                                 .citations.with_all_terms = 3}));
     search_json_scores(&json, &ours);
     buf_append(&json, "", 1);
     assert_non_null(strstr(buf_bytes(&json), "\"scores\":[[7,5000,3,4,"));

@@ -17,7 +17,7 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
     one.rfc = 1;
     two.rfc = 2;
     assert_int_equal(query_parse(slice_of(words), &results.query), DI_OK);
-    assert_true(number_set_parse(&library.held, SLICE("1-2")));
+    assert_true(number_set_parse(&library.searched_rfcs, SLICE("1-2")));
     assert_true(scores_add(&library, one) && scores_add(&library, two));
     assert_int_equal(rank(&library, 1, &ranking), DI_OK);
     assert_int_equal(ranking.count, 2);
@@ -37,16 +37,18 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
 
 TEST(a_usual_name_needs_two_citing_texts_and_a_tenth_of_all)
 {
-    assert_true(rank_is_usual_name(&(struct citation_counts){.by_all = 2}, 20));
-    assert_false(rank_is_usual_name(&(struct citation_counts){.by_all = 2}, 21));
-    assert_false(rank_is_usual_name(&(struct citation_counts){.by_all = 1}, 1));
+    assert_true(rank_is_usual_name(&(struct citation_counts){.with_all_terms = 2}, 20));
+    assert_false(rank_is_usual_name(&(struct citation_counts){.with_all_terms = 2}, 21));
+    assert_false(rank_is_usual_name(&(struct citation_counts){.with_all_terms = 1}, 1));
 }
 
 TEST(a_usual_name_of_one_word_outweighs_a_heading)
 {
-    const struct score named = {.text = 12000, .cited = 100, .called.by_all = 20};
-    const struct score rarely_named = {.text = 12000, .cited = 300, .called.by_all = 20};
-    const struct score heading = {.text = 24000};
+    const struct score named = {
+        .text_score = 12000, .cited_count = 100, .citations.with_all_terms = 20};
+    const struct score rarely_named = {
+        .text_score = 12000, .cited_count = 300, .citations.with_all_terms = 20};
+    const struct score heading = {.text_score = 24000};
     assert_int_equal(first_of("doves", named, heading, false), 1);
     assert_int_equal(first_of("doves", rarely_named, heading, false), 2);
     assert_int_equal(first_of("grey doves", named, heading, false), 2);
@@ -57,9 +59,11 @@ TEST(a_usual_name_of_one_word_outweighs_a_heading)
 
 TEST(an_update_does_not_displace_an_rfc_that_is_searched_by_its_usual_name)
 {
-    const struct score named = {.text = 20000, .cited = 100, .called.by_all = 20};
-    const struct score rarely_named = {.text = 20000, .cited = 300, .called.by_all = 20};
-    const struct score update = {.text = 21000};
+    const struct score named = {
+        .text_score = 20000, .cited_count = 100, .citations.with_all_terms = 20};
+    const struct score rarely_named = {
+        .text_score = 20000, .cited_count = 300, .citations.with_all_terms = 20};
+    const struct score update = {.text_score = 21000};
     assert_int_equal(first_of("avian post system", named, update, true), 1);
     assert_int_equal(first_of("avian post system", rarely_named, update, true), 2);
 }

@@ -184,7 +184,7 @@ TEST(at_most_200_definitions_count)
         buf_printf(&json, ",[%u,100,0]", rfc);
     buf_append_str(&json, "]}");
     assert_true(search_json_read_scores(buf_slice(&json), &scores));
-    assert_int_equal(scores.defined_count, 200);
+    assert_int_equal(scores.definition_count, 200);
     scores_fini(&scores);
     buf_fini(&json);
 }

@@ -13,7 +13,10 @@ void query_add_variants(struct search_query *q);
  * the result.
  */
 void query_stem(struct search_query *q);
-/* Writes the American spelling of a folded word. false: no rule fits. The result may be no word. */
+/*
+ * Writes the American spelling of a folded word, which may not be a real word. Returns false if no
+ * rule applies.
+ */
 bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1]);
 
 #endif

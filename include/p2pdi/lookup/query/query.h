@@ -1,9 +1,9 @@
 /*
- * Parses the query of a search (docs/SEARCH.md, "What to type"). No text is a syntax error. Pure.
+ * Parses a search query (docs/SEARCH.md, "What to type"). There are no syntax errors. Pure.
  *
- * A *term* is what stands between blanks or in quotes. Its words must follow each other in the text.
- * A *form* is one way to write a term: "http3" also has the form "http 3". A set of terms is a
- * number with a bit for each.
+ * A *term* is text delimited by spaces or quotes. Its words must be adjacent in the searched text.
+ * A *form* is one way to write a term: "http3" also has the form "http 3". A set of terms is a bit
+ * mask.
  */
 #ifndef P2PDI_QUERY_QUERY_H
 #define P2PDI_QUERY_QUERY_H
@@ -19,9 +19,9 @@
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
 
-/* A part of what was typed. */
+/* A byte range in the typed query. */
 struct query_span {
-    uint16_t from, len;
+    uint16_t offset, len;
 };
 
 struct query_term {
@@ -32,21 +32,21 @@ struct query_term {
 };
 
 struct query_form {
-    uint16_t at;    /* the offset of the form's words in the query's pool; see query_words */
+    uint16_t pool_offset; /* the offset of the form's words in the query's pool; see query_words */
     uint16_t terms; /* the set of terms that the form matches: "keepalive" has "keep" and "alive" */
-    uint8_t length; /* in words */
-    bool is_prefix; /* the last word also matches longer words */
+    uint8_t word_count; /* in words */
+    bool is_prefix;     /* the last word also matches longer words */
 };
 
 struct search_query {
     char typed[QUERY_BYTES_MAX + 1];
     struct query_term terms[QUERY_TERMS_MAX]; /* without words such as "the" and "how" */
-    size_t count;
-    unsigned quoted;  /* the set of quoted terms, which a text must contain */
-    bool is_cut;      /* the query had too many terms or prefixes */
-    bool is_question; /* three words or more, the first like "is" or "how" */
-    bool asks_amount; /* the query asks for a quantity, as with "how long" or "maximum" */
-    struct query_form forms[QUERY_FORMS_MAX]; /* the first `count` are the terms as typed */
+    size_t term_count;
+    unsigned quoted_terms; /* the set of quoted terms, which a text must contain */
+    bool is_truncated;     /* the query had too many terms or prefixes */
+    bool is_question;      /* at least three words, starting with "is", "how" etc. */
+    bool asks_amount;      /* the query asks for a quantity, as with "how long" or "maximum" */
+    struct query_form forms[QUERY_FORMS_MAX]; /* the first term_count are the terms as typed */
     size_t form_count;
     char pool[8 * QUERY_BYTES_MAX];
     size_t pool_bytes;
@@ -57,9 +57,10 @@ struct search_query {
      * Only the named RFCs are searched. It is false for a single number: other hits then follow
      * that RFC.
      */
-    bool is_within;
+    bool is_within_rfcs;
     char anchor[RFC_ANCHOR_SIZE]; /* the named section of rfcs[0]; "": none */
-    enum rfc_series series; /* the series that the query names, such as BCP; see query_name_rfcs */
+    enum rfc_series
+        series; /* the series that the query names, such as BCP; see query_expand_series */
     uint32_t series_number;
     struct query_span series_typed;
 };
@@ -67,18 +68,17 @@ struct search_query {
 /* DI_LIMIT: the text is longer than QUERY_BYTES_MAX. */
 enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
 
-/* Returns the words of a form: folded, with one blank between two. */
+/* Returns the words of a form, folded and separated by single spaces. */
 static inline const char *query_words(const struct search_query *q, size_t form)
 {
-    return q->pool + q->forms[form].at;
+    return q->pool + q->forms[form].pool_offset;
 }
 
 /* Does the query have neither a term nor an RFC? */
 bool query_is_empty(const struct search_query *q);
-/* Does the query name that RFC? */
-bool query_names(const struct search_query *q, uint32_t rfc);
+bool query_names_rfc(const struct search_query *q, uint32_t rfc);
 /* Does the query name RFCs or a section, and no words to look for in them? */
-bool query_is_place(const struct search_query *q);
+bool query_is_location(const struct search_query *q);
 /*
  * Could the query name the subject of an RFC? A question, a quotation, a search within an RFC, a
  * number and an identifier such as "use_srtp" cannot.
@@ -90,28 +90,31 @@ bool query_may_be_subject(const struct search_query *q);
  */
 bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *later);
 
-/* The functions below rewrite q. They return false and leave q unchanged if it would get too long. */
+/*
+ * The functions below rewrite q. They return false and leave q unchanged if it would become too
+ * long.
+ */
 
 /* Replaces the name of a series, such as "BCP 14", by these RFCs. */
-bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count);
-/* Puts these texts in place of the terms. A term whose text is NULL stays. */
+bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t count);
+/* Replaces the terms with these texts. A term whose text is NULL is kept. */
 bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
 /*
  * Splits terms that were pasted from logs: "udp/53", "53/udp", "status=503", "550-5.7.1", "#5.1.1".
  * Drops the parameters after "text/html;". Returns false if the query has no such term.
  */
-bool query_unjoin(struct search_query *q);
-/* Drops the "ok" of a question such as "is it ok to". false also if it has none. */
+bool query_split_log_terms(struct search_query *q);
+/* Drops the "ok" from a question such as "is it ok to". Also returns false if there is none. */
 bool query_drop_ok(struct search_query *q);
 /*
- * Makes a term of each word, so that "audio/ogg" also finds "ogg audio". false: no term has several
- * words.
+ * Makes each word a separate term, so that "audio/ogg" also finds "ogg audio". Returns false if no
+ * term has several words.
  */
 bool query_loosen(struct search_query *q);
 
 /*
- * Finds the next place in *rest where a term stands, and moves *rest behind it. Returns the terms
- * that stand there, or 0 at the end. For marking the words of a result.
+ * Finds the next occurrence of a term in *rest, and advances *rest past it. Returns the terms that
+ * match there, or 0 at the end. Used to highlight the words in a result.
  */
 unsigned query_find(const struct search_query *q, struct slice *rest, struct slice *found);
 

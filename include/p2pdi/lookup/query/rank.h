@@ -16,15 +16,15 @@
 
 /* How many texts cite an RFC with words of the query next to the citation. */
 struct citation_counts {
-    uint16_t by_all;
-    uint16_t by_term[QUERY_TERMS_MAX];
+    uint16_t with_all_terms;
+    uint16_t with_term[QUERY_TERMS_MAX];
 };
 
 struct score {
     uint32_t rfc;
-    uint32_t text;  /* how well the RFC's best section matches, in thousandths; 0: no match */
-    uint32_t cited; /* how many texts cite this RFC, or an RFC that it replaced */
-    struct citation_counts called;
+    uint32_t text_score;  /* how well the RFC's best section matches, in thousandths; 0: no match */
+    uint32_t cited_count; /* how many texts cite this RFC, or an RFC that it replaced */
+    struct citation_counts citations;
     /* The best passages, each from another section. They are not sent to other peers. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
@@ -36,12 +36,13 @@ struct score {
 };
 
 /*
- * One library's proposal for the spelling of a term. All zero: it has neither the term nor a
- * similar word.
+ * One library's proposed spelling of a term. All zero if it has neither the term nor a similar
+ * word.
  */
 struct spelling {
-    uint32_t texts; /* how many texts contain `meant`, or the term itself if `meant` is "" */
-    char meant[SPELLING_SIZE]; /* what was probably meant */
+    uint32_t
+        text_count; /* texts that contain the correction, or the term itself if there is none */
+    char correction[SPELLING_SIZE]; /* "" if the term stays as typed */
 };
 
 #define DEFINED_MAX 200
@@ -52,14 +53,14 @@ struct spelling {
 struct defined {
     uint32_t rfc;
     uint32_t strength; /* how clearly the text marks the definition (rfc/extract/definitions.h) */
-    uint32_t at;  /* the byte offset in the text, or DEFINED_ANYWHERE; not sent to other peers */
-    bool is_sure; /* false: the query is a plain word, and may ask for more than a definition */
+    uint32_t offset; /* the byte offset in the text, or DEFINED_ANYWHERE; not sent to other peers */
+    bool is_sure;    /* false: the query is a plain word, and may ask for more than a definition */
 };
 
-/* One library's scores for a query. All zero is an empty result. */
+/* One library's scores for a query. A zeroed struct is an empty result. */
 struct scores {
-    struct number_set held; /* the RFCs whose texts the library has searched */
-    struct score *at; /* includes RFCs that the library does not hold, but that its texts cite */
+    struct number_set searched_rfcs; /* the RFCs whose texts the library has searched */
+    struct score *items; /* includes RFCs that the library does not hold, but that its texts cite */
     size_t count, cap;
     bool has_all_words; /* some text has every term as it was typed */
     bool has_passages;  /* the passages of the best RFCs were scored; not sent to other peers */
@@ -67,14 +68,14 @@ struct scores {
     double weights[QUERY_TERMS_MAX];
     struct spelling spellings[QUERY_TERMS_MAX];
     struct defined defined[DEFINED_MAX]; /* at most one for each RFC */
-    size_t defined_count;
+    size_t definition_count;
 };
 
 void scores_fini(struct scores *s);
 /* Returns false if there is no room. */
 bool scores_add(struct scores *s, struct score score);
-/* Adds a definition if there is room. Of two definitions in one RFC, the better one stays. */
-void scores_define(struct scores *s, struct defined d);
+/* Adds a definition if there is room. If the RFC already has one, keeps the better of the two. */
+void scores_add_definition(struct scores *s, struct defined d);
 /* Returns the definition that was found in that RFC, or NULL. */
 const struct defined *scores_definition(const struct scores *s, uint32_t rfc);
 
@@ -86,27 +87,28 @@ static inline bool status_is_standard(enum rfc_status status)
 }
 
 /* What rank_respell has changed in a query. */
-enum respelt { RESPELT_NOTHING, RESPELT_BLANKS, RESPELT_LETTERS };
+enum respell_result { RESPELL_NONE, RESPELL_SPACING, RESPELL_LETTERS };
 
 /*
  * Corrects each term for which a library proposes another spelling, unless a library accepts it as
  * typed.
  */
-enum respelt rank_respell(const struct scores *libraries, size_t count, struct search_query *q);
+enum respell_result rank_respell(const struct scores *libraries, size_t count,
+                                 struct search_query *q);
 
 /* Returns the part of a score that comes from the words with which other texts cite the RFC. */
-double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
-                   const struct citation_counts *called);
+double rank_citation_score(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
+                           const struct citation_counts *called);
 /* Do enough of the `cited` texts that cite an RFC use the whole query next to the citation? */
 bool rank_is_usual_name(const struct citation_counts *called, double cited);
-void rank_add_called(struct citation_counts *to, const struct citation_counts *more);
+void rank_add_citations(struct citation_counts *to, const struct citation_counts *more);
 #define RANK_OBSOLETE_COST 4.0
 
-struct ranked {
+struct ranked_rfc {
     uint32_t rfc;
     double score;
-    double text;    /* the part of the score that comes from the RFC's best section */
-    size_t library; /* the index of the first library that holds the RFC */
+    double text_score; /* the part of the score that comes from the RFC's best section */
+    size_t library;    /* the index of the first library that holds the RFC */
     bool is_definition;
     bool is_usual_name; /* see rank_is_usual_name */
 };
@@ -121,7 +123,7 @@ struct ranking {
      */
     bool names_standard;
 
-    struct ranked *best; /* the result, for free(): best first */
+    struct ranked_rfc *best; /* the result, best first; the caller frees it */
     size_t count;
     bool has_all_words; /* some text contains all terms */
 };

@@ -163,7 +163,7 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
     for (size_t i = 0; i < hit->section_count; i++) {
         const struct hit_section *section = &hit->sections[i];
         const bool is_truncated = layout.quotes[i] == QUOTE_NONE;
-        const struct slice best = {section->text + section->best.from, section->best.len};
+        const struct slice best = {section->text + section->best.offset, section->best.len};
         char sentence[HIT_TEXT_SIZE];
 
         if (i > 0 && is_truncated && !layout.has_further_sections)
