@@ -21,9 +21,9 @@ static void add_change_section(const struct rfc_info *later, uint32_t old,
     memcpy(found.section, later->sections[best.section].number, sizeof found.section);
     memcpy(found.title, later->sections[best.section].title, sizeof found.title);
     for (size_t i = 0; i < to->count; i++)
-        if (to->at[i].rfc == found.rfc && strcmp(to->at[i].title, found.title) == 0)
+        if (to->items[i].rfc == found.rfc && strcmp(to->items[i].title, found.title) == 0)
             return;
-    to->at[to->count++] = found;
+    to->items[to->count++] = found;
 }
 
 enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, struct rfc_info *to)

@@ -64,7 +64,7 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     buf_init(&file, INFO_TEXT_MAX);
     info->has_text =
         verdict != TRUST_DIFFERS && cards_read_text(cards, info->card.rfc, &file) == DI_OK;
-    info->is_cut = file.len == INFO_TEXT_MAX;
+    info->is_truncated = file.len == INFO_TEXT_MAX;
     info->is_unchecked |= info->has_text && verdict != TRUST_OK;
     if (info->has_text)
         err =
@@ -83,7 +83,7 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
     if (!ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap))
         return false;
     struct info_erratum *own = &info->errata[info->erratum_count++];
-    *own = (struct info_erratum){.id = e->id, .state = e->state, .technical = e->technical};
+    *own = (struct info_erratum){.id = e->id, .state = e->state, .is_technical = e->technical};
     (void)text_clean(own->section, sizeof own->section, slice_of(e->section));
     return true;
 }

@@ -56,7 +56,7 @@ static enum di_err query_info(struct lookup *c, void *arg)
     /* Without an indexer, the step LOOKUP_CITERS may still build the index. */
     const bool is_early = l->indexer != NULL && from.is_partial;
     c->gap_flags->is_index_incomplete |= is_early;
-    if (q->info->is_cut)
+    if (q->info->is_truncated)
         lookup_sample_add(&c->gap_flags->truncated, q->rfc);
     if (q->reads_text && !q->info->has_text)
         record_text_failure(c, q->rfc);
@@ -124,14 +124,14 @@ static bool add_card(void *arg, const struct card_brief *card)
     return true;
 }
 
-static bool is_requested(const struct briefs_question *q, uint32_t rfc)
+static bool is_requested(const struct briefs_query *q, uint32_t rfc)
 {
     return q->rfcs != NULL ? number_set_has(q->rfcs, rfc) : rfc >= q->first && rfc <= q->last;
 }
 
 /* Adds the lineage steps from these RFCs to their current successors. */
 static void add_successors(struct briefs *b, const struct lineage *all,
-                           const struct briefs_question *q)
+                           const struct briefs_query *q)
 {
     const struct lineage_step *steps = all->steps[LINEAGE_LATER];
     struct number_set reached = {0};
@@ -148,7 +148,7 @@ static void add_successors(struct briefs *b, const struct lineage *all,
     number_set_fini(&reached);
 }
 
-static void add_cards(struct briefs *b, struct cards *cards, const struct briefs_question *q)
+static void add_cards(struct briefs *b, struct cards *cards, const struct briefs_query *q)
 {
     struct number_set parts = {0};
     const struct number_set *rfcs = q->series != RFC_SERIES_NONE ? &parts : q->rfcs;
@@ -168,7 +168,7 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
 }
 
 struct briefs_request {
-    const struct briefs_question *query;
+    const struct briefs_query *query;
     struct briefs local;
 };
 
@@ -182,7 +182,7 @@ static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
     if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX))
         return true;
     for (size_t i = 0; i < b->count; i++)
-        if (cards_is_unchecked(cards, b->at[i].rfc))
+        if (cards_is_unchecked(cards, b->items[i].rfc))
             return true;
     for (size_t i = 0; i < b->lineage.count; i++)
         if (cards_is_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to))
@@ -201,7 +201,7 @@ static enum di_err query_briefs(struct lookup *c, void *arg)
     return DI_OK;
 }
 
-static void append_briefs_path(struct buf *out, const struct briefs_question *q)
+static void append_briefs_path(struct buf *out, const struct briefs_query *q)
 {
     buf_append_str(out, "/cards.json?");
     if (q->series != RFC_SERIES_NONE) {
@@ -214,8 +214,8 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
     }
 }
 
-void lookup_request_briefs(struct lookup *c, struct remote_peers *o,
-                           const struct briefs_question *q, struct briefs *to)
+void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struct briefs_query *q,
+                           struct briefs *to)
 {
     struct briefs received = {0};
     struct buf path;
@@ -233,7 +233,8 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o,
         briefs_add_standings(to, &received);
     if (received.index_date_s > c->gap_flags->peer_index_date_s)
         c->gap_flags->peer_index_date_s = received.index_date_s;
-    for (const struct brief *b = received.at; b != NULL && b < received.at + received.count; b++)
+    for (const struct brief *b = received.items; b != NULL && b < received.items + received.count;
+         b++)
         if (q->rfcs == NULL || number_set_has(q->rfcs, b->rfc)) {
             briefs_add(to, *b);
             to->is_unchecked |= c->is_trusting;
@@ -241,7 +242,7 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o,
     briefs_fini(&received);
 }
 
-enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to)
+enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
 {
     lookup_select_for_index(c, CARDS_INDEX);
     /* A text does not name its successors, so without an index, ask the peers about every RFC. */
@@ -258,12 +259,12 @@ enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q
             (void)number_set_add(&missing, q->rfcs->numbers[i]);
     if (err != DI_CANCELLED && missing.count > 0)
         lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED),
-                              &(struct briefs_question){.rfcs = &missing}, to);
+                              &(struct briefs_query){.rfcs = &missing}, to);
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.local.count == 0)
         lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED), q, to);
     to->is_unchecked |= b.local.is_unchecked;
     c->gap_flags->has_unsigned_metadata |= to->is_unchecked;
-    to->doubts_peers = c->is_trusting;
+    to->distrusts_peers = c->is_trusting;
     number_set_fini(&missing);
     briefs_fini(&b.local);
     return c->is_cancelled ? DI_CANCELLED : err;
@@ -275,7 +276,7 @@ enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q
  */
 void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, struct briefs *to)
 {
-    const struct briefs_question question = {.rfcs = rfcs};
+    const struct briefs_query question = {.rfcs = rfcs};
     struct briefs_request b = {.query = &question};
     c->cfg.skips_listing = false;
     for (size_t i = 0; i <= LOOKUP_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
@@ -290,7 +291,7 @@ void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, stru
     briefs_fini(&b.local);
 }
 
-enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to,
+enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
                           struct lookup_gaps *gaps)
 {
     *gaps = (struct lookup_gaps){0};

@@ -104,7 +104,7 @@ static enum di_err find_years(struct survey *s, struct lookup_holders *h)
         for (size_t i = 0; i < o->count; i++)
             (void)number_set_add(&rfcs, o->items[i].rfc);
     if (rfcs.count > 0)
-        err = lookup_find_briefs(s->lookup, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+        err = lookup_find_briefs(s->lookup, &(struct briefs_query){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
         if (briefs_get(&h->briefs, rfcs.numbers[i]).year == 0)
             s->lookup->gap_flags->undated_count++;
@@ -142,7 +142,7 @@ enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h)
         offers_clear(o); /* the caller has copies */
     }
     if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
-        (void)!lookup_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+        (void)!lookup_find_briefs(c, &(struct briefs_query){.rfcs = &rfcs}, &h->briefs);
     lookup_find_standings(c, &rfcs, &h->briefs);
     err = lookup_end(c, &h->gaps, s.is_out_of_memory ? DI_NOMEM : err);
     if (has_unchecked_title && !h->briefs.is_unchecked)

@@ -180,7 +180,7 @@ enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
  */
 enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
                               struct rfc_notes *out) DI_MUST_CHECK;
-enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to)
+enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
     DI_MUST_CHECK;
 /*
  * Determines which of the RFCs are obsolete or updated. Without an rfc-index.txt it reads first
@@ -188,8 +188,8 @@ enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q
  */
 void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, struct briefs *to);
 /* Asks the peers for briefs, and adds them to `to`. o may be NULL. */
-void lookup_request_briefs(struct lookup *c, struct remote_peers *o,
-                           const struct briefs_question *q, struct briefs *to);
+void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struct briefs_query *q,
+                           struct briefs *to);
 /*
  * Writes an RFC's title, as part of a lookup in progress. Queries no peers. Returns false if
  * unknown.

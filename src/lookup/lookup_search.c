@@ -100,7 +100,7 @@ static void add_standings(struct lookup *c, struct remote_peers *o, struct searc
         if (!r->hits[i].has_index && !r->hits[i].is_obsolete)
             (void)number_set_add(&unsure, r->hits[i].rfc);
     if (unsure.count > 0)
-        lookup_request_briefs(c, o, &(struct briefs_question){.rfcs = &unsure}, &peer_briefs);
+        lookup_request_briefs(c, o, &(struct briefs_query){.rfcs = &unsure}, &peer_briefs);
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
         if (briefs_standing(&peer_briefs, hit->rfc) > hit->standing) {
             hit->standing = briefs_standing(&peer_briefs, hit->rfc);
@@ -141,14 +141,13 @@ static enum di_err query_search(struct lookup *c, void *arg)
 /* Replaces the name of a series with its RFCs, if this library or a peer knows them. */
 static enum di_err expand_series(struct lookup *c, struct search_query *q)
 {
-    const struct briefs_question question = {.series = q->series,
-                                             .series_number = q->series_number};
+    const struct briefs_query question = {.series = q->series, .series_number = q->series_number};
     struct briefs parts = {0};
     uint32_t rfcs[QUERY_RFCS_MAX];
     size_t count = 0;
     const enum di_err err = lookup_find_briefs(c, &question, &parts);
     for (; count < parts.count && count < QUERY_RFCS_MAX; count++)
-        rfcs[count] = parts.at[count].rfc;
+        rfcs[count] = parts.items[count].rfc;
     (void)query_expand_series(q, rfcs, count);
     briefs_fini(&parts);
     return err;
@@ -158,9 +157,9 @@ static enum di_err expand_series(struct lookup *c, struct search_query *q)
 static void explain_absence(struct lookup *c, struct search_results *r)
 {
     const enum rfc_absence absence =
-        r->unsearched != 0 ? lookup_find_absence(c, r->unsearched) : RFC_NOT_ABSENT;
+        r->unsearched_rfc != 0 ? lookup_find_absence(c, r->unsearched_rfc) : RFC_NOT_ABSENT;
     if (absence != RFC_NOT_ABSENT)
-        (void)snprintf(r->remark, sizeof r->remark, "RFC %u %s", r->unsearched,
+        (void)snprintf(r->remark, sizeof r->remark, "RFC %u %s", r->unsearched_rfc,
                        rfc_absence_text(absence));
     r->absence = absence;
 }
@@ -219,7 +218,7 @@ static enum di_err search_changes(struct lookup *c, const struct search_request 
     if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
     for (size_t i = 0; i < info.changes.count && err == DI_OK; i++)
-        err = add_section_hit(c, *request, &info.changes.at[i], out);
+        err = add_section_hit(c, *request, &info.changes.items[i], out);
     if (out->count > 0) {
         out->query = request->query;
         out->has_searched = out->has_all_words = true;

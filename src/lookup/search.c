@@ -212,7 +212,7 @@ static void make_hits(const struct search_state *s, struct search_results *out)
         locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)
         out->hits[i].extra_score = r->best[i].score - r->best[i].text_score;
-    hit_updates_weigh(out, r);
+    hit_updates_apply(out, r);
 }
 
 enum di_err search_status(const struct search_sources *s)
@@ -270,8 +270,8 @@ static void write_remark(const struct search_state *s, struct search_results *r)
     const struct search_query *q = &r->query;
     char *out = r->remark;
     const size_t size = sizeof r->remark;
-    r->unsearched = q->rfc_count == 1 && !is_held(s, q->rfcs[0]) ? q->rfcs[0] : 0;
-    if (r->unsearched != 0 && r->has_searched)
+    r->unsearched_rfc = q->rfc_count == 1 && !is_held(s, q->rfcs[0]) ? q->rfcs[0] : 0;
+    if (r->unsearched_rfc != 0 && r->has_searched)
         (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
     else if (r->is_corrected)
         (void)snprintf(out, size, "searched for: %s", q->typed);

@@ -50,7 +50,7 @@ static void try_facts(struct slice bytes)
     struct rfc_notes notes = {0};
     (void)search_json_read_briefs(bytes, &briefs);
     for (size_t i = 0; i < briefs.count; i++)
-        if (briefs_get(&briefs, briefs.at[i].rfc).rfc != briefs.at[i].rfc)
+        if (briefs_get(&briefs, briefs.items[i].rfc).rfc != briefs.items[i].rfc)
             abort();
     briefs_fini(&briefs);
     (void)search_json_read_notes(bytes, 1, &notes);

@@ -181,7 +181,7 @@ typedef bool lookup_card_fn(void *arg, const struct card_brief *card);
 enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
                          void *arg) DI_MUST_CHECK;
 /* Adds years, statuses and successors. Other peers are not asked about a range. */
-enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to,
+enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
                           struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 /*

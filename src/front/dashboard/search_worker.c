@@ -89,7 +89,7 @@ static bool collect_unqueried(void *arg, const struct rfc_entry *e)
 static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 {
     struct unqueried_rfcs unasked = {.queried = &l->queried};
-    const struct briefs_question q = {.rfcs = &unasked.rfcs};
+    const struct briefs_query q = {.rfcs = &unasked.rfcs};
     struct lookup_gaps gaps;
     if (l->remote_briefs.is_unchecked) {
         briefs_fini(&l->remote_briefs);
@@ -103,7 +103,7 @@ static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 
 static void refresh_briefs(struct search_worker *l)
 {
-    const struct briefs_question all = {.first = 1, .last = RFC_NUMBER_MAX};
+    const struct briefs_query all = {.first = 1, .last = RFC_NUMBER_MAX};
     struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct briefs b = {0};

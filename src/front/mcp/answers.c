@@ -241,8 +241,8 @@ static void write_info(struct tool_result *a, const struct rfc_info *info)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
     write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].numbers, lists[INFO_OBSOLETES].count);
     write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].numbers, lists[INFO_UPDATES].count);
-    for (const struct rfc_finding *f = info->changes.at; f < info->changes.at + info->changes.count;
-         f++)
+    for (const struct rfc_finding *f = info->changes.items;
+         f < info->changes.items + info->changes.count; f++)
         buf_printf(a->out, "Changes are listed in: %u#%s %s\n", f->rfc, f->section, f->title);
     write_errata(a, "Verified errata: ", &(struct rfc_section){.end = SIZE_MAX});
     buf_printf(a->out, "Authors: %s\n\nContents:", card->authors);

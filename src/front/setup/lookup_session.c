@@ -213,12 +213,12 @@ enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_seri
 {
     struct briefs parts = {0};
     struct lookup_gaps gaps;
-    const enum di_err err = lookup_briefs(
-        q->lookup, &(struct briefs_question){.series = series, .series_number = number}, &parts,
-        &gaps);
+    const enum di_err err =
+        lookup_briefs(q->lookup, &(struct briefs_query){.series = series, .series_number = number},
+                      &parts, &gaps);
     lookup_session_add_gaps(q, &gaps);
     for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
-        (void)number_set_add(out, parts.at[i].rfc);
+        (void)number_set_add(out, parts.items[i].rfc);
     if (is_interrupted() || err != DI_OK) {
         briefs_fini(&parts);
         return err != DI_OK ? err : DI_CANCELLED;

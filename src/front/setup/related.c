@@ -26,7 +26,7 @@
  * Finds the first series, such as "bcp 14", and advances *line past it. *before receives the text
  * that precedes it. Returns false if there is none.
  */
-static bool next_series(struct slice *line, struct slice *before, struct briefs_question *q)
+static bool next_series(struct slice *line, struct slice *before, struct briefs_query *q)
 {
     *before = *line;
     for (struct slice rest = *line, word = user_text_next_word(&rest); word.n > 0;
@@ -52,7 +52,7 @@ static bool next_series(struct slice *line, struct slice *before, struct briefs_
 bool related_has_series(struct slice line)
 {
     struct slice before;
-    return next_series(&line, &before, &(struct briefs_question){0});
+    return next_series(&line, &before, &(struct briefs_query){0});
 }
 
 struct series_expansion {
@@ -64,7 +64,7 @@ struct series_expansion {
 static enum di_err expand_series(struct lookup_session *session, void *arg)
 {
     struct series_expansion *x = arg;
-    struct briefs_question q = {0};
+    struct briefs_query q = {0};
     struct slice rest = x->line, before;
     while (x->code == CLI_EXIT_OK && next_series(&rest, &before, &q)) {
         struct number_set parts = {0};
@@ -256,7 +256,7 @@ static void find_successors(void *arg)
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
     if (lookup_new(&cfg, &c) == DI_OK) /* on timeout, a partial result is acceptable */
-        (void)!lookup_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs, &gaps);
+        (void)!lookup_briefs(c, &(struct briefs_query){.rfcs = &s->rfcs}, &s->briefs, &gaps);
     lookup_free(c);
     lock_acquire(&s->lock);
     s->is_done = true;

@@ -1,4 +1,7 @@
-/* Keeps the years, statuses and standings of many RFCs, and merges them from several sources. Pure. */
+/*
+ * Stores the years, statuses and standings of many RFCs, and merges them from several sources.
+ * Pure.
+ */
 #include "p2pdi/lookup/results/briefs.h"
 
 #include "p2pdi/common/base/array.h"
@@ -8,19 +11,19 @@
 
 void briefs_fini(struct briefs *b)
 {
-    free(b->at);
+    free(b->items);
     lineage_fini(&b->lineage);
     number_set_fini(&b->updated);
     *b = (struct briefs){0};
 }
 
-/* Returns the place of the first brief whose number is not lower. */
-static size_t place_of(const struct briefs *b, uint32_t rfc)
+/* Returns the index of the first brief whose number is not less than rfc. */
+static size_t lower_bound(const struct briefs *b, uint32_t rfc)
 {
     size_t low = 0;
     for (size_t high = b->count; low < high;) {
         size_t middle = low + (high - low) / 2;
-        if (b->at[middle].rfc < rfc)
+        if (b->items[middle].rfc < rfc)
             low = middle + 1;
         else
             high = middle;
@@ -30,8 +33,8 @@ static size_t place_of(const struct briefs *b, uint32_t rfc)
 
 struct brief briefs_get(const struct briefs *b, uint32_t rfc)
 {
-    size_t i = place_of(b, rfc);
-    return i < b->count && b->at[i].rfc == rfc ? b->at[i] : (struct brief){0};
+    size_t i = lower_bound(b, rfc);
+    return i < b->count && b->items[i].rfc == rfc ? b->items[i] : (struct brief){0};
 }
 
 enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc)
@@ -48,14 +51,14 @@ enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
 
 void briefs_add(struct briefs *b, struct brief brief)
 {
-    size_t i = place_of(b, brief.rfc);
-    if (i < b->count && b->at[i].rfc == brief.rfc) {
-        if (b->at[i].year == 0)
-            b->at[i].year = brief.year;
-        b->at[i].status = briefs_better_status(b->at[i].status, brief.status);
-    } else if (b->count < NUMBER_SET_MAX && ARRAY_ROOM(b->at, b->count, b->cap)) {
-        memmove(b->at + i + 1, b->at + i, (b->count++ - i) * sizeof *b->at);
-        b->at[i] = brief;
+    size_t i = lower_bound(b, brief.rfc);
+    if (i < b->count && b->items[i].rfc == brief.rfc) {
+        if (b->items[i].year == 0)
+            b->items[i].year = brief.year;
+        b->items[i].status = briefs_better_status(b->items[i].status, brief.status);
+    } else if (b->count < NUMBER_SET_MAX && ARRAY_ROOM(b->items, b->count, b->cap)) {
+        memmove(b->items + i + 1, b->items + i, (b->count++ - i) * sizeof *b->items);
+        b->items[i] = brief;
     }
 }
 
@@ -70,8 +73,8 @@ void briefs_add_standings(struct briefs *b, const struct briefs *more)
 void briefs_add_all(struct briefs *b, const struct briefs *more)
 {
     for (size_t i = 0; i < more->count; i++)
-        briefs_add(b, more->at[i]);
+        briefs_add(b, more->items[i]);
     briefs_add_standings(b, more);
     b->is_unchecked |= more->is_unchecked;
-    b->doubts_peers |= more->doubts_peers;
+    b->distrusts_peers |= more->distrusts_peers;
 }

@@ -1,4 +1,4 @@
-/* Writes and parses the facts about RFCs as JSON: info, briefs and notes. Pure. */
+/* Writes and parses RFC metadata as JSON: info, briefs and notes. Pure. */
 #include "json_members.h"
 
 #include "p2pdi/common/base/array.h"
@@ -15,7 +15,7 @@ static const char *const list_keys[] = {
 #undef X
 };
 
-/* ---- what is known about an RFC -------------------------------------------------------------- */
+/* ---- info ------------------------------------------------------------------------------------ */
 
 static void write_card(struct buf *out, const struct rfc_card *card)
 {
@@ -53,7 +53,7 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
     if (info->changes.count > 0) {
         json_array_begin(out, "changes");
         for (size_t i = 0; i < info->changes.count; i++)
-            rfc_finding_json(out, NULL, &info->changes.at[i]);
+            rfc_finding_json(out, NULL, &info->changes.items[i]);
         json_array_end(out);
     }
     json_bool(out, "text_known", info->has_text);
@@ -74,7 +74,7 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
         json_object_begin(out, NULL);
         json_u64(out, "id", e->id);
         json_text(out, "state", rfc_erratum_state_word(e->state));
-        json_text(out, "type", e->technical ? "technical" : "editorial");
+        json_text(out, "type", e->is_technical ? "technical" : "editorial");
         json_text(out, "section", e->section);
         json_object_end(out);
     }
@@ -108,7 +108,7 @@ static void read_errata(const json_t *list, struct rfc_info *info)
         const json_t *from = json_array_get(list, i);
         struct info_erratum *e = &info->errata[info->erratum_count++];
         e->id = READ_NUMBER(from, "id", UINT32_MAX);
-        e->technical = slice_equal(text_at(from, "type"), SLICE("technical"));
+        e->is_technical = slice_equal(text_at(from, "type"), SLICE("technical"));
         e->state = read_state(from);
         READ_TEXT(from, "section", e->section);
     }
@@ -116,7 +116,7 @@ static void read_errata(const json_t *list, struct rfc_info *info)
 
 bool search_json_read_info(struct slice json, struct rfc_info *out)
 {
-    json_t *root = load(json);
+    json_t *root = load_json_slice(json);
     memset(out, 0, sizeof *out);
     read_card(root, &out->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
@@ -153,7 +153,7 @@ void rfc_info_fini(struct rfc_info *info)
 void search_json_briefs(struct buf *out, const struct briefs *b)
 {
     json_array_begin(out, "cards");
-    for (const struct brief *c = b->at; c != NULL && c < b->at + b->count; c++) {
+    for (const struct brief *c = b->items; c != NULL && c < b->items + b->count; c++) {
         json_array_begin(out, NULL);
         json_u64(out, NULL, c->rfc);
         json_u64(out, NULL, c->year);
@@ -170,7 +170,7 @@ void search_json_briefs(struct buf *out, const struct briefs *b)
 
 bool search_json_read_briefs(struct slice json, struct briefs *to)
 {
-    json_t *root = load(json), *cards = json_object_get(root, "cards");
+    json_t *root = load_json_slice(json), *cards = json_object_get(root, "cards");
     bool is_good = json_is_array(cards);
     for (size_t i = 0, last = 0; i < json_array_size(cards); i++) {
         const json_t *row = json_array_get(cards, i);
@@ -223,8 +223,8 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
 
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)
 {
-    json_t *root = load(json), *errata = json_object_get(root, "errata");
-    bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0 || !to->has_errata;
+    json_t *root = load_json_slice(json), *errata = json_object_get(root, "errata");
+    bool is_good = json_is_array(errata), accepts_errata = to->errata_count == 0 || !to->has_errata;
     if (to->year == 0)
         to->year = READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
@@ -233,7 +233,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     to->has_errata |= READ_FLAG(root, "errata_known");
     read_relatives(json_object_get(root, "current"), &to->current);
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
-    for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && takes_errata; i++) {
+    for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && accepts_errata; i++) {
         const json_t *from = json_array_get(errata, i);
         const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
                                       .rfc = rfc,
@@ -246,7 +246,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
                                       .notes = text_at(from, "notes").p,
                                       .submitted = text_at(from, "submitted").p,
                                       .submitter = text_at(from, "submitter").p};
-        takes_errata = rfc_notes_add_erratum(to, &e);
+        accepts_errata = rfc_notes_add_erratum(to, &e);
     }
     json_decref(root);
     return is_good;

@@ -1,6 +1,6 @@
 /*
- * Names the RFCs that update a hit, and may rank them above it. An updating RFC has few citations,
- * so the ranking puts it too low. This file compares the two RFCs by their texts alone. Pure.
+ * Lists the RFCs that update a hit, and may rank them above it. An updating RFC has few citations,
+ * so the ranking puts it too low; this file compares the two RFCs by their texts alone. Pure.
  */
 #include "p2pdi/lookup/results/hit_updates.h"
 
@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
+#define RULE_TERMS_MIN 3 /* a shorter query, like "CDS record", asks for a thing, not a rule */
 /* Terms in an updater's title; a single one may be just the protocol's name. */
 #define TITLE_TERMS_MIN 2
 #define NEAR_SHARE 0.8 /* an updater is named if it has this share of the hit's text score */
@@ -17,7 +17,7 @@
 #define TITLE_LEAD 0.5 /* the lead that an updater needs if only its title fits the query better */
 
 /* Returns s->update_count if the RFC is not in the list. */
-static size_t place_of(const struct hit_section *s, uint32_t rfc)
+static size_t find_update(const struct hit_section *s, uint32_t rfc)
 {
     size_t at = 0;
     while (at < s->update_count && s->updates[at].rfc != rfc)
@@ -26,46 +26,47 @@ static size_t place_of(const struct hit_section *s, uint32_t rfc)
 }
 
 /*
- * Inserts the RFC at index `at` of the section's updates, or moves it up to there. Never moves it
- * down.
+ * Inserts the RFC at index `at` of the section's updates, or moves it up to that index. Never moves
+ * it down.
  */
-static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
+static void move_update_up(struct hit_section *s, uint32_t rfc, size_t at)
 {
     struct hit_update update = {.rfc = rfc};
-    size_t was = place_of(s, rfc);
-    if (was < s->update_count) {
-        if (was <= at)
+    size_t old_index = find_update(s, rfc);
+    if (old_index < s->update_count) {
+        if (old_index <= at)
             return;
-        update = s->updates[was];
-        for (s->update_count--; was < s->update_count; was++)
-            s->updates[was] = s->updates[was + 1];
+        update = s->updates[old_index];
+        for (s->update_count--; old_index < s->update_count; old_index++)
+            s->updates[old_index] = s->updates[old_index + 1];
     }
     hit_insert_update(s, at, update);
 }
 
 /*
- * Adds the updaters that match the query to hit `of`. The best match comes first; the others follow
+ * Adds the updaters that match the query to a hit. The best match comes first; the others follow
  * the updates that change the section.
  */
-static void name_found(struct search_results *r, const struct ranking *ranking, size_t of)
+static void add_matching_updaters(struct search_results *r, const struct ranking *ranking,
+                                  size_t hit_index)
 {
-    struct hit_section *s = &r->hits[of].sections[0];
+    struct hit_section *s = &r->hits[hit_index].sections[0];
     const struct ranked_rfc *best = NULL;
     size_t at = 0;
     while (at < s->update_count && s->updates[at].is_change)
         at++;
     for (const struct ranked_rfc *u = ranking->best; u < ranking->best + ranking->count; u++) {
         const bool is_near = r->query.term_count >= RULE_TERMS_MIN &&
-                             u->text_score >= NEAR_SHARE * ranking->best[of].text_score;
-        if (!is_near || !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
+                             u->text_score >= NEAR_SHARE * ranking->best[hit_index].text_score;
+        if (!is_near || !rfc_relatives_has(&r->hits[hit_index].updaters, u->rfc))
             continue;
         if (best == NULL || u->text_score > best->text_score)
             best = u;
-        if (place_of(s, u->rfc) >= at)
-            name_at(s, u->rfc, at++);
+        if (find_update(s, u->rfc) >= at)
+            move_update_up(s, u->rfc, at++);
     }
     if (best != NULL)
-        name_at(s, best->rfc, 0);
+        move_update_up(s, best->rfc, 0);
 }
 
 static int count_terms(const struct search_query *q, const char *title)
@@ -85,7 +86,7 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
                          const struct search_hit *hit, double lead)
 {
     const struct hit_section *s = &hit->sections[0];
-    const size_t at = place_of(s, later->rfc);
+    const size_t at = find_update(s, later->rfc);
     if (later->is_obsolete || !rfc_relatives_has(&hit->updaters, later->rfc))
         return false;
     const int terms = count_terms(q, later->title), more = terms - count_terms(q, hit->title);
@@ -98,7 +99,7 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
  * Moves an RFC that changes a hit's rule above that hit. It gets the hit's score plus its own lead
  * in text score.
  */
-static void lift(struct search_results *r, const struct ranked_rfc *ranked)
+static void promote_updaters(struct search_results *r, const struct ranked_rfc *ranked)
 {
     const size_t count = DI_MIN(r->count, (size_t)HIT_UPDATES_WINDOW);
     double scores[HIT_UPDATES_WINDOW];
@@ -124,15 +125,15 @@ static void lift(struct search_results *r, const struct ranked_rfc *ranked)
     }
 }
 
-void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
+void hit_updates_apply(struct search_results *r, const struct ranking *ranking)
 {
     if (r->count == 0 || query_is_location(&r->query))
         return;
     for (size_t i = 0; i < r->count; i++)
-        name_found(r, ranking, i);
+        add_matching_updaters(r, ranking, i);
     const bool is_name = ranking->best[0].is_definition || ranking->best[0].is_usual_name;
     if (r->query.term_count >= RULE_TERMS_MIN && !is_name)
-        lift(r, ranking->best);
+        promote_updaters(r, ranking->best);
 }
 
 bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])

@@ -1,4 +1,4 @@
-/* Writes and parses the JSON members that search_json.c and facts_json.c have in common. Pure. */
+/* Writes and parses the JSON members shared by search_json.c and facts_json.c. Pure. */
 #ifndef P2PDI_RESULTS_JSON_MEMBERS_H
 #define P2PDI_RESULTS_JSON_MEMBERS_H
 
@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-static inline json_t *load(struct slice json)
+static inline json_t *load_json_slice(struct slice json)
 {
     return json_loadb(json.p, json.n, 0, NULL);
 }
@@ -29,7 +29,7 @@ static inline struct slice text_at(const json_t *object, const char *key)
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
-/* Replaces *to if the parsed list is longer: that list comes from a library that knows more. */
+/* Replaces *to if the parsed list is longer, since it then comes from a better-informed library. */
 static inline void read_relatives(const json_t *list, struct rfc_relatives *to)
 {
     struct rfc_relatives r = {0};
@@ -50,12 +50,12 @@ static inline void write_index_date(struct buf *out, int64_t date_s)
         json_text(out, "index_date", date);
 }
 
-/* Replaces *date_s if the answer has a newer index date. */
+/* Replaces *date_s if the response has a newer index date. */
 static inline void read_index_date(const json_t *root, int64_t *date_s)
 {
-    int64_t told_s = 0;
-    if (text_parse_rfc3339(text_at(root, "index_date"), &told_s) && told_s > *date_s)
-        *date_s = told_s;
+    int64_t parsed_s = 0;
+    if (text_parse_rfc3339(text_at(root, "index_date"), &parsed_s) && parsed_s > *date_s)
+        *date_s = parsed_s;
 }
 
 static inline void write_successors(struct buf *out, const struct lineage *lineage)

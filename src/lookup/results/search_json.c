@@ -1,4 +1,4 @@
-/* Writes and parses the answers of a search as JSON. Each parser follows its writer. Pure. */
+/* Writes and parses search responses as JSON. Each parser follows its writer. Pure. */
 #include "json_members.h"
 
 #include <math.h>
@@ -10,7 +10,7 @@
  * that version read only the first four numbers.
  */
 #define OLD_TEXT_MAX 5000
-#define OLD_TEXT_STEP 10 /* units of struct score's `text` in one unit of the old scale */
+#define OLD_TEXT_STEP 10 /* units of text_score in one unit of the old scale */
 enum score_column {
     SCORE_RFC,
     SCORE_OLD_TEXT,
@@ -41,7 +41,7 @@ void search_json_holdings(struct buf *out, const struct holdings *h)
 
 bool search_json_read_holdings(struct slice json, struct holdings *out)
 {
-    json_t *root = load(json), *steps = json_object_get(root, "successors");
+    json_t *root = load_json_slice(json), *steps = json_object_get(root, "successors");
     bool is_good = json_is_array(steps) && number_set_parse(&out->rfcs, text_at(root, "rfcs"));
     out->is_indexing = READ_FLAG(root, "indexing");
     read_index_date(root, &out->index_date_s);
@@ -131,7 +131,7 @@ static void read_definitions(const json_t *rows, struct scores *out)
 
 bool search_json_read_scores(struct slice json, struct scores *out)
 {
-    json_t *root = load(json), *rows = json_object_get(root, "scores");
+    json_t *root = load_json_slice(json), *rows = json_object_get(root, "scores");
     const json_t *terms = json_object_get(root, "terms");
     bool is_good = json_is_array(rows);
     out->has_all_words = READ_FLAG(root, "all_words");
@@ -238,20 +238,20 @@ void search_json_results(struct buf *out, const struct search_query *q,
     json_array_end(out);
 }
 
-/* An older peer sends a single section in place of the list "sections". */
+/* An older peer sends a single section instead of the list "sections". */
 static void read_hit_sections(const json_t *from, struct search_hit *hit)
 {
     const json_t *list = json_object_get(from, "sections");
     const size_t count = list == NULL ? 1 : json_array_size(list);
     for (; hit->section_count < count && hit->section_count < HIT_SECTIONS_MAX;
          hit->section_count++) {
-        const json_t *told = list == NULL ? from : json_array_get(list, hit->section_count);
+        const json_t *member = list == NULL ? from : json_array_get(list, hit->section_count);
         struct hit_section *s = &hit->sections[hit->section_count];
-        READ_TEXT(told, "section", s->number);
-        READ_TEXT(told, list == NULL ? "section_title" : "title", s->title);
-        READ_TEXT(told, "text", s->text);
-        read_updates(json_object_get(told, "updated_by"), s);
-        const json_t *best = json_object_get(told, "best");
+        READ_TEXT(member, "section", s->number);
+        READ_TEXT(member, list == NULL ? "section_title" : "title", s->title);
+        READ_TEXT(member, "text", s->text);
+        read_updates(json_object_get(member, "updated_by"), s);
+        const json_t *best = json_object_get(member, "best");
         const uint32_t bytes = (uint32_t)strlen(s->text),
                        at = number_of(json_array_get(best, 0), bytes);
         /* Otherwise the offset may split a UTF-8 character. */
@@ -268,7 +268,7 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
  */
 bool search_json_read_results(struct slice json, struct search_results *out)
 {
-    json_t *root = load(json), *hits = json_object_get(root, "hits");
+    json_t *root = load_json_slice(json), *hits = json_object_get(root, "hits");
     size_t count = json_array_size(hits);
     *out = (struct search_results){.has_all_words = READ_FLAG(root, "all_words")};
     if (json_is_array(hits) && count <= SEARCH_LIMIT_MAX)

@@ -69,9 +69,8 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
     number_set_fini(&all);
     if (err != DI_OK)
         return err;
-    err =
-        lookup_briefs(from->consult, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX},
-                      &briefs, &s->gaps);
+    err = lookup_briefs(from->consult, &(struct briefs_query){.first = 1, .last = RFC_NUMBER_MAX},
+                        &briefs, &s->gaps);
     for (struct book *b = s->books; b < s->books + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
@@ -414,8 +413,8 @@ static void put_series(struct buf *out, const struct page_request *v,
              name);
     site_count(out, parts->count, "RFC");
     html_put(out, ".</p>\n<ol class=\"rfcs\">\n");
-    for (const struct brief *b = parts->at;
-         b < parts->at + parts->count && b < parts->at + PAGE_ROWS; b++) {
+    for (const struct brief *b = parts->items;
+         b < parts->items + parts->count && b < parts->items + PAGE_ROWS; b++) {
         const enum rfc_standing standing = briefs_standing(parts, b->rfc);
         if (standing == RFC_STANDING_OBSOLETE && v->request.only_current)
             continue;
@@ -437,18 +436,18 @@ static void put_series(struct buf *out, const struct page_request *v,
 enum di_err series_page(const struct page_request *v, const struct page_source *from,
                         struct buf *out)
 {
-    const struct briefs_question series = {.series = v->request.query.series,
-                                           .series_number = v->request.query.series_number};
+    const struct briefs_query series = {.series = v->request.query.series,
+                                        .series_number = v->request.query.series_number};
     struct number_set rfcs = {0};
     struct briefs parts = {0};
     struct lookup_gaps gaps;
     enum di_err err = lookup_briefs(from->consult, &series, &parts, &gaps);
     for (size_t i = 0; i < parts.count; i++)
-        (void)number_set_add(&rfcs, parts.at[i].rfc);
+        (void)number_set_add(&rfcs, parts.items[i].rfc);
     if (err == DI_OK && rfcs.count == 0)
         err = DI_NOT_FOUND;
     if (err == DI_OK)
-        err = lookup_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts, &gaps);
+        err = lookup_briefs(from->consult, &(struct briefs_query){.rfcs = &rfcs}, &parts, &gaps);
     if (err == DI_OK)
         put_series(out, v, from, &parts, &gaps);
     number_set_fini(&rfcs);

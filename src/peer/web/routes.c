@@ -95,11 +95,11 @@ static enum di_err write_info(const struct page_request *v, const struct page_so
 static enum di_err write_cards(const struct page_request *v, const struct page_source *from,
                                struct buf *out)
 {
-    const struct briefs_question q = {.series = v->series,
-                                      .series_number = v->series_number,
-                                      .rfcs = v->rfcs.count > 0 ? &v->rfcs : NULL,
-                                      .first = v->first,
-                                      .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
+    const struct briefs_query q = {.series = v->series,
+                                   .series_number = v->series_number,
+                                   .rfcs = v->rfcs.count > 0 ? &v->rfcs : NULL,
+                                   .first = v->first,
+                                   .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
     struct lookup_gaps gaps;
     const enum di_err err = lookup_briefs(from->consult, &q, &briefs, &gaps);

@@ -29,7 +29,7 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
                               (struct hit_update){.rfc = 2, .is_change = true});
         }
     }
-    hit_updates_weigh(&results, &ranking);
+    hit_updates_apply(&results, &ranking);
     free(ranking.best);
     scores_fini(&library);
     return hits[0].rfc;

@@ -1,4 +1,4 @@
-/* What a search asks, what it finds, and what is known about one RFC. */
+/* The request and results of a search, and the information about one RFC. */
 #ifndef P2PDI_RESULTS_ANSWER_H
 #define P2PDI_RESULTS_ANSWER_H
 
@@ -13,14 +13,14 @@ struct search_request {
 };
 
 struct search_results {
-    struct search_hit *hits; /* for free(), also after a failure; the best comes first */
+    struct search_hit *hits; /* best first; the caller frees it, even on failure */
     size_t count;
-    struct search_query query;         /* as it was searched: for marking its words */
+    struct search_query query;         /* as searched; used to highlight its words */
     bool is_corrected;                 /* `query` is spelt differently from what the user typed */
     bool has_all_words;                /* some text contains all terms */
-    char remark[QUERY_BYTES_MAX + 32]; /* tells the user how the query was understood; may be "" */
-    uint32_t unsearched;      /* the one RFC that was named, if no library has its text; else 0 */
-    enum rfc_absence absence; /* why the RFC `unsearched` has no text; the remark says so, too */
+    char remark[QUERY_BYTES_MAX + 32]; /* how the query was interpreted, for the user; may be "" */
+    uint32_t unsearched_rfc;  /* the one RFC that was named, if no library has its text; else 0 */
+    enum rfc_absence absence; /* why unsearched_rfc has no text; also stated in the remark */
     bool has_searched;        /* false: no library had any text */
 };
 
@@ -38,7 +38,7 @@ bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[
     X(OBSOLETED_BY, "obsoleted_by")                                                                \
     X(UPDATES, "updates")                                                                          \
     X(UPDATED_BY, "updated_by")                                                                    \
-    X(CURRENT, "current") /* the RFCs in force that replace an obsolete RFC */                     \
+    X(CURRENT, "current") /* the current RFCs that replace an obsolete RFC */                      \
     X(NORMATIVE, "normative")                                                                      \
     X(INFORMATIVE, "informative")                                                                  \
     X(UNDIVIDED, "undivided") /* references that are neither normative nor informative */          \
@@ -56,7 +56,7 @@ enum info_list {
 
 /* The sections "Changes from ...": first those of the RFCs that replace this one, then its own. */
 struct info_changes {
-    struct rfc_finding at[INFO_CHANGES_MAX]; /* only rfc, section and title are set */
+    struct rfc_finding items[INFO_CHANGES_MAX]; /* only rfc, section and title are set */
     size_t count;
 };
 
@@ -66,7 +66,7 @@ struct rfc_info {
     struct number_set lists[INFO_LIST_COUNT];
     bool has_text;     /* false: sections and references are not known */
     bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
-    bool is_cut;       /* the text is too long: later sections and references are missing */
+    bool is_truncated; /* the text is too long: later sections and references are missing */
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     enum rfc_absence absence;
     struct info_changes changes;
@@ -79,7 +79,7 @@ struct rfc_info {
     struct info_erratum {
         uint32_t id;
         enum rfc_erratum_state state;
-        bool technical;
+        bool is_technical;
         char section[64];
     } * errata;
     size_t erratum_count, erratum_cap;

@@ -1,7 +1,7 @@
 /*
- * Keeps briefs, the facts that a list shows for each RFC: year, status and standing. They come from
- * this library's cards, and from other peers (PROTOCOL.md, "Searching"). Needs no full-text index.
- * One thread at a time uses a struct briefs.
+ * Stores briefs, the metadata that a list shows for each RFC: year, status and standing. They come
+ * from this library's cards and from other peers (PROTOCOL.md, "Searching"). Needs no full-text
+ * index. A struct briefs is used by one thread at a time.
  */
 #ifndef P2PDI_RESULTS_BRIEFS_H
 #define P2PDI_RESULTS_BRIEFS_H
@@ -14,19 +14,19 @@ struct brief {
     enum rfc_status status;
 };
 
-/* All zero is an empty set. If an allocation fails, some briefs are left out. */
+/* A zeroed struct is an empty set. If an allocation fails, some briefs are dropped. */
 struct briefs {
-    struct brief *at; /* sorted by RFC number */
+    struct brief *items; /* sorted by RFC number */
     size_t count, cap;
     struct lineage lineage;
     struct number_set updated;
-    int64_t index_date_s; /* the date of the rfc-index.txt behind lineage and updated; 0: none */
+    int64_t index_date_s; /* of the rfc-index.txt that lineage and updated come from; 0: none */
     bool is_unchecked;    /* with --trust: the signed list does not vouch for all briefs */
-    bool doubts_peers;    /* --trust is on, so titles from peers' indexes are marked as unchecked */
+    bool distrusts_peers; /* --trust is on, so titles from peers' indexes are marked as unchecked */
 };
 
 /* Selects RFCs: the members of `series` if that is set, else `rfcs` if not NULL, else first to last. */
-struct briefs_question {
+struct briefs_query {
     enum rfc_series series;
     uint32_t series_number;
     /* Not empty; for a large set, peers are asked for its whole range. */
@@ -35,13 +35,15 @@ struct briefs_question {
 };
 
 void briefs_fini(struct briefs *b);
-/* Returns a brief of zeros if nothing is known. */
+/* Returns a zeroed brief if nothing is known. */
 struct brief briefs_get(const struct briefs *b, uint32_t rfc);
 enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc);
-/* Returns `own`, unless `other` is more precise: a first page tells less than rfc-index.txt. */
+/*
+ * Returns `own`, unless `other` is more precise: a first page gives less detail than rfc-index.txt.
+ */
 enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other);
 
-/* These add what b lacks. */
+/* These fill in what is missing from b. */
 void briefs_add(struct briefs *b, struct brief brief);
 void briefs_add_standings(struct briefs *b, const struct briefs *more);
 void briefs_add_all(struct briefs *b, const struct briefs *more);

@@ -5,7 +5,7 @@
 #include "p2pdi/lookup/results/answer.h"
 
 /*
- * hit_updates_weigh may reorder this many top hits. A search prepares them all, even if it shows
+ * hit_updates_apply may reorder this many top hits. A search prepares them all, even if it shows
  * fewer.
  */
 #define HIT_UPDATES_WINDOW SEARCH_LIMIT_DEFAULT
@@ -15,6 +15,6 @@
  * the rule that the query asks for, it moves above the hit. r->hits must be the top of the ranking,
  * in order.
  */
-void hit_updates_weigh(struct search_results *r, const struct ranking *ranking);
+void hit_updates_apply(struct search_results *r, const struct ranking *ranking);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * Results as JSON: for --json, and between peers (PROTOCOL.md, "Searching"). The writers append the
- * members of an object that the caller has begun. The readers take other peers' bytes, and clean
- * every string but those of errata in notes. They return false if the bytes are no such answer; what they filled in must be freed
- * in any case. Pure.
+ * Results as JSON, for --json and between peers (PROTOCOL.md, "Searching"). The writers append
+ * members to an object that the caller has opened. The readers parse bytes from other peers, and
+ * clean every string except those of errata in notes. They return false if the input is not the
+ * expected response; their output must be freed either way. Pure.
  */
 #ifndef P2PDI_RESULTS_SEARCH_JSON_H
 #define P2PDI_RESULTS_SEARCH_JSON_H
@@ -34,7 +34,7 @@ bool search_json_read_holdings(struct slice json, struct holdings *out);
 bool search_json_read_scores(struct slice json, struct scores *out); /* does not set held */
 bool search_json_read_results(struct slice json, struct search_results *out);
 bool search_json_read_info(struct slice json, struct rfc_info *out);
-/* These two add what *to lacks. */
+/* These two fill in what is missing from *to. */
 bool search_json_read_briefs(struct slice json, struct briefs *to);
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to);
 

@@ -159,7 +159,7 @@ static enum di_err run_search(struct lookup_session *session, void *arg)
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
-            s->code = lookup_session_fail_absent(session, results.unsearched, results.absence);
+            s->code = lookup_session_fail_absent(session, results.unsearched_rfc, results.absence);
         else if (results.count == 0)
             s->code = lookup_session_fail_not_found(session, &gaps, what);
         else if (session->events->json || output_columns() == 0)
