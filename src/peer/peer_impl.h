@@ -1,22 +1,24 @@
 /*
- * Declares the modules that make up a peer. Only this directory knows them all, and peer.c builds
- * and connects them.
+ * The modules that make up a peer. Only this directory knows them all; peer.c builds and connects
+ * them.
  *
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
- * These are the exceptions, and they give the order of locks:
+ * The following exceptions define the lock order:
  *
- *   planning        comes before all other locks. It is held while a get, a resumed queue or an undo
- *                   plans downloads, and while peer_drop cancels them. Those steps also write files.
- *   queries         is held while a long index is decoded and merged into the other modules.
- *   copies          is held during a whole check of the copies, which calls the other modules.
- *   saved_queue     is held while the queue's file is written.
- *   seeker          comes before the lock of downloads.
- *   companion_sync  comes before the lock of companions. So does its store_lock, which is held while
- *                   a downloaded companion is checked and written.
- *   telling         of neighbours comes before the locks of registrar, neighbours and downloads.
- *   registrar       comes before the locks of rs_client, the listener and the table of routes.
- *   neighbours      comes before the lock of the table of routes.
- *   sink            comes last. It is held during the event callback, which must not call the peer.
+ *    planning        is acquired with no other lock held. Held while a job, a resumed queue or an
+ *                    undo plans downloads, and while peer_cancel_downloads cancels them. Those
+ *                    steps also write files.
+ *    decode_lock     of queries is also acquired with no other lock held, so the two never nest.
+ *                    Held while a long index is decoded and merged into the other modules.
+ *    copies          is held during an entire check of the copies, which calls the other modules.
+ *    saved_queue     is held while the queue's file is written.
+ *    seeker          precedes the lock of downloads.
+ *    companion_sync  precedes the lock of companions. So does its store_lock, which is held while
+ *                    a downloaded companion is checked and written.
+ *    notify_lock     of neighbours precedes the locks of registrar, neighbours and downloads.
+ *    registrar       precedes the locks of rs_client, the listener and the route table.
+ *    neighbours      precedes the lock of the route table.
+ *    client_env      is last. Held during the event callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PEER_IMPL_H
 #define P2PDI_PEER_PEER_IMPL_H
@@ -66,14 +68,14 @@ struct peer {
     _Atomic(peer_queue_fn *) on_queue;
     bool is_finished; /* peer_finish has been called */
     _Atomic(bool)
-        has_told_unregistered; /* a wait for peers has warned that others cannot see this one */
+        has_warned_unregistered; /* peer_wait_peers has warned that others cannot see this peer */
     /* Counts the two steps that PEER_EV_LIBRARY waits for: scanning and listening. */
-    _Atomic(unsigned) library_told;
+    _Atomic(unsigned) startup_steps_done;
     /*
-     * How many documents the first scan has offered, and how many files it has left out. Both are
-     * constant after PEER_EV_LIBRARY.
+     * The documents offered and the files skipped by the first scan. Constant after
+     * PEER_EV_LIBRARY.
      */
-    size_t offered, left_out;
+    size_t offered_count, skipped_count;
 };
 
 #endif

@@ -1,31 +1,31 @@
 /*
- * Decides which peers may receive the search queries of this peer's user. A running peer decides
- * that only here; front/setup/cmd_context.c decides it for commands. Any thread.
+ * Decides which peers may receive the user's search queries. A running peer decides this only here;
+ * front/setup/cmd_context.c does so for commands. Any thread.
  *
  * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
- * network key keeps strangers out. Without a key, only a server can tell who is at an address, so
- * the servers are asked anew for each search.
+ * network key keeps strangers out. Without a key, only a server can confirm which peer has an
+ * address, so the servers are queried again for each search.
  */
 #include "peer_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
 
-struct search_peers {
+struct search_peer_walk {
     struct peer *peer;
     int64_t since_us;
     bool (*visit)(void *arg, const struct wire_peer_row *row);
     void *arg;
-    bool has_left_out;
+    bool has_skipped;
 };
 
-static bool pass_if_named(void *arg, const struct wire_peer_row *row)
+static bool visit_if_listed(void *arg, const struct wire_peer_row *row)
 {
-    struct search_peers *h = arg;
-    const bool may_hear = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
-                          registrar_names(h->peer->registrar, row, h->since_us);
-    if (!may_hear) {
-        h->has_left_out = true;
+    struct search_peer_walk *h = arg;
+    const bool is_eligible = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
+                             registrar_names(h->peer->registrar, row, h->since_us);
+    if (!is_eligible) {
+        h->has_skipped = true;
         return true;
     }
     return h->visit(h->arg, row);
@@ -34,7 +34,7 @@ static bool pass_if_named(void *arg, const struct wire_peer_row *row)
 bool peer_walk_search_peers(struct peer *p,
                             bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
-    struct search_peers h = {p, clock_mono_us(), visit, arg, false};
+    struct search_peer_walk h = {p, clock_mono_us(), visit, arg, false};
     if (p->env.cfg.keeps_words)
         return true;
     if (net_keys_are_used()) {
@@ -44,6 +44,6 @@ bool peer_walk_search_peers(struct peer *p,
     registrar_want_whole_lists(p->registrar);
     /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
     (void)purpose_ask_servers(&p->queries, LIST_FOR_READER);
-    neighbours_walk(p->neighbours, pass_if_named, &h);
-    return !h.has_left_out;
+    neighbours_walk(p->neighbours, visit_if_listed, &h);
+    return !h.has_skipped;
 }

@@ -152,7 +152,7 @@ static void on_resumed(void *arg, bool has_work, size_t count)
 
 static void run_queue(void *text)
 {
-    peer_keep_queue(task_proc()->peer);
+    peer_persist_queue(task_proc()->peer);
     peer_resume_queue(task_proc()->peer, scene_has(text, "paused"), on_resumed, NULL);
     end_command(CLI_EXIT_OK);
 }
@@ -195,7 +195,7 @@ static void remembers(struct host *h, const char *text)
     struct wire_peer_row row = {
         .addr = scene_addr(HOLDER), .peer = 1, .active = true, .ttl_s = 7200};
 
-    EXPECT(peer_do_without_server(h->proc->peer, &row, strcmp(text, "A") == 0 ? 1 : 0) == DI_OK);
+    EXPECT(peer_use_fixed_list(h->proc->peer, &row, strcmp(text, "A") == 0 ? 1 : 0) == DI_OK);
 }
 
 static void run(struct host *h, const char *text)
@@ -303,7 +303,7 @@ static void mirror_misses(struct host *h, const char *text)
     struct mirror_status now;
 
     peer_mirror_status(h->proc->peer, &now);
-    play_expect_number((double)now.silent, text);
+    play_expect_number((double)now.silent_peers, text);
 }
 
 static int count_matches(const struct buf *texts, const char *part)

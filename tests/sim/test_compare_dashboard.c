@@ -194,7 +194,7 @@ static void steer_downloads(void)
     if (seeded_chance(50))
         type_range(PEER, "cancel");
     else
-        type(PEER, peer_paused(peers[PEER]) ? "resume" : "pause");
+        type(PEER, peer_is_paused(peers[PEER]) ? "resume" : "pause");
 }
 
 /* The editions of an RFC differ only in size and hash. */

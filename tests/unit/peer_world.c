@@ -220,7 +220,7 @@ static size_t count_locked(struct node *n, enum peer_event_kind kind, uint32_t r
 
 size_t node_drop(struct node *n, uint32_t first, uint32_t last)
 {
-    return peer_drop(n->peer, &(struct rfc_range){first, last}, 1, &(bool){false});
+    return peer_cancel_downloads(n->peer, &(struct rfc_range){first, last}, 1, &(bool){false});
 }
 
 size_t node_seen(struct node *n, enum peer_event_kind kind, uint32_t rfc, struct seen *last)

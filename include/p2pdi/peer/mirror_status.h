@@ -1,4 +1,4 @@
-/* Tells which documents a mirror still lacks (docs/MIRROR.md). Any thread. */
+/* Reports which documents a mirror is still missing (docs/MIRROR.md). Any thread. */
 #ifndef P2PDI_PEER_MIRROR_STATUS_H
 #define P2PDI_PEER_MIRROR_STATUS_H
 
@@ -9,21 +9,24 @@
 struct mirror_status {
     size_t held, pending;
     bool is_paused, is_library_away;
-    bool is_trusting; /* the mirror follows a signed list, or waits for one */
-    uint64_t serial;  /* the serial number of the trusted list; 0: there is no list */
-    bool has_heard;   /* some peer has told what it holds */
-    /* Some peers have not been asked for their indexes yet, or are still answering. */
-    bool has_unasked;
-    size_t silent; /* peers that were asked, and have never sent their indexes */
-    /* The mirror is scanning or downloading. Of the fields below, only `companions` is then set. */
+    bool uses_signed_list; /* the mirror follows a signed list, or waits for one */
+    uint64_t serial;       /* serial number of the trusted list, or 0 if there is none */
+    bool has_response;     /* at least one peer has reported what it holds */
+    /* Some peers have not been asked for their indexes yet, or are still responding. */
+    bool has_unqueried;
+    size_t silent_peers; /* peers that were queried, but have never sent their indexes */
+    /*
+     * The mirror is scanning or downloading. Of the fields below, only missing_companions is then
+     * set.
+     */
     bool is_busy;
 
     bool needs_tunnel; /* --tunnel would help one of the silent peers */
-    size_t skipped;    /* generated demo documents that peers offer; a mirror takes none */
-    size_t lacking;    /* RFCs that are not here, though offered or in the trusted list */
-    struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of lacking RFCs */
-    size_t range_count;  /* all ranges of lacking RFCs, also those that `ranges` has no room for */
-    unsigned companions; /* the bit 1 << c for each lacking companion c, such as rfc-index.txt */
+    size_t skipped;    /* generated demo documents on offer, which a mirror ignores */
+    size_t missing;    /* RFCs that are offered or in the trusted list, but not held */
+    struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of missing RFCs */
+    size_t range_count;          /* total number of missing ranges; may exceed MIRROR_RANGES_MAX */
+    unsigned missing_companions; /* bit 1 << c is set for each missing companion c */
 };
 
 /*

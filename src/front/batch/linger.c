@@ -29,7 +29,7 @@ static void stop_downloads(struct peer *peer)
     struct peer_status status;
 
     peer_status(peer, &status);
-    if (status.syncing || status.pending > 0) {
+    if (status.is_syncing || status.pending > 0) {
         peer_sync_end(peer);
         peer_pause(peer, true);
     }

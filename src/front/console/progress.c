@@ -182,7 +182,7 @@ static void detect_stall(struct progress *p, const struct running_totals *runnin
     s->stalled_us = now_us - p->last_data_us;
     bool is_downloading = running->holder.port != 0;
     if (s->stalled_us < timeout_scaled(WAIT_TELL_SILENT) ||
-        (!is_downloading && peer_silent(p->peer, &silent, 1) == 0))
+        (!is_downloading && peer_list_silent(p->peer, &silent, 1) == 0))
         return;
     addr_format(&silent.holder, s->stalled_holder);
     if (!p->has_bar && is_downloading && !p->is_stall_reported)

@@ -285,7 +285,7 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
     const char *found = "";
     size_t count = 0;
 
-    if (peer_paused(peer))
+    if (peer_is_paused(peer))
         return "Downloads are paused. Press P to resume them.";
     struct sched_queued *queue = downloads_queue(peer_modules(peer).downloads, &count);
     for (size_t i = 0; i < count; i++)

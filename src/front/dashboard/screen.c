@@ -164,7 +164,7 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
 {
     struct tui_cancelled c = {0};
 
-    c.count = peer_drop(((struct screen *)ctx)->peer, ranges, count, &c.ends_get_all);
+    c.count = peer_cancel_downloads(((struct screen *)ctx)->peer, ranges, count, &c.ends_get_all);
     return c;
 }
 

@@ -118,11 +118,11 @@ TEST_WITH(a_running_transfer_follows_a_new_limit, world_setup, world_teardown)
         node_init(&g.node, "n");
         node_start(&g.node, &world);
         struct peer *limited = up ? holder.peer : g.node.peer;
-        peer_limit(limited, up, CRAWL);
+        peer_set_rate_limit(limited, up, CRAWL);
         begin(&g);
         wait_until(&g, receiving, 1);
         assert_int_equal(pending(g.node.peer), 1);
-        peer_limit(limited, up, 0);
+        peer_set_rate_limit(limited, up, 0);
         finish(&g, 1);
         node_fini(&g.node);
         node_fini(&holder);

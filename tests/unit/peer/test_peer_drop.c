@@ -214,7 +214,7 @@ TEST_WITH(thousands_are_cancelled_by_one_call, world_setup, world_teardown)
     assert_int_equal(thread_start(&thread, "get", get, &g), DI_OK);
     for (; status.pending < 4000; (void)poll(NULL, 0, 5))
         peer_status(n.peer, &status);
-    assert_int_equal(peer_drop(n.peer, dropped, 2000, &(bool){false}), 2000);
+    assert_int_equal(peer_cancel_downloads(n.peer, dropped, 2000, &(bool){false}), 2000);
     peer_status(n.peer, &status);
     assert_int_equal(status.pending, 2000);
     assert_int_equal(node_seen(&n, PEER_EV_DROPPED, 0, &last), 2000);

@@ -59,10 +59,10 @@ TEST_WITH(after_sync_new_documents_are_known_but_not_downloaded, world_setup, wo
     node_wait(&b, PEER_EV_DONE, 1, 1);
     WAIT_UNTIL(
         (peer_walk_transfers(b.peer, take_transfer, &t), t.rfc == 86 && t.have_bytes >= 1000));
-    assert_true(status_of(&b).syncing);
+    assert_true(status_of(&b).is_syncing);
 
     peer_sync_end(b.peer);
-    assert_false(status_of(&b).syncing);
+    assert_false(status_of(&b).is_syncing);
     node_write(&a, 2, 2, 2000);
     WAIT_UNTIL(status_of(&b).documents >= 3);
     assert_int_equal(status_of(&b).held, 1);

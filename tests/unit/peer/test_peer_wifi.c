@@ -149,7 +149,7 @@ TEST_WITH(a_holder_tells_of_its_upload_limit_and_whether_that_delays_it, world_s
     start(&holder, 0, 1);
     node_join(&holder);
     for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
-        peer_limit(holder.peer, true, limits[i].rate);
+        peer_set_rate_limit(holder.peer, true, limits[i].rate);
         told_limit = 0;
         told_throttled = 0;
         node_init(&asker, "asker");

@@ -53,7 +53,7 @@ enum peer_event_kind {
      * machine cannot store the document, or is NULL. `err` is the disk's error, or else DI_OK.
      */
     PEER_EV_FAILED,
-    /* peer_drop has cancelled `rfc`, as one of `count` documents. */
+    /* peer_cancel_downloads has cancelled `rfc`, as one of `count` documents. */
     PEER_EV_DROPPED,
     /*
      * Only the holders' vote has decided among the `count` editions of `rfc` in `candidates`. The

@@ -30,8 +30,8 @@ static const char *plural(size_t count)
 static void append_missing(struct buf *out, const struct mirror_status *s)
 {
     const char *gap = " ";
-    if (s->lacking > 0) {
-        buf_printf(out, " %zu RFC%s (", s->lacking, plural(s->lacking));
+    if (s->missing > 0) {
+        buf_printf(out, " %zu RFC%s (", s->missing, plural(s->missing));
         for (size_t i = 0; i < s->range_count && i < MIRROR_RANGES_MAX; i++) {
             buf_printf(out, "%s%u", i > 0 ? ", " : "", s->ranges[i].first);
             if (s->ranges[i].last != s->ranges[i].first)
@@ -41,7 +41,7 @@ static void append_missing(struct buf *out, const struct mirror_status *s)
         gap = " and ";
     }
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        if ((s->companions & 1U << c) != 0) {
+        if ((s->missing_companions & 1U << c) != 0) {
             buf_printf(out, "%s%s", gap, companion_name(c));
             gap = " and ";
         }
@@ -62,7 +62,7 @@ static void append_skipped(struct buf *out, const struct mirror_status *s)
 static enum phase describe_mirror(const struct mirror_status *s, bool accepts_unlisted,
                                   struct buf *out)
 {
-    const bool needs_peers = !s->is_trusting || accepts_unlisted;
+    const bool needs_peers = !s->uses_signed_list || accepts_unlisted;
     char date[SUMS_DATE_SIZE];
 
     if (s->is_library_away) {
@@ -74,7 +74,7 @@ static enum phase describe_mirror(const struct mirror_status *s, bool accepts_un
                    plural(s->pending));
         return PHASE_INCOMPLETE;
     }
-    if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
+    if (s->is_busy || (s->has_unqueried && (needs_peers || s->serial == 0))) {
         if (s->pending > 0)
             buf_printf(out, "still has %zu RFC%s to download", s->pending, plural(s->pending));
         else
@@ -82,17 +82,17 @@ static enum phase describe_mirror(const struct mirror_status *s, bool accepts_un
         return PHASE_WORKING;
     }
     sums_format_date(s->serial, date);
-    if (s->is_trusting && s->serial == 0) {
+    if (s->uses_signed_list && s->serial == 0) {
         buf_append_str(out, "is waiting for a signed list, but no reachable peer has one");
-    } else if (s->lacking > 0 || s->companions != 0) {
+    } else if (s->missing > 0 || s->missing_companions != 0) {
         buf_append_str(out, "is still missing");
         append_missing(out, s);
         if (!needs_peers)
             buf_printf(out, " from the signed list dated %s", date);
-    } else if (needs_peers && s->silent > 0) {
-        buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent,
-                   plural(s->silent), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
-    } else if (needs_peers && (!s->has_heard || s->held == 0)) {
+    } else if (needs_peers && s->silent_peers > 0) {
+        buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent_peers,
+                   plural(s->silent_peers), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+    } else if (needs_peers && (!s->has_response || s->held == 0)) {
         buf_printf(out, "has %zu RFC%s and is waiting for a peer that offers RFCs as text files",
                    s->held, plural(s->held));
         append_skipped(out, s);
@@ -122,7 +122,7 @@ static void print_status(const struct mirror_report *r, const struct mirror_stat
     event_json_begin(&line, "mirror", events_since_start_us(r->events));
     json_bool(&line, "has_all", phase == PHASE_COMPLETE);
     json_u64(&line, "held", s->held);
-    json_u64(&line, "lacking", s->pending + s->lacking);
+    json_u64(&line, "lacking", s->pending + s->missing);
     json_text(&line, "what", sentence);
     event_json_end(&line);
     events_result(r->events, &line);
