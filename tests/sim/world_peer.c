@@ -54,7 +54,7 @@ static void get_some(struct proc *p)
 {
     struct rfc_range ranges[2] = {draw_range(), draw_range()};
     struct get_request what = {
-        .ranges = ranges, .count = 1 + chance(300), .serial = chance(150), .origin = GET_SCRIPT};
+        .ranges = ranges, .count = 1 + chance(300), .is_serial = chance(150), .origin = GET_SCRIPT};
 
     if (chance(400)) {
         what.count = 0;

@@ -185,14 +185,14 @@ static void fetch_main(void *arg)
     struct peer *peer = t->owner->peer;
     struct rfc_range range = {t->status.rfc, t->status.rfc};
     struct get_request get = {
-        .ranges = &range, .count = 1, .origin = GET_SCREEN, .on_planned = on_planned, .arg = t};
+        .ranges = &range, .count = 1, .origin = GET_DASHBOARD, .on_planned = on_planned, .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
     struct other_formats copies = {.rfc = t->status.rfc};
 
     peer_status(peer, &status);
     /* Move the RFC to the front of the queue, or else give it its own connection. */
-    get.serial = !peer_promote(peer, range.first) && status.pending > 0;
+    get.is_serial = !peer_promote(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.nobody > 0)
         find_other_formats(t, &copies);

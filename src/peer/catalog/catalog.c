@@ -1,7 +1,7 @@
 /*
- * Guards the index of documents and holders with a lock, and expires its rows by TTL. The library's
- * thread reports this peer's documents. The threads that ask other peers report their documents.
- * Any thread.
+ * Protects the index of documents and holders with a lock, and expires its rows by TTL. The
+ * library's thread adds this peer's documents, and the query threads add those of other peers. Any
+ * thread.
  */
 #include "p2pdi/peer/catalog/catalog.h"
 
@@ -21,17 +21,17 @@
 struct catalog {
     struct peer_env *env;
     struct catalog_events events;
-    _Atomic(bool) scanned;
+    _Atomic(bool) is_scanned;
     /* The index had at least CATALOG_LARGE entries at the last expiry check. */
     _Atomic(bool) is_large;
-    _Atomic(bool) told_full;
+    _Atomic(bool) has_warned_full;
 
     struct lock lock;
     struct cond owned_changed;
     /* `lock` guards the fields below. */
     struct rfc_index *index;
-    /* The lowest count of own documents that any thread waits for; SIZE_MAX: no thread waits. */
-    size_t awaited;
+    /* The lowest count of local documents that any thread is waiting for, or SIZE_MAX if none. */
+    size_t awaited_count;
 };
 
 enum di_err catalog_new(struct peer_env *env, const struct catalog_events *events,
@@ -47,7 +47,7 @@ enum di_err catalog_new(struct peer_env *env, const struct catalog_events *event
         free(c);
         return err;
     }
-    c->awaited = SIZE_MAX;
+    c->awaited_count = SIZE_MAX;
     c->env = env;
     c->events = *events;
     lock_init(&c->lock);
@@ -66,7 +66,7 @@ void catalog_free(struct catalog *c)
     free(c);
 }
 
-/* Takes the lock, and drops the entries whose TTL is over. Returns the current monotonic time. */
+/* Acquires the lock, and drops expired entries. Returns the current monotonic time. */
 static int64_t lock_and_expire(struct catalog *c)
 {
     int64_t now_us = clock_mono_us();
@@ -106,9 +106,9 @@ static void own_changed_locked(struct catalog *c)
     size_t owned = rfc_index_own_count(c->index);
     STATS_SET(&c->env->stats, documents_held, (int64_t)owned);
     /* Wake a waiting thread only when its count is reached, not for each document of a scan. */
-    if (owned < c->awaited)
+    if (owned < c->awaited_count)
         return;
-    c->awaited = SIZE_MAX;
+    c->awaited_count = SIZE_MAX;
     cond_broadcast(&c->owned_changed);
 }
 
@@ -140,7 +140,7 @@ enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us)
     enum di_err err = DI_OK;
     lock_acquire(&c->lock);
     while (err == DI_OK && rfc_index_own_count(c->index) < n) {
-        c->awaited = DI_MIN(c->awaited, n);
+        c->awaited_count = DI_MIN(c->awaited_count, n);
         if (stop_is_requested(&c->env->stop))
             err = DI_CANCELLED;
         else if (!cond_wait_until(&c->owned_changed, &c->lock, deadline_us) &&
@@ -153,20 +153,20 @@ enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us)
 
 void catalog_on_scanned(struct catalog *c)
 {
-    c->scanned = true;
+    c->is_scanned = true;
     catalog_wake(c);
     c->events.changed(c->events.arg);
 }
 
 bool catalog_is_scanned(const struct catalog *c)
 {
-    return c->scanned;
+    return c->is_scanned;
 }
 
 enum di_err catalog_wait_scanned(struct catalog *c)
 {
     lock_acquire(&c->lock);
-    while (!c->scanned && !stop_is_requested(&c->env->stop))
+    while (!c->is_scanned && !stop_is_requested(&c->env->stop))
         cond_wait(&c->owned_changed, &c->lock);
     lock_release(&c->lock);
     return stop_is_requested(&c->env->stop) ? DI_CANCELLED : DI_OK;
@@ -189,34 +189,34 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
     lock_release(&c->lock);
 }
 
-static void tell_full(struct catalog *c)
+static void warn_index_full(struct catalog *c)
 {
-    if (!atomic_exchange(&c->told_full, true))
+    if (!atomic_exchange(&c->has_warned_full, true))
         log_write(LOG_WARN, "RFC index limit reached; ignoring some entries from other peers "
                             "(limits: 100,000 entries per holder, 500,000 entries reported by "
                             "third parties, 1,000,000 distinct entries in total)");
 }
 
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
-                              const struct addr *holder, bool *believed)
+                              const struct addr *holder, bool *accepted)
 {
     enum di_err err = DI_OK;
-    bool is_full = false, lacks_own_row = false;
+    bool is_full = false, has_dropped_own_row = false;
     int64_t now_us = lock_and_expire(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
         err = rfc_index_learn(c->index, &rows[i], own, now_us);
-        believed[i] = own || rfc_index_has_row(c->index, &rows[i]);
+        accepted[i] = own || rfc_index_has_row(c->index, &rows[i]);
         if (err == DI_LIMIT) {
             is_full = true;
-            lacks_own_row = lacks_own_row || own;
-            err = DI_OK; /* a full index leaves the row out, and the merge goes on */
+            has_dropped_own_row = has_dropped_own_row || own;
+            err = DI_OK; /* skip the row, and continue the merge */
         }
     }
     lock_release(&c->lock);
     if (is_full)
-        tell_full(c);
-    return err == DI_OK && lacks_own_row ? DI_LIMIT : err;
+        warn_index_full(c);
+    return err == DI_OK && has_dropped_own_row ? DI_LIMIT : err;
 }
 
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
@@ -236,7 +236,7 @@ enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *wh
     const enum di_err err = rfc_index_put_full(c->index, whole, now_us);
     lock_release(&c->lock);
     if (err == DI_LIMIT)
-        tell_full(c);
+        warn_index_full(c);
     c->events.changed(c->events.arg);
     return err;
 }
@@ -283,7 +283,7 @@ void catalog_drop_holder(struct catalog *c, const struct addr *holder)
     c->events.changed(c->events.arg);
 }
 
-enum sched_why catalog_why(enum di_err err)
+enum sched_why catalog_failure_reason(enum di_err err)
 {
     switch (err) {
     case DI_REFUSED:
@@ -348,7 +348,7 @@ void catalog_find(struct catalog *c, uint32_t rfc,
     lock_release(&c->lock);
 }
 
-static bool take_title(void *arg, const struct rfc_entry *e)
+static bool copy_first_title(void *arg, const struct rfc_entry *e)
 {
     char *out = arg;
     size_t len = strnlen(e->title, RFC_TITLE_SIZE - 1);
@@ -360,5 +360,5 @@ static bool take_title(void *arg, const struct rfc_entry *e)
 void catalog_title(struct catalog *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     out[0] = '\0';
-    catalog_find(c, rfc, take_title, out);
+    catalog_find(c, rfc, copy_first_title, out);
 }

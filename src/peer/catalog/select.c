@@ -1,6 +1,6 @@
 /*
- * Finds the documents that a get asks for, and the peers that offer them. Also keeps lists of RFC
- * numbers. Any thread.
+ * Finds the documents that a request selects, and the peers that offer them. Also implements arrays
+ * of RFC numbers. Any thread.
  */
 #include "p2pdi/peer/catalog/select.h"
 
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH ((size_t)256)
+#define BATCH_SIZE ((size_t)256)
 
 void numbers_add(struct numbers *s, uint32_t n)
 {
@@ -47,24 +47,24 @@ enum di_err numbers_sort(struct numbers *s)
     return s->err;
 }
 
-enum di_err numbers_sorted(const struct numbers *s, struct numbers *out)
+enum di_err numbers_copy_sorted(const struct numbers *s, struct numbers *out)
 {
     for (size_t i = 0; i < s->count; i++)
         numbers_add(out, s->n[i]);
     return numbers_sort(out);
 }
 
-bool numbers_have(const struct numbers *sorted, uint32_t n)
+bool numbers_contains(const struct numbers *sorted, uint32_t n)
 {
     return sorted->count > 0 &&
            bsearch(&n, sorted->n, sorted->count, sizeof(n), numbers_compare) != NULL;
 }
 
-void numbers_remove(struct numbers *s, const struct numbers *those)
+void numbers_remove(struct numbers *s, const struct numbers *excluded)
 {
     size_t kept = 0;
     for (size_t i = 0; i < s->count; i++)
-        if (!numbers_have(those, s->n[i]))
+        if (!numbers_contains(excluded, s->n[i]))
             s->n[kept++] = s->n[i];
     s->count = kept;
 }
@@ -98,14 +98,15 @@ static bool ends_with(const struct numbers *s, uint32_t n)
     return s->count > 0 && s->n[s->count - 1] == n;
 }
 
-/* The state of a walk of the index that collects the RFCs of a range which this peer lacks. */
+/* The state of an index walk that collects the missing RFCs in a range. */
 struct selection {
-    struct numbers *numbers; /* gets the RFC numbers; NULL if the walk only counts */
+    struct numbers *numbers; /* the result; NULL if the walk only counts */
     uint32_t first, last;
     const struct addr *from; /* count only what this holder offers; NULL: any holder */
-    uint32_t own;  /* the last visited RFC that we hold; our row comes before other holders' rows */
-    uint32_t seen; /* the RFC of the last accepted row, so that each RFC counts once */
-    uint32_t known; /* number of RFCs in the range that we hold, or that are offered */
+    uint32_t
+        last_own_rfc; /* the last visited RFC that we hold; our row precedes those of other holders */
+    uint32_t last_seen_rfc; /* the RFC of the last accepted row, so that each RFC counts once */
+    uint32_t known_count;   /* number of RFCs in the range that we hold, or that are offered */
 };
 
 static bool select_row(void *arg, const struct rfc_entry *e)
@@ -115,17 +116,17 @@ static bool select_row(void *arg, const struct rfc_entry *e)
         return false;
     const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
     if (e->own)
-        s->own = e->rfc;
+        s->last_own_rfc = e->rfc;
     else if (!is_holder_allowed || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (e->rfc < s->first)
         return true;
-    if (e->rfc != s->seen)
-        s->known++;
-    s->seen = e->rfc;
+    if (e->rfc != s->last_seen_rfc)
+        s->known_count++;
+    s->last_seen_rfc = e->rfc;
     if (s->numbers == NULL)
         return true;
-    if (e->rfc != s->own && !ends_with(s->numbers, e->rfc))
+    if (e->rfc != s->last_own_rfc && !ends_with(s->numbers, e->rfc))
         numbers_add(s->numbers, e->rfc);
     return s->numbers->err == DI_OK;
 }
@@ -138,64 +139,64 @@ enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const
     return out->err;
 }
 
-bool select_can_have(struct catalog *c, uint32_t rfc)
+bool select_is_available(struct catalog *c, uint32_t rfc)
 {
     struct selection s = {.first = rfc, .last = rfc};
     catalog_find(c, rfc, select_row, &s);
-    return s.known > 0;
+    return s.known_count > 0;
 }
 
-bool select_includes(const struct get_request *what, uint32_t rfc)
+bool select_includes(const struct get_request *request, uint32_t rfc)
 {
-    for (size_t i = 0; i < what->count; i++)
-        if (rfc >= what->ranges[i].first && rfc <= what->ranges[i].last)
+    for (size_t i = 0; i < request->count; i++)
+        if (rfc >= request->ranges[i].first && rfc <= request->ranges[i].last)
             return true;
-    return what->all;
+    return request->all;
 }
 
-struct held {
-    const struct get_request *what;
+struct held_walk {
+    const struct get_request *request;
     struct numbers *numbers;
 };
 
-static bool hold_row(void *arg, const struct rfc_entry *e)
+static bool collect_held(void *arg, const struct rfc_entry *e)
 {
-    const struct held *h = arg;
-    if (e->format == 0 && select_includes(h->what, e->rfc))
+    const struct held_walk *h = arg;
+    if (e->format == 0 && select_includes(h->request, e->rfc))
         numbers_add(h->numbers, e->rfc);
     return true;
 }
 
-void select_held(struct catalog *c, const struct get_request *what, struct numbers *out)
+void select_held(struct catalog *c, const struct get_request *request, struct numbers *out)
 {
-    catalog_walk(c, RFC_SCOPE_OWN, NULL, hold_row, &(struct held){what, out});
+    catalog_walk(c, RFC_SCOPE_OWN, NULL, collect_held, &(struct held_walk){request, out});
 }
 
-bool select_is_final(struct catalog *c, const struct get_request *what)
+bool select_is_final(struct catalog *c, const struct get_request *request)
 {
-    if (what->all)
+    if (request->all)
         return false;
-    for (size_t i = 0; i < what->count; i++) {
-        struct selection s = {.first = what->ranges[i].first,
-                              .last = what->ranges[i].last,
-                              .from = what->has_from ? &what->from : NULL};
+    for (size_t i = 0; i < request->count; i++) {
+        struct selection s = {.first = request->ranges[i].first,
+                              .last = request->ranges[i].last,
+                              .from = request->has_from ? &request->from : NULL};
         if (s.first == s.last)
             continue;
         catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);
-        if (s.known != s.last - s.first + 1)
+        if (s.known_count != s.last - s.first + 1)
             return false;
     }
     return true;
 }
 
-enum di_err select_wanted(struct catalog *c, const struct get_request *what, bool known_only,
+enum di_err select_wanted(struct catalog *c, const struct get_request *request, bool known_only,
                           struct numbers *out)
 {
-    const struct addr *from = what->has_from ? &what->from : NULL;
-    if (what->all)
+    const struct addr *from = request->has_from ? &request->from : NULL;
+    if (request->all)
         return select_known(c, 1, WIRE_RFC_MAX, from, out);
-    for (size_t i = 0; i < what->count && out->err == DI_OK; i++) {
-        const struct rfc_range *r = &what->ranges[i];
+    for (size_t i = 0; i < request->count && out->err == DI_OK; i++) {
+        const struct rfc_range *r = &request->ranges[i];
         if (known_only || r->first != r->last)
             select_known(c, r->first, r->last, from, out);
         else if (!catalog_has(c, r->first) && trust_allows(r->first, NULL))
@@ -204,42 +205,43 @@ enum di_err select_wanted(struct catalog *c, const struct get_request *what, boo
     return out->err;
 }
 
-struct untrusted {
-    const struct get_request *what;
+struct untrusted_walk {
+    const struct get_request *request;
     struct numbers *numbers;
     /* The last visited RFC that we hold, or that has a trusted edition on offer. */
-    uint32_t allowed;
+    uint32_t last_allowed_rfc;
 };
 
-static bool note_untrusted(void *arg, const struct rfc_entry *e)
+static bool collect_untrusted(void *arg, const struct rfc_entry *e)
 {
-    struct untrusted *r = arg;
-    if (e->rfc == r->allowed)
+    struct untrusted_walk *r = arg;
+    if (e->rfc == r->last_allowed_rfc)
         return true;
 
     struct numbers *to = r->numbers;
-    const bool is_noted = ends_with(to, e->rfc);
-    const bool is_wanted_text = e->format == 0 && select_includes(r->what, e->rfc);
+    const bool is_added = ends_with(to, e->rfc);
+    const bool is_wanted_text = e->format == 0 && select_includes(r->request, e->rfc);
     const bool is_other_holder =
-        !e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from);
+        !e->own && r->request->has_from && !addr_equal(&e->holder, &r->request->from);
     if (!is_wanted_text || is_other_holder)
         return true;
     if (e->own || trust_allows(e->rfc, &e->sha256)) {
-        r->allowed = e->rfc;
-        if (is_noted)
+        r->last_allowed_rfc = e->rfc;
+        if (is_added)
             to->count--;
-    } else if (!is_noted) {
+    } else if (!is_added) {
         numbers_add(to, e->rfc);
     }
     return true;
 }
 
-void select_untrusted(struct catalog *c, const struct get_request *what, struct numbers *out)
+void select_untrusted(struct catalog *c, const struct get_request *request, struct numbers *out)
 {
-    catalog_walk(c, RFC_SCOPE_ALL, NULL, note_untrusted, &(struct untrusted){what, out, 0});
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_untrusted,
+                 &(struct untrusted_walk){request, out, 0});
 }
 
-bool select_believes_holds(void)
+bool select_trusts_holds(void)
 {
     return !trust_is_on();
 }
@@ -270,12 +272,12 @@ void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
         out[0] = '\0';
 }
 
-bool select_takes_unlisted(void)
+bool select_accepts_unlisted(void)
 {
     return trust_is_on() && !trust_is_strict();
 }
 
-void select_listed(struct catalog *c, const struct get_request *what, struct numbers *out)
+void select_listed(struct catalog *c, const struct get_request *request, struct numbers *out)
 {
     if (!trust_is_on())
         return;
@@ -284,7 +286,7 @@ void select_listed(struct catalog *c, const struct get_request *what, struct num
         return;
     for (size_t i = 0; i < list->count; i++) {
         const uint32_t file = list->entries[i].file;
-        if (file < SUMS_COMPANION(0) && select_includes(what, file) && !catalog_has(c, file))
+        if (file < SUMS_COMPANION(0) && select_includes(request, file) && !catalog_has(c, file))
             numbers_add(out, file);
     }
     sums_unref(list);
@@ -292,7 +294,7 @@ void select_listed(struct catalog *c, const struct get_request *what, struct num
 
 /* ---- offers ---------------------------------------------------------------------------------- */
 
-struct holding holding_of(const struct rfc_entry *e)
+struct holding holding_from_entry(const struct rfc_entry *e)
 {
     return (struct holding){
         .rfc = e->rfc, .holder = e->holder, .size_bytes = e->size_bytes, .sha256 = e->sha256};
@@ -303,35 +305,35 @@ bool numbers_next_batch(const struct numbers *all, struct numbers *batch)
     const size_t done = batch->n != NULL ? (size_t)(batch->n - all->n) + batch->count : 0;
     if (done == all->count)
         return false;
-    *batch = (struct numbers){.n = all->n + done, .count = DI_MIN(all->count - done, BATCH)};
+    *batch = (struct numbers){.n = all->n + done, .count = DI_MIN(all->count - done, BATCH_SIZE)};
     return true;
 }
 
-struct collection {
+struct offer_list {
     struct holding *offers;
     size_t count, cap;
     enum di_err err;
 };
 
-static bool collect_row(void *arg, const struct rfc_entry *e)
+static bool collect_offer(void *arg, const struct rfc_entry *e)
 {
-    struct collection *c = arg;
+    struct offer_list *c = arg;
     if (e->own || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (!ARRAY_ROOM(c->offers, c->count, c->cap)) {
         c->err = DI_NOMEM;
         return false;
     }
-    c->offers[c->count++] = holding_of(e);
+    c->offers[c->count++] = holding_from_entry(e);
     return true;
 }
 
-enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
+enum di_err select_offers(struct catalog *c, const struct numbers *rfcs, struct holding **out,
                           size_t *count)
 {
-    struct collection found = {0};
-    for (size_t i = 0; i < of->count; i++)
-        catalog_find(c, of->n[i], collect_row, &found);
+    struct offer_list found = {0};
+    for (size_t i = 0; i < rfcs->count; i++)
+        catalog_find(c, rfcs->n[i], collect_offer, &found);
     if (found.err != DI_OK) {
         free(found.offers);
         return found.err;

@@ -298,7 +298,8 @@ size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sc
         const bool has_outcome = !neighbour_is_new(e) || e->heard_us != 0;
         if (!matches(e, only) || (only == NULL && !has_outcome))
             continue;
-        enum sched_why why = e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_why(e->outcome);
+        enum sched_why why =
+            e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_failure_reason(e->outcome);
         if (only != NULL && !neighbour_is_usable(e))
             why = SCHED_UNREACHABLE;
         if (count < max)
@@ -322,7 +323,7 @@ struct sched_tried *neighbours_unanswered(struct neighbours *n, int64_t since_us
             ++*answered;
         else if (neighbour_is_usable(e) && e->asked_us != 0 && !has_left)
             out[(*count)++] = (struct sched_tried){
-                e->addr, e->outcome == DI_OK ? SCHED_TIMEOUT : catalog_why(e->outcome)};
+                e->addr, e->outcome == DI_OK ? SCHED_TIMEOUT : catalog_failure_reason(e->outcome)};
     }
     lock_release(&n->lock);
     return out;
@@ -363,7 +364,8 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
         if (!neighbour_is_silent(e, 0) || !neighbour_is_usable(e) || !matches(e, only))
             continue;
         if (count < max)
-            out[count] = (struct sched_tried){.holder = e->addr, .why = catalog_why(e->outcome)};
+            out[count] =
+                (struct sched_tried){.holder = e->addr, .why = catalog_failure_reason(e->outcome)};
         count++;
     }
     lock_release(&n->lock);

@@ -9,7 +9,7 @@
 
 enum sched_why session_why(const struct session *s, enum di_err err)
 {
-    return s->late ? SCHED_SLOW : catalog_why(err);
+    return s->late ? SCHED_SLOW : catalog_failure_reason(err);
 }
 
 bool session_has_stale_tunnel(const struct session *s)

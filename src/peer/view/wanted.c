@@ -61,7 +61,7 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
     lock_acquire(&v->lock);
     for (size_t i = rows->count; i > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0; i--) {
         const struct snap_transfer *t = rows_at(rows, i - 1);
-        if (t->state == SNAP_TRANSFER_QUEUED && !numbers_have(wanted, t->rfc))
+        if (t->state == SNAP_TRANSFER_QUEUED && !numbers_contains(wanted, t->rfc))
             view_unqueue_locked(v, t->rfc);
     }
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)

@@ -147,7 +147,7 @@ TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)
     for (uint32_t i = 0; i < HOLDERS; i++)
         fake_start(&holders[i], &world, FAKE_HONEST, 500 + i, 5, 10000);
     for (int serial = 0; serial < 2; serial++) {
-        struct getting g = {.what = {.all = true, .serial = serial}};
+        struct getting g = {.what = {.all = true, .is_serial = serial}};
         uint32_t next = 500 + HOLDERS;
 
         node_init(&g.node, "n");

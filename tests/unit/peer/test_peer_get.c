@@ -193,7 +193,7 @@ TEST_WITH(serial_get_keeps_the_order, world_setup, world_teardown)
     node_start(&b, &world);
     node_join(&a);
     assert_int_equal(peer_wait_rfcs(a.peer, 5, WORLD_WAIT_US), DI_OK);
-    struct get_request what = {.ranges = ranges, .count = 5, .serial = true};
+    struct get_request what = {.ranges = ranges, .count = 5, .is_serial = true};
     struct peer_result r;
     assert_int_equal(peer_get(b.peer, &what, &r), DI_OK);
     assert_int_equal(r.done, 5);

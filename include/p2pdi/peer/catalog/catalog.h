@@ -1,6 +1,6 @@
 /*
- * Keeps this peer's index behind a lock: which documents exist, in which editions, and which peers
- * hold them. A row of the index says that one peer holds one document. Any thread.
+ * This peer's index, protected by a lock: which documents exist, in which editions, and which peers
+ * hold them. Each row records that one peer holds one document. Any thread.
  */
 #ifndef P2PDI_CATALOG_CATALOG_H
 #define P2PDI_CATALOG_CATALOG_H
@@ -15,9 +15,9 @@ struct catalog_counts {
     size_t documents, entries, owned;
 };
 
-/* Callbacks of the catalog, which holds no lock while it calls them. */
+/* The catalog's callbacks, which are called without its lock. */
 struct catalog_events {
-    void (*changed)(void *arg); /* the index has changed, so long polls may have an answer */
+    void (*changed)(void *arg); /* the index has changed, so long polls may be able to return */
     void *arg;
 };
 
@@ -25,12 +25,12 @@ enum di_err catalog_new(struct peer_env *env, const struct catalog_events *event
                         struct catalog **out) DI_MUST_CHECK;
 void catalog_free(struct catalog *c);
 void catalog_count(struct catalog *c, struct catalog_counts *out);
-/* Are there so many entries that a walk through all takes long? Takes no lock. */
+/* Are there so many entries that a full walk is slow? Lock-free. */
 bool catalog_is_large(const struct catalog *c);
 bool catalog_has(struct catalog *c, uint32_t rfc);
 /* Records that this peer holds the document of `e`; e->own must be set. */
 void catalog_own_put(struct catalog *c, const struct rfc_entry *e);
-/* Records that this peer has lost the document. */
+/* Records that this peer no longer holds the document. */
 void catalog_own_drop(struct catalog *c, uint32_t rfc);
 /*
  * Waits until this peer holds `n` documents. Returns DI_TIMEOUT at the deadline, and DI_CANCELLED
@@ -46,18 +46,18 @@ enum di_err catalog_wait_scanned(struct catalog *c) DI_MUST_CHECK;
 void catalog_wake(struct catalog *c);
 
 /*
- * Begins to merge the index rows that one holder has sent. Next call catalog_merge_add, and then
- * catalog_merge_end unless the answer breaks off. `full` says that the answer has all of the
- * holder's rows, so that catalog_merge_end drops the rows that it did not repeat.
+ * Starts merging the index rows from one holder. Follow with catalog_merge_add, and then with
+ * catalog_merge_end unless the response is truncated. Set `full` if the response contains all of
+ * the holder's rows; catalog_merge_end then drops the rows that it did not repeat.
  */
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full);
 /*
- * Adds rows that `holder` has sent, and sets believed[i] if row i was accepted. A row about a third
- * peer is left out if that peer itself says otherwise. DI_LIMIT: the index is full, and has left out
- * a row about `holder` itself.
+ * Adds rows from `holder`, and sets accepted[i] if row i was accepted. A row about a third peer is
+ * ignored if that peer has contradicted it. Returns DI_LIMIT if the index is full, and a row about
+ * `holder` itself was dropped.
  */
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
-                              const struct addr *holder, bool *believed) DI_MUST_CHECK;
+                              const struct addr *holder, bool *accepted) DI_MUST_CHECK;
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
 /* These work like the functions of rfc_index.h with the same names. */
 enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *whole) DI_MUST_CHECK;
@@ -70,12 +70,13 @@ size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_
 void catalog_renew(struct catalog *c, const struct addr *holder);
 void catalog_drop_holder(struct catalog *c, const struct addr *holder);
 /* Translates the error of a request to a holder into the scheduler's reason for a failure. */
-enum sched_why catalog_why(enum di_err err);
+enum sched_why catalog_failure_reason(enum di_err err);
 
 void catalog_version(struct catalog *c, enum rfc_scope scope, char out[CHANGES_VERSION_SIZE]);
 /*
  * Calls `visit` for each row until it returns false. The lock is held, so `visit` must be quick and
- * must not call other modules. Unless `version` is NULL, it gets the version of the visited rows.
+ * must not call other modules. Stores the version of the visited rows in `version`, unless it is
+ * NULL.
  */
 void catalog_walk(struct catalog *c, enum rfc_scope scope, char version[CHANGES_VERSION_SIZE],
                   bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);

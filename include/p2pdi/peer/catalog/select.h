@@ -1,6 +1,6 @@
 /*
- * Finds out which documents a request means, and which peers offer them. It ignores each offer that
- * the signed list does not allow (companion/trust.h). Any thread.
+ * Determines which documents a request selects, and which peers offer them. Ignores offers that the
+ * signed list does not allow (companion/trust.h). Any thread.
  */
 #ifndef P2PDI_CATALOG_SELECT_H
 #define P2PDI_CATALOG_SELECT_H
@@ -11,49 +11,49 @@
 
 struct catalog;
 
-/* A peer holds this edition of a document. */
+/* One edition of a document that a peer holds. */
 struct holding {
     uint32_t rfc;
     struct addr holder;
     uint64_t size_bytes;
     struct sha256 sha256;
-    uint32_t holder_id; /* the holder's peer id at the server; 0: not known */
-    bool is_fresh;      /* the holder has got the document since this peer last asked that holder */
+    uint32_t holder_id; /* the holder's peer id at the server, or 0 if unknown */
+    bool is_fresh;      /* the holder acquired the document since we last queried it */
 };
-struct holding holding_of(const struct rfc_entry *e);
+struct holding holding_from_entry(const struct rfc_entry *e);
 
 struct get_snapshot;
 
-/* Who has begun a get. That decides how long it waits for a holder that is gone. */
+/* What started a job. This determines how long the job waits for a holder that has disappeared. */
 enum get_origin {
-    GET_REPAIR,  /* `verify --repair`, which does not wait for a lost holder */
-    GET_SCRIPT,  /* a script or `p2pdi get`, which gives a lost holder time to restart */
-    GET_SCREEN,  /* a dashboard's key or command; waits for a holder without a limit */
-    GET_RESUMED, /* the saved queue of the last run; waits without a limit */
-    GET_UNDO,    /* an undo of the last cancel; waits without a limit */
+    GET_REPAIR,    /* `verify --repair`, which does not wait for a lost holder */
+    GET_SCRIPT,    /* a script or `p2pdi get`, which gives a lost holder time to restart */
+    GET_DASHBOARD, /* a dashboard key or command; waits for a holder indefinitely */
+    GET_RESUMED,   /* the saved queue of the last run; waits indefinitely */
+    GET_UNDO,      /* an undo of the last cancellation; waits indefinitely */
 };
 
 struct get_request {
     /*
-     * A range means those of its documents that the catalog knows. A single number is wanted even
-     * if no known peer offers it.
+     * A range selects only the documents that the catalog knows. A single number is wanted even if
+     * no known peer offers it.
      */
     const struct rfc_range *ranges;
     size_t count;
-    bool all; /* all documents that the catalog knows and this peer lacks ("all", "missing") */
+    bool all; /* all known documents that are not in the library ("all", "missing") */
     bool has_from;
     struct addr from; /* with has_from: the only peer to download from */
-    bool serial;
+    bool is_serial;
     enum get_origin origin;
     /*
-     * Decides whether the get has succeeded; PEER_EV_COMPLETE reports that as `ok`. A get that
-     * returns DI_OK calls this once, just before that event. With NULL, the get is a success unless
-     * a download has failed or was cancelled.
+     * Decides whether the job succeeded, which PEER_EV_COMPLETE reports as `ok`. Called once, just
+     * before that event, if the job returns DI_OK. If NULL, the job succeeds unless a download
+     * failed or was cancelled.
      */
-    bool (*judge)(void *arg, const struct get_request *get, const struct get_snapshot *end);
+    bool (*is_successful)(void *arg, const struct get_request *get, const struct get_snapshot *end);
     /*
-     * A get calls this before it waits for anything. A screen's get has by then queued the downloads
-     * whose holders are known. May be NULL.
+     * Called before the job first blocks. By then, a dashboard's job has queued the downloads whose
+     * holders are known. May be NULL.
      */
     void (*on_planned)(void *arg);
     void *arg;
@@ -66,71 +66,72 @@ struct numbers {
     enum di_err err;
 };
 void numbers_fini(struct numbers *s);
-/* Adds a number. s->err says whether there was memory for all. */
+/* Appends a number. Sets s->err if out of memory. */
 void numbers_add(struct numbers *s, uint32_t n);
 /* Compares two uint32_t, for qsort and bsearch. */
 int numbers_compare(const void *a, const void *b);
-/* Removes the numbers in `those`, which are ascending. */
-void numbers_remove(struct numbers *s, const struct numbers *those);
-bool numbers_have(const struct numbers *sorted, uint32_t n);
-/* Puts the numbers in ascending order, each once. Returns s->err. */
+/* Removes the numbers in `excluded`, which must be sorted. */
+void numbers_remove(struct numbers *s, const struct numbers *excluded);
+bool numbers_contains(const struct numbers *sorted, uint32_t n);
+/* Sorts the numbers, and removes duplicates. Returns s->err. */
 enum di_err numbers_sort(struct numbers *s);
-/* Copies s to `out`, which must be empty, in ascending order and without repeats. DI_NOMEM. */
-enum di_err numbers_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
+/* Copies s to `out`, which must be empty, sorted and without duplicates. Fails with DI_NOMEM. */
+enum di_err numbers_copy_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
 /* Joins ascending numbers into ranges. Writes the first max, and returns how many there are. */
 size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max);
 /*
- * Adds the documents from first to last that other peers offer and the library lacks. Unless `from`
- * is NULL, only the offers of the peer at that address count.
+ * Adds the documents from first to last that other peers offer and that are not in the library. If
+ * `from` is not NULL, only that peer's offers count.
  */
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
                          struct numbers *out);
 /* Is the RFC in the library, or does another peer offer it? */
-bool select_can_have(struct catalog *c, uint32_t rfc);
-/* Does the request name that document? */
-bool select_includes(const struct get_request *what, uint32_t rfc);
+bool select_is_available(struct catalog *c, uint32_t rfc);
+/* Does the request include this document? */
+bool select_includes(const struct get_request *request, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */
-void select_held(struct catalog *c, const struct get_request *what, struct numbers *out);
+void select_held(struct catalog *c, const struct get_request *request, struct numbers *out);
 /*
- * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? That holds for
- * single numbers, and for ranges whose numbers are all here or offered. With `from`, only that
+ * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? This is true of
+ * single numbers, and of ranges whose numbers are all held or offered. With `from`, only that
  * peer's offers count.
  */
-bool select_is_final(struct catalog *c, const struct get_request *what);
+bool select_is_final(struct catalog *c, const struct get_request *request);
 /*
- * Adds the lacking documents that the request means, in the request's order. With known_only it
- * leaves out the single numbers that no known peer offers.
+ * Adds the missing documents that the request selects, in request order. With known_only, skips the
+ * single numbers that no known peer offers.
  */
-enum di_err select_wanted(struct catalog *c, const struct get_request *what, bool known_only,
+enum di_err select_wanted(struct catalog *c, const struct get_request *request, bool known_only,
                           struct numbers *out) DI_MUST_CHECK;
 /*
- * Adds the requested documents that are not here, and that peers offer only in editions that the
- * signed list does not allow.
+ * Adds the requested, missing documents that peers offer only in editions that the signed list does
+ * not allow.
  */
-void select_untrusted(struct catalog *c, const struct get_request *what, struct numbers *out);
-/* Adds the requested documents that the signed list names and that are not here, ascending. */
-void select_listed(struct catalog *c, const struct get_request *what, struct numbers *out);
+void select_untrusted(struct catalog *c, const struct get_request *request, struct numbers *out);
+/* Adds the requested, missing documents that are in the signed list, in ascending order. */
+void select_listed(struct catalog *c, const struct get_request *request, struct numbers *out);
 /*
- * Points *batch, which is zeroed at first, at the next few numbers of `all`. Returns false after the
- * last. The offers of a whole library by hundreds of holders would not fit in memory at once.
+ * Advances *batch, which must start zeroed, to the next slice of `all`. Returns false at the end.
+ * Batches are needed because the offers of hundreds of holders for a whole library would not fit in
+ * memory.
  */
 bool numbers_next_batch(const struct numbers *all, struct numbers *batch);
-/* Makes a heap array of all offers of the documents in `of`, which are ascending. DI_NOMEM. */
-enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
+/* Allocates an array of all offers for `rfcs`, which must be sorted. Fails with DI_NOMEM. */
+enum di_err select_offers(struct catalog *c, const struct numbers *rfcs, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
 
 /*
- * May a get do without a silent peer if the server's summary of that peer's library (its Holds
- * value) has nothing new? Not under --trust, since nobody has signed that summary.
+ * May a job skip a silent peer if the server's summary of its library (the Holds value) shows
+ * nothing new? Not under --trust, because the summary is unsigned.
  */
-bool select_believes_holds(void);
+bool select_trusts_holds(void);
 /*
- * Copies the title to store with a download: the one that peers list for that edition. The result is
- * empty if they list only "RFC N", and under --trust, since nobody has signed a peer's title.
+ * Copies the title that peers list for this edition, to be stored with a download. The result is
+ * empty if they list only "RFC N", and under --trust, because titles are unsigned.
  */
 void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
                   char out[RFC_TITLE_SIZE]);
-/* Does this peer go by a signed list, but also take the RFCs that the list lacks? */
-bool select_takes_unlisted(void);
+/* Does this peer follow a signed list, but also accept unlisted RFCs? */
+bool select_accepts_unlisted(void);
 
 #endif
