@@ -89,7 +89,7 @@ static int64_t hedge_fails_late(int variant)
     const int64_t first_us = scene_last(PEER, HOLDER, REQUEST);
 
     scene_sleep(70 * SECOND);
-    EXPECT(companion_sync_progress(sync).here_bytes > 4 * SLOW_RATE * 60);
+    EXPECT(companion_sync_progress(sync).received_bytes > 4 * SLOW_RATE * 60);
     w.cut[PEER][OTHER] = w.cut[OTHER][PEER] = true;
     const int64_t took_us = await_errata(sync);
 

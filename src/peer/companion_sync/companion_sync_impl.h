@@ -1,29 +1,29 @@
-/* Defines the state that the files of this module share. */
+/* State shared by the files of this module. */
 #ifndef P2PDI_COMPANION_SYNC_IMPL_H
 #define P2PDI_COMPANION_SYNC_IMPL_H
 
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
-#define OFFERS_MAX 16 /* offers that are kept for each companion file; newer editions win */
+#define OFFERS_MAX 16 /* offers stored per companion; newer editions take priority */
 #define DOUBLINGS_MAX 10
-#define TOLD_MAX 64 /* the most refused offers that are logged while one signed list is in force */
+#define LOGGED_CAUSES_MAX 64 /* maximum number of rejections logged per signed list */
 
-struct offer {
+struct companion_offer {
     struct addr holder;
     /* The offered edition. All zero if this slot is free, or after its download has begun. */
     struct companion_edition edition;
     unsigned failures, lost_hedges;
-    int64_t again_us;               /* the holder's offers are ignored until this time */
-    int64_t hedge_us;               /* the holder gets no hedged request before this time */
-    enum di_err err;                /* the result of the last download from the holder */
-    struct companion_edition tried; /* the edition that the last download was meant to bring */
+    int64_t retry_us;                       /* the holder's offers are ignored until this time */
+    int64_t hedge_us;                       /* the holder gets no hedged request before this time */
+    enum di_err err;                        /* the result of the last download from the holder */
+    struct companion_edition tried_edition; /* the edition that the last download expected */
 };
 
 /* One of the two download threads, and its current download. */
-struct lane {
+struct download_lane {
     struct companion_sync *sync;
-    struct lane *other;
+    struct download_lane *other_lane;
     struct thread thread;
     bool is_needed; /* a download is in progress, and its edition has not arrived */
     bool is_hedge;  /* it must outrun the other thread's download, which began earlier */
@@ -32,8 +32,8 @@ struct lane {
     struct addr holder;
     struct addr sender; /* the holder, or the peer that relays its file */
     uint64_t size_bytes, received_bytes;
-    uint64_t total_bytes;      /* of all downloads of this thread */
-    int64_t begun_us, warm_us; /* the rate is measured from warm_us */
+    uint64_t total_bytes; /* over all downloads of this thread */
+    int64_t begun_us, measure_from_us;
 };
 
 struct companion_sync {
@@ -43,20 +43,20 @@ struct companion_sync {
     struct lock lock;
     /* guarded by lock */
     struct cond changed;
-    struct lane lanes[COMPANION_LANES];
+    struct download_lane lanes[COMPANION_LANES];
     int64_t next_hedge_us;
-    struct offer offers[COMPANION_COUNT][OFFERS_MAX];
-    struct companion_edition newest[COMPANION_COUNT]; /* of all offers so far */
-    bool syncs;
-    size_t gets;          /* calls of companion_sync_get that wait */
-    size_t seeking_gets;  /* those of them that look for faster holders */
-    unsigned lists;       /* downloads of signed lists that are under way */
-    int64_t next_list_us; /* when a further download of the signed list may begin */
-    bool heard_of_future[COMPANION_COUNT];
-    struct addr winner; /* delivered the last file, and is preferred among equal offers */
-    struct sha256 told[TOLD_MAX];
-    size_t told_count;
-    uint64_t told_serial; /* serial number of the signed list under which told[] was filled */
+    struct companion_offer offers[COMPANION_COUNT][OFFERS_MAX];
+    struct companion_edition newest[COMPANION_COUNT]; /* the newest of all offers so far */
+    bool is_following;
+    size_t waiting_jobs;     /* blocked calls of companion_sync_get */
+    size_t seeking_jobs;     /* those of them that are looking for faster holders */
+    unsigned list_downloads; /* downloads of signed lists in progress */
+    int64_t next_list_us;    /* when a further download of the signed list may begin */
+    bool has_future_offer[COMPANION_COUNT];
+    struct addr last_holder; /* delivered the last file, and is preferred among equal offers */
+    struct sha256 logged_causes[LOGGED_CAUSES_MAX];
+    size_t logged_count;
+    uint64_t logged_serial; /* serial of the signed list under which logged_causes was filled */
 };
 
 /* Is a download in progress or due? */

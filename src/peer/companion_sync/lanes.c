@@ -1,7 +1,8 @@
 /*
- * Downloads the offered companions on the two threads "companions", with exponential backoff for
- * holders that fail. While one thread downloads slowly, the other requests the file from further
- * holders, one at a time (a hedged request). The first download continues until the file is here.
+ * Downloads the offered companions on the two "companions" threads, with exponential backoff for
+ * holders that fail. While one thread downloads slowly, the other requests the file from other
+ * holders, one at a time (a hedged request). The first download continues until the file has
+ * arrived.
  */
 #include "companion_sync_impl.h"
 
@@ -13,81 +14,86 @@
 
 #include <math.h>
 
-/* The pause before a failed holder is asked again. The pause doubles with each failure. */
-#define AGAIN_US (15 * CLOCK_US_PER_S)
-/* TCP gets this time to speed up after a response's head, plus the time that the head took. */
-#define WARM_UP_US (100 * CLOCK_US_PER_MS)
-/* A download is hedged once it has been measured for this time, if it needs twice as long again. */
-#define MEASURE_US CLOCK_US_PER_S
-#define SPEEDUP 3 /* a hedge must be on course to finish this many times as soon */
-/* The pause after a lost hedge, as a multiple of its duration. It limits the wasted bytes. */
-#define REST_TIMES 12
+/* The delay before a failed holder is retried. It doubles with each failure. */
+#define RETRY_US (15 * CLOCK_US_PER_S)
 /*
- * A peer makes no hedge for this long after it has joined a relay chain or served the next peer.
- * Leaving the chain would send all later peers to the holder.
+ * Time allowed for TCP to speed up after the response head, on top of the time that the head took.
+ */
+#define WARM_UP_US (100 * CLOCK_US_PER_MS)
+/*
+ * A download is hedged after it has been measured for this long, if at least twice as long remains.
+ */
+#define MEASURE_US CLOCK_US_PER_S
+#define HEDGE_SPEEDUP 3 /* a hedge must be on course to finish this many times faster */
+/* The pause after a lost hedge, as a multiple of its duration. It limits the wasted bytes. */
+#define HEDGE_BACKOFF_FACTOR 12
+/*
+ * No hedging for this long after joining a relay chain or serving the next peer in it. Leaving the
+ * chain would send all later peers to the holder.
  */
 #define CHAINED_US (5 * CLOCK_US_PER_S)
 
 /* ---- choosing an offer ----------------------------------------------------------------------- */
 
 /*
- * Returns the newest offer of the first companion that is outdated here, and sets *c to that
+ * Returns the newest offer of the first companion whose local copy is outdated, and sets *c to that
  * companion. Returns NULL if there is no such offer, or if no downloads are wanted.
  */
-static struct offer *find_due_locked(struct companion_sync *t, enum companion *c)
+static struct companion_offer *find_due_locked(struct companion_sync *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
-    const bool is_wanted = t->syncs || t->gets > 0;
+    const bool is_wanted = t->is_following || t->waiting_jobs > 0;
     if (!is_wanted || stop_is_requested(&t->env->stop) || library_is_away(t->env->library))
         return NULL;
     for (*c = 0; *c < COMPANION_COUNT; ++*c) {
-        struct companion_file here;
-        struct offer *best = t->offers[*c];
-        for (struct offer *o = best; o < t->offers[*c] + OFFERS_MAX; o++)
+        struct companion_file local;
+        struct companion_offer *best = t->offers[*c];
+        for (struct companion_offer *o = best; o < t->offers[*c] + OFFERS_MAX; o++)
             if (companion_is_newer(o->edition, best->edition) ||
-                (addr_equal(&o->holder, &t->winner) &&
+                (addr_equal(&o->holder, &t->last_holder) &&
                  !companion_is_newer(best->edition, o->edition)))
                 best = o;
-        (void)companions_newest(library_companions(t->env->library), *c, &here);
-        if (companion_is_newer(best->edition, here.edition))
+        (void)companions_newest(library_companions(t->env->library), *c, &local);
+        if (companion_is_newer(best->edition, local.edition))
             return best;
     }
     return NULL;
 }
 
 /* Returns the fraction of the file that has arrived. */
-static double share_of(const struct lane *l)
+static double fraction_done(const struct download_lane *l)
 {
     if (l->size_bytes == 0)
         return 0;
     return (double)DI_MIN(l->received_bytes, l->size_bytes) / (double)l->size_bytes;
 }
 
-/* Returns the time that the download still needs at its average rate. */
-static double remaining_us(const struct lane *l, int64_t now_us)
+/* Estimates the remaining time of the download from its average rate. */
+static double remaining_us(const struct download_lane *l, int64_t now_us)
 {
-    const double share = share_of(l);
-    return share > 0 ? (double)(now_us - l->warm_us) * (1 - share) / share : HUGE_VAL;
+    const double share = fraction_done(l);
+    return share > 0 ? (double)(now_us - l->measure_from_us) * (1 - share) / share : HUGE_VAL;
 }
 
-static bool is_measured(const struct lane *l, int64_t now_us)
+static bool is_measured(const struct download_lane *l, int64_t now_us)
 {
-    return now_us >= l->warm_us + MEASURE_US;
+    return now_us >= l->measure_from_us + MEASURE_US;
 }
 
 /* Returns the offer with which to hedge the download `first`, or NULL if no hedge is due. */
-static struct offer *find_hedge_locked(struct companion_sync *t, const struct lane *first)
+static struct companion_offer *find_hedge_locked(struct companion_sync *t,
+                                                 const struct download_lane *first)
 {
     const int64_t now_us = clock_mono_us(), relayed_us = t->env->relay_asked_us;
     const double down_rate = (double)STATS_GET(&t->env->stats, down_limit_bytes) / CLOCK_US_PER_S;
     const double fastest_us = down_rate > 0 ? (double)first->size_bytes / down_rate : 0;
-    struct offer *offers = t->offers[first->companion], *best = NULL;
+    struct companion_offer *offers = t->offers[first->companion], *best = NULL;
     if (now_us < t->next_hedge_us || (relayed_us != 0 && now_us < relayed_us + CHAINED_US))
         return NULL;
     if (!is_measured(first, now_us) ||
-        remaining_us(first, now_us) < DI_MAX(SPEEDUP * fastest_us, 2.0 * MEASURE_US))
+        remaining_us(first, now_us) < DI_MAX(HEDGE_SPEEDUP * fastest_us, 2.0 * MEASURE_US))
         return NULL;
-    for (struct offer *o = offers; o < offers + OFFERS_MAX; o++)
+    for (struct companion_offer *o = offers; o < offers + OFFERS_MAX; o++)
         if (!companion_is_newer(first->edition, o->edition) && o->hedge_us <= now_us &&
             (best == NULL || o->hedge_us < best->hedge_us))
             best = o;
@@ -98,14 +104,14 @@ static struct offer *find_hedge_locked(struct companion_sync *t, const struct la
 
 static void on_head(void *arg, const struct wire_response *head)
 {
-    struct lane *l = arg;
+    struct download_lane *l = arg;
     struct companion_sync *t = l->sync;
     const int64_t now_us = clock_mono_us();
     const bool joins_chain = head->relayed_len > 0 && head->location.p != NULL;
     lock_acquire(&t->lock);
-    l->warm_us = now_us + WARM_UP_US + (now_us - l->begun_us);
+    l->measure_from_us = now_us + WARM_UP_US + (now_us - l->begun_us);
     if (l->size_bytes > 0) { /* the download starts again */
-        l->warm_us = now_us + WARM_UP_US;
+        l->measure_from_us = now_us + WARM_UP_US;
         l->received_bytes = 0;
     }
     l->size_bytes = head->content_length + head->relayed_len;
@@ -116,33 +122,34 @@ static void on_head(void *arg, const struct wire_response *head)
     lock_release(&t->lock);
 }
 
-static bool has_lost_locked(const struct lane *l, int64_t now_us)
+static bool has_hedge_lost_locked(const struct download_lane *l, int64_t now_us)
 {
-    return l->is_hedge && l->size_bytes > 0 && now_us > l->warm_us &&
-           is_measured(l->other, now_us) &&
-           SPEEDUP * remaining_us(l, now_us) > remaining_us(l->other, now_us);
+    return l->is_hedge && l->size_bytes > 0 && now_us > l->measure_from_us &&
+           is_measured(l->other_lane, now_us) &&
+           HEDGE_SPEEDUP * remaining_us(l, now_us) > remaining_us(l->other_lane, now_us);
 }
 
 /* Counts the bytes, and returns whether the download should continue. */
 static bool on_bytes(void *arg, size_t count)
 {
-    struct lane *l = arg;
+    struct download_lane *l = arg;
     lock_acquire(&l->sync->lock);
     l->received_bytes += count;
     l->total_bytes += count;
-    const bool continues = l->is_needed && !has_lost_locked(l, clock_mono_us());
+    const bool continues = l->is_needed && !has_hedge_lost_locked(l, clock_mono_us());
     lock_release(&l->sync->lock);
     return continues;
 }
 
 /* Downloads and stores the file, and logs the result. last_err is the holder's previous result. */
-static enum di_err download(struct lane *l, bool is_hedge, enum di_err last_err)
+static enum di_err download_and_store(struct download_lane *l, bool is_hedge, enum di_err last_err)
 {
     struct companion_sync *t = l->sync;
     struct companions *all = library_companions(t->env->library);
     const struct response_watch watch = {.on_head = on_head, .on_progress = on_bytes, .arg = l};
     const char *name = companion_name(l->companion), *why = NULL;
-    const struct fetch request = {t->env, &l->holder, name, is_hedge, t->env->stop.waker, &watch};
+    const struct fetch_request request = {t->env,   &l->holder,         name,
+                                          is_hedge, t->env->stop.waker, &watch};
     char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
     struct companion_file f;
     struct buf bytes;
@@ -170,15 +177,16 @@ static enum di_err download(struct lane *l, bool is_hedge, enum di_err last_err)
 }
 
 /* Downloads the offer's edition, and records the result in the offer. Releases the lock meanwhile. */
-static void take_offer_locked(struct lane *l, struct offer *o, enum companion c)
+static void download_offer_locked(struct download_lane *l, struct companion_offer *o,
+                                  enum companion c)
 {
     struct companion_sync *t = l->sync;
-    const struct offer taken = *o;
-    const bool is_hedge = l->other->is_needed;
-    struct companion_file here;
+    const struct companion_offer taken = *o;
+    const bool is_hedge = l->other_lane->is_needed;
+    struct companion_file local;
     /* The offer counts as failed until its edition has arrived. */
     o->edition = (struct companion_edition){0};
-    o->again_us = INT64_MAX;
+    o->retry_us = INT64_MAX;
     l->is_needed = true;
     l->is_hedge = is_hedge;
     l->companion = c;
@@ -186,20 +194,20 @@ static void take_offer_locked(struct lane *l, struct offer *o, enum companion c)
     l->holder = l->sender = taken.holder;
     l->size_bytes = l->received_bytes = 0;
     l->begun_us = clock_mono_us();
-    l->warm_us = l->begun_us + MEASURE_US; /* until the head arrives */
+    l->measure_from_us = l->begun_us + MEASURE_US; /* until the head arrives */
     if (!is_hedge)
         t->next_hedge_us = 0;
     cond_broadcast(&t->changed);
     lock_release(&t->lock);
-    const enum di_err err = download(l, is_hedge, taken.err);
+    const enum di_err err = download_and_store(l, is_hedge, taken.err);
     lock_acquire(&t->lock);
 
     const int64_t now_us = clock_mono_us();
-    (void)companions_newest(library_companions(t->env->library), c, &here);
+    (void)companions_newest(library_companions(t->env->library), c, &local);
     o->err = err;
-    o->tried = taken.edition;
-    if (!companion_is_newer(taken.edition, here.edition)) {
-        o->again_us = o->hedge_us = 0;
+    o->tried_edition = taken.edition;
+    if (!companion_is_newer(taken.edition, local.edition)) {
+        o->retry_us = o->hedge_us = 0;
         o->failures = o->lost_hedges = 0;
     } else if (is_hedge && (err == DI_CANCELLED || err == DI_TIMEOUT)) {
         /* The holder was only slow, and may still be needed. Its pause quadruples with each loss. */
@@ -207,35 +215,35 @@ static void take_offer_locked(struct lane *l, struct offer *o, enum companion c)
         o->hedge_us = now_us + (MEASURE_US << 2 * taken.lost_hedges);
         o->lost_hedges = DI_MIN(taken.lost_hedges + 1, DOUBLINGS_MAX);
         if (err == DI_CANCELLED)
-            t->next_hedge_us = now_us + REST_TIMES * (now_us - l->begun_us);
+            t->next_hedge_us = now_us + HEDGE_BACKOFF_FACTOR * (now_us - l->begun_us);
     } else {
-        o->again_us = now_us + (AGAIN_US << taken.failures);
+        o->retry_us = now_us + (RETRY_US << taken.failures);
         /* The quick retries of companion_sync_retry_lost must not add up to a pause of hours. */
-        if (!is_refusal(err) || l->begun_us >= taken.again_us)
+        if (!is_refusal(err) || l->begun_us >= taken.retry_us)
             o->failures = DI_MIN(taken.failures + 1, DOUBLINGS_MAX);
     }
     if (err == DI_OK)
-        t->winner = taken.holder;
-    if (l->other->companion == c && !companion_is_newer(l->other->edition, here.edition))
-        l->other->is_needed = false;
-    l->is_needed = l->other->is_hedge = false;
+        t->last_holder = taken.holder;
+    if (l->other_lane->companion == c && !companion_is_newer(l->other_lane->edition, local.edition))
+        l->other_lane->is_needed = false;
+    l->is_needed = l->other_lane->is_hedge = false;
     cond_broadcast(&t->changed);
 }
 
 /* ---- the threads ----------------------------------------------------------------------------- */
 
-static void run(void *arg)
+static void lane_thread(void *arg)
 {
-    struct lane *l = arg;
+    struct download_lane *l = arg;
     struct companion_sync *t = l->sync;
     lock_acquire(&t->lock);
     while (!stop_is_requested(&t->env->stop)) {
-        enum companion c = l->other->companion;
-        struct offer *o =
-            l->other->is_needed ? find_hedge_locked(t, l->other) : find_due_locked(t, &c);
+        enum companion c = l->other_lane->companion;
+        struct companion_offer *o =
+            l->other_lane->is_needed ? find_hedge_locked(t, l->other_lane) : find_due_locked(t, &c);
         if (o != NULL)
-            take_offer_locked(l, o, c);
-        else if (l->other->is_needed)
+            download_offer_locked(l, o, c);
+        else if (l->other_lane->is_needed)
             (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + WARM_UP_US);
         else
             cond_wait(&t->changed, &t->lock);
@@ -256,8 +264,8 @@ bool lanes_start_locked(struct companion_sync *t)
     if (!lanes_are_busy_locked(t))
         return false;
     cond_broadcast(&t->changed);
-    for (struct lane *l = t->lanes; l < t->lanes + COMPANION_LANES; l++)
-        if (!l->thread.started && thread_start(&l->thread, "companions", run, l) != DI_OK)
+    for (struct download_lane *l = t->lanes; l < t->lanes + COMPANION_LANES; l++)
+        if (!l->thread.started && thread_start(&l->thread, "companions", lane_thread, l) != DI_OK)
             break;
     return t->lanes[0].thread.started;
 }
@@ -265,18 +273,19 @@ bool lanes_start_locked(struct companion_sync *t)
 struct companion_progress companion_sync_progress(struct companion_sync *t)
 {
     struct companion_progress p = {0};
-    const struct lane *ahead = NULL;
+    const struct download_lane *ahead = NULL;
     lock_acquire(&t->lock);
     for (size_t i = 0; i < COMPANION_LANES; i++) {
-        const struct lane *l = &t->lanes[i];
+        const struct download_lane *l = &t->lanes[i];
         p.senders[i] = (struct companion_sender){l->sender, l->total_bytes};
-        if (l->is_needed && (ahead == NULL || share_of(l) > share_of(ahead)))
+        if (l->is_needed && (ahead == NULL || fraction_done(l) > fraction_done(ahead)))
             ahead = l;
     }
     if (ahead != NULL) {
         p.name = companion_name(ahead->companion);
         p.size_bytes = ahead->size_bytes;
-        p.here_bytes = DI_MIN(ahead->received_bytes, p.size_bytes); /* the heads count, too */
+        /* received_bytes includes the heads */
+        p.received_bytes = DI_MIN(ahead->received_bytes, p.size_bytes);
     }
     lock_release(&t->lock);
     return p;
