@@ -27,7 +27,7 @@ bool edition_choice_is_twin(const struct peer_env *env, const struct holding *h,
     return true;
 }
 
-static int by_edition(const void *a, const void *b)
+static int compare_by_edition(const void *a, const void *b)
 {
     const struct holding *x = a, *y = b;
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
@@ -41,11 +41,11 @@ static int by_edition(const void *a, const void *b)
 static void add_offers(struct edition_choice *t, const struct peer_env *env, struct holding *offers,
                        size_t count)
 {
-    struct candidate *own = &t->all[0], other = {0};
+    struct candidate *own = &t->candidates[0], other = {0};
     bool has_twin = false;
 
     if (count > 0)
-        qsort(offers, count, sizeof(*offers), by_edition);
+        qsort(offers, count, sizeof(*offers), compare_by_edition);
     for (const struct holding *h = offers; h < offers + count; h++) {
         if (sha256_equal(&h->sha256, &own->sha256)) {
             if (!edition_choice_is_twin(env, h, &own->sha256, &has_twin))
@@ -55,16 +55,17 @@ static void add_offers(struct edition_choice *t, const struct peer_env *env, str
         other.size_bytes = h->size_bytes;
         other.sha256 = h->sha256;
         candidate_add_holder(&other, &h->holder);
-        const bool is_last_of_edition = h + 1 == offers + count || by_edition(h, h + 1) != 0;
+        const bool is_last_of_edition =
+            h + 1 == offers + count || compare_by_edition(h, h + 1) != 0;
         if (is_last_of_edition) {
-            t->count = candidates_add(t->all, t->count, &other);
+            t->count = candidates_add(t->candidates, t->count, &other);
             other = (struct candidate){0};
         }
     }
 }
 
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_parts *with, uint32_t rfc)
+                                const struct copies_parts *parts, uint32_t rfc)
 {
     const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
     struct holding *offers = NULL;
@@ -73,13 +74,13 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     *t = (struct edition_choice){.rfc = rfc};
     if (doc == NULL)
         return DI_OK;
-    t->all[t->count++] = (struct candidate){
+    t->candidates[t->count++] = (struct candidate){
         .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_rotted = doc->has_rotted};
     library_doc_unref(doc);
     enum di_err err =
-        select_offers(with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
+        select_offers(parts->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
     if (err == DI_OK)
-        add_offers(t, env, offers, neighbours_filter(with->neighbours, offers, count));
+        add_offers(t, env, offers, neighbours_filter(parts->neighbours, offers, count));
     free(offers);
     return err;
 }
@@ -90,49 +91,50 @@ void edition_choice_fini(struct edition_choice *t)
         buf_fini(&t->texts[i].body);
 }
 
-/* ---- the verdict ----------------------------------------------------------------------------- */
+/* ---- choosing the winner --------------------------------------------------------------------- */
 
-/* Gets and reads the text of one candidate. After a failure that candidate cannot win. */
-static bool examine(struct edition_choice *t, struct peer_env *env, const struct copies_parts *with,
-                    size_t which)
+/* Loads and analyses the text of one candidate. If that fails, the candidate cannot win. */
+static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
+                              const struct copies_parts *parts, size_t which)
 {
-    struct candidate *c = &t->all[which];
-    struct fetched *text = &t->texts[which];
+    struct candidate *c = &t->candidates[which];
+    struct fetched_text *text = &t->texts[which];
     const enum di_err err = which == 0 ? texts_read_own(env, t->rfc, c, &text->body)
-                                       : texts_fetch(env, with, t->rfc, c, text);
+                                       : texts_fetch(env, parts, t->rfc, c, text);
 
     if (err == DI_OK) {
-        verdict_read(t->all, t->count, which, buf_slice(&text->body));
+        verdict_read(t->candidates, t->count, which, buf_slice(&text->body));
         return true;
     }
     c->holders = 0;
     t->is_undecided = true;
-    t->missed = which;
-    t->why = err;
+    t->failed_index = which;
+    t->err = err;
     return false;
 }
 
 static size_t find_winner(struct edition_choice *t, struct peer_env *env,
-                          const struct copies_parts *with,
+                          const struct copies_parts *parts,
                           size_t (*choose)(const struct candidate *all, size_t count))
 {
     size_t chosen = 0;
 
-    while ((chosen = choose(t->all, t->count)) != 0 && !t->texts[chosen].has_arrived)
-        (void)examine(t, env, with, chosen);
+    while ((chosen = choose(t->candidates, t->count)) != 0 && !t->texts[chosen].has_arrived)
+        (void)examine_candidate(t, env, parts, chosen);
     return chosen;
 }
 
 void edition_choice_run(struct edition_choice *t, struct peer_env *env,
-                        const struct copies_parts *with, bool may_lose_content)
+                        const struct copies_parts *parts, bool may_lose_content)
 {
-    if (t->all[0].size_bytes <= VERDICT_TEXT_MAX && !examine(t, env, with, 0))
+    if (t->candidates[0].size_bytes <= VERDICT_TEXT_MAX && !examine_candidate(t, env, parts, 0))
         return;
-    t->winner = find_winner(t, env, with, verdict_choose);
-    if (t->all[0].evidence.flaw == FLAW_NONE)
+    t->winner = find_winner(t, env, parts, verdict_choose);
+    if (t->candidates[0].evidence.flaw == FLAW_NONE)
         return;
-    const size_t lossless = find_winner(t, env, with, verdict_choose_lossless);
-    const bool is_outvoted = lossless == 0 || t->all[t->winner].holders > t->all[lossless].holders;
+    const size_t lossless = find_winner(t, env, parts, verdict_choose_lossless);
+    const bool is_outvoted =
+        lossless == 0 || t->candidates[t->winner].holders > t->candidates[lossless].holders;
     if (!may_lose_content || !is_outvoted)
         t->winner = lossless;
 }
@@ -140,8 +142,8 @@ void edition_choice_run(struct edition_choice *t, struct peer_env *env,
 /* ---- replacing ------------------------------------------------------------------------------- */
 
 /* Lets edition_choice_replace wait until the library's thread has published the new copy. */
-struct replacing {
-    const struct edition_choice *trial;
+struct pending_replacement {
+    const struct edition_choice *choice;
     struct peer_env *env;
 
     struct lock lock; /* guards has_ended and err */
@@ -150,17 +152,17 @@ struct replacing {
     enum di_err err;
 };
 
-static void on_published(void *arg, enum di_err err, const char *kept)
+static void on_published(void *arg, enum di_err err, const char *backup_path)
 {
-    struct replacing *r = arg;
-    const struct edition_choice *t = r->trial;
+    struct pending_replacement *r = arg;
+    const struct edition_choice *t = r->choice;
 
     if (err == DI_OK)
         emit(r->env, (struct peer_event){.kind = PEER_EV_REPLACED,
                                          .rfc = t->rfc,
                                          .addr = t->texts[t->winner].from,
-                                         .flaw = t->all[0].evidence.flaw,
-                                         .what = kept});
+                                         .flaw = t->candidates[0].evidence.flaw,
+                                         .what = backup_path});
     lock_acquire(&r->lock);
     r->err = err;
     r->has_ended = true;
@@ -171,7 +173,7 @@ static void on_published(void *arg, enum di_err err, const char *kept)
 static enum di_err write_part(const struct edition_choice *t, struct library *lib,
                               struct library_part **out)
 {
-    const struct candidate *c = &t->all[t->winner];
+    const struct candidate *c = &t->candidates[t->winner];
     uint64_t have = 0;
 
     enum di_err err = library_part_open(lib, t->rfc, &c->sha256, c->size_bytes, out, &have);
@@ -191,16 +193,16 @@ static enum di_err write_part(const struct edition_choice *t, struct library *li
 }
 
 enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
-                                   const struct copies_parts *with)
+                                   const struct copies_parts *parts)
 {
-    struct replacing r = {.trial = t, .env = env};
+    struct pending_replacement r = {.choice = t, .env = env};
     struct library_part *part = NULL;
     char title[RFC_TITLE_SIZE];
 
     enum di_err err = write_part(t, env->library, &part);
     if (err != DI_OK)
         return err;
-    select_title(with->catalog, t->rfc, &t->all[t->winner].sha256, title);
+    select_title(parts->catalog, t->rfc, &t->candidates[t->winner].sha256, title);
     lock_init(&r.lock);
     cond_init(&r.ended);
     library_publish(env->library, part, title, on_published, &r);

@@ -4,49 +4,46 @@
 
 #include "texts.h"
 
-/*
- * One comparison of our copy of an RFC, which is all[0], with the editions that other peers
- * hold.
- */
+/* One comparison of our copy of an RFC, candidates[0], with the editions that other peers hold. */
 struct edition_choice {
     uint32_t rfc;
-    struct candidate all[VERDICT_CANDIDATES_MAX];
+    struct candidate candidates[VERDICT_CANDIDATES_MAX];
     size_t count;
     /* Set by edition_choice_run: */
-    struct fetched texts[VERDICT_CANDIDATES_MAX];
+    struct fetched_text texts[VERDICT_CANDIDATES_MAX];
     size_t winner;
-    bool is_undecided; /* a text that the verdict needs could not be read or fetched */
-    size_t missed;     /* with is_undecided: the index of that text */
-    enum di_err why;   /* with is_undecided: the error */
+    bool is_undecided;   /* a required text could not be read or fetched */
+    size_t failed_index; /* with is_undecided: the index of that text */
+    enum di_err err;     /* with is_undecided: the error */
 };
 
 /*
  * Is the holder our twin, that is, another process that serves our own library
- * (peer_config.twin_port)? Its vote would count our copy twice. *seen remembers that the twin was
- * found for this document, so that only one holder is taken for it.
+ * (peer_config.twin_port)? Its vote would count our copy twice. *seen records that the twin was
+ * found for this document, so that at most one holder matches.
  */
 bool edition_choice_is_twin(const struct peer_env *env, const struct holding *h,
                             const struct sha256 *own, bool *seen);
 /*
- * Lists the known editions of the RFC in t->all. t->count is 0 if we have no copy. May fail with
- * DI_NOMEM.
+ * Lists the known editions of the RFC in t->candidates. t->count is 0 if we have no copy. May fail
+ * with DI_NOMEM.
  */
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_parts *with, uint32_t rfc) DI_MUST_CHECK;
+                                const struct copies_parts *parts, uint32_t rfc) DI_MUST_CHECK;
 void edition_choice_fini(struct edition_choice *t);
 /*
- * Reads and fetches the texts of editions until the best edition is known, and sets t->winner. The
- * winner over a flawed copy has all of that copy's content, unless may_lose_content is set and more
- * holders have another edition.
+ * Reads and fetches texts until the best edition is known, and sets t->winner. An edition beats a
+ * flawed copy only if it has all of that copy's content, unless may_lose_content is set and another
+ * edition has more holders.
  */
 void edition_choice_run(struct edition_choice *t, struct peer_env *env,
-                        const struct copies_parts *with, bool may_lose_content);
+                        const struct copies_parts *parts, bool may_lose_content);
 /*
- * Replaces our copy with the winning edition, waits until the file is safe on the disk, and emits
- * PEER_EV_REPLACED. Fails with an error of the disk, or with DI_IN_USE if another process is
- * storing the same edition.
+ * Replaces our copy with the winning edition, waits until the file is safely on disk, and emits
+ * PEER_EV_REPLACED. Fails with a disk error, or with DI_IN_USE if another process is storing the
+ * same edition.
  */
 enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
-                                   const struct copies_parts *with) DI_MUST_CHECK;
+                                   const struct copies_parts *parts) DI_MUST_CHECK;
 
 #endif

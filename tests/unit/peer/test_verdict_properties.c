@@ -196,7 +196,7 @@ enum di_err __wrap_texts_read_own(struct peer_env *env, uint32_t rfc, const stru
 }
 
 enum di_err __wrap_texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
-                               const struct candidate *c, struct fetched *out)
+                               const struct candidate *c, struct fetched_text *out)
 {
     (void)with;
     out->has_arrived = true;
@@ -219,20 +219,21 @@ static void play_mirror(const struct candidate *all)
     struct candidate local = all[0];
 
     for (size_t arrived = 2; arrived <= edition_count; arrived++) {
-        struct edition_choice t = {.all = {local}, .count = 1};
-        t.all[0].holders = 0;
+        struct edition_choice t = {.candidates = {local}, .count = 1};
+        t.candidates[0].holders = 0;
         for (size_t i = 1; i < arrived; i++) {
             if (find(&all[i]) == find(&local))
-                t.all[0].holders = all[i].holders;
+                t.candidates[0].holders = all[i].holders;
             else
-                t.all[t.count++] = all[i];
+                t.candidates[t.count++] = all[i];
         }
         edition_choice_run(&t, NULL, NULL, false);
         counts.trials++;
-        (void)check_original_is_sound(t.all, t.count);
-        if (t.winner != 0 && t.all[0].evidence.flaw != FLAW_NONE) {
-            require(contains(find(&t.all[t.winner]), find(&local)), "a replacement loses content");
-            local = find(&t.all[t.winner])->offered;
+        (void)check_original_is_sound(t.candidates, t.count);
+        if (t.winner != 0 && t.candidates[0].evidence.flaw != FLAW_NONE) {
+            require(contains(find(&t.candidates[t.winner]), find(&local)),
+                    "a replacement loses content");
+            local = find(&t.candidates[t.winner])->offered;
             counts.replaced++;
         }
         edition_choice_fini(&t);
