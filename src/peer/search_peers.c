@@ -22,7 +22,7 @@ struct search_peer_walk {
 static bool visit_if_listed(void *arg, const struct wire_peer_row *row)
 {
     struct search_peer_walk *h = arg;
-    const bool is_eligible = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
+    const bool is_eligible = neighbours_is_same_network(h->peer->neighbours, &row->addr) &&
                              registrar_names(h->peer->registrar, row, h->since_us);
     if (!is_eligible) {
         h->has_skipped = true;

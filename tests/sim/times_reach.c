@@ -167,7 +167,7 @@ int64_t poll_is_cut(UNUSED)
     (void)scene_await(PEER, OTHER, "Wait: ");
     for (int i = 0; i < 200; i++) {
         scene_sleep(100 * MS);
-        if (neighbours_history(peer_modules(p).neighbours, &holder).failed)
+        if (neighbours_history(peer_modules(p).neighbours, &holder).has_failed)
             failed_us += 100 * MS;
     }
     return failed_us;

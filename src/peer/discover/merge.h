@@ -7,20 +7,20 @@
 
 /*
  * Merges the index in a 200 response into the catalog, and sets *rows to its number of rows. `own`
- * says that all rows are the sender's own documents (Scope: own).
+ * means that all rows are the sender's own documents (Scope: own).
  *
- *   DI_PROTOCOL    The index is malformed, and none of it is believed.
- *   DI_LONG_INDEX  The index exceeds a limit, and none of it is believed.
- *   DI_BUSY        The index was merged, but the sender is still reading its library.
- *   DI_LIMIT       The catalog is full, and lacks rows about the sender.
- *   DI_NOT_FOUND   The index has only RFC numbers, for editions unknown here. Ask for full rows.
+ *    DI_PROTOCOL    The index is malformed, and is discarded.
+ *    DI_LONG_INDEX  The index exceeds a limit, and is discarded.
+ *    DI_BUSY        The index was merged, but the sender is still scanning its library.
+ *    DI_LIMIT       The catalog is full, and has dropped rows about the sender.
+ *    DI_NOT_FOUND   The index has only RFC numbers, for unknown editions. Request full rows.
  */
-enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply,
-                         size_t *rows) DI_MUST_CHECK;
+enum di_err merge_response(struct queries *q, const struct addr *from, bool own,
+                           struct reply *reply, size_t *rows) DI_MUST_CHECK;
 
 /*
- * Notes that the peer has the same index as another one, and sets *rows to its number of texts.
- * DI_NOT_FOUND: the catalog has no rows with this digest. DI_NOMEM.
+ * Records that the peer has the same index as another one, and sets *rows to its number of texts.
+ * Errors: DI_NOT_FOUND if the catalog has no rows with this digest, DI_NOMEM.
  */
 enum di_err merge_digest(struct queries *q, const struct addr *from, const struct sha256 *digest,
                          size_t *rows) DI_MUST_CHECK;

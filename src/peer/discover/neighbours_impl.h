@@ -9,33 +9,33 @@
 
 #include "neighbour.h"
 
-#define SELF_MAX 16 /* the most addresses of its own that this peer remembers */
+#define SELF_MAX 16 /* maximum number of local addresses that this peer remembers */
 
 struct neighbours {
     struct peer_env *env;
-    struct neighbours_parts with;
-    atomic_bool is_fixed; /* neighbours_fix_list has set the list, so no server is asked */
+    struct neighbours_parts parts;
+    atomic_bool is_fixed; /* neighbours_set_fixed_list has set the list, so no server is asked */
 
     /*
-     * Serialises neighbours_tell_ids, so that an older list of ids cannot overwrite a newer list in
-     * the downloads. Taken before the lock of each module.
+     * Serialises neighbours_publish_ids, so that an older list of ids cannot overwrite a newer one
+     * in the downloads. Acquired before the modules' own locks.
      */
-    struct lock telling;
+    struct lock notify_lock;
 
     struct lock lock; /* guards all below */
     struct neighbour *table;
     struct prng prng;
-    uint32_t self_id;  /* this peer's id at the registration server, or 0 */
-    size_t active;     /* how many neighbours the servers list as active */
-    uint64_t too_many; /* the number of active peers if it exceeds PEER_SAMPLE_MAX, or 0 */
-    bool is_partial;   /* the list is no sample, but one of several servers has not answered yet */
-    bool want_all;     /* the next PQUERY asks for all peers, not for a sample */
-    uint64_t lists;    /* sequence number of the last list of peers that was applied */
-    struct addr self[SELF_MAX];
+    uint32_t self_id;          /* this peer's id at the registration server, or 0 */
+    size_t active_count;       /* how many neighbours the servers list as active */
+    uint64_t large_swarm_size; /* the number of active peers if it exceeds PEER_SAMPLE_MAX, or 0 */
+    bool is_partial;           /* a server has not responded yet, and the list is not a sample */
+    bool wants_all;            /* the next PQUERY asks for all peers, not for a sample */
+    uint64_t list_seq;         /* sequence number of the last list of peers that was applied */
+    struct addr self_addrs[SELF_MAX];
     size_t self_count;
-    int64_t heard_us; /* when any neighbour last answered */
-    uint64_t news;    /* counts the events that wake neighbours_wait_event */
-    struct cond more_news;
+    int64_t last_response_us; /* when any neighbour last responded */
+    uint64_t event_count;     /* counts the events that wake neighbours_wait_event */
+    struct cond event_cond;
     struct cond unclaimed; /* signalled when a request for an index has ended */
 };
 

@@ -8,19 +8,19 @@
 
 #include "p2pdi/common/base/minmax.h"
 
-struct askable {
+struct query_candidate {
     struct addr addr;
-    bool is_always_asked; /* the limit whom.others does not apply to this neighbour */
+    bool is_always_asked; /* exempt from the selector's max_others limit */
     int64_t asked_us;
 };
 
 /*
- * Sorts the neighbours that are always asked to the front, and the others by when they were
- * asked.
+ * Sorts the neighbours that are always queried first, and the others by the time of their last
+ * query.
  */
-static int by_time_asked(const void *a, const void *b)
+static int compare_by_last_query(const void *a, const void *b)
 {
-    const struct askable *x = a, *y = b;
+    const struct query_candidate *x = a, *y = b;
     if (x->is_always_asked != y->is_always_asked)
         return x->is_always_asked ? -1 : 1;
     if (x->is_always_asked || x->asked_us == y->asked_us)
@@ -28,23 +28,23 @@ static int by_time_asked(const void *a, const void *b)
     return x->asked_us < y->asked_us ? -1 : 1;
 }
 
-static bool fits(const struct neighbour *e, const struct peer_selector *whom)
+static bool matches_selector(const struct neighbour *e, const struct peer_selector *selector)
 {
-    if (whom->only != NULL)
-        return addr_equal(whom->only, &e->addr);
-    if (neighbour_is_latecomer(e, whom->get_us))
+    if (selector->only != NULL)
+        return addr_equal(selector->only, &e->addr);
+    if (neighbour_is_latecomer(e, selector->get_us))
         return false;
-    switch (whom->kind) {
+    switch (selector->kind) {
     case PEER_SELECTOR_NOT_POLLED:
-        return !e->polled;
+        return !e->is_polled;
     case PEER_SELECTOR_KNOWN:
         return neighbour_has_responded(e);
     case PEER_SELECTOR_FAILED:
         return neighbour_has_failed(e);
     case PEER_SELECTOR_UNHEARD:
-        return e->heard_us < whom->since_us;
+        return e->last_alive_us < selector->since_us;
     case PEER_SELECTOR_UNHEARD_OR_FAILED:
-        return e->heard_us < whom->since_us || neighbour_has_failed(e);
+        return e->last_alive_us < selector->since_us || neighbour_has_failed(e);
     default:
         return true;
     }
@@ -53,40 +53,43 @@ static bool fits(const struct neighbour *e, const struct peer_selector *whom)
 size_t neighbours_progress(struct neighbours *n)
 {
     struct catalog_counts counts;
-    if (downloads_pending(n->with.downloads) == 0)
+    if (downloads_pending(n->parts.downloads) == 0)
         return NO_DOWNLOAD;
-    catalog_count(n->with.catalog, &counts);
+    catalog_count(n->parts.catalog, &counts);
     return counts.owned;
 }
 
 static bool is_always_asked_locked(const struct neighbours *n, const struct neighbour *e,
-                                   const struct peer_selector *whom)
+                                   const struct peer_selector *selector)
 {
-    if (e->partner || e->named || e->has_untried_tunnel)
+    if (e->is_partner || e->is_user_named || e->has_untried_tunnel)
         return true;
-    const bool is_newcomer = e->asked_us == 0 || e->was_hurried;
-    return whom->newcomers && is_newcomer && HASH_COUNT(n->table) <= CLASS_MAX;
+    const bool is_newcomer = e->asked_us == 0 || e->had_short_timeout;
+    return selector->includes_newcomers && is_newcomer && HASH_COUNT(n->table) <= CLASS_MAX;
 }
 
-/* Returns a heap array of the *count usable neighbours that fit `whom`. NULL: out of memory. */
-static struct askable *collect_locked(struct neighbours *n, const struct peer_selector *whom,
-                                      size_t progress, size_t *count)
+/*
+ * Allocates an array of the *count usable neighbours that match `selector`. NULL if out of memory.
+ */
+static struct query_candidate *collect_locked(struct neighbours *n,
+                                              const struct peer_selector *selector, size_t progress,
+                                              size_t *count)
 {
-    struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
+    struct query_candidate *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     *count = 0;
     if (all == NULL)
         return NULL;
     policy_choose_partners(n->table, n->self_id, progress);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
-        if (neighbour_is_usable(e) && fits(e, whom))
+        if (neighbour_is_usable(e) && matches_selector(e, selector))
             all[(*count)++] =
-                (struct askable){.addr = e->addr,
-                                 .is_always_asked = is_always_asked_locked(n, e, whom),
-                                 .asked_us = e->asked_us};
+                (struct query_candidate){.addr = e->addr,
+                                         .is_always_asked = is_always_asked_locked(n, e, selector),
+                                         .asked_us = e->asked_us};
     return all;
 }
 
-enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *whom,
+enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *selector,
                             struct addr **out, size_t *count)
 {
     const size_t progress = neighbours_progress(n);
@@ -94,7 +97,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *wh
     *out = NULL;
     *count = 0;
     lock_acquire(&n->lock);
-    struct askable *all = collect_locked(n, whom, progress, &found);
+    struct query_candidate *all = collect_locked(n, selector, progress, &found);
     lock_release(&n->lock);
     if (all == NULL)
         return DI_NOMEM;
@@ -103,11 +106,11 @@ enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *wh
         free(all);
         return DI_NOMEM;
     }
-    qsort(all, found, sizeof(*all), by_time_asked);
+    qsort(all, found, sizeof(*all), compare_by_last_query);
     size_t always = 0;
     while (always < found && all[always].is_always_asked)
         always++;
-    *count = always + DI_MIN(found - always, whom->others);
+    *count = always + DI_MIN(found - always, selector->max_others);
     for (size_t i = 0; i < *count; i++)
         (*out)[i] = all[i].addr;
     free(all);
@@ -116,34 +119,36 @@ enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *wh
 
 bool neighbours_exceed_class(struct neighbours *n)
 {
-    return neighbours_active(n) > CLASS_MAX;
+    return neighbours_active_count(n) > CLASS_MAX;
 }
 
 static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e, int64_t since_us,
                           int64_t get_us)
 {
     const bool is_being_asked = neighbour_is_being_asked(e);
-    if (e->asked_us < since_us && e->heard_us < since_us && !is_being_asked)
-        s->any_unasked = true;
+    if (e->asked_us < since_us && e->last_alive_us < since_us && !is_being_asked)
+        s->any_unqueried = true;
     const bool is_due = !neighbour_is_current(e, get_us) && !neighbour_has_failed(e);
     if (is_due && is_being_asked)
         s->any_first_index = true;
     else if (is_due && get_us != 0)
-        s->any_unasked = true;
+        s->any_unqueried = true;
     if (e->has_untried_tunnel)
         s->any_untried_tunnel = true;
     if (!neighbour_has_failed(e))
         return;
     s->any_failed = true;
-    /* A listed peer whose port refuses has ended. The server's list will show its return. */
-    const bool has_ended = e->listed && e->outcome == DI_REFUSED;
-    if (e->heard_us != 0 && !has_ended)
+    /*
+     * A listed peer that refuses connections has exited. The server's list will show if it returns.
+     */
+    const bool has_exited = e->is_listed && e->outcome == DI_REFUSED;
+    if (e->last_alive_us != 0 && !has_exited)
         s->any_absent = true;
     if (is_being_asked && e->row.tunnel.tag != 0)
-        s->any_second_try = true;
+        s->any_retrying = true;
 }
 
-struct neighbours_survey neighbours_survey(struct neighbours *n, const struct survey_terms *terms)
+struct neighbours_survey neighbours_survey(struct neighbours *n, const struct survey_options *terms)
 {
     struct neighbours_survey s = {0};
     lock_acquire(&n->lock);

@@ -10,8 +10,8 @@
 
 #include <string.h>
 
-/* A running peer saves its base again once its library has grown by this fraction. */
-#define GROWTH_SHARE 16
+/* A running peer saves its base again once its library has grown by 1/GROWTH_DIVISOR. */
+#define GROWTH_DIVISOR 16
 
 static bool write_row(void *table, const struct rfc_entry *e)
 {
@@ -48,7 +48,7 @@ void query_save_base(struct queries *q)
     if (q->env->cfg.state_root == NULL || !catalog_is_scanned(q->catalog))
         return;
     buf_init(&table, INDEX_BASE_MAX);
-    lock_acquire(&q->saving);
+    lock_acquire(&q->save_lock);
     catalog_version(q->catalog, RFC_SCOPE_OWN, version);
     if (strcmp(version, q->saved_version) != 0) {
         memcpy(q->saved_version, version, sizeof(version));
@@ -56,7 +56,7 @@ void query_save_base(struct queries *q)
         query_write_base(q, &table);
         state_index_save(q->env->cfg.state_root, q->env->cfg.library, &table);
     }
-    lock_release(&q->saving);
+    lock_release(&q->save_lock);
     buf_fini(&table);
 }
 
@@ -64,6 +64,6 @@ void query_save_grown_base(struct queries *q)
 {
     const size_t saved = q->saved_rows;
 
-    if (count_own(q) > saved + saved / GROWTH_SHARE && downloads_pending(q->downloads) == 0)
+    if (count_own(q) > saved + saved / GROWTH_DIVISOR && downloads_pending(q->downloads) == 0)
         query_save_base(q);
 }

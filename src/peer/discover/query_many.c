@@ -1,6 +1,6 @@
 /*
  * Sends one query to several neighbours or servers in parallel (scatter-gather). Runs on the
- * caller's thread, and on the threads "ask N".
+ * caller's thread, and on the "fanout N" threads.
  */
 #include "p2pdi/peer/discover/purpose.h"
 
@@ -12,22 +12,22 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-struct answers {
-    struct queries *q;
+struct parallel_query {
+    struct queries *queries;
     const struct query *query;
     int64_t start_us;
     struct addr *peers;
     size_t count;
-    _Atomic(size_t) ended, failed;
+    _Atomic(size_t) ended_count, failed_count;
     _Atomic(int) first_error;
 };
 
-/* Returns the time limits for a request that starts at this moment. */
-static struct call_limits limits_of(const struct answers *a)
+/* Returns the time limits for a request that starts now. */
+static struct call_limits request_limits(const struct parallel_query *a)
 {
     struct call_limits p = a->query->limits;
-    p.waker = a->q->env->stop.waker;
-    if (a->query->whom.kind == PEER_SELECTOR_FAILED) {
+    p.waker = a->queries->env->stop.waker;
+    if (a->query->selector.kind == PEER_SELECTOR_FAILED) {
         p.first_byte_us = p.deadline_us;
         return p;
     }
@@ -38,58 +38,60 @@ static struct call_limits limits_of(const struct answers *a)
     return p;
 }
 
-static void ask_for_index(struct answers *a, const struct addr *peer, const struct query *query)
+static void query_index(struct parallel_query *a, const struct addr *peer,
+                        const struct query *query)
 {
     if (clock_mono_us() >= query->limits.deadline_us)
         return;
-    const enum di_err err = query_in_turn(a->q, peer, query);
-    /* DI_IN_USE is no failure: another thread is asking the peer, and merges the answer for us. */
+    const enum di_err err = query_in_turn(a->queries, peer, query);
+    /* DI_IN_USE is not a failure: another thread is querying the peer, and merges the response. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
         atomic_compare_exchange_strong(&a->first_error, &none, (int)err);
-        a->failed++;
+        a->failed_count++;
     }
 }
 
-static void ask(void *arg, size_t i)
+static void query_peer(void *arg, size_t i)
 {
-    struct answers *a = arg;
-    if (!stop_is_requested(&a->q->env->stop)) {
+    struct parallel_query *a = arg;
+    if (!stop_is_requested(&a->queries->env->stop)) {
         struct query query = *a->query;
-        query.limits = limits_of(a);
-        if (query.few != NULL)
-            ask_for_documents(a->q, &a->peers[i], &query);
+        query.limits = request_limits(a);
+        if (query.probe_rfcs != NULL)
+            query_documents(a->queries, &a->peers[i], &query);
         else
-            ask_for_index(a, &a->peers[i], &query);
+            query_index(a, &a->peers[i], &query);
     }
-    if (++a->ended == a->count && a->query->meanwhile != NULL)
-        neighbours_notify(a->q->neighbours);
+    if (++a->ended_count == a->count && a->query->while_waiting != NULL)
+        neighbours_notify(a->queries->neighbours);
 }
 
-static void follow_answers(void *arg)
+static void wait_for_responses(void *arg)
 {
-    struct answers *a = arg;
-    struct neighbours *n = a->q->neighbours;
-    for (uint64_t seen = neighbours_event_count(n); a->ended < a->count;
+    struct parallel_query *a = arg;
+    struct neighbours *n = a->queries->neighbours;
+    for (uint64_t seen = neighbours_event_count(n); a->ended_count < a->count;
          seen = neighbours_event_count(n))
-        a->query->meanwhile(a->query->arg, seen);
+        a->query->while_waiting(a->query->arg, seen);
 }
 
 enum di_err query_many(struct queries *q, const struct query *query)
 {
-    struct answers a = {.q = q, .query = query, .start_us = clock_mono_us()};
-    enum di_err err = neighbours_list(q->neighbours, &query->whom, &a.peers, &a.count);
+    struct parallel_query a = {.queries = q, .query = query, .start_us = clock_mono_us()};
+    enum di_err err = neighbours_list(q->neighbours, &query->selector, &a.peers, &a.count);
     if (err != DI_OK)
         return err;
-    fanout_run(&(struct fanout){.count = a.count,
-                                .query = ask,
-                                .meanwhile = query->meanwhile != NULL ? follow_answers : NULL,
-                                .arg = &a});
+    fanout_run(
+        &(struct fanout){.count = a.count,
+                         .query = query_peer,
+                         .meanwhile = query->while_waiting != NULL ? wait_for_responses : NULL,
+                         .arg = &a});
     free(a.peers);
     if (stop_is_requested(&q->env->stop))
         return DI_CANCELLED;
     query_save_grown_base(q);
-    const bool have_all_failed = a.count > 0 && a.failed == a.count;
+    const bool have_all_failed = a.count > 0 && a.failed_count == a.count;
     return have_all_failed ? (enum di_err)a.first_error : DI_OK;
 }
 

@@ -1,6 +1,6 @@
 /*
- * Lets one thread at a time ask a neighbour for its index (single flight), notes the outcomes, and
- * lets other threads wait for the answers. Any thread.
+ * Allows only one index request per neighbour at a time (single flight), records the outcomes, and
+ * lets other threads wait for the responses. Any thread.
  */
 #include "neighbours_impl.h"
 
@@ -20,7 +20,7 @@
 
 #define EXPIRY_MARGIN_S 300 /* longer than any long poll */
 
-static void begin_locked(struct neighbour *e, struct neighbour_request *out)
+static void begin_request_locked(struct neighbour *e, struct neighbour_request *out)
 {
     out->was_unreached = neighbour_was_unreached(e) && !e->has_untried_tunnel;
     e->has_untried_tunnel = false;
@@ -28,49 +28,49 @@ static void begin_locked(struct neighbour *e, struct neighbour_request *out)
         out->hurries_firewalled = false;
     if (!out->hurries_firewalled)
         out->connect_us = policy_connect_us(e);
-    else if (e->was_hurried) /* a second try with too little time would only load the server */
+    else if (e->had_short_timeout) /* a retry with too short a timeout would only load the server */
         out->connect_us = 0;
     else if (e->is_tunnelled)
         out->connect_us = timeout_scaled(WAIT_GLANCE);
     else
         out->connect_us = timeout_for(NULL, URGENCY_NONE);
-    out->takes_have = e->listed && wire_can_send_have(e->row.version);
-    out->asked_before_us = e->asked_us;
+    out->accepts_have = e->is_listed && wire_can_send_have(e->row.version);
+    out->previous_asked_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
-    /* A delta cannot bring back rows that have expired, or that expire before it comes. */
+    /* A delta cannot restore rows that have expired, or that expire before it arrives. */
     if (e->asked_us - e->responded_us >= (RFC_TTL_S - EXPIRY_MARGIN_S) * CLOCK_US_PER_S)
-        e->version[0] = '\0';
-    memcpy(out->since, e->version, sizeof(out->since));
+        e->index_version[0] = '\0';
+    memcpy(out->since_version, e->index_version, sizeof(out->since_version));
 }
 
-/* Notes how a request to the neighbour has ended. */
-static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err outcome,
-                       const struct neighbour_request *claim)
+/* Records the outcome of a request to the neighbour. */
+static void end_request_locked(struct neighbours *n, struct neighbour *e, enum di_err outcome,
+                               const struct neighbour_request *claim)
 {
     int64_t now_us = clock_mono_us();
     lock_assert_held(&n->lock);
     if (outcome == DI_OK || outcome == DI_BUSY) {
-        e->heard_us = now_us;
-    } else if (claim->heard && e->outcome == DI_OK) {
+        e->last_alive_us = now_us;
+    } else if (claim->has_responded && e->outcome == DI_OK) {
         /*
-         * The answer broke off one timeout ago. That counts as a sign of life only once in a row,
-         * or a neighbour could keep a get waiting for ever.
+         * The response stalled one timeout ago. Do not count this as a sign of life twice in a row,
+         * or a neighbour could keep a job waiting for ever.
          */
-        e->heard_us = now_us - timeout_scaled(WAIT_CALL);
+        e->last_alive_us = now_us - timeout_scaled(WAIT_CALL);
     }
     if (outcome == DI_OK) {
-        if (neighbour_has_failed(e) || e->first_heard_us == 0 || e->index == INDEX_ASKING)
+        if (neighbour_has_failed(e) || e->first_response_us == 0 || e->index_state == INDEX_ASKING)
             e->arrived_us = now_us;
-        if (e->first_heard_us == 0)
-            e->first_heard_us = now_us;
-        n->heard_us = now_us;
+        if (e->first_response_us == 0)
+            e->first_response_us = now_us;
+        n->last_response_us = now_us;
         e->is_awaited = false;
     }
     e->outcome = outcome;
     e->is_tunnelled = net_route_is_tunnel(&e->addr);
     e->has_accepted = claim->has_accepted && !e->is_tunnelled;
-    e->was_hurried = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
-                     claim->hurries_firewalled && e->row.tunnel.tag != 0;
+    e->had_short_timeout = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
+                           claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }
 
 /*
@@ -87,13 +87,13 @@ static bool wants_turn(const struct neighbour *e, enum turn turn, enum di_err be
     return turn == TURN_ALWAYS;
 }
 
-static int64_t turn_until_us(const struct neighbour *e, enum turn turn,
-                             const struct call_limits *limits, int64_t get_us)
+static int64_t turn_deadline_us(const struct neighbour *e, enum turn turn,
+                                const struct call_limits *limits, int64_t get_us)
 {
     if (turn != TURN_IF_MISSED)
         return limits->deadline_us;
-    /* A first index may take minutes on a slow line. The other thread has its own timeouts. */
-    if (!neighbour_has_responded(e) && !neighbours_has_cost_time(e->outcome) &&
+    /* A first index may take minutes on a slow network. The other thread has its own timeouts. */
+    if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->outcome) &&
         !neighbour_is_latecomer(e, get_us))
         return INT64_MAX;
     return limits->first_byte_us != 0 ? limits->first_byte_us : limits->deadline_us;
@@ -107,7 +107,7 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
     if (e == NULL || !neighbour_is_being_asked(e))
         return true;
     const enum di_err before = e->outcome;
-    int64_t until_us = turn_until_us(e, turn, limits, get_us);
+    int64_t until_us = turn_deadline_us(e, turn, limits, get_us);
     while (e != NULL && neighbour_is_usable(e) && wants_turn(e, turn, before, get_us)) {
         if (!neighbour_is_being_asked(e))
             return true;
@@ -136,29 +136,31 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum tu
     } else if (!has_turn) {
         err = DI_IN_USE;
     } else {
-        e->index = policy_index_after(e->index, INDEX_ON_ASK);
-        begin_locked(e, out);
+        e->index_state = policy_next_index_state(e->index_state, INDEX_ON_ASK);
+        begin_request_locked(e, out);
     }
     lock_release(&n->lock);
     return err;
 }
 
-/* Notes what a request for the index has shown: its size, and whether long polls work. */
-static void note_index(struct neighbour *e, enum di_err outcome,
-                       const struct neighbour_request *claim, size_t progress)
+/* Records what an index request has shown: the index's size, and whether long polls work. */
+static void record_index_stats(struct neighbour *e, enum di_err outcome,
+                               const struct neighbour_request *claim, size_t progress)
 {
-    const bool has_grown = claim->is_whole && claim->rows > e->rows;
-    /* After a failure, another program may answer at this address, so try long polls again. */
-    if (outcome != DI_OK || claim->knows_polls)
-        e->futile_polls = 0;
-    else if (claim->is_futile && !has_grown)
-        e->futile_polls++;
-    if (claim->is_whole)
+    const bool has_grown = claim->is_full_index && claim->rows > e->rows;
+    /*
+     * After a failure, another program may be listening at this address, so try long polls again.
+     */
+    if (outcome != DI_OK || claim->supports_long_poll)
+        e->ignored_polls = 0;
+    else if (claim->is_poll_ignored && !has_grown)
+        e->ignored_polls++;
+    if (claim->is_full_index)
         e->rows = claim->rows;
     else
         e->rows += claim->rows;
     e->is_behind = policy_is_behind(e->rows, progress);
-    if (e->index == INDEX_ASKING)
+    if (e->index_state == INDEX_ASKING)
         e->first_rows = claim->rows;
 }
 
@@ -166,9 +168,10 @@ static void note_index(struct neighbour *e, enum di_err outcome,
 static void release_claim_locked(struct neighbours *n, struct neighbour *e, enum di_err outcome,
                                  const struct neighbour_request *claim)
 {
-    changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
-    e->index =
-        policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
+    changes_copy_version(e->index_version,
+                         slice_of(e->index_state == INDEX_LAPSED ? "" : claim->since_version));
+    e->index_state = policy_next_index_state(
+        e->index_state, outcome == DI_OK ? INDEX_ON_RESPONSE : INDEX_ON_NO_RESPONSE);
     neighbours_release_locked(n, e);
     cond_broadcast(&n->unclaimed);
 }
@@ -195,27 +198,27 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
             is_reached_again = outcome == DI_OK && neighbour_was_unreached(e);
             has_failed = outcome != DI_OK && outcome != e->outcome;
-            note_index(e, outcome, claim, progress);
-            end_locked(n, e, outcome, claim);
+            record_index_stats(e, outcome, claim, progress);
+            end_request_locked(n, e, outcome, claim);
             if (outcome == DI_OK)
-                e->responded_us = e->heard_us;
-        } else if (claim->is_dropped) {
+                e->responded_us = e->last_alive_us;
+        } else if (claim->is_cancelled) {
             /* A search that relied on this cancelled request must send its own. */
-            e->asked_us = claim->asked_before_us;
+            e->asked_us = claim->previous_asked_us;
         }
-        has_left = !e->listed && !e->named;
+        has_left = !e->is_listed && !e->is_user_named;
         release_claim_locked(n, e, outcome, claim);
     }
     lock_release(&n->lock);
-    if (has_left) /* the neighbour's answer may have been merged after it left */
-        catalog_drop_holder(n->with.catalog, a);
+    if (has_left) /* its response may have been merged after it left */
+        catalog_drop_holder(n->parts.catalog, a);
     if (has_failed)
         log_failure(a, outcome);
     /* A timeout may only mean a slow holder, which keeps its backoff unless it is needed. */
-    if (is_back || (is_reached_again && downloads_lack_holders(n->with.downloads)))
-        downloads_holder_back(n->with.downloads, a);
+    if (is_back || (is_reached_again && downloads_lack_holders(n->parts.downloads)))
+        downloads_holder_back(n->parts.downloads, a);
     else if (outcome == DI_OK)
-        downloads_holder_heard(n->with.downloads, a);
+        downloads_holder_heard(n->parts.downloads, a);
     if (was_new)
         neighbours_notify(n);
 }
@@ -227,7 +230,7 @@ enum di_err neighbours_lookup_begin(struct neighbours *n, const struct addr *a,
     struct neighbour *e = neighbours_find_locked(n, a);
     bool is_usable = e != NULL && neighbour_is_usable(e);
     if (is_usable)
-        begin_locked(e, out);
+        begin_request_locked(e, out);
     lock_release(&n->lock);
     return is_usable ? DI_OK : DI_ACCESS;
 }
@@ -238,23 +241,23 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
     bool is_back = e != NULL && outcome == DI_OK && neighbour_has_failed(e);
-    const bool has_left = e == NULL || (!e->listed && !e->named);
+    const bool has_left = e == NULL || (!e->is_listed && !e->is_user_named);
     if (e != NULL && outcome != DI_CANCELLED) {
-        end_locked(n, e, outcome, claim);
+        end_request_locked(n, e, outcome, claim);
         /*
-         * Date the answer back to the request: it says nothing about documents that were wanted
-         * later.
+         * Backdate the response to the time of the request: it does not cover documents that were
+         * wanted later.
          */
         if (outcome == DI_OK)
-            e->heard_us = claim->asked_us;
+            e->last_alive_us = claim->asked_us;
         if (outcome == DI_OK && claim->get_us != 0)
-            e->looked_up_for_us = claim->get_us;
+            e->probed_for_job_us = claim->get_us;
     }
     lock_release(&n->lock);
     if (has_left)
-        catalog_drop_holder(n->with.catalog, a);
+        catalog_drop_holder(n->parts.catalog, a);
     if (is_back)
-        downloads_holder_back(n->with.downloads, a);
+        downloads_holder_back(n->parts.downloads, a);
     neighbours_notify(n);
 }
 
@@ -264,10 +267,10 @@ bool neighbours_may_poll(struct neighbours *n, const struct addr *a)
      * Give up after this many useless long polls in a row. A peer that only restarts may cause
      * two.
      */
-    enum { FUTILE_MAX = 3 };
+    enum { IGNORED_POLLS_MAX = 3 };
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, a);
-    const bool may = e != NULL && e->futile_polls < FUTILE_MAX;
+    const bool may = e != NULL && e->ignored_polls < IGNORED_POLLS_MAX;
     lock_release(&n->lock);
     return may;
 }
@@ -278,25 +281,25 @@ int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool p
     struct neighbour *e = neighbours_find_locked(n, a);
     int64_t asked_us = e != NULL ? e->asked_us : 0;
     if (e != NULL)
-        e->polled = polled;
+        e->is_polled = polled;
     lock_release(&n->lock);
     return asked_us;
 }
 
 /* Does the neighbour have the address `only`? If `only` is NULL, every neighbour matches. */
-static bool matches(const struct neighbour *e, const struct addr *only)
+static bool matches_filter(const struct neighbour *e, const struct addr *only)
 {
     return only == NULL || addr_equal(only, &e->addr);
 }
 
-size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sched_tried *out,
-                        size_t max)
+size_t neighbours_list_queried(struct neighbours *n, const struct addr *only,
+                               struct sched_tried *out, size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        const bool has_outcome = !neighbour_is_new(e) || e->heard_us != 0;
-        if (!matches(e, only) || (only == NULL && !has_outcome))
+        const bool has_outcome = !neighbour_is_new(e) || e->last_alive_us != 0;
+        if (!matches_filter(e, only) || (only == NULL && !has_outcome))
             continue;
         enum sched_why why =
             e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_failure_reason(e->outcome);
@@ -310,16 +313,16 @@ size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sc
     return count;
 }
 
-struct sched_tried *neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *answered,
-                                          size_t *count)
+struct sched_tried *neighbours_list_unanswered(struct neighbours *n, int64_t since_us,
+                                               size_t *answered, size_t *count)
 {
     *count = 0;
     lock_acquire(&n->lock);
     struct sched_tried *out = calloc(HASH_COUNT(n->table) + 1, sizeof(*out));
     for (const struct neighbour *e = n->table; e != NULL && out != NULL; e = e->hh.next) {
         /* A peer that the user has named stays in the table after the server has dropped it. */
-        const bool has_left = !e->listed && e->row.peer != 0;
-        if (e->outcome == DI_OK && e->heard_us >= since_us)
+        const bool has_left = !e->is_listed && e->row.peer != 0;
+        if (e->outcome == DI_OK && e->last_alive_us >= since_us)
             ++*answered;
         else if (neighbour_is_usable(e) && e->asked_us != 0 && !has_left)
             out[(*count)++] = (struct sched_tried){
@@ -329,39 +332,39 @@ struct sched_tried *neighbours_unanswered(struct neighbours *n, int64_t since_us
     return out;
 }
 
-/* ---- waiting for answers --------------------------------------------------------------------- */
+/* ---- waiting for responses ------------------------------------------------------------------- */
 
 void neighbours_notify(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    n->news++;
-    cond_broadcast(&n->more_news);
+    n->event_count++;
+    cond_broadcast(&n->event_cond);
     lock_release(&n->lock);
 }
 
 uint64_t neighbours_event_count(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    uint64_t news = n->news;
+    uint64_t event_count = n->event_count;
     lock_release(&n->lock);
-    return news;
+    return event_count;
 }
 
 void neighbours_wait_event(struct neighbours *n, uint64_t seen, int64_t until_us)
 {
     lock_acquire(&n->lock);
-    while (n->news == seen && cond_wait_until(&n->more_news, &n->lock, until_us))
+    while (n->event_count == seen && cond_wait_until(&n->event_cond, &n->lock, until_us))
         continue;
     lock_release(&n->lock);
 }
 
-size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct sched_tried *out,
-                         size_t max)
+size_t neighbours_list_silent(struct neighbours *n, const struct addr *only,
+                              struct sched_tried *out, size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        if (!neighbour_is_silent(e, 0) || !neighbour_is_usable(e) || !matches(e, only))
+        if (!neighbour_is_silent(e, 0) || !neighbour_is_usable(e) || !matches_filter(e, only))
             continue;
         if (count < max)
             out[count] =
@@ -372,7 +375,7 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     return count;
 }
 
-static void tell_awaited(const struct addr *a, enum di_err outcome, int64_t left_us)
+static void warn_waiting(const struct addr *a, enum di_err outcome, int64_t left_us)
 {
     char name[ADDR_TEXT_SIZE];
     addr_format(a, name);
@@ -380,59 +383,60 @@ static void tell_awaited(const struct addr *a, enum di_err outcome, int64_t left
               di_err_text(outcome), (int)(left_us / CLOCK_US_PER_S) + 1);
 }
 
-bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_t since_us,
-                           int64_t get_us)
+bool neighbours_may_respond(struct neighbours *n, const struct addr *only, int64_t since_us,
+                            int64_t get_us)
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
-    const bool is_online = rs_client_survey(n->with.rs).is_any_heard;
+    const bool is_online = rs_client_survey(n->parts.rs).is_any_heard;
     bool any = false;
-    struct neighbour told = {0};
+    struct neighbour awaited = {0};
     lock_acquire(&n->lock);
     int64_t newest_us = since_us;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
         if (!neighbour_is_latecomer(e, get_us))
-            newest_us = DI_MAX(newest_us, e->first_heard_us);
+            newest_us = DI_MAX(newest_us, e->first_response_us);
     for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        const int64_t usual_us = policy_await_until_us(e, since_us, n->heard_us, is_online);
+        const int64_t usual_us = policy_await_until_us(e, since_us, n->last_response_us, is_online);
         const int64_t tunnel_us = policy_await_tunnel_until_us(e, since_us, newest_us);
         int64_t left = DI_MAX(usual_us, tunnel_us) - now_us;
         if (left <= 0 || !neighbour_is_usable(e) || neighbour_is_latecomer(e, get_us) ||
-            !matches(e, only))
+            !matches_filter(e, only))
             continue;
         any = true;
         if (e->is_awaited || now_us - since_us < timeout_scaled(WAIT_TELL_AWAITED))
             continue;
         e->is_awaited = true;
-        told = *e;
+        awaited = *e;
         left_us = left;
     }
     lock_release(&n->lock);
     if (left_us > 0)
-        tell_awaited(&told.addr, told.outcome, left_us);
+        warn_waiting(&awaited.addr, awaited.outcome, left_us);
     return any;
 }
 
 /*
- * Returns until when to wait for neighbours that have never answered, so that their editions count
- * in the majority vote on a document. Returns 0 if there is no such neighbour to wait for.
+ * Returns the deadline for neighbours that have never responded, so that their editions count in
+ * the majority vote on a document. Returns 0 if there is no such neighbour to wait for.
  */
-static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, int64_t start_us)
+static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
     int64_t first_us = start_us, last_us = 0; /* the earliest and the latest unanswered request */
     bool any = false;
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, holder);
-    const int64_t heard_us = e != NULL && e->first_heard_us != 0 ? e->first_heard_us : start_us;
+    const int64_t heard_us =
+        e != NULL && e->first_response_us != 0 ? e->first_response_us : start_us;
     for (e = n->table; e != NULL; e = e->hh.next) {
         const bool sends_index = neighbour_is_being_asked(e);
-        if (!neighbour_is_new(e) || e->heard_us != 0 || !neighbour_is_usable(e))
+        if (!neighbour_is_new(e) || e->last_alive_us != 0 || !neighbour_is_usable(e))
             continue;
-        if (e->partner || sends_index)
+        if (e->is_partner || sends_index)
             any = true;
         if (sends_index)
             first_us = DI_MIN(first_us, e->asked_us);
         /* In a swarm, long round trips come from saturated links, so an index gets no extra time. */
-        const bool is_in_swarm = sends_index && n->active >= SCHED_CLASS_MIN;
+        const bool is_in_swarm = sends_index && n->active_count >= SCHED_CLASS_MIN;
         if (!is_in_swarm && !neighbour_is_firewalled(e))
             last_us = DI_MAX(last_us, e->asked_us);
     }
@@ -446,12 +450,12 @@ static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, i
     return until_us;
 }
 
-void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us)
+void neighbours_await_responses(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
-    uint64_t news = neighbours_event_count(n);
-    while (clock_mono_us() < votes_until_us(n, holder, start_us) &&
+    uint64_t event_count = neighbours_event_count(n);
+    while (clock_mono_us() < vote_deadline_us(n, holder, start_us) &&
            !stop_is_requested(&n->env->stop)) {
-        neighbours_wait_event(n, news, clock_mono_us() + TIMEOUT_POLL_US);
-        news = neighbours_event_count(n);
+        neighbours_wait_event(n, event_count, clock_mono_us() + TIMEOUT_POLL_US);
+        event_count = neighbours_event_count(n);
     }
 }

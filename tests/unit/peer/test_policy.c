@@ -18,20 +18,20 @@ static const struct addr holder = {.port = 4000};
 
 static struct policy_search search_of(unsigned kind)
 {
-    return (struct policy_search){.gives_up = kind & SEEKER,
+    return (struct policy_search){.can_give_up = kind & SEEKER,
                                   .hurries_firewalled = kind & HURRIES,
-                                  .few = {.n = rfcs, .count = kind & FEW ? 2 : 0},
+                                  .probe_rfcs = {.n = rfcs, .count = kind & FEW ? 2 : 0},
                                   .only = kind & ONLY ? &holder : NULL};
 }
 
 static struct policy_input facts_of(unsigned is)
 {
-    return (struct policy_input){.lacks = !(is & FOUND),
-                                 .neighbours = {.any_unasked = is & UNASKED,
+    return (struct policy_input){.has_missing = !(is & FOUND),
+                                 .neighbours = {.any_unqueried = is & UNASKED,
                                                 .any_failed = is & FAILED,
                                                 .any_first_index = is & FIRST_INDEX},
                                  .needs_firewalled = is & WALLED,
-                                 .may_answer = is & MAY_ANSWER};
+                                 .may_respond = is & MAY_ANSWER};
 }
 
 /* clang-format off */
@@ -92,7 +92,7 @@ TEST(a_search_takes_these_steps)
         for (size_t k = 0; searches[i].steps[k].step != POLICY_BEGIN; k++) {
             const struct policy_input facts = facts_of(searches[i].steps[k].facts);
             if (policy_next(&s, &facts) != searches[i].steps[k].step)
-                fail_msg("%s: step %zu is %d", searches[i].name, k + 1, s.last);
+                fail_msg("%s: step %zu is %d", searches[i].name, k + 1, s.last_step);
         }
     }
 }
@@ -115,15 +115,15 @@ TEST(a_step_asks_these_neighbours)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct policy_search s = search_of(rows[i].kind);
-        s.last = rows[i].step;
+        s.last_step = rows[i].step;
         const struct query q = policy_query(&s, NOW);
-        assert_int_equal(q.whom.kind, rows[i].whom);
-        assert_ptr_equal(q.whom.only, s.only);
-        assert_ptr_equal(q.few, rows[i].kind & FEW ? &s.few : NULL);
+        assert_int_equal(q.selector.kind, rows[i].whom);
+        assert_ptr_equal(q.selector.only, s.only);
+        assert_ptr_equal(q.probe_rfcs, rows[i].kind & FEW ? &s.probe_rfcs : NULL);
         assert_int_equal(q.limits.first_byte_us != 0, rows[i].is_brief);
     }
-    assert_int_equal(policy_query_news(1, false, NOW).whom.others, 1);
-    assert_true(policy_query_news(SIZE_MAX, false, NOW).whom.others < 100);
+    assert_int_equal(policy_query_updates(1, false, NOW).selector.max_others, 1);
+    assert_true(policy_query_updates(SIZE_MAX, false, NOW).selector.max_others < 100);
 }
 
 TEST(a_neighbour_that_failed_is_awaited_so_long)
@@ -145,7 +145,8 @@ TEST(a_neighbour_that_failed_is_awaited_so_long)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         const struct neighbour e = {.outcome = rows[i].outcome,
-                                    .index = rows[i].was_reached ? INDEX_KNOWN : INDEX_UNKNOWN};
+                                    .index_state =
+                                        rows[i].was_reached ? INDEX_KNOWN : INDEX_UNKNOWN};
         int64_t others_us = rows[i].others_answer ? NOW + S : 0;
         int64_t us = policy_await_until_us(&e, NOW, others_us, rows[i].is_online) - NOW;
         enum wait wait = us <= 0                 ? NOT
@@ -154,7 +155,8 @@ TEST(a_neighbour_that_failed_is_awaited_so_long)
                                                  : LONGER;
         assert_int_equal(wait, rows[i].wait);
     }
-    const struct neighbour heard = {.outcome = DI_TIMEOUT, .named = true, .heard_us = NOW + S};
+    const struct neighbour heard = {
+        .outcome = DI_TIMEOUT, .is_user_named = true, .last_alive_us = NOW + S};
     assert_int_equal(policy_await_until_us(&heard, NOW, NOW + 2 * S, true),
                      NOW + S + SCHED_OUTAGE_US);
 }
@@ -173,16 +175,16 @@ TEST(an_index_counts_until_its_peer_leaves)
         enum index_event event;
         bool has_told, is_being_asked;
     } life[] = {
-        {INDEX_ON_ASK, false, true},     {INDEX_ON_NO_ANSWER, false, false},
-        {INDEX_ON_ASK, false, true},     {INDEX_ON_ANSWER, true, false},
-        {INDEX_ON_ASK, true, true},      {INDEX_ON_NO_ANSWER, true, false},
-        {INDEX_ON_ASK, true, true},      {INDEX_ON_LEAVE, false, true},
-        {INDEX_ON_ANSWER, false, false}, {INDEX_ON_ASK, false, true},
-        {INDEX_ON_ANSWER, true, false},  {INDEX_ON_LEAVE, false, false},
+        {INDEX_ON_ASK, false, true},       {INDEX_ON_NO_RESPONSE, false, false},
+        {INDEX_ON_ASK, false, true},       {INDEX_ON_RESPONSE, true, false},
+        {INDEX_ON_ASK, true, true},        {INDEX_ON_NO_RESPONSE, true, false},
+        {INDEX_ON_ASK, true, true},        {INDEX_ON_LEAVE, false, true},
+        {INDEX_ON_RESPONSE, false, false}, {INDEX_ON_ASK, false, true},
+        {INDEX_ON_RESPONSE, true, false},  {INDEX_ON_LEAVE, false, false},
     };
     struct neighbour e = {0};
     for (size_t i = 0; i < sizeof(life) / sizeof(life[0]); i++) {
-        e.index = policy_index_after(e.index, life[i].event);
+        e.index_state = policy_next_index_state(e.index_state, life[i].event);
         assert_int_equal(neighbour_has_responded(&e), life[i].has_told);
         assert_int_equal(neighbour_is_being_asked(&e), life[i].is_being_asked);
     }
@@ -190,7 +192,7 @@ TEST(an_index_counts_until_its_peer_leaves)
 
 TEST(pauses_grow_while_nothing_happens)
 {
-    struct policy_sync sync = {0};
+    struct sync_backoff sync = {0};
     assert_int_equal(policy_pause_us(2 * S, true, false), 4 * S);
     assert_int_equal(policy_pause_us(8 * S, false, false), ROUND_EVERY_US);
     assert_true(policy_pause_us(NOW, true, false) < policy_pause_us(NOW, true, true));
@@ -220,8 +222,8 @@ static void choose_in_class(uint32_t self, enum oddity odd, struct prng *prng, u
         all[id] =
             (struct neighbour){.addr = holder,
                                .row.peer = id,
-                               .listed = id != self,
-                               .lot = (uint32_t)prng_next(prng),
+                               .is_listed = id != self,
+                               .poll_rank = (uint32_t)prng_next(prng),
                                .outcome = id == ODD && odd == HAS_FAILED ? DI_TIMEOUT : DI_OK,
                                .first_rows = id == ODD && odd == IS_FIRST_HOLDER ? 600 : id % 3,
                                .is_behind = id == ODD && odd == IS_BEHIND,
@@ -230,7 +232,7 @@ static void choose_in_class(uint32_t self, enum oddity odd, struct prng *prng, u
         policy_choose_partners(table, self, 100);
     }
     for (uint32_t id = 1; id <= CLASS; id++)
-        polled[id] += all[id].partner;
+        polled[id] += all[id].is_partner;
 }
 
 TEST(all_peers_of_a_class_are_polled_by_equally_many)
@@ -259,14 +261,14 @@ TEST(a_peer_of_the_smallest_class_polls_three_receivers_and_at_most_the_first_ho
     for (uint32_t i = 0; i < 7; i++) {
         all[i] = (struct neighbour){.addr = holder,
                                     .row.peer = i + 1,
-                                    .listed = true,
+                                    .is_listed = true,
                                     .first_rows = i == 0 ? 600 : 0,
                                     .hh.next = table};
         table = &all[i];
     }
     policy_choose_partners(table, 8, 100);
     for (size_t i = 1; i < 7; i++)
-        partners += all[i].partner;
+        partners += all[i].is_partner;
     assert_int_equal(partners, 3);
 }
 

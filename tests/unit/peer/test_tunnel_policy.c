@@ -7,7 +7,7 @@
 static struct neighbour failed_giver(enum di_err outcome)
 {
     return (struct neighbour){
-        .addr.port = 40001, .listed = true, .row.tunnel.tag = 7, .outcome = outcome};
+        .addr.port = 40001, .is_listed = true, .row.tunnel.tag = 7, .outcome = outcome};
 }
 
 TEST(it_is_awaited_long_only_while_the_server_seems_crowded)
@@ -24,8 +24,8 @@ TEST(one_that_was_only_hurried_becomes_a_partner)
     struct neighbour e = failed_giver(DI_TIMEOUT);
 
     policy_choose_partners(&e, 1, NO_DOWNLOAD);
-    assert_false(e.partner);
-    e.was_hurried = true;
+    assert_false(e.is_partner);
+    e.had_short_timeout = true;
     policy_choose_partners(&e, 1, NO_DOWNLOAD);
-    assert_true(e.partner);
+    assert_true(e.is_partner);
 }

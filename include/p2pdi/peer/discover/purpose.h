@@ -1,6 +1,6 @@
 /*
- * Says whom a peer asks for which purpose, and how long it waits. Only long polls and the commands
- * `pquery` and `rfcquery` get their time from elsewhere. Any thread.
+ * Defines, for each purpose of a request, which peers are queried and with what timeouts. Only long
+ * polls and the commands `pquery` and `rfcquery` set their own timeouts. Any thread.
  */
 #ifndef P2PDI_DISCOVER_PURPOSE_H
 #define P2PDI_DISCOVER_PURPOSE_H
@@ -17,7 +17,7 @@ enum purpose {
     LIST_FOR_VERDICT,
     LIST_LAST,
     LIST_LAST_QUICK,
-    LIST_FOR_NEWS,
+    LIST_FOR_UPDATES,
     LIST_AFTER_FAILURE,
     LIST_FOR_READER,
 
@@ -28,13 +28,13 @@ enum purpose {
     ASK_NAMED,
     ASK_FEW,
     ASK_EDITIONS,
-    ASK_EDITIONS_OF_WHOLE,
+    ASK_EDITIONS_OF_INTACT,
     ASK_EDITIONS_OF_QUEUE,
-    ASK_ABOUT_CUT,
+    ASK_ABOUT_TRUNCATED,
     ASK_LAST,
     ASK_LAST_QUICK,
     ASK_LATECOMER,
-    ASK_NEWS,
+    ASK_UPDATES,
     ASK_EVERYONE,
     ASK_EVERYONE_AGAIN,
     ASK_ABOUT_SILENT,
@@ -43,7 +43,7 @@ enum purpose {
 
 /* Returns the query for one of the ASK_* purposes. Its timeouts count from now_us. Pure. */
 struct query purpose_query(enum purpose purpose, int64_t now_us);
-/* Returns the limits for a request that begins at this moment. A stop cancels the request. */
+/* Returns the limits for a request that starts now. Stopping the peer cancels the request. */
 struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose);
 /* Asks the servers for peers, with the timeouts of a LIST_* purpose, and updates the neighbours. */
 enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose);

@@ -11,17 +11,17 @@
 
 struct seeker;
 
-/* *with has to outlive the seeker. */
-enum di_err seeker_new(struct queries *with, struct seeker **out) DI_MUST_CHECK;
+/* *queries must outlive the seeker. */
+enum di_err seeker_new(struct queries *queries, struct seeker **out) DI_MUST_CHECK;
 enum di_err seeker_start(struct seeker *s) DI_MUST_CHECK;
 void seeker_stop(struct seeker *s);
 void seeker_free(struct seeker *s);
 /* Wakes the seeker's thread. Call this after a stop was requested. */
 void seeker_wake(struct seeker *s);
 
-/* Tells the seeker that a caller begins (`on`) or ceases to wait for documents. Calls nest. */
-void seeker_need(struct seeker *s, bool on);
-/* Lets the seeker go on until no document is wanted, even though no caller waits. */
+/* Notifies the seeker that a caller starts (`on`) or stops waiting for documents. Calls nest. */
+void seeker_set_needed(struct seeker *s, bool on);
+/* Keeps the seeker running until no document is wanted, even if no caller is waiting. */
 void seeker_finish(struct seeker *s);
 /* Starts or ends sync: while it is on, every document that appears is wanted. */
 void seeker_sync(struct seeker *s, bool on);
