@@ -221,7 +221,7 @@ static void run_get(void *arg)
 
     EXPECT(peer_get(r->peer, &(struct get_request){.all = true, .origin = GET_SCRIPT}, &result) ==
            DI_OK);
-    EXPECT(result.done > 0 && result.failed == 0 && result.companions == 0);
+    EXPECT(result.done > 0 && result.failed == 0 && result.missing_companions == 0);
     finished++;
     end_us = w.now_us;
 }

@@ -35,9 +35,9 @@ size_t __wrap_neighbours_filter(struct neighbours *n, struct holding *offers, si
 void __real_catalog_drop_holder(struct catalog *c, const struct addr *holder);
 void __wrap_catalog_drop_holder(struct catalog *c, const struct addr *holder);
 void __real_waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
-                            struct failure why);
+                            struct download_failure why);
 void __wrap_waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
-                            struct failure why);
+                            struct download_failure why);
 void __real_net_stream_close(struct net_stream *s);
 void __wrap_net_stream_close(struct net_stream *s);
 
@@ -98,7 +98,7 @@ void __wrap_catalog_drop_holder(struct catalog *c, const struct addr *holder)
 }
 
 void __wrap_waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
-                            struct failure why)
+                            struct download_failure why)
 {
     if (w.cfg->plant != PLANT_HANG)
         __real_waits_on_failed(s, pool, rfc, why);

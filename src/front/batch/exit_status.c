@@ -184,7 +184,7 @@ static bool has_found_nothing(const struct exit_status_input *g)
     const struct peer_result *r = &g->snapshot->result;
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
 
-    if (g->snapshot->has_wanted || r->nobody < r->failed || was_server_full(silent))
+    if (g->snapshot->has_wanted || r->no_holder_count < r->failed || was_server_full(silent))
         return false;
     if (r->failed > 0)
         return true;
@@ -226,10 +226,10 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
     const struct phrase what = phrase("%zu of %zu RFCs failed (%s)", r->failed, r->failed + r->done,
                                       format_ranges(r->missing, r->missing_count).text);
 
-    if (r->mismatch > 0)
+    if (r->mismatch_count > 0)
         add_failure(v, CLI_EXIT_MISMATCH, what.text, di_err_text(DI_MISMATCH),
                     HINT_VERBATIM "run `p2pdi verify` on the machine that sent the bad file");
-    else if (r->local > 0)
+    else if (r->local_error_count > 0)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, "they could not be saved locally",
                     "p2pdi doctor");
     else if (was_server_full(silent))
@@ -285,7 +285,7 @@ static void check_listed(const struct exit_status_input *g, struct exit_status_r
 static void check_companions(const struct exit_status_input *g, struct exit_status_result *v)
 {
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        if ((g->snapshot->result.companions & 1U << c) == 0 || g->request->has_from)
+        if ((g->snapshot->result.missing_companions & 1U << c) == 0 || g->request->has_from)
             continue;
         if ((g->snapshot->list.companions & 1U << c) != 0)
             add_incomplete(v, phrase("%s is missing", companion_name(c)).text,
@@ -333,7 +333,7 @@ static void check_copies(const struct exit_status_input *g, struct exit_status_r
 static bool has_all_listed_files(const struct exit_status_input *g)
 {
     return g->snapshot->list.is_strict && g->snapshot->list.is_complete &&
-           g->snapshot->result.companions == 0;
+           g->snapshot->result.missing_companions == 0;
 }
 
 /*
@@ -458,7 +458,7 @@ static void report_harmless_silence(const struct exit_status_input *g, struct ex
     const char *advice =
         needs_tunnel ? " (if that peer is running, it needs --tunnel to serve files)" : "";
 
-    if (g->snapshot->result.failed > g->snapshot->result.nobody)
+    if (g->snapshot->result.failed > g->snapshot->result.no_holder_count)
         return;
     add_message(
         v, EXIT_STATUS_INFO,
@@ -598,7 +598,7 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
 {
     const struct get_snapshot *end = g->snapshot;
     const bool is_given_up =
-        end->result.is_called_off || (end->result.cancelled && end->result.done == 0);
+        end->result.is_all_cancelled || (end->result.cancelled && end->result.done == 0);
     const bool is_alone = end->gaps.has_no_server && end->peers == 0;
 
     v->failure = CLI_EXIT_OK;

@@ -64,7 +64,7 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     }
     size_t at = used > 0 ? (size_t)used : 0;
     if (s->growth.list_bytes > 0) {
-        text_human_bytes(s->growth.list_here, size);
+        text_human_bytes(s->growth.list_received_bytes, size);
         text_human_bytes(s->growth.list_bytes, rate);
         snprintf(line + at, sizeof(line) - at, "receiving metadata: %s of %s", size, rate);
     } else {
@@ -124,7 +124,7 @@ void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct 
 {
     if (s->stalled_holder[0] != '\0')
         format_stalled(out, columns, s);
-    else if (s->total == 0 || s->growth.grows)
+    else if (s->total == 0 || s->growth.is_growing)
         format_growing(out, columns, s);
     else
         format_bar(out, columns, s);
@@ -146,10 +146,10 @@ static void add_to_sum(struct progress_sum *sum, uint64_t bytes, uint64_t size_b
 static bool add_running(void *arg, const struct peer_transfer *t)
 {
     struct running_totals *running = arg;
-    if (t->done)
+    if (t->is_done)
         return true;
     add_to_sum(&running->received, t->have_bytes, t->size_bytes);
-    add_to_sum(&running->resumed, t->before_bytes, t->size_bytes);
+    add_to_sum(&running->resumed, t->resumed_bytes, t->size_bytes);
     running->holder = t->holder;
     return true;
 }
@@ -172,7 +172,7 @@ static void detect_stall(struct progress *p, const struct running_totals *runnin
                          struct progress_state *s)
 {
     struct sched_tried silent = {.holder = running->holder};
-    uint64_t activity_count = s->received.bytes + s->growth.list_here + s->finished;
+    uint64_t activity_count = s->received.bytes + s->growth.list_received_bytes + s->finished;
     int64_t now_us = clock_mono_us();
     if (activity_count != p->activity_count || p->last_data_us == 0) {
         p->activity_count = activity_count;

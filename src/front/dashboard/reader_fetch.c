@@ -140,11 +140,11 @@ static void explain_locked(struct fetch_slot *t, const struct peer_result *r,
     lock_assert_held(&t->owner->lock);
     if (r->failed == 0) {
         snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
-    } else if (r->local > 0) {
+    } else if (r->local_error_count > 0) {
         snprintf(why, size, "This RFC could not be saved%s%s.", t->local_why[0] != '\0' ? ": " : "",
                  t->local_why);
         t->status.asked_count = 0; /* the peers are not at fault, so they are not listed */
-    } else if (r->nobody == 0) {
+    } else if (r->no_holder_count == 0) {
         snprintf(why, size, "This RFC could not be downloaded.");
     } else {
         const char *no_peers = t->status.asked_count == 0 ? " No other peers are active." : "";
@@ -194,7 +194,7 @@ static void fetch_main(void *arg)
     /* Move the RFC to the front of the queue, or else give it its own connection. */
     get.is_serial = !peer_promote(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
-    if (result.nobody > 0)
+    if (result.no_holder_count > 0)
         find_other_formats(t, &copies);
     lock_acquire(&t->owner->lock);
     if (err == DI_OK)
@@ -256,7 +256,7 @@ static bool visit_transfer(void *arg, const struct peer_transfer *t)
 {
     struct tui_fetch *out = arg;
 
-    if (t->rfc != out->rfc || t->done)
+    if (t->rfc != out->rfc || t->is_done)
         return true;
     out->comes = true;
     out->from = t->holder;

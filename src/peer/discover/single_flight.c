@@ -215,10 +215,10 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
     if (has_failed)
         log_failure(a, outcome);
     /* A timeout may only mean a slow holder, which keeps its backoff unless it is needed. */
-    if (is_back || (is_reached_again && downloads_lack_holders(n->parts.downloads)))
-        downloads_holder_back(n->parts.downloads, a);
+    if (is_back || (is_reached_again && downloads_have_unavailable(n->parts.downloads)))
+        downloads_holder_returned(n->parts.downloads, a);
     else if (outcome == DI_OK)
-        downloads_holder_heard(n->parts.downloads, a);
+        downloads_holder_alive(n->parts.downloads, a);
     if (was_new)
         neighbours_notify(n);
 }
@@ -257,7 +257,7 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     if (has_left)
         catalog_drop_holder(n->parts.catalog, a);
     if (is_back)
-        downloads_holder_back(n->parts.downloads, a);
+        downloads_holder_returned(n->parts.downloads, a);
     neighbours_notify(n);
 }
 

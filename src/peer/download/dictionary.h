@@ -14,17 +14,17 @@
  */
 void dictionary_begin(struct session *s);
 /*
- * Releases the session's dictionary. If the session was to download a new dictionary, wakes the
- * sessions that wait for that download.
+ * Releases the session's dictionary. If the session was responsible for downloading a new
+ * dictionary, wakes the sessions that wait for it.
  */
 void dictionary_end(struct session *s);
 /*
- * Names the session's dictionary in the request. Without a dictionary, a large download says that
- * it would accept one.
+ * Adds the session's dictionary to the request. Without a dictionary, a large download indicates
+ * that it would accept one.
  */
-void dictionary_name(const struct session *s, struct wire_request *q);
+void dictionary_add_to_request(const struct session *s, struct wire_request *q);
 /*
- * Handles a holder's offer of the dictionary with digest `name`. Sets s->changes_dictionary if the
+ * Handles a holder's offer of the dictionary with digest `name`. Sets s->is_switching_dictionary if the
  * session should switch to that dictionary.
  */
 void dictionary_on_offer(struct session *s, const struct sha256 *name);

@@ -1,7 +1,7 @@
 /*
- * Runs the thread pools that download. Each thread "fetch N" gets the next holder from its pool's
- * scheduler, and uses one connection to that holder. A thread without work waits for an event, or
- * until the time that the scheduler has named.
+ * Runs the download thread pools. Each thread "download N" gets the next holder from its pool's
+ * scheduler, and uses one connection to that holder. An idle thread waits for an event, or until
+ * the scheduler's retry time.
  */
 #include "body.h"
 #include "fetch_session.h"
@@ -13,29 +13,29 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define LINKS_PER_HOLDER 2
-#define NEAR_WINDOW 16 /* most requests in flight on a connection with a short round trip */
+#define CONNS_PER_HOLDER 2
+#define NEAR_WINDOW 16 /* maximum requests in flight on a low-latency connection */
 
 /*
- * Calls events.stuck if the pool has no holder left to try, so that the peer searches for holders.
- * Does so once for each change of the pool, and releases the lock meanwhile.
- * Returns false if the pool has changed in that time, so that the caller must not sleep.
+ * Calls events.request_search if the pool has no holder left to try. Does so once per change of the
+ * pool, and releases the lock during the call. Returns false if the pool has changed meanwhile, in
+ * which case the caller must not sleep.
  */
 static bool report_stuck_locked(struct pool *pool)
 {
     struct downloads *d = pool->owner;
     lock_assert_held(&d->lock);
-    if (pool->search != POOL_CHANGED || !pool_is_stuck_locked(pool))
+    if (pool->search_state != POOL_CHANGED || !pool_is_stuck_locked(pool))
         return true;
-    pool->search = POOL_STUCK;
+    pool->search_state = POOL_STUCK;
     lock_release(&d->lock);
-    d->events.stuck(d->events.arg);
+    d->events.request_search(d->events.arg);
     lock_acquire(&d->lock);
-    return pool->search == POOL_STUCK && !pool->stop;
+    return pool->search_state == POOL_STUCK && !pool->should_stop;
 }
 
-/* Waits for work, and closes a connection that was idle for long. Releases the lock meanwhile. */
-static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
+/* Waits for work, and closes an expired idle connection. Releases the lock meanwhile. */
+static void wait_for_work_locked(struct pool *pool, int64_t retry_us, struct body *body)
 {
     struct downloads *d = pool->owner;
     lock_assert_held(&d->lock);
@@ -46,9 +46,9 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     if (until_us == INT64_MAX || sched_pending(pool->sched) == 0)
         body_fini(body); /* frees the buffers, so that an idle peer uses little memory */
     if (until_us == INT64_MAX)
-        cond_wait(&pool->work, &d->lock);
+        cond_wait(&pool->work_cond, &d->lock);
     else
-        (void)cond_wait_until(&pool->work, &d->lock, until_us);
+        (void)cond_wait_until(&pool->work_cond, &d->lock, until_us);
     struct client *idle = idle_conns_expire(&d->idle_conns, clock_mono_us());
     if (idle != NULL) {
         lock_release(&d->lock);
@@ -57,60 +57,63 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     }
 }
 
-static void run(void *arg);
+static void download_thread(void *arg);
 
 /* Starts one more download thread, which begins once the caller has released the lock. */
 static enum di_err start_thread_locked(struct pool *pool)
 {
     char name[16];
     lock_assert_held(&pool->owner->lock);
-    snprintf(name, sizeof(name), "fetch %u", (unsigned)pool->started % 1000);
-    enum di_err err = thread_start(&pool->threads[pool->started], name, run, pool);
+    snprintf(name, sizeof(name), "fetch %u", (unsigned)pool->threads_started % 1000);
+    enum di_err err =
+        thread_start(&pool->threads[pool->threads_started], name, download_thread, pool);
     if (err == DI_OK)
-        pool->started++;
+        pool->threads_started++;
     return err;
 }
 
 /* Runs one download session to its end, and releases the lock meanwhile. */
-static void work_locked(struct session *s)
+static void run_session_locked(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_assert_held(&d->lock);
-    struct client *kept = idle_conns_take(&d->idle_conns, &s->holder);
-    cond_signal(&s->pool->work); /* there may be work for the next thread */
+    struct client *idle_conn = idle_conns_take(&d->idle_conns, &s->holder);
+    cond_signal(&s->pool->work_cond); /* there may be work for the next thread */
     lock_release(&d->lock);
-    fetch_run(s, &kept);
-    downloads_put_idle_conn(d, kept);
+    fetch_run(s, &idle_conn);
+    downloads_put_idle_conn(d, idle_conn);
     lock_acquire(&d->lock);
 }
 
-static void run(void *arg)
+static void download_thread(void *arg)
 {
     struct pool *pool = arg;
     struct downloads *d = pool->owner;
     struct body body = {0};
 
     lock_acquire(&d->lock);
-    while (!pool->stop) {
+    while (!pool->should_stop) {
         struct session s = {.pool = pool, .owner = d, .body = &body, .epoch = d->epoch};
         int64_t retry_us = INT64_MAX;
-        if (pool->working < pool_room_locked(pool) &&
-            sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
-            pool->working++;
+        if (pool->threads_busy < pool_thread_limit_locked(pool) &&
+            sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.conn_id, &retry_us) ==
+                DI_OK) {
+            pool->threads_busy++;
             /* Keep one thread spare. If it cannot be started, the running threads do the work. */
-            if (pool->working == pool->started && pool->started < pool->thread_count)
+            if (pool->threads_busy == pool->threads_started &&
+                pool->threads_started < pool->threads_max)
                 (void)start_thread_locked(pool);
             STATS_ADD(&d->env->stats, downloaders_busy, 1);
-            work_locked(&s);
+            run_session_locked(&s);
             STATS_ADD(&d->env->stats, downloaders_busy, -1);
-            pool->working--;
+            pool->threads_busy--;
             /*
              * Wake the threads that poll other peers. They get the lock only after this thread has
              * looked for new work, so they see whether it is really idle.
              */
-            cond_broadcast(&d->needs);
+            cond_broadcast(&d->poll_demand);
         } else {
-            rest_locked(pool, retry_us, &body);
+            wait_for_work_locked(pool, retry_us, &body);
         }
     }
     lock_release(&d->lock);
@@ -120,36 +123,36 @@ static void run(void *arg)
 static void pool_stop(struct pool *pool)
 {
     lock_acquire(&pool->owner->lock);
-    pool->stop = true;
-    cond_broadcast(&pool->work);
+    pool->should_stop = true;
+    cond_broadcast(&pool->work_cond);
     lock_release(&pool->owner->lock);
-    for (size_t i = 0; i < pool->thread_count; i++)
+    for (size_t i = 0; i < pool->threads_max; i++)
         thread_join(&pool->threads[i]);
 }
 
-static enum sched_route way_to(const struct addr *holder)
+static enum sched_route holder_route(const struct addr *holder)
 {
     if (net_route_is_tunnel(holder))
         return SCHED_ROUTE_TUNNEL;
     return net_route_is_at_server(holder) ? SCHED_ROUTE_AT_SERVER : SCHED_ROUTE_DIRECT;
 }
 
-/* Makes a pool, adds it to the list, and starts its first thread. */
+/* Creates a pool, adds it to the list, and starts its first thread. */
 static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool serial,
                                    struct pool **out)
 {
     struct sched_config cfg = {
         .window_max = serial ? 1 : NEAR_WINDOW,
-        .links_per_holder_max = LINKS_PER_HOLDER,
+        .links_per_holder_max = CONNS_PER_HOLDER,
         .serial = serial,
         .help = !serial,
-        .way_to = way_to,
+        .way_to = holder_route,
     };
     struct pool *pool = calloc(1, sizeof(*pool));
     if (pool == NULL)
         return DI_NOMEM;
-    *pool = (struct pool){.owner = d, .serial = serial, .thread_count = threads};
-    cond_init(&pool->work);
+    *pool = (struct pool){.owner = d, .is_serial = serial, .threads_max = threads};
+    cond_init(&pool->work_cond);
     pool->threads = calloc(threads, sizeof(*pool->threads));
     enum di_err err = DI_NOMEM;
     if (pool->threads != NULL)
@@ -170,9 +173,9 @@ enum di_err downloads_pool(struct downloads *d, struct pool **out)
 {
     enum di_err err = DI_OK;
     lock_acquire(&d->lock);
-    if (d->common == NULL)
-        err = pool_new_locked(d, d->env->cfg.downloads, false, &d->common);
-    *out = d->common;
+    if (d->common_pool == NULL)
+        err = pool_new_locked(d, d->env->cfg.downloads, false, &d->common_pool);
+    *out = d->common_pool;
     lock_release(&d->lock);
     return err;
 }
@@ -191,7 +194,8 @@ void downloads_serial_pool_end(struct downloads *d, struct pool *pool)
     lock_acquire(&d->lock);
     DL_DELETE(d->pools, pool);
     if (d->pools != NULL)
-        cond_signal(&d->pools->work); /* another thread must time the idle connections' expiry */
+        cond_signal(
+            &d->pools->work_cond); /* another thread must take over expiring idle connections */
     lock_release(&d->lock);
     pool_free(pool);
     downloads_close_unused(d);

@@ -9,21 +9,21 @@
 
 #include <stdlib.h>
 
-/* Has the user named the only holder from which the document may come? */
+/* Has the user restricted the document to a single holder? */
 static bool has_named_holder(struct session *s, const struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
-    bool is_named = !sched_takes_any_holder(s->pool->sched, s->link, t->request.id);
+    bool is_named = !sched_takes_any_holder(s->pool->sched, s->conn_id, t->request.id);
     lock_release(&s->owner->lock);
     return is_named;
 }
 
 /*
- * Examines the downloaded text, all[0], for evidence of which edition is right. A text that cannot
- * be read counts as flawless, so that it is not downloaded again for examination. Returns the memory
- * that holds the text, for free().
+ * Examines the downloaded text, all[0], for evidence of which edition is right. An unreadable text
+ * counts as flawless, so that it is not downloaded again for examination. Returns the buffer that
+ * holds the text, which the caller frees.
  */
-static char *read_part(const struct transfer *t, struct candidate *all, size_t count)
+static char *examine_text(const struct transfer *t, struct candidate *all, size_t count)
 {
     const size_t len = (size_t)t->request.size_bytes;
     char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
@@ -46,19 +46,19 @@ bool edition_vote_is_won(struct session *s, const struct transfer *t)
         return true;
     if (trust_is_on() && trust_check(t->request.rfc, &t->request.edition) == TRUST_OK)
         return true;
-    d->events.hear_others(d->events.arg, &t->holder, t->start_us);
+    d->events.await_first_indexes(d->events.arg, &t->holder, t->start_us);
     lock_acquire(&d->lock);
-    size_t count = sched_candidates(s->pool->sched, s->link, t->request.id, all);
+    size_t count = sched_candidates(s->pool->sched, s->conn_id, t->request.id, all);
     lock_release(&d->lock);
     if (count < 2)
         return true;
-    char *text = read_part(t, all, count);
+    char *text = examine_text(t, all, count);
     size_t chosen = verdict_choose(all, count);
     lock_acquire(&d->lock);
-    sched_on_verdict(s->pool->sched, s->link, t->request.id, all, count, chosen);
+    sched_on_verdict(s->pool->sched, s->conn_id, t->request.id, all, count, chosen);
     lock_release(&d->lock);
     if (chosen == 0 && verdict_is_by_vote(all, count, chosen)) {
-        waits_on_voted(d->with.waits, t->request.rfc);
+        waits_on_voted(d->deps.waits, t->request.rfc);
         emit(d->env,
              (struct peer_event){
                  .kind = PEER_EV_VOTED, .rfc = t->request.rfc, .candidates = all, .count = count});

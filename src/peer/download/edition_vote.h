@@ -9,8 +9,8 @@
 
 /*
  * Does the edition that `t` has fetched win against the other offered editions
- * (rfc/metadata/verdict.h)? If not, the scheduler learns which edition to fetch. Holders that are
- * being asked for the first time get a moment to say what they have.
+ * (rfc/metadata/verdict.h)? If not, the scheduler is notified which edition to fetch. First waits
+ * briefly for holders that are being queried for the first time.
  */
 bool edition_vote_is_won(struct session *s, const struct transfer *t);
 

@@ -1,6 +1,6 @@
 /*
  * Runs the loop of one download session: connects to a holder, sends pipelined requests and
- * receives the answers. Runs on a pool's thread ("fetch N"), and holds no lock.
+ * receives the responses. Runs on a pool's thread ("download N"), and holds no lock.
  */
 #include "fetch_session.h"
 
@@ -11,15 +11,16 @@
 #include "requests.h"
 #include "responses.h"
 
-#define FEW_REQUESTS 4 /* a window of up to this many requests is refilled after every answer */
+#define SMALL_WINDOW_MAX                                                                           \
+    4 /* a window of up to this many requests is refilled after every response */
 
-static enum di_err connect_anew(struct session *s)
+static enum di_err open_connection(struct session *s)
 {
     struct peer_env *env = s->owner->env;
     client_close(s->client);
     s->client = NULL;
     s->may_reconnect = false;
-    s->answers = 0;
+    s->response_count = 0;
     enum di_err err =
         client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
                     clock_mono_us() + timeout_scaled(WAIT_CONNECT_HOLDER), &s->client);
@@ -28,13 +29,13 @@ static enum di_err connect_anew(struct session *s)
     return err;
 }
 
-/* Takes the idle connection *kept if it is still open, and otherwise connects anew. */
-static enum di_err connect(struct session *s, struct client **kept)
+/* Reuses *idle_conn if it is still open, and otherwise opens a new connection. */
+static enum di_err reuse_or_connect(struct session *s, struct client **idle_conn)
 {
-    s->client = client_if_alive(*kept);
-    *kept = NULL;
+    s->client = client_if_alive(*idle_conn);
+    *idle_conn = NULL;
     if (s->client == NULL)
-        return connect_anew(s);
+        return open_connection(s);
     client_limit(s->client, s->owner->env->down);
     /*
      * This connection has been idle, so the other peer may close it just as our requests go out. In
@@ -48,16 +49,16 @@ static enum di_err connect(struct session *s, struct client **kept)
 static bool is_holder_usable(const struct session *s)
 {
     struct holding any = {.holder = s->holder};
-    return s->owner->events.usable(s->owner->events.arg, &any, 1) == 1;
+    return s->owner->events.filter_usable(s->owner->events.arg, &any, 1) == 1;
 }
 
 /* Is it time to send more requests? `window` requests were in flight after the last refill. */
 static bool should_refill(const struct session *s, size_t window)
 {
-    if (session_has_stale_tunnel(s) || s->changes_dictionary)
+    if (session_has_stale_tunnel(s) || s->is_switching_dictionary)
         return false;
     /* A large window is refilled in batches, since each message wakes threads on both sides. */
-    return s->is_far || window <= FEW_REQUESTS || s->count <= window / 2;
+    return s->is_far || window <= SMALL_WINDOW_MAX || s->count <= window / 2;
 }
 
 /*
@@ -66,15 +67,15 @@ static bool should_refill(const struct session *s, size_t window)
  */
 static enum di_err reconnect(struct session *s)
 {
-    if (!s->may_reconnect || s->count == 0 || session_is_called_off(s) || !is_holder_usable(s))
+    if (!s->may_reconnect || s->count == 0 || session_is_aborted(s) || !is_holder_usable(s))
         return DI_CLOSED;
-    const enum di_err err = connect_anew(s);
+    const enum di_err err = open_connection(s);
     if (err != DI_OK)
         return err;
-    return requests_repeat(s);
+    return requests_resend(s);
 }
 
-/* Sends requests and receives answers until no request is left, or the connection fails. */
+/* Sends requests and receives responses until no request is left, or the connection fails. */
 static enum di_err fetch_documents(struct session *s)
 {
     enum di_err err = DI_OK;
@@ -94,28 +95,30 @@ static enum di_err fetch_documents(struct session *s)
     return err;
 }
 
-void fetch_run(struct session *s, struct client **kept)
+void fetch_run(struct session *s, struct client **idle_conn)
 {
     s->body->session = s;
-    enum di_err err = connect(s, kept);
+    enum di_err err = reuse_or_connect(s, idle_conn);
     if (err == DI_OK) {
         session_connected(s);
         dictionary_begin(s);
         err = fetch_documents(s);
-        if (err == DI_OK && s->changes_dictionary)
+        if (err == DI_OK && s->is_switching_dictionary)
             err = dictionary_fetch(s);
         dictionary_end(s);
     }
-    enum sched_why why = session_why(s, err);
-    /* Only the oldest request can have failed. The holder had not begun to answer the others. */
-    if (s->count > 0 && (s->ring[s->first]->is_range || !session_is_called_off(s)))
+    enum sched_why why = session_failure_reason(s, err);
+    /*
+     * Only the oldest request can have failed. The holder had not started responding to the others.
+     */
+    if (s->count > 0 && (s->in_flight[s->first]->is_range || !session_is_aborted(s)))
         session_fail(s, session_pop(s), why, 0);
     while (s->count > 0)
         session_abandon(s, session_pop(s));
     session_closed(s, why);
     s->body->session = NULL;
     if (err == DI_OK)
-        *kept = s->client;
+        *idle_conn = s->client;
     else
         client_close(s->client);
 }

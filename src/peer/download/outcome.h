@@ -5,9 +5,10 @@
 #include "transfers.h"
 
 /*
- * Hands the file of a verified document to the library, and takes `t`. `link` is the scheduler's id
- * of the connection that fetched the document. Without memory, returns false and takes nothing.
+ * Hands the file of a verified document to the library, and takes ownership of `t`. `conn_id` is
+ * the scheduler's id of the connection that fetched the document. If out of memory, returns false,
+ * and the caller keeps `t`.
  */
-bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t);
+bool outcome_publish(struct pool *pool, uint32_t conn_id, struct transfer *t);
 
 #endif

@@ -1,13 +1,13 @@
 /*
- * Delays the polls of other peers while the downloads have no use for new offers. A poll takes
- * about as much processor time as a document. Any thread.
+ * Delays polls of other peers while the downloads have no use for new offers. A poll costs about as
+ * much CPU time as downloading a document. Any thread.
  */
 #include "transfers.h"
 
 #include <utlist.h>
 
 /* Could new offers from `peer`, or from any peer if it is NULL, give an idle thread work? */
-static bool has_use_locked(const struct pool *pool, const struct addr *peer)
+static bool needs_offers_locked(const struct pool *pool, const struct addr *peer)
 {
     bool wants_all = pool->owner->wants_all;
     /* Requested documents count, too, since a new holder may help with a slow request. */
@@ -24,9 +24,9 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
     lock_assert_held(&d->lock);
     DL_FOREACH (d->pools, pool) {
         pending += sched_pending(pool->sched);
-        const size_t room = pool_room_locked(pool);
-        if (room > pool->working && has_use_locked(pool, peer))
-            threads += room - pool->working;
+        const size_t room = pool_thread_limit_locked(pool);
+        if (room > pool->threads_busy && needs_offers_locked(pool, peer))
+            threads += room - pool->threads_busy;
     }
     return pending > 0 ? threads : SIZE_MAX;
 }
@@ -34,7 +34,7 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
 /* Does one fast holder deliver everything? */
 static bool has_one_source_locked(const struct downloads *d)
 {
-    return d->common != NULL && !sched_needs_news(d->common->sched);
+    return d->common_pool != NULL && !sched_needs_news(d->common_pool->sched);
 }
 
 size_t downloads_count_idle(struct downloads *d)
@@ -47,23 +47,23 @@ size_t downloads_count_idle(struct downloads *d)
     return threads;
 }
 
-bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t until_us,
-                          const _Atomic(bool) *over)
+bool downloads_await_poll_demand(struct downloads *d, const struct addr *peer, int64_t until_us,
+                                 const _Atomic(bool) *cancelled)
 {
     lock_acquire(&d->lock);
-    while (!*over && count_idle_locked(d, peer) == 0 &&
-           cond_wait_until(&d->needs, &d->lock, until_us))
+    while (!*cancelled && count_idle_locked(d, peer) == 0 &&
+           cond_wait_until(&d->poll_demand, &d->lock, until_us))
         continue;
-    while (!*over && has_one_source_locked(d) &&
-           cond_wait_until(&d->needs, &d->lock, until_us + SCHED_NEWS_PAUSE_US))
+    while (!*cancelled && has_one_source_locked(d) &&
+           cond_wait_until(&d->poll_demand, &d->lock, until_us + SCHED_NEWS_PAUSE_US))
         continue;
     lock_release(&d->lock);
-    return !*over;
+    return !*cancelled;
 }
 
-void downloads_wake_awaiting(struct downloads *d)
+void downloads_wake_pollers(struct downloads *d)
 {
     lock_acquire(&d->lock);
-    cond_broadcast(&d->needs);
+    cond_broadcast(&d->poll_demand);
     lock_release(&d->lock);
 }

@@ -69,7 +69,7 @@ static size_t list_locked(const struct pool *pool, struct sched_queued *out)
     size_t count = 0;
     sched_queue(pool->sched, clock_mono_us(), out);
     for (size_t i = 0; i < pending; i++) {
-        if (pool->owner->is_library_away)
+        if (pool->owner->is_library_missing)
             out[i].wait = SCHED_WAIT_LIBRARY;
         if (counts_for_locked(pool, out[i].rfc))
             out[count++] = out[i];

@@ -7,6 +7,6 @@
 /* Sends as many requests as the scheduler allows. */
 enum di_err requests_fill_window(struct session *s) DI_MUST_CHECK;
 /* Sends the requests in flight again over a new connection, except those that became unwanted. */
-enum di_err requests_repeat(struct session *s) DI_MUST_CHECK;
+enum di_err requests_resend(struct session *s) DI_MUST_CHECK;
 
 #endif

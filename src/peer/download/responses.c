@@ -1,17 +1,17 @@
 /*
- * Receives the answers to pipelined requests. Runs on a session's thread, and holds no lock.
+ * Receives the responses to pipelined requests. Runs on a session's thread, and holds no lock.
  *
- * What becomes of a transfer, step by step:
+ * The state transitions of a transfer:
  *
- *     requested   the head of an answer comes           -> receiving, or failed if it is a denial
- *                 the connection is closed              -> requested again, or failed
- *     receiving   all bytes are stored                  -> complete
- *                 the holder is silent, slow or wrong   -> failed; what came is kept
- *     either      other holders have brought the rest   -> complete, and the connection ends
- *                 the document is unwanted              -> abandoned, and the connection ends
- *     complete    the digest is right                   -> published (verify.c)
- *                 wrong, with bytes from elsewhere      -> requested again from the first byte
- *                 wrong                                 -> failed, and the offer is rejected
+ *      requested   the response head arrives             -> receiving, or failed on an error status
+ *                  the connection is closed              -> requested again, or failed
+ *      receiving   all bytes are stored                  -> complete
+ *                  the holder is silent, slow or faulty  -> failed; the received bytes are kept
+ *      either      other holders have sent the rest      -> complete, and the connection ends
+ *                  the document is unwanted              -> abandoned, and the connection ends
+ *      complete    the digest matches                    -> published (verify.c)
+ *                  mismatch, with bytes from elsewhere   -> requested again from the first byte
+ *                  mismatch                              -> failed, and the offer is rejected
  */
 #include "responses.h"
 
@@ -28,17 +28,18 @@
 /* ---- waiting --------------------------------------------------------------------------------- */
 
 /*
- * Returns DI_OK if the caller should go on waiting for the answer to `t`. Returns DI_TIMEOUT if the
- * deadline has passed, other holders are quicker, or the answer has become useless (t->state).
+ * Returns DI_OK if the caller should keep waiting for the response to `t`. Returns DI_TIMEOUT if
+ * the deadline has passed, other holders are faster, or the response is no longer needed
+ * (t->state).
  */
 static enum di_err check_wait(struct session *s, struct transfer *t, int64_t deadline_us)
 {
     int64_t now_us = clock_mono_us();
     if (now_us >= deadline_us)
         return DI_TIMEOUT;
-    if (now_us >= s->check_us || t->ranges != NULL)
+    if (now_us >= s->late_check_us || t->ranges != NULL)
         session_check(s, t);
-    if (s->late || t->state != TRANSFER_RUNS)
+    if (s->is_late || t->state != TRANSFER_RUNNING)
         return DI_TIMEOUT;
     return DI_OK;
 }
@@ -46,13 +47,13 @@ static enum di_err check_wait(struct session *s, struct transfer *t, int64_t dea
 /* Returns the time at which a wait must be interrupted to call check_wait again. */
 static int64_t next_check_us(const struct session *s, int64_t deadline_us)
 {
-    return DI_MIN(s->check_us, deadline_us);
+    return DI_MIN(s->late_check_us, deadline_us);
 }
 
 static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_response *head)
 {
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
-    s->check_us = 0; /* check at once: the old time belonged to the previous request */
+    s->late_check_us = 0; /* check at once: the old time belonged to the previous request */
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
         err = client_head(s->client, head, next_check_us(s, deadline_us));
@@ -66,7 +67,7 @@ static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_
 static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t max,
                               const char **bytes, size_t *len, int64_t deadline_us)
 {
-    if (t->state != TRANSFER_RUNS)
+    if (t->state != TRANSFER_RUNNING)
         return DI_TIMEOUT;
     /* Leave a tunnel once the holder is directly reachable. The next connection gets the rest. */
     if (client_is_tunnel(s->client) &&
@@ -84,7 +85,7 @@ static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t ma
 
 /* ---- bodies ---------------------------------------------------------------------------------- */
 
-/* Reads a useless body, so that the connection can carry the next answer. */
+/* Discards an unwanted body, so that the connection can carry the next response. */
 static enum di_err skip_body(struct session *s, const struct wire_response *head)
 {
     if (!head->has_content_length)
@@ -95,34 +96,34 @@ static enum di_err skip_body(struct session *s, const struct wire_response *head
                        clock_mono_us() + timeout_scaled(WAIT_CALL));
 }
 
-/* Receives and stores a body of `len` bytes. An error of this machine goes into s->body->local. */
+/* Receives and stores a body of `len` bytes. A local error is stored in s->body->local_error. */
 static enum di_err receive_body(struct session *s, struct transfer *t, uint64_t len)
 {
-    struct sliding_deadline pace = sliding_deadline_begin(0);
-    uint64_t came = 0;
-    while (came < len) {
+    struct sliding_deadline deadline = sliding_deadline_begin(0);
+    uint64_t received = 0;
+    while (received < len) {
         const char *bytes = NULL;
         size_t got = 0;
-        enum di_err err = wait_bytes(s, t, len - came, &bytes, &got, pace.deadline_us);
+        enum di_err err = wait_bytes(s, t, len - received, &bytes, &got, deadline.deadline_us);
         if (err != DI_OK) {
-            const enum di_err decode_err = body_break_off(s->body);
+            const enum di_err decode_err = body_end_truncated(s->body);
             if (decode_err != DI_OK)
                 return decode_err;
             return err;
         }
-        session_on_wire(s, got);
+        session_on_wire_bytes(s, got);
         err = body_add(s->body, bytes, got);
         if (err != DI_OK)
             return err;
-        came += got;
-        if (s->body->local != DI_OK && len - came > SKIP_MAX)
+        received += got;
+        if (s->body->local_error != DI_OK && len - received > SKIP_MAX)
             return DI_CLOSED;
-        sliding_deadline_on_bytes(&pace, got);
+        sliding_deadline_on_bytes(&deadline, got);
     }
     return body_end(s->body);
 }
 
-/* ---- handling one answer --------------------------------------------------------------------- */
+/* ---- handling one response ------------------------------------------------------------------- */
 
 /* Deletes the transfer's partial file, so that the next request starts at byte 0. */
 static void discard_stored(struct session *s, struct transfer *t)
@@ -135,12 +136,12 @@ static void discard_stored(struct session *s, struct transfer *t)
 /* Completes the document by appending the ranges that other holders have sent, and verifies it. */
 static void finish_from_ranges(struct session *s, struct transfer *t)
 {
-    uint64_t took = 0;
-    enum di_err err = library_part_append_ranges(t->part, t->ranges, &took);
-    body_release(s->body); /* the compressed body is incomplete, so it must not be cached */
-    t->wire_bytes += took;
-    t->resumed = true; /* several holders may be to blame for a wrong digest */
-    session_progress(s, t, (size_t)took);
+    uint64_t taken_bytes = 0;
+    enum di_err err = library_part_append_ranges(t->part, t->ranges, &taken_bytes);
+    body_reset(s->body); /* the compressed body is incomplete, so it must not be cached */
+    t->wire_bytes += taken_bytes;
+    t->is_resumed = true; /* several holders may be to blame for a digest mismatch */
+    session_progress(s, t, (size_t)taken_bytes);
     if (err != DI_OK) {
         discard_stored(s, t);
         session_fail(s, t, SCHED_SLOW, 0);
@@ -150,8 +151,8 @@ static void finish_from_ranges(struct session *s, struct transfer *t)
 }
 
 /*
- * Ends a transfer whose answer has become useless. The connection ends, too, because it would have
- * to carry the rest of that answer before the next one.
+ * Ends a transfer whose response is no longer needed. The connection is also closed, because the
+ * rest of that response would precede the next one.
  */
 static enum di_err end_early(struct session *s, struct transfer *t)
 {
@@ -168,19 +169,19 @@ static enum di_err receive_range(struct session *s, struct transfer *t,
 {
     body_begin(s->body, t, head);
     enum di_err err = receive_body(s, t, head->content_length);
-    session_end_range(s, t, err == DI_OK && s->body->local == DI_OK);
-    body_release(s->body);
+    session_end_range(s, t, err == DI_OK && s->body->local_error == DI_OK);
+    body_reset(s->body);
     return err;
 }
 
 /*
- * Fails a transfer whose body broke off or was malformed, and explains a mistake of the holder.
- * `had` bytes of the document were stored before this answer.
+ * Fails a transfer whose body was truncated or malformed, and logs any protocol error by the
+ * holder. `stored_before` bytes of the document were stored before this response.
  */
 static void fail_body(struct session *s, struct transfer *t, const struct wire_response *head,
-                      uint64_t had, enum di_err err)
+                      uint64_t stored_before, enum di_err err)
 {
-    if (err == DI_PROTOCOL && s->body->compressed) {
+    if (err == DI_PROTOCOL && s->body->is_compressed) {
         warn_bad_response(&s->holder,
                           "RFC %u: invalid compressed body: expected a single zstd frame that "
                           "decompresses to the size given in the index",
@@ -188,24 +189,25 @@ static void fail_body(struct session *s, struct transfer *t, const struct wire_r
         discard_stored(s, t); /* the bytes that were decoded before the error may be wrong */
     }
     /*
-     * Any holder may leave during a body. Only a body that stops at the same byte as before points
-     * to a mistake in the holder's program.
+     * Any holder may leave in the middle of a body. Only a body that stops at the same byte as
+     * before suggests a bug in the holder.
      */
-    const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->late);
-    if (has_stopped && had > 0 && t->have == had)
-        warn_short_body(&s->holder, had - head->range_first, head->content_length);
-    session_fail(s, t, session_why(s, err), 0);
+    const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->is_late);
+    if (has_stopped && stored_before > 0 && t->next_offset == stored_before)
+        warn_short_body(&s->holder, stored_before - head->range_first, head->content_length);
+    session_fail(s, t, session_failure_reason(s, err), 0);
 }
 
 /*
- * Decides what becomes of a transfer whose body has ended with `err`. `had` bytes of the document
- * were stored before this answer. Returns DI_OK if the connection can carry the next answer.
+ * Handles a transfer whose body has ended with `err`. `stored_before` bytes of the document were
+ * stored before this response. Returns DI_OK if the connection can carry the next response.
  */
 static enum di_err end_document(struct session *s, struct transfer *t,
-                                const struct wire_response *head, uint64_t had, enum di_err err)
+                                const struct wire_response *head, uint64_t stored_before,
+                                enum di_err err)
 {
-    if (s->body->local != DI_OK) {
-        session_fail_here(s, t, s->body->local);
+    if (s->body->local_error != DI_OK) {
+        session_fail_local(s, t, s->body->local_error);
         return err;
     }
     if (err == DI_OK) {
@@ -214,19 +216,19 @@ static enum di_err end_document(struct session *s, struct transfer *t,
         session_push(s, t);
         return DI_CLOSED; /* a new connection repeats the request */
     }
-    if (t->state != TRANSFER_RUNS)
+    if (t->state != TRANSFER_RUNNING)
         return end_early(s, t);
     if (err == DI_CLOSED && session_has_stale_tunnel(s)) {
-        session_abandon(s, t); /* leaving a tunnel is no failure of the holder */
+        session_abandon(s, t); /* leaving a tunnel is not the holder's fault */
         return err;
     }
 
-    const bool may_lack_pipelining = err == DI_CLOSED && s->answers == 1 && s->count > 0;
-    if (may_lack_pipelining) {
-        s->asks_singly = true;
+    const bool may_not_pipeline = err == DI_CLOSED && s->response_count == 1 && s->count > 0;
+    if (may_not_pipeline) {
+        s->is_pipelining_off = true;
         session_abandon(s, t);
     } else {
-        fail_body(s, t, head, had, err);
+        fail_body(s, t, head, stored_before, err);
     }
     return err;
 }
@@ -234,26 +236,26 @@ static enum di_err end_document(struct session *s, struct transfer *t,
 static enum di_err receive_document(struct session *s, struct transfer *t,
                                     const struct wire_response *head)
 {
-    const uint64_t had = t->have;
-    /* A holder that ignores Range sends the whole document, so the stored bytes must go. */
-    if (head->status == 200 && had > 0) {
-        enum di_err local = library_part_reset(t->part);
-        t->resumed = false;
+    const uint64_t stored_before = t->next_offset;
+    /* A holder that ignores Range sends the whole document, so discard the stored bytes. */
+    if (head->status == 200 && stored_before > 0) {
+        enum di_err local_error = library_part_reset(t->part);
+        t->is_resumed = false;
         session_restart(s, t);
-        if (local != DI_OK) {
-            session_fail_here(s, t, local);
+        if (local_error != DI_OK) {
+            session_fail_local(s, t, local_error);
             return skip_body(s, head);
         }
     }
     library_part_set_date(t->part, head->modified_s);
     body_begin(s->body, t, head);
     enum di_err err = receive_body(s, t, head->content_length);
-    err = end_document(s, t, head, had, err);
-    body_release(s->body);
+    err = end_document(s, t, head, stored_before, err);
+    body_reset(s->body);
     return err;
 }
 
-static enum sched_why why_of_status(int status)
+static enum sched_why status_to_why(int status)
 {
     switch (status) {
     case 404:
@@ -271,7 +273,7 @@ static enum sched_why why_of_status(int status)
     }
 }
 
-/* Returns the pause that a holder's denial calls for, or 0. */
+/* Returns how long to wait before retrying after an error response or redirect, or 0. */
 static int64_t retry_after_us(const struct wire_response *head, enum sched_why why)
 {
     if (why == SCHED_ELSEWHERE)
@@ -283,43 +285,46 @@ static int64_t retry_after_us(const struct wire_response *head, enum sched_why w
     return SESSION_BUSY_US;
 }
 
-static enum di_err receive_denial(struct session *s, struct transfer *t,
-                                  const struct wire_response *head, enum sched_why why)
+static enum di_err receive_error_response(struct session *s, struct transfer *t,
+                                          const struct wire_response *head, enum sched_why why)
 {
     const int64_t retry_us = retry_after_us(head, why);
     if (why == SCHED_ELSEWHERE)
-        session_note_taker(s, t, head->location);
+        session_record_redirect(s, t, head->location);
     enum di_err err = skip_body(s, head);
     session_fail(s, t, why, retry_us);
     if (why == SCHED_ELSEWHERE || why == SCHED_BUSY)
-        session_redirected(s);
+        session_request_search(s);
     return err;
 }
 
-/* Is a compressed answer the whole document, of a possible length and in a usable encoding? */
-static bool fits_compressed(const struct session *s, const struct transfer *t,
-                            const struct wire_response *head)
+/*
+ * Does a compressed response cover the whole document, with a plausible length and a supported
+ * encoding?
+ */
+static bool is_valid_compressed(const struct session *s, const struct transfer *t,
+                                const struct wire_response *head)
 {
     const bool can_decode =
         head->encoding == WIRE_ZSTD || (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL);
-    const bool is_whole = head->status == 200 && t->have == 0;
+    const bool is_whole = head->status == 200 && t->next_offset == 0;
     return can_decode && is_whole && head->content_length <= coding_bound(t->request.size_bytes);
 }
 
-/* Checks that the answer's head announces the bytes that were requested. */
+/* Checks that the response's head announces the bytes that were requested. */
 static enum di_err check_head(const struct session *s, const struct transfer *t,
                               const struct wire_response *head)
 {
     const uint32_t rfc = t->request.rfc;
     const uintmax_t size = t->request.size_bytes, length = head->content_length;
-    const uintmax_t first = t->have, end = t->request.offset + t->request.len;
+    const uintmax_t first = t->next_offset, end = t->request.offset + t->request.len;
     if (!head->has_sha256 || !head->has_content_length)
         return warn_bad_response(&s->holder, "RFC %u: the %s field is missing", rfc,
                                  head->has_sha256 ? "Content-Length" : "SHA-256");
     if (t->is_range && head->status != 206)
         return DI_PROTOCOL; /* a holder may ignore Range, but is then useless for a range */
     if (head->encoding != WIRE_IDENTITY) {
-        if (fits_compressed(s, t, head))
+        if (is_valid_compressed(s, t, head))
             return DI_OK;
         return warn_bad_response(&s->holder, "RFC %u: Content-Encoding does not match the request",
                                  rfc);
@@ -339,10 +344,10 @@ static enum di_err check_head(const struct session *s, const struct transfer *t,
     return DI_OK;
 }
 
-static void tell_screen(struct session *s, const struct transfer *t, int status, enum di_err err)
+static void trace_response(struct session *s, const struct transfer *t, int status, enum di_err err)
 {
     const struct wire_request request = {.method = WIRE_GET_RFC, .rfc = t->request.rfc};
-    if (err == DI_OK || t->state == TRANSFER_RUNS)
+    if (err == DI_OK || t->state == TRANSFER_RUNNING)
         service_trace_exchange(
             &s->owner->env->sink.tracer,
             (struct service_exchange){
@@ -352,34 +357,34 @@ static void tell_screen(struct session *s, const struct transfer *t, int status,
 enum di_err responses_receive(struct session *s)
 {
     struct wire_response head;
-    struct transfer *t = s->ring[s->first];
-    t->turn_us = clock_mono_us();
+    struct transfer *t = s->in_flight[s->first];
+    t->response_start_us = clock_mono_us();
     enum di_err err = wait_head(s, t, &head);
-    tell_screen(s, t, err == DI_OK ? head.status : 0, err);
-    if (err != DI_OK && t->state == TRANSFER_RUNS)
-        return err; /* the request stays in flight; the caller repeats it, or lets it fail */
+    trace_response(s, t, err == DI_OK ? head.status : 0, err);
+    if (err != DI_OK && t->state == TRANSFER_RUNNING)
+        return err; /* the request stays in flight; the caller retries or fails it */
     (void)session_pop(s);
     if (err != DI_OK)
         return end_early(s, t);
     s->may_reconnect = true;
-    s->answers++;
-    if (s->answers > 1)
-        s->asks_singly = false;
+    s->response_count++;
+    if (s->response_count > 1)
+        s->is_pipelining_off = false;
     if (head.status != 200 && head.status != 206) {
-        const enum sched_why why = why_of_status(head.status);
+        const enum sched_why why = status_to_why(head.status);
         if (why == SCHED_PROTOCOL)
             warn_bad_response(&s->holder, "GET RFC returned status %d instead of 200 or 404",
                               head.status);
-        return receive_denial(s, t, &head, why);
+        return receive_error_response(s, t, &head, why);
     }
     if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition)) {
         warn_bad_response(&s->holder,
                           "RFC %u: the SHA-256 field does not match the hash in the index",
                           t->request.rfc);
-        return receive_denial(s, t, &head, SCHED_CHANGED);
+        return receive_error_response(s, t, &head, SCHED_CHANGED);
     }
     if (check_head(s, t, &head) != DI_OK)
-        return receive_denial(s, t, &head, SCHED_PROTOCOL);
+        return receive_error_response(s, t, &head, SCHED_PROTOCOL);
     session_on_throttled(s, head.has_rate_limit, head.is_throttled);
     if (head.has_dictionary)
         dictionary_on_offer(s, &head.dictionary);

@@ -1,11 +1,11 @@
-/* Receives the holder's answers. */
+/* Receives the holder's responses. */
 #ifndef P2PDI_DOWNLOAD_RESPONSES_H
 #define P2PDI_DOWNLOAD_RESPONSES_H
 
 #include "session.h"
 
 /*
- * Receives the answer to the oldest request in flight. After an error the connection cannot be
+ * Receives the response to the oldest request in flight. After an error the connection cannot be
  * used. If the error is DI_CLOSED and s->may_reconnect is set, the caller may repeat the remaining
  * requests over a new connection.
  */

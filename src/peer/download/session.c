@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-enum sched_why session_why(const struct session *s, enum di_err err)
+enum sched_why session_failure_reason(const struct session *s, enum di_err err)
 {
-    return s->late ? SCHED_SLOW : catalog_failure_reason(err);
+    return s->is_late ? SCHED_SLOW : catalog_failure_reason(err);
 }
 
 bool session_has_stale_tunnel(const struct session *s)
@@ -20,33 +20,34 @@ bool session_has_stale_tunnel(const struct session *s)
 void session_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);
-    sched_link_up(s->pool->sched, s->link);
-    s->is_far = sched_link_rtt(s->pool->sched, s->link, client_rtt_us(s->client), clock_mono_us());
+    sched_link_up(s->pool->sched, s->conn_id);
+    s->is_far =
+        sched_link_rtt(s->pool->sched, s->conn_id, client_rtt_us(s->client), clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
 void session_closed(struct session *s, enum sched_why why)
 {
     lock_acquire(&s->owner->lock);
-    sched_link_closed(s->pool->sched, s->link, why, clock_mono_us());
+    sched_link_closed(s->pool->sched, s->conn_id, why, clock_mono_us());
     pool_wake_locked(s->pool);
     lock_release(&s->owner->lock);
 }
 
 /* ---- before a request is sent ---------------------------------------------------------------- */
 
-bool session_next(struct session *s, struct sched_request *out)
+bool session_next_request(struct session *s, struct sched_request *out)
 {
     lock_acquire(&s->owner->lock);
-    bool some = !s->pool->stop && !session_is_called_off(s) &&
-                sched_next(s->pool->sched, s->link, clock_mono_us(), out);
-    s->pending = sched_pending(s->pool->sched);
+    bool has_request = !s->pool->should_stop && !session_is_aborted(s) &&
+                       sched_next(s->pool->sched, s->conn_id, clock_mono_us(), out);
+    s->pending_docs = sched_pending(s->pool->sched);
     lock_release(&s->owner->lock);
-    return some;
+    return has_request;
 }
 
 /* Returns a new reference to the range store of the document's main transfer, or NULL. */
-static struct library_ranges *ranges_locked(struct pool *pool, const struct sched_request *r)
+static struct library_ranges *find_ranges_locked(struct pool *pool, const struct sched_request *r)
 {
     struct transfer *t = NULL;
     lock_assert_held(&pool->owner->lock);
@@ -63,12 +64,13 @@ bool session_next_range(struct session *s, struct sched_request *out,
     int64_t now_us = clock_mono_us();
     *ranges = NULL;
     lock_acquire(&s->owner->lock);
-    if (!pool->stop && !session_is_called_off(s) && sched_help(pool->sched, s->link, now_us, out)) {
-        *ranges = ranges_locked(pool, out);
+    if (!pool->should_stop && !session_is_aborted(s) &&
+        sched_help(pool->sched, s->conn_id, now_us, out)) {
+        *ranges = find_ranges_locked(pool, out);
         if (*ranges == NULL)
-            sched_help_ended(pool->sched, s->link, out->id, false, now_us);
+            sched_help_ended(pool->sched, s->conn_id, out->id, false, now_us);
         else
-            cond_signal(&pool->work); /* another idle thread may fetch a range, too */
+            cond_signal(&pool->work_cond); /* another idle thread may fetch a range, too */
     }
     lock_release(&s->owner->lock);
     return *ranges != NULL;
@@ -77,10 +79,10 @@ bool session_next_range(struct session *s, struct sched_request *out,
 void session_skip(struct session *s, const struct sched_request *r)
 {
     lock_acquire(&s->owner->lock);
-    if (sched_on_done(s->pool->sched, s->link, r->id, clock_mono_us()))
+    if (sched_on_done(s->pool->sched, s->conn_id, r->id, clock_mono_us()))
         pool_wake_locked(s->pool);
     lock_release(&s->owner->lock);
-    downloads_on_here(s->owner, r->rfc);
+    downloads_on_available(s->owner, r->rfc);
 }
 
 void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
@@ -88,17 +90,18 @@ void session_cancel(struct session *s, const struct sched_request *r, enum di_er
 {
     struct sched *sched = s->pool->sched;
     lock_acquire(&s->owner->lock);
-    const bool waits = err == DI_IN_USE || outlasts(sched_terms(sched, r->rfc).timeout, err);
+    const bool should_wait =
+        err == DI_IN_USE || survives_store_error(sched_terms(sched, r->rfc).timeout, err);
     lock_release(&s->owner->lock);
-    if (waits)
-        waits_on_stall(s->owner->with.waits);
+    if (should_wait)
+        waits_on_stall(s->owner->deps.waits);
     else
         emit_unstored(s->owner->env, err);
     lock_acquire(&s->owner->lock);
-    if (waits)
-        sched_on_blocked(sched, s->link, r->id, bytes, clock_mono_us());
+    if (should_wait)
+        sched_on_blocked(sched, s->conn_id, r->id, bytes, clock_mono_us());
     else
-        sched_on_failed(sched, s->link, r->id, SCHED_LOCAL, 0, 0, clock_mono_us());
+        sched_on_failed(sched, s->conn_id, r->id, SCHED_LOCAL, 0, 0, clock_mono_us());
     pool_wake_locked(s->pool);
     lock_release(&s->owner->lock);
 }
@@ -107,12 +110,12 @@ struct library_ranges *session_take_ranges(struct session *s, const struct sched
 {
     struct transfer *t = NULL;
     lock_acquire(&s->owner->lock);
-    DL_FOREACH (s->pool->failed, t)
+    DL_FOREACH (s->pool->failed_transfers, t)
         if (t->request.rfc == r->rfc && t->request.size_bytes == r->size_bytes &&
             sha256_equal(&t->request.edition, &r->edition))
             break;
     if (t != NULL)
-        DL_DELETE(s->pool->failed, t);
+        DL_DELETE(s->pool->failed_transfers, t);
     lock_release(&s->owner->lock);
     if (t == NULL)
         return NULL;
@@ -125,54 +128,55 @@ void session_begin_transfer(struct session *s, struct transfer *t)
 {
     t->start_us = clock_mono_us();
     lock_acquire(&s->owner->lock);
-    if (t->have > t->request.offset)
-        sched_on_resumed(s->pool->sched, s->link, t->request.id, t->have);
+    if (t->next_offset > t->request.offset)
+        sched_on_resumed(s->pool->sched, s->conn_id, t->request.id, t->next_offset);
     DL_APPEND(s->pool->transfers, t);
     if (t->ranges != NULL || (s->is_far && s->count == 0))
-        cond_signal(&s->pool->work); /* an idle thread may fetch a range, or add a connection */
+        cond_signal(
+            &s->pool->work_cond); /* an idle thread may fetch a range, or add a connection */
     lock_release(&s->owner->lock);
     emit(s->owner->env, (struct peer_event){.kind = PEER_EV_START,
                                             .rfc = t->request.rfc,
                                             .addr = t->holder,
                                             .bytes = t->request.size_bytes,
-                                            .here = t->have,
+                                            .here = t->next_offset,
                                             .sha256 = t->request.edition});
 }
 
 /* ---- during a transfer ----------------------------------------------------------------------- */
 
-/* Have other holders sent, as ranges, all the bytes that the transfer still lacks? */
-static bool is_rest_here_locked(const struct session *s, const struct transfer *t)
+/* Have other holders sent, as ranges, all the bytes that the transfer is still missing? */
+static bool is_rest_received_locked(const struct session *s, const struct transfer *t)
 {
-    if (t->ranges == NULL || t->have >= t->request.size_bytes)
+    if (t->ranges == NULL || t->next_offset >= t->request.size_bytes)
         return false;
-    return t->have >= sched_rest_from(s->pool->sched, s->link, t->request.id);
+    return t->next_offset >= sched_rest_from(s->pool->sched, s->conn_id, t->request.id);
 }
 
 static void update_state_locked(struct session *s, struct transfer *t)
 {
     const struct sched *sched = s->pool->sched;
     lock_assert_held(&s->owner->lock);
-    if (!sched_is_wanted(sched, t->request.rfc) || session_is_called_off(s))
+    if (!sched_is_wanted(sched, t->request.rfc) || session_is_aborted(s))
         t->state = TRANSFER_UNWANTED;
-    else if (is_rest_here_locked(s, t))
-        t->state = TRANSFER_REST_IS_HERE;
+    else if (is_rest_received_locked(s, t))
+        t->state = TRANSFER_REST_RECEIVED;
     else
-        t->state = TRANSFER_RUNS;
+        t->state = TRANSFER_RUNNING;
 }
 
 void session_check(struct session *s, struct transfer *t)
 {
     int64_t now_us = clock_mono_us();
     lock_acquire(&s->owner->lock);
-    if (now_us >= s->check_us)
-        s->late = sched_is_late(s->pool->sched, s->link, now_us, &s->check_us);
-    if (!s->yields)
-        s->yields = sched_must_yield(s->pool->sched, s->link, now_us);
+    if (now_us >= s->late_check_us)
+        s->is_late = sched_is_late(s->pool->sched, s->conn_id, now_us, &s->late_check_us);
+    if (!s->should_yield)
+        s->should_yield = sched_must_yield(s->pool->sched, s->conn_id, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
-    else if (session_is_called_off(s))
-        s->late = true; /* ends the range request without counting a failure of the holder */
+    else if (session_is_aborted(s))
+        s->is_late = true; /* ends the range request without counting a failure of the holder */
     lock_release(&s->owner->lock);
 }
 
@@ -180,9 +184,9 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes)
 {
     lock_acquire(&s->owner->lock);
     t->is_tunnelled = client_is_tunnel(s->client);
-    t->have += bytes;
-    t->received += bytes;
-    sched_on_progress(s->pool->sched, s->link, t->request.id, t->have, clock_mono_us());
+    t->next_offset += bytes;
+    t->received_bytes += bytes;
+    sched_on_progress(s->pool->sched, s->conn_id, t->request.id, t->next_offset, clock_mono_us());
     update_state_locked(s, t);
     lock_release(&s->owner->lock);
 }
@@ -190,31 +194,31 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes)
 void session_on_throttled(struct session *s, bool has_limit, bool is_throttled)
 {
     lock_acquire(&s->owner->lock);
-    sched_on_throttled(s->pool->sched, s->link, has_limit, is_throttled);
+    sched_on_throttled(s->pool->sched, s->conn_id, has_limit, is_throttled);
     lock_release(&s->owner->lock);
 }
 
-void session_on_wire(struct session *s, size_t bytes)
+void session_on_wire_bytes(struct session *s, size_t bytes)
 {
     lock_acquire(&s->owner->lock);
-    if (sched_on_wire(s->pool->sched, s->link, bytes, clock_mono_us()))
-        cond_signal(&s->pool->work);
+    if (sched_on_wire(s->pool->sched, s->conn_id, bytes, clock_mono_us()))
+        cond_signal(&s->pool->work_cond);
     lock_release(&s->owner->lock);
 }
 
-void session_on_bytes(struct session *s)
+void session_on_activity(struct session *s)
 {
     lock_acquire(&s->owner->lock);
-    sched_on_bytes(s->pool->sched, s->link, clock_mono_us());
+    sched_on_bytes(s->pool->sched, s->conn_id, clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
 void session_restart(struct session *s, struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
-    t->have = 0;
-    t->state = TRANSFER_RUNS;
-    sched_on_progress(s->pool->sched, s->link, t->request.id, 0, clock_mono_us());
+    t->next_offset = 0;
+    t->state = TRANSFER_RUNNING;
+    sched_on_progress(s->pool->sched, s->conn_id, t->request.id, 0, clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
@@ -223,7 +227,7 @@ void session_restart(struct session *s, struct transfer *t)
 /* Closes the transfer's partial file, and returns how many of its bytes stay on the disk. */
 static uint64_t close_part(struct transfer *t)
 {
-    uint64_t kept = t->part != NULL ? t->have : 0;
+    uint64_t kept = t->part != NULL ? t->next_offset : 0;
     library_part_keep(t->part);
     return kept;
 }
@@ -237,26 +241,26 @@ void session_fail(struct session *s, struct transfer *t, enum sched_why why, int
     struct transfer *unused = NULL;
     uint64_t kept = close_part(t);
     lock_acquire(&s->owner->lock);
-    sched_on_failed(s->pool->sched, s->link, t->request.id, why, kept, retry_after_us,
+    sched_on_failed(s->pool->sched, s->conn_id, t->request.id, why, kept, retry_after_us,
                     clock_mono_us());
     transfer_end_locked(s->pool, t, &unused);
     lock_release(&s->owner->lock);
     transfers_free(s->owner, unused);
 }
 
-void session_note_taker(struct session *s, const struct transfer *t, struct slice location)
+void session_record_redirect(struct session *s, const struct transfer *t, struct slice location)
 {
     struct downloads *d = s->owner;
-    struct addr named;
-    enum sched_redirect_target taker = SCHED_REDIRECT_TARGET_UNKNOWN;
-    if (addr_parse(location, &named))
-        taker = d->events.taker(d->events.arg, &named);
+    struct addr target;
+    enum sched_redirect_target target_state = SCHED_REDIRECT_TARGET_UNKNOWN;
+    if (addr_parse(location, &target))
+        target_state = d->events.classify_redirect(d->events.arg, &target);
     lock_acquire(&d->lock);
-    sched_on_redirect(s->pool->sched, s->link, t->request.id, taker, clock_mono_us());
+    sched_on_redirect(s->pool->sched, s->conn_id, t->request.id, target_state, clock_mono_us());
     lock_release(&d->lock);
 }
 
-void session_redirected(struct session *s)
+void session_request_search(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_acquire(&d->lock);
@@ -264,10 +268,10 @@ void session_redirected(struct session *s)
     d->is_redirected = true;
     lock_release(&d->lock);
     if (!was_redirected)
-        d->events.stuck(d->events.arg);
+        d->events.request_search(d->events.arg);
 }
 
-void session_fail_here(struct session *s, struct transfer *t, enum di_err err)
+void session_fail_local(struct session *s, struct transfer *t, enum di_err err)
 {
     emit_unstored(s->owner->env, err);
     session_fail(s, t, SCHED_LOCAL, 0);
@@ -278,16 +282,16 @@ void session_abandon(struct session *s, struct transfer *t)
     struct transfer *unused = NULL;
     uint64_t kept = close_part(t);
     lock_acquire(&s->owner->lock);
-    sched_on_unwanted(s->pool->sched, s->link, t->request.id, kept, clock_mono_us());
+    sched_on_unwanted(s->pool->sched, s->conn_id, t->request.id, kept, clock_mono_us());
     transfer_end_locked(s->pool, t, &unused);
     lock_release(&s->owner->lock);
     transfers_free(s->owner, unused);
 }
 
-void session_end_range(struct session *s, struct transfer *t, bool came)
+void session_end_range(struct session *s, struct transfer *t, bool is_complete)
 {
     lock_acquire(&s->owner->lock);
-    sched_help_ended(s->pool->sched, s->link, t->request.id, came, clock_mono_us());
+    sched_help_ended(s->pool->sched, s->conn_id, t->request.id, is_complete, clock_mono_us());
     lock_release(&s->owner->lock);
     transfer_free(s->owner, t);
 }

@@ -8,81 +8,83 @@
 
 #include "transfers.h"
 
-#define SESSION_WINDOW SCHED_FAR_WINDOW /* most requests in flight in one session */
-/* The pause before a busy holder is asked again, unless its answer has Retry-After. */
+#define SESSION_WINDOW SCHED_FAR_WINDOW /* maximum requests in flight per session */
+/* The delay before retrying a busy holder, unless its response has Retry-After. */
 #define SESSION_BUSY_US CLOCK_US_PER_S
 
 struct session {
     struct pool *pool;
     struct downloads *owner;
     struct addr holder;
-    uint32_t link;  /* the scheduler's id of this connection */
-    unsigned epoch; /* owner->epoch at the session's start; the session ends if that changes */
+    uint32_t conn_id; /* the scheduler's id of this connection */
+    unsigned epoch;   /* owner->epoch at the session's start; the session ends if that changes */
 
     struct client *client;
-    struct body *body; /* stores the bodies of answers; borrowed from the thread */
-    /* Ring buffer of the transfers in flight, oldest first. The answers come in this order. */
-    struct transfer *ring[SESSION_WINDOW];
+    struct body *body; /* stores the bodies of responses; borrowed from the thread */
+    /* Ring buffer of the transfers in flight, oldest first. The responses arrive in this order. */
+    struct transfer *in_flight[SESSION_WINDOW];
     size_t first, count;
     /*
      * If the connection closes, the requests in flight are repeated over a new one, and the holder
-     * is not blamed. Set once the connection has carried an answer, or this side has ended it
+     * is not blamed. Set once the connection has carried a response, or this side has ended it
      * early.
      */
     bool may_reconnect;
-    size_t answers; /* number of answers that have begun on this connection */
+    size_t response_count; /* responses started on this connection */
     /*
-     * The holder seems to close after each answer, so it gets one request at a time. Closing with
-     * unread requests would cause a TCP reset, which loses the end of the body.
+     * The holder seems to close the connection after each response, so it gets one request at a
+     * time. Closing with unread requests would cause a TCP reset, which loses the end of the body.
      */
-    bool asks_singly;
-    bool is_far;    /* the round trip to the holder is long, so more requests are kept in flight */
-    size_t pending; /* number of documents that the pool wanted when the last request was chosen */
+    bool is_pipelining_off;
+    bool is_far;         /* long round trip, so more requests are kept in flight */
+    size_t pending_docs; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the compression dictionary that requests name, or NULL */
-    bool fetches_dictionary;       /* this session downloads a dictionary for all sessions */
+    bool is_fetching_dictionary;   /* this session downloads a dictionary for all sessions */
     /* The session ends to switch dictionaries, so it requests no more documents. */
-    bool changes_dictionary;
-    struct sha256 offered; /* digest of the dictionary that the holder has offered */
-    bool late;             /* the session ends because other holders would deliver sooner */
-    int64_t check_us;      /* when to ask the scheduler again whether the holder is too slow */
-    bool yields;           /* the session ends to make way for a document that the user waits for */
+    bool is_switching_dictionary;
+    struct sha256 offered_dictionary; /* digest of the dictionary that the holder has offered */
+    bool is_late;          /* the session ends because other holders would deliver sooner */
+    int64_t late_check_us; /* when to ask the scheduler again whether the holder is too slow */
+    bool should_yield;     /* the session ends to make way for an urgent document */
 };
 
 /* Has a pause, a lower rate limit or a more urgent document ended the session? */
-static inline bool session_is_called_off(const struct session *s)
+static inline bool session_is_aborted(const struct session *s)
 {
-    return s->yields || s->epoch != s->owner->epoch;
+    return s->should_yield || s->epoch != s->owner->epoch;
 }
 
 static inline void session_push(struct session *s, struct transfer *t)
 {
-    s->ring[(s->first + s->count++) % SESSION_WINDOW] = t;
+    s->in_flight[(s->first + s->count++) % SESSION_WINDOW] = t;
 }
 
 static inline struct transfer *session_pop(struct session *s)
 {
-    struct transfer *t = s->ring[s->first];
+    struct transfer *t = s->in_flight[s->first];
     s->first = (s->first + 1) % SESSION_WINDOW;
     s->count--;
     return t;
 }
 
 /* Translates the error that ended the connection into the scheduler's reason for a failure. */
-enum sched_why session_why(const struct session *s, enum di_err err);
+enum sched_why session_failure_reason(const struct session *s, enum di_err err);
 /* Is the connection a tunnel that should get no more requests? */
 bool session_has_stale_tunnel(const struct session *s);
 
 void session_connected(struct session *s);
-/* Tells the scheduler that the session has ended. `why` matters only if the connection failed. */
+/*
+ * Notifies the scheduler that the session has ended. `why` matters only if the connection failed.
+ */
 void session_closed(struct session *s, enum sched_why why);
 
 /* ---- before a request is sent ---- */
 
 /* Gets the next request from the scheduler. Returns false if there is none at present. */
-bool session_next(struct session *s, struct sched_request *out);
+bool session_next_request(struct session *s, struct sched_request *out);
 /*
  * Gets a request for a range of a document that another session fetches slowly, and a reference to
- * the store for that range. Returns false if there is none. Call it when session_next has nothing.
+ * the store for that range. Returns false if there is none. Call it when session_next_request has nothing.
  */
 bool session_next_range(struct session *s, struct sched_request *out,
                         struct library_ranges **ranges);
@@ -95,8 +97,7 @@ void session_skip(struct session *s, const struct sched_request *r);
 void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
                     uint64_t bytes);
 /*
- * Returns the ranges that a failed transfer of the same edition has left, or NULL. The caller owns
- * them.
+ * Returns the ranges left by a failed transfer of the same edition, or NULL. The caller owns them.
  */
 struct library_ranges *session_take_ranges(struct session *s, const struct sched_request *r);
 /* Adds the transfer to the pool's list, and reports its start. Its partial file must be open. */
@@ -106,25 +107,25 @@ void session_begin_transfer(struct session *s, struct transfer *t);
 
 /* Reports that the transfer has stored `bytes` more bytes, and updates t->state. */
 void session_progress(struct session *s, struct transfer *t, size_t bytes);
-/* Reports the field `Throttled` of a document's head. */
+/* Reports the `Throttled` field of a response head. */
 void session_on_throttled(struct session *s, bool has_limit, bool is_throttled);
-/* Reports received bytes of an answer, so that the scheduler can measure the holder's rate. */
-void session_on_wire(struct session *s, size_t bytes);
+/* Reports received bytes of a response, so that the scheduler can measure the holder's rate. */
+void session_on_wire_bytes(struct session *s, size_t bytes);
 /* Reports that compressed bytes are arriving, even if none can be decoded and stored yet. */
-void session_on_bytes(struct session *s);
+void session_on_activity(struct session *s);
 /*
- * Updates t->state and s->yields. Once s->check_us has come, also asks the scheduler whether the
- * holder is too slow, which sets s->late and the next s->check_us.
+ * Updates t->state and s->should_yield. Once s->late_check_us has passed, also asks the scheduler
+ * whether the holder is too slow, which sets s->is_late and the next check time.
  */
 void session_check(struct session *s, struct transfer *t);
 /* Resets the transfer to byte 0. The caller deletes the stored bytes. */
 void session_restart(struct session *s, struct transfer *t);
-/* Tells the scheduler that the holder has redirected the request to the peer at `location`. */
-void session_note_taker(struct session *s, const struct transfer *t, struct slice location);
+/* Notifies the scheduler that the holder has redirected the request to the peer at `location`. */
+void session_record_redirect(struct session *s, const struct transfer *t, struct slice location);
 /* Asks for a search for more holders, because this holder is busy or has redirected. */
-void session_redirected(struct session *s);
+void session_request_search(struct session *s);
 
-/* ---- the end of a transfer: each function takes `t`; the partial file stays on disk ---- */
+/* ---- ending a transfer: each function takes ownership of `t`; the partial file stays --------- */
 
 /*
  * Ends the transfer as failed. With SCHED_BUSY and SCHED_ELSEWHERE, retry_after_us is the pause
@@ -133,10 +134,10 @@ void session_redirected(struct session *s);
 void session_fail(struct session *s, struct transfer *t, enum sched_why why,
                   int64_t retry_after_us);
 /* Ends the transfer because this machine cannot store the document, and reports the error. */
-void session_fail_here(struct session *s, struct transfer *t, enum di_err err);
+void session_fail_local(struct session *s, struct transfer *t, enum di_err err);
 /* Ends the transfer without blaming the holder: the document is unwanted, or the session ends. */
 void session_abandon(struct session *s, struct transfer *t);
-/* Ends the transfer of a range. `came` says that the whole range is stored. */
-void session_end_range(struct session *s, struct transfer *t, bool came);
+/* Ends the transfer of a range. `is_complete` means that the whole range is stored. */
+void session_end_range(struct session *s, struct transfer *t, bool is_complete);
 
 #endif

@@ -8,11 +8,11 @@
 
 #define TRANSFERS_KEPT 1024 /* number of finished transfers that are kept for display */
 
-/* Says whether the holder's answer is still needed for a transfer. */
+/* Whether the holder's response is still needed for a transfer. */
 enum transfer_state {
-    TRANSFER_RUNS,
-    TRANSFER_REST_IS_HERE, /* other holders have sent the rest of the document as ranges */
-    TRANSFER_UNWANTED,     /* the download was cancelled or paused, or the document is here */
+    TRANSFER_RUNNING,
+    TRANSFER_REST_RECEIVED, /* other holders have sent the rest of the document as ranges */
+    TRANSFER_UNWANTED,      /* cancelled, paused, or already in the library */
 };
 
 /*
@@ -21,8 +21,8 @@ enum transfer_state {
  * with is_range set, fetch ranges from its end. All share `ranges`, which stores those bytes until
  * the main transfer reaches them.
  *
- * Only the thread of its session uses a transfer. But downloads.lock guards the pool's lists of
- * transfers, and `have` of each transfer in them. Transfers of ranges are in no list.
+ * A transfer is used only by its session's thread, but downloads.lock guards the pool's transfer
+ * lists, and the `next_offset` of each transfer in them. Range transfers are not in any list.
  */
 struct transfer {
     struct sched_request request;
@@ -30,35 +30,35 @@ struct transfer {
     bool is_range;
     bool is_tunnelled;
     struct library_part *part;
-    struct library_ranges *ranges; /* stores ranges from other holders; NULL: none can come */
-    uint64_t have;                 /* the next byte to store, counted from the document's start */
+    struct library_ranges *ranges; /* ranges from other holders; NULL: cannot be split */
+    uint64_t next_offset;          /* the next byte to store, counted from the document's start */
     enum transfer_state state;
-    uint64_t received; /* bytes stored by this transfer */
-    /* The atomic fields are also read by the threads that draw the screens. */
+    uint64_t received_bytes; /* bytes stored by this transfer */
+    /* The atomic fields are also read by the dashboard threads. */
     _Atomic(uint64_t) wire_bytes; /* received bytes of the body, before decompression */
-    _Atomic(uint64_t) wire_size;  /* Content-Length of the answer; 0 until its head has arrived */
-    _Atomic(int64_t) turn_us;     /* when the connection's earlier answers had ended; 0: not yet */
-    _Atomic(int64_t) end_us;      /* when the document was complete; 0: not yet */
-    bool resumed; /* some bytes came from elsewhere: a wrong digest is not this holder's fault */
+    _Atomic(uint64_t) wire_size;  /* Content-Length of the response; 0 until its head has arrived */
+    _Atomic(int64_t) response_start_us; /* when the preceding responses ended; 0: not yet */
+    _Atomic(int64_t) end_us;            /* when the document was complete; 0: not yet */
+    bool is_resumed; /* some bytes came from elsewhere: a mismatch is not this holder's fault */
     int64_t start_us;
     struct transfer *prev, *next;
 };
 
 /* A verified document that the library is still writing durably to disk. */
-struct publishing {
+struct publishing_doc {
     uint32_t rfc; /* key of the hash table */
     struct downloads *owner;
-    struct peer_event done; /* the event to report once the document is durable */
-    struct sched_options terms;
+    struct peer_event done_event; /* the event to report once the document is durable */
+    struct sched_options options;
     UT_hash_handle hh;
 };
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);
 
 /*
- * Does a document stay wanted although storing it has failed with `err`? A document that waits
- * indefinitely does so if the library's directory is missing, since the directory may return.
+ * Does a document stay wanted although storing it has failed with `err`? Only if it waits
+ * indefinitely and the library's directory is missing, since the directory may reappear.
  */
-static inline bool outlasts(enum sched_timeout timeout, enum di_err err)
+static inline bool survives_store_error(enum sched_timeout timeout, enum di_err err)
 {
     return timeout >= SCHED_ENDLESS && err == DI_NOT_FOUND;
 }
@@ -81,6 +81,6 @@ void transfers_drop_locked(struct pool *pool, uint32_t rfc, struct transfer **un
  * document, to whichever holder.
  */
 struct peer_transfer transfer_snapshot_locked(struct downloads *d, const struct transfer *t,
-                                              int64_t now_us, bool done);
+                                              int64_t now_us, bool is_done);
 
 #endif

@@ -5,9 +5,9 @@
 #include "session.h"
 
 /*
- * Checks the digest of a completely stored document, and publishes the document if it is right.
+ * Checks the digest of a completely stored document, and publishes the document if it matches.
  * Returns true if the transfer has ended, in success or failure. Returns false if a resumed
- * document was wrong: its bytes are deleted, and the caller must request `t` again from byte 0.
+ * document did not match: its bytes are deleted, and the caller must request `t` again from byte 0.
  */
 bool verify_document(struct session *s, struct transfer *t) DI_MUST_CHECK;
 

@@ -1,7 +1,7 @@
 /*
- * Lets each get wait for its documents, and counts their outcomes. The threads of the gets wait
- * here. The library's thread reports documents that have arrived, and the thread "seeker" reports
- * those that have failed.
+ * Lets each job wait for its documents, and counts their outcomes. The jobs' threads block here.
+ * The library's thread reports documents that have arrived, and the thread "seeker" reports those
+ * that have failed.
  */
 #include "p2pdi/peer/download/waits.h"
 
@@ -14,8 +14,8 @@ struct waits {
 
     struct lock lock;
     struct cond changed;
-    struct get_wait *list; /* the waiting gets; `lock` guards this field and those below */
-    uint64_t cancels;      /* how often the user has cancelled everything */
+    struct get_wait *list; /* the waiting jobs; `lock` guards this field and those below */
+    uint64_t cancel_count; /* times that the user has cancelled all downloads */
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out)
@@ -46,39 +46,41 @@ void waits_wake(struct waits *s)
     lock_release(&s->lock);
 }
 
-/* Returns the flag that says that get `w` still waits for the RFC, or NULL if it does not wait. */
-static bool *open_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
+/*
+ * Returns a pointer to the RFC's pending flag in `w`, or NULL if `w` is not waiting for that RFC.
+ */
+static bool *find_pending_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
 {
     lock_assert_held(&s->lock);
-    if (w->left == 0)
+    if (w->pending_count == 0)
         return NULL;
     const uint32_t *at = bsearch(&rfc, w->rfcs.n, w->rfcs.count, sizeof(rfc), numbers_compare);
     if (at == NULL)
         return NULL;
-    bool *open = &w->open[at - w->rfcs.n];
-    return *open ? open : NULL;
+    bool *is_pending = &w->is_pending[at - w->rfcs.n];
+    return *is_pending ? is_pending : NULL;
 }
 
-bool waits_for(struct waits *s, const struct pool *pool, uint32_t rfc)
+bool waits_is_awaited(struct waits *s, const struct pool *pool, uint32_t rfc)
 {
     bool waits = false;
     lock_acquire(&s->lock);
     for (const struct get_wait *w = s->list; w != NULL; w = w->next)
-        if ((pool == NULL || w->pool == pool) && open_locked(s, w, rfc) != NULL)
+        if ((pool == NULL || w->pool == pool) && find_pending_locked(s, w, rfc) != NULL)
             waits = true;
     lock_release(&s->lock);
     return waits;
 }
 
-/* Ends the wait of get `w` for the RFC. Returns false if `w` was not waiting for that RFC. */
-static bool close_one_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
+/* Ends the wait of `w` for the RFC. Returns false if `w` was not waiting for that RFC. */
+static bool finish_one_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
 {
-    bool *open = open_locked(s, w, rfc);
-    if (open == NULL)
+    bool *is_pending = find_pending_locked(s, w, rfc);
+    if (is_pending == NULL)
         return false;
-    *open = false;
-    w->left--;
-    if (w->left == 0)
+    *is_pending = false;
+    w->pending_count--;
+    if (w->pending_count == 0)
         cond_broadcast(&s->changed);
     return true;
 }
@@ -87,7 +89,7 @@ void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->list; w != NULL; w = w->next) {
-        if (close_one_locked(s, w, rfc)) {
+        if (finish_one_locked(s, w, rfc)) {
             w->result.done++;
             w->result.bytes += bytes;
         }
@@ -99,8 +101,8 @@ void waits_on_voted(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        if (open_locked(s, w, rfc) != NULL)
-            w->result.voted++;
+        if (find_pending_locked(s, w, rfc) != NULL)
+            w->result.voted_count++;
     lock_release(&s->lock);
 }
 
@@ -108,7 +110,7 @@ void waits_skip(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        (void)close_one_locked(s, w, rfc);
+        (void)finish_one_locked(s, w, rfc);
     lock_release(&s->lock);
 }
 
@@ -116,12 +118,12 @@ void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
 {
     lock_acquire(&s->lock);
     if (all)
-        s->cancels++;
+        s->cancel_count++;
     for (struct get_wait *w = s->list; w != NULL; w = w->next) {
         for (size_t i = 0; i < rfcs->count; i++) {
-            if (close_one_locked(s, w, rfcs->n[i])) {
+            if (finish_one_locked(s, w, rfcs->n[i])) {
                 w->result.cancelled = true;
-                w->result.is_called_off = all;
+                w->result.is_all_cancelled = all;
             }
         }
     }
@@ -137,19 +139,20 @@ void waits_on_stall(struct waits *s)
     lock_release(&s->lock);
 }
 
-void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc, struct failure why)
+void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
+                     struct download_failure why)
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->list; w != NULL; w = w->next) {
-        if ((pool == NULL || w->pool == pool) && close_one_locked(s, w, rfc)) {
+        if ((pool == NULL || w->pool == pool) && finish_one_locked(s, w, rfc)) {
             w->result.failed++;
             numbers_add(&w->failed, rfc);
-            if (why.nobody)
-                w->result.nobody++;
-            if (why.mismatch)
-                w->result.mismatch++;
-            if (why.local)
-                w->result.local++;
+            if (why.has_no_holder)
+                w->result.no_holder_count++;
+            if (why.is_mismatch)
+                w->result.mismatch_count++;
+            if (why.is_local_error)
+                w->result.local_error_count++;
         }
     }
     lock_release(&s->lock);
@@ -159,7 +162,7 @@ enum di_err waits_await(struct waits *s, struct get_wait *w)
 {
     enum di_err err = DI_OK;
     lock_acquire(&s->lock);
-    while (w->left > 0 && err == DI_OK) {
+    while (w->pending_count > 0 && err == DI_OK) {
         if (stop_is_requested(&s->env->stop))
             err = DI_CANCELLED;
         else if (w->is_stalled)
@@ -189,11 +192,11 @@ void waits_add(struct waits *s, struct get_wait *w)
 }
 
 /*
- * Merges the ascending RFC numbers of `w` and `more` into `rfcs`. open[i] gets whether rfcs[i] is
+ * Merges the ascending RFC numbers of `w` and `more` into `rfcs`. Sets is_pending[i] if rfcs[i] is
  * still awaited, which is true for all of `more`.
  */
 static void merge_locked(const struct get_wait *w, const struct numbers *more, uint32_t *rfcs,
-                         bool *open)
+                         bool *is_pending)
 {
     size_t old = 0, added = 0;
     for (size_t i = 0; i < w->rfcs.count + more->count; i++) {
@@ -201,11 +204,11 @@ static void merge_locked(const struct get_wait *w, const struct numbers *more, u
             old < w->rfcs.count && (added == more->count || w->rfcs.n[old] < more->n[added]);
         if (is_old_next) {
             rfcs[i] = w->rfcs.n[old];
-            open[i] = w->open[old];
+            is_pending[i] = w->is_pending[old];
             old++;
         } else {
             rfcs[i] = more->n[added];
-            open[i] = true;
+            is_pending[i] = true;
             added++;
         }
     }
@@ -217,51 +220,51 @@ enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
     size_t count = w->rfcs.count + more->count;
     struct numbers all = {
         .n = malloc((count + 1) * sizeof(*all.n)), .count = count, .cap = count + 1};
-    bool *open = malloc((count + 1) * sizeof(*open));
-    if (all.n == NULL || open == NULL) {
+    bool *is_pending = malloc((count + 1) * sizeof(*is_pending));
+    if (all.n == NULL || is_pending == NULL) {
         numbers_fini(&all);
-        free(open);
+        free(is_pending);
         return DI_NOMEM;
     }
     lock_acquire(&s->lock);
-    merge_locked(w, more, all.n, open);
+    merge_locked(w, more, all.n, is_pending);
     wait_fini(w);
     w->pool = pool;
     w->rfcs = all;
-    w->open = open;
-    w->left += more->count;
+    w->is_pending = is_pending;
+    w->pending_count += more->count;
     lock_release(&s->lock);
     return DI_OK;
 }
 
-void waits_set_growing(struct waits *s, struct get_wait *w, bool grows)
+void waits_set_growing(struct waits *s, struct get_wait *w, bool is_growing)
 {
     lock_acquire(&s->lock);
-    w->grows = grows;
+    w->is_growing = is_growing;
     lock_release(&s->lock);
 }
 
 bool waits_any_growing(struct waits *s)
 {
-    bool grows = false;
+    bool is_growing = false;
     lock_acquire(&s->lock);
     for (const struct get_wait *w = s->list; w != NULL; w = w->next)
-        if (w->grows)
-            grows = true;
+        if (w->is_growing)
+            is_growing = true;
     lock_release(&s->lock);
-    return grows;
+    return is_growing;
 }
 
 void wait_fini(struct get_wait *w)
 {
     numbers_fini(&w->rfcs);
-    free(w->open);
-    w->open = NULL;
+    free(w->is_pending);
+    w->is_pending = NULL;
 }
 
-void wait_tell_missing(struct get_wait *w)
+void wait_fill_missing(struct get_wait *w)
 {
-    (void)numbers_sort(&w->failed); /* if memory was short, the result names fewer documents */
+    (void)numbers_sort(&w->failed); /* if out of memory, the result lists fewer documents */
     w->result.missing_count = numbers_ranges(&w->failed, w->result.missing, PEER_MISSING_MAX);
     numbers_fini(&w->failed);
 }
@@ -277,10 +280,10 @@ void waits_remove(struct waits *s, struct get_wait *w)
     lock_release(&s->lock);
 }
 
-uint64_t waits_cancels(struct waits *s)
+uint64_t waits_cancel_count(struct waits *s)
 {
     lock_acquire(&s->lock);
-    uint64_t cancels = s->cancels;
+    uint64_t cancel_count = s->cancel_count;
     lock_release(&s->lock);
-    return cancels;
+    return cancel_count;
 }

@@ -157,7 +157,7 @@ ANSWER_TEST(a_get_uses_the_registration_of_another_thread)
     canned_say(&rs, WIRE_REGISTER, BUSY "Retry-After: 1" E E, REGISTERED);
     canned_say(&rs, WIRE_KEEP_ALIVE, OK, NULL);
     call_aside(&other, peer_register, WIRE_REGISTER);
-    assert_int_equal(node_get(&node, 8609, NULL).nobody, 1);
+    assert_int_equal(node_get(&node, 8609, NULL).no_holder_count, 1);
     assert_true(peer_is_registered(node.peer));
     assert_int_equal(node_seen(&node, PEER_EV_ERROR, 0, NULL), 0);
     thread_join(&other.thread);
@@ -369,7 +369,7 @@ ANSWER_TEST(a_failed_download_says_what_the_holder_answered)
         if (ev.tried[0].why != cases[i].why)
             fail_msg("%s: %s", cases[i].answer == NULL ? "closed" : cases[i].answer,
                      sched_why_text(ev.tried[0].why));
-        assert_int_equal(result.mismatch, cases[i].why == SCHED_MISMATCH);
+        assert_int_equal(result.mismatch_count, cases[i].why == SCHED_MISMATCH);
     }
 }
 

@@ -44,7 +44,7 @@ static void finish(struct getting *g, size_t count)
 
 static bool count_one(void *arg, const struct peer_transfer *t)
 {
-    *(size_t *)arg += !t->done && t->have_bytes > 0;
+    *(size_t *)arg += !t->is_done && t->have_bytes > 0;
     return true;
 }
 
@@ -63,7 +63,7 @@ static size_t pending(struct peer *p)
 
 static size_t lacking(struct peer *p)
 {
-    return downloads_lack_holders(peer_modules(p).downloads);
+    return downloads_have_unavailable(peer_modules(p).downloads);
 }
 
 static void wait_until(struct getting *g, size_t (*count)(struct peer *p), size_t wanted)

@@ -301,7 +301,7 @@ CROWD_TEST(a_document_is_found_although_no_partner_has_it)
     assert_int_equal(node_get(&n, 8609, NULL).done, 1);
     assert_true(node_holds(&n, 8609, 1, 30000));
     /* What nobody has is given up once all peers were asked. */
-    assert_int_equal(node_get(&n, 8610, NULL).nobody, 1);
+    assert_int_equal(node_get(&n, 8610, NULL).no_holder_count, 1);
     node_stop(&n);
     crowd_stop();
 }
@@ -312,7 +312,7 @@ CROWD_TEST(a_peer_that_is_gone_does_not_prolong_a_search)
     crowd_start(1);
     node_start(&n, &world);
     for (uint32_t rfc = 8610; rfc < 8613; rfc++)
-        assert_int_equal(node_get(&n, rfc, NULL).nobody, 1);
+        assert_int_equal(node_get(&n, rfc, NULL).no_holder_count, 1);
     node_stop(&n);
     crowd_stop();
 }

@@ -25,7 +25,7 @@ static bool count_one(void *arg, const struct peer_transfer *t)
 {
     struct under_way *u = arg;
 
-    if (!t->done) {
+    if (!t->is_done) {
         u->count++;
         u->have_bytes = t->have_bytes;
     }

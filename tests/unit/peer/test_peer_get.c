@@ -140,7 +140,8 @@ TEST_WITH(a_document_does_not_wait_for_an_index, world_setup, world_teardown)
     node_start(&b, &world);
     const struct rfc_range few = {80, 120}; /* most of them are nowhere */
     struct peer_result r;
-    assert_int_equal(node_get(&b, 89, NULL).nobody, 1); /* nor does the news that nobody has it */
+    assert_int_equal(node_get(&b, 89, NULL).no_holder_count,
+                     1); /* nor does the news that nobody has it */
     assert_int_equal(peer_get(b.peer, &(struct get_request){.ranges = &few, .count = 1}, &r),
                      DI_OK);
     assert_int_equal(r.done, 1);

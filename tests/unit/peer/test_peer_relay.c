@@ -382,7 +382,7 @@ TEST_WITH(a_companion_that_the_holder_has_dropped_comes_without_relaying, world_
     start_receiver(&a, "a");
 
     is_body_dropped = true;
-    assert_int_equal(node_get_all(&a).companions, 0);
+    assert_int_equal(node_get_all(&a).missing_companions, 0);
     is_body_dropped = false;
     assert_true(bodies_missed > 0);
     buf_fini(&index);
