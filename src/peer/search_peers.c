@@ -35,7 +35,7 @@ bool peer_walk_search_peers(struct peer *p,
                             bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
     struct search_peer_walk h = {p, clock_mono_us(), visit, arg, false};
-    if (p->env.cfg.keeps_words)
+    if (p->env.cfg.is_search_private)
         return true;
     if (net_keys_are_used()) {
         neighbours_walk(p->neighbours, visit, arg);

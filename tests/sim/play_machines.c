@@ -177,8 +177,8 @@ static void start_peer(void *proc)
                               .compress = PEER_COMPRESS_NEVER,
                               .may_tunnel = true,
                               .is_manual = scene_has(options, "manual"),
-                              .tunnels = scene_has(options, "tunnel"),
-                              .only_downloads = scene_has(options, "taker"),
+                              .allows_tunnels = scene_has(options, "tunnel"),
+                              .is_download_only = scene_has(options, "taker"),
                               .up_rate = scene_has(options, "slow") ? PLAY_RFC_BYTES / 5 : 0,
                               .on_event = play_on_event};
     char why[DI_WHY_SIZE];

@@ -58,7 +58,7 @@ void play_on_event(void *arg, const struct peer_event *ev)
     (void)snprintf(line, sizeof(line), "complete %s files=%zu replaced=%zu differing=%zu dead=%zu",
                    ev->ok ? "ok" : "bad", ev->files, ev->replaced, ev->differing, ev->dead);
     on_log(arg, LOG_INFO, line);
-    EXPECT((ev->us > 0 || ev->files == 0) && ev->us < 10 * MINUTE);
+    EXPECT((ev->elapsed_us > 0 || ev->files == 0) && ev->elapsed_us < 10 * MINUTE);
 }
 
 static void on_segment(const struct sock *from, int kind, const void *bytes, size_t len)
@@ -283,7 +283,7 @@ static void took(struct host *h, const char *text)
 static void timed(struct host *h, const char *text)
 {
     (void)h;
-    play_expect_number((double)last_done.own_us / SECOND, text);
+    play_expect_number((double)last_done.transfer_us / SECOND, text);
 }
 
 static void received(struct host *h, const char *text)

@@ -160,12 +160,12 @@ static void compress_always(void)
 
 static void use_one_worker(void)
 {
-    configs[PEER].workers = 1;
+    configs[PEER].worker_count = 1;
 }
 
 static void only_download(void)
 {
-    configs[PEER].only_downloads = true;
+    configs[PEER].is_download_only = true;
 }
 
 static void lose_packet(void)

@@ -246,7 +246,7 @@ static void scene(void)
     for (int host = HOLDER; host <= LAST_HOLDER; host++)
         (void)scene_join(
             host, (struct peer_config){.up_rate = HOLDER_RATE, .compress = PEER_COMPRESS_NEVER});
-    peer = scene_join(PEER, (struct peer_config){.downloads = 16, .on_event = on_event});
+    peer = scene_join(PEER, (struct peer_config){.download_threads = 16, .on_event = on_event});
     for (int step = 0; step < STEPS; step++) {
         type_something();
         compare_queue();

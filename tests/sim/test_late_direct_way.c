@@ -70,7 +70,7 @@ static struct peer *start_team(int rfcs)
     scene_start_server();
     scene_put_rfcs(HOLDER, rfcs, (size_t)(10 * UP_RATE / rfcs));
     (void)scene_join(HOLDER, (struct peer_config){.may_tunnel = true,
-                                                  .tunnels = true,
+                                                  .allows_tunnels = true,
                                                   .up_rate = UP_RATE,
                                                   .compress = PEER_COMPRESS_NEVER});
     struct peer *p = scene_join(PEER, (struct peer_config){0});

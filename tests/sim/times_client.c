@@ -307,7 +307,7 @@ int64_t tunnel_is_left(int rfcs)
         scene_put_rfcs(HOLDER, rfcs, (size_t)(600000 / rfcs));
     w.host[HOLDER].is_firewalled = true;
     (void)scene_join(HOLDER, (struct peer_config){.may_tunnel = true,
-                                                  .tunnels = true,
+                                                  .allows_tunnels = true,
                                                   .up_rate = 2000,
                                                   .compress = PEER_COMPRESS_NEVER});
     EXPECT(peer_sync(p) == DI_OK);

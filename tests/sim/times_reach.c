@@ -30,7 +30,7 @@ static int64_t let_tunnel_win(void)
 {
     struct peer *p = start_with_walled_holder();
 
-    (void)scene_join(HOLDER, (struct peer_config){.may_tunnel = true, .tunnels = true});
+    (void)scene_join(HOLDER, (struct peer_config){.may_tunnel = true, .allows_tunnels = true});
     EXPECT(peer_pquery(p, SECOND) == DI_OK);
     const int64_t start_us = w.now_us;
     EXPECT(net_stream_is_tunnel(open_to_holder()));

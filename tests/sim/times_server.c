@@ -344,7 +344,8 @@ int64_t idle_tunnel(int last_sender)
 int64_t tunnel_is_withdrawn(int leaves)
 {
     scene_start_server();
-    struct peer *p = scene_join(PEER, (struct peer_config){.may_tunnel = true, .tunnels = true});
+    struct peer *p =
+        scene_join(PEER, (struct peer_config){.may_tunnel = true, .allows_tunnels = true});
     struct sock *s = ask_for_tunnel();
     (void)time_answer(s, OK);
     const int64_t start_us = w.now_us;

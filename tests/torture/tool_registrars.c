@@ -141,7 +141,7 @@ static void leave(void)
 {
     for (size_t i = 0; i < count; i++) {
         struct member *m = &members[i];
-        m->env.stop.done_by_us = clock_mono_us() + 60 * CLOCK_US_PER_S;
+        m->env.stop.deadline_us = clock_mono_us() + 60 * CLOCK_US_PER_S;
         registrar_stop(m->registrar);
         registrar_free(m->registrar);
         rs_client_free(m->rs);

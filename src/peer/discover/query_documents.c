@@ -57,7 +57,7 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
         c = client_if_alive(c);
         if (c == NULL) {
             is_new = true;
-            err = client_open(&env->sink, peer, CLIENT_BUFFER, env->stop.waker,
+            err = client_open(&env->client_env, peer, CLIENT_BUFFER, env->stop.waker,
                               DI_MIN(connect_us, deadline_us), &c);
         }
         /* Connecting may take seconds, during which the neighbour may have left. */
@@ -103,7 +103,7 @@ void query_documents(struct queries *q, const struct addr *peer, const struct qu
     enum di_err err = DI_PROTOCOL;
     struct neighbour_request claim = {.hurries_firewalled = limits->should_hurry_firewalled,
                                       .get_us = query->get_us};
-    if (!originals_has(q->env->sink.originals, peer)) {
+    if (!originals_has(q->env->client_env.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
             return;
         const bool prefers_index = rfcs->count >= PREFER_INDEX_MIN && !claim.was_unreached;

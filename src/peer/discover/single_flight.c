@@ -115,7 +115,8 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
          * Extend the wait while a list is arriving: it may be the neighbour's first index, which
          * must then be merged, too.
          */
-        if (turn == TURN_IF_MISSED && !neighbour_has_responded(e) && n->env->sink.list_bytes > 0)
+        if (turn == TURN_IF_MISSED && !neighbour_has_responded(e) &&
+            n->env->client_env.list_bytes > 0)
             until_us = DI_MAX(until_us, clock_mono_us() + timeout_scaled(WAIT_WORK));
         if (stop_is_requested(&n->env->stop) || !timeout_wait(&n->unclaimed, &n->lock, until_us))
             break;
@@ -446,7 +447,7 @@ static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder,
         until_us = policy_await_others_until_us(first_us, heard_us, start_us);
     if (last_us != 0)
         until_us =
-            DI_MAX(until_us, last_us + timeout_for(&n->env->sink.rtt, URGENCY_EXTRA_RESULTS));
+            DI_MAX(until_us, last_us + timeout_for(&n->env->client_env.rtt, URGENCY_EXTRA_RESULTS));
     return until_us;
 }
 

@@ -174,7 +174,7 @@ enum di_err downloads_pool(struct downloads *d, struct pool **out)
     enum di_err err = DI_OK;
     lock_acquire(&d->lock);
     if (d->common_pool == NULL)
-        err = pool_new_locked(d, d->env->cfg.downloads, false, &d->common_pool);
+        err = pool_new_locked(d, d->env->cfg.download_threads, false, &d->common_pool);
     *out = d->common_pool;
     lock_release(&d->lock);
     return err;

@@ -22,10 +22,10 @@ static enum di_err open_connection(struct session *s)
     s->may_reconnect = false;
     s->response_count = 0;
     enum di_err err =
-        client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
+        client_open(&env->client_env, &s->holder, CLIENT_BUFFER, env->stop.waker,
                     clock_mono_us() + timeout_scaled(WAIT_CONNECT_HOLDER), &s->client);
     if (err == DI_OK)
-        client_limit(s->client, env->down);
+        client_limit(s->client, env->down_limit);
     return err;
 }
 
@@ -36,7 +36,7 @@ static enum di_err reuse_or_connect(struct session *s, struct client **idle_conn
     *idle_conn = NULL;
     if (s->client == NULL)
         return open_connection(s);
-    client_limit(s->client, s->owner->env->down);
+    client_limit(s->client, s->owner->env->down_limit);
     /*
      * This connection has been idle, so the other peer may close it just as our requests go out. In
      * that case the session may repeat the requests over a new connection.

@@ -349,7 +349,7 @@ static void trace_response(struct session *s, const struct transfer *t, int stat
     const struct wire_request request = {.method = WIRE_GET_RFC, .rfc = t->request.rfc};
     if (err == DI_OK || t->state == TRANSFER_RUNNING)
         service_trace_exchange(
-            &s->owner->env->sink.tracer,
+            &s->owner->env->client_env.tracer,
             (struct service_exchange){
                 .remote = s->holder, .request = &request, .status = status, .err = err});
 }

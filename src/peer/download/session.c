@@ -96,7 +96,7 @@ void session_cancel(struct session *s, const struct sched_request *r, enum di_er
     if (should_wait)
         waits_on_stall(s->owner->deps.waits);
     else
-        emit_unstored(s->owner->env, err);
+        emit_store_error(s->owner->env, err);
     lock_acquire(&s->owner->lock);
     if (should_wait)
         sched_on_blocked(sched, s->conn_id, r->id, bytes, clock_mono_us());
@@ -139,7 +139,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
                                             .rfc = t->request.rfc,
                                             .addr = t->holder,
                                             .bytes = t->request.size_bytes,
-                                            .here = t->next_offset,
+                                            .received_bytes = t->next_offset,
                                             .sha256 = t->request.edition});
 }
 
@@ -273,7 +273,7 @@ void session_request_search(struct session *s)
 
 void session_fail_local(struct session *s, struct transfer *t, enum di_err err)
 {
-    emit_unstored(s->owner->env, err);
+    emit_store_error(s->owner->env, err);
     session_fail(s, t, SCHED_LOCAL, 0);
 }
 

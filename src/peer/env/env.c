@@ -10,10 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void on_slow_list(void *env, const struct addr *from, uint64_t bytes, uint64_t here)
+static void on_slow_list(void *env, const struct addr *from, uint64_t bytes,
+                         uint64_t received_bytes)
 {
-    emit(env, (struct peer_event){
-                  .kind = PEER_EV_RECEIVING, .addr = *from, .bytes = bytes, .here = here});
+    emit(env, (struct peer_event){.kind = PEER_EV_RECEIVING,
+                                  .addr = *from,
+                                  .bytes = bytes,
+                                  .received_bytes = received_bytes});
 }
 
 enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
@@ -25,19 +28,19 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     env->cfg.library = env->library_dir;
     while (env->cfg.seed == 0)
         random_secret(&env->cfg.seed, sizeof(env->cfg.seed));
-    env->sink.on_slow_list = on_slow_list;
-    env->sink.arg = env;
-    env->sink.downloaded = &env->stats.downloaded;
-    env->sink.tracer.trace = cfg->trace;
-    env->sink.tracer.arg = cfg->arg;
-    lock_init(&env->sink.tracer.lock);
+    env->client_env.on_slow_list = on_slow_list;
+    env->client_env.arg = env;
+    env->client_env.downloaded = &env->stats.downloaded;
+    env->client_env.tracer.trace = cfg->trace;
+    env->client_env.tracer.arg = cfg->arg;
+    lock_init(&env->client_env.tracer.lock);
     lock_init(&env->wifi_lock);
     (void)env_refresh_wifi(env);
     enum di_err err = stop_init(&env->stop);
     if (err == DI_OK)
-        err = originals_new(true, &env->sink.originals);
+        err = originals_new(true, &env->client_env.originals);
     for (size_t i = 0; i < cfg->rs_count && err == DI_OK; i++)
-        originals_record(env->sink.originals, &cfg->rs[i], cfg->classic);
+        originals_record(env->client_env.originals, &cfg->rs[i], cfg->is_classic);
     if (env->library_dir == NULL)
         return DI_NOMEM;
     return err;
@@ -45,9 +48,9 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
 
 void env_fini(struct peer_env *env)
 {
-    originals_free(env->sink.originals);
+    originals_free(env->client_env.originals);
     stop_fini(&env->stop);
-    lock_fini(&env->sink.tracer.lock);
+    lock_fini(&env->client_env.tracer.lock);
     lock_fini(&env->wifi_lock);
     free(env->library_dir);
 }
@@ -74,7 +77,7 @@ struct net_wifi env_wifi(struct peer_env *env)
 
 void emit(struct peer_env *env, struct peer_event ev)
 {
-    struct client_env *s = &env->sink;
+    struct client_env *s = &env->client_env;
     if (env->cfg.on_event == NULL)
         return;
     ev.at_us = clock_mono_us();
@@ -103,7 +106,7 @@ void emit_error(struct peer_env *env, const char *what, const char *why, const c
 }
 
 static const char *hint_for(const struct peer_env *env, enum di_err err,
-                            char room[SHELL_ADVICE_SIZE])
+                            char hint_buf[SHELL_ADVICE_SIZE])
 {
     const char *dir = env->cfg.library;
 
@@ -113,16 +116,16 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
     case DI_LIMIT:
         return "check this process's resource limits with ulimit -a; one of them is too low";
     case DI_NO_SPACE:
-        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, then free up some disk space",
+        snprintf(hint_buf, SHELL_ADVICE_SIZE, "df -h %s, then free up some disk space",
                  shell_path(dir, "DIR").text);
-        return room;
+        return hint_buf;
     case DI_READ_ONLY:
         return "remount the library's file system read-write, or choose another library with "
                "--share";
     case DI_ACCESS:
     case DI_NOT_FOUND:
-        snprintf(room, SHELL_ADVICE_SIZE, "ls -ld %s", shell_path(dir, "DIR").text);
-        return room;
+        snprintf(hint_buf, SHELL_ADVICE_SIZE, "ls -ld %s", shell_path(dir, "DIR").text);
+        return hint_buf;
     default:
         return "check the library with p2pdi doctor";
     }
@@ -130,13 +133,13 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
 
 void emit_local_error(struct peer_env *env, const char *what, enum di_err err)
 {
-    char room[SHELL_ADVICE_SIZE];
-    emit_error(env, what, di_err_text(err), hint_for(env, err, room));
+    char hint_buf[SHELL_ADVICE_SIZE];
+    emit_error(env, what, di_err_text(err), hint_for(env, err, hint_buf));
 }
 
-void emit_unstored(struct peer_env *env, enum di_err err)
+void emit_store_error(struct peer_env *env, enum di_err err)
 {
-    env->unstored = (int)err;
+    env->store_err = (int)err;
     if (!atomic_exchange(&env->has_reported_store_error, true))
         emit_local_error(env, "a download cannot be stored", err);
 }

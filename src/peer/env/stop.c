@@ -17,12 +17,12 @@ void stop_fini(struct stop *s)
     lock_fini(&s->lock);
 }
 
-void stop_request(struct stop *s, int64_t done_by_us)
+void stop_request(struct stop *s, int64_t deadline_us)
 {
     int64_t never = 0;
-    (void)atomic_compare_exchange_strong(&s->done_by_us, &never, done_by_us);
+    (void)atomic_compare_exchange_strong(&s->deadline_us, &never, deadline_us);
     lock_acquire(&s->lock);
-    s->requested = true;
+    s->is_requested = true;
     cond_broadcast(&s->changed);
     lock_release(&s->lock);
     net_waker_wake(s->waker);

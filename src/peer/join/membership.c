@@ -246,7 +246,7 @@ static void end_locked(struct membership *m)
     if (m->leaving) {
         net_waker_reset(m->waker);
         lock_release(&r->lock);
-        enum di_err err = rs_request_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
+        enum di_err err = rs_request_leave(m, r->env->stop.deadline_us - LEAVE_BEFORE_US +
                                                   timeout_extra_us(&m->rtt));
         (void)rs_report_one(r->rs, m->server, "cannot leave the network", err);
         lock_acquire(&r->lock);

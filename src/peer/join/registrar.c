@@ -128,7 +128,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
         m->server = i;
         m->tether_due_us = INT64_MAX;
         m->announce_due_us = INT64_MAX;
-        if (!env->cfg.only_downloads)
+        if (!env->cfg.is_download_only)
             load_cookie(m);
         err = net_waker_new(&m->waker);
     }
@@ -175,8 +175,8 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
     if (allows && addr_is_loopback(&r->env->addr))
         return "this peer listens only on a loopback address";
     if (allows && !r->env->cfg.may_tunnel)
-        return r->env->cfg.classic ? "legacy servers do not support tunnels"
-                                   : "the server was not specified with --rs";
+        return r->env->cfg.is_classic ? "legacy servers do not support tunnels"
+                                      : "the server was not specified with --rs";
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count && r->tunnels != allows; i++) {
         r->memberships[i].announce_due_us = r->wanted ? 0 : INT64_MAX;
@@ -339,7 +339,7 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum ta
 
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
-    if (r->env->cfg.only_downloads) {
+    if (r->env->cfg.is_download_only) {
         log_write(LOG_WARN,
                   "running in download-only mode because the server was discovered automatically; "
                   "to register and share your documents, specify the server with --rs");
@@ -462,7 +462,7 @@ static void on_network_changed(void *arg, bool woke)
 
 enum di_err registrar_start(struct registrar *r)
 {
-    (void)registrar_allow_tunnels(r, r->env->cfg.tunnels);
+    (void)registrar_allow_tunnels(r, r->env->cfg.allows_tunnels);
     enum di_err err = net_monitor_start(on_network_changed, r, &r->monitor);
     if (err != DI_OK)
         log_write(LOG_DEBUG, "cannot monitor network changes: %s", di_err_text(err));

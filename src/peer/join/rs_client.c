@@ -175,7 +175,7 @@ static size_t list_addresses(struct rs_client *c, struct link *l, struct addr ou
     struct addr found[PEER_RS_MAX];
     size_t count = resolver_take(l->lookup, found);
     for (size_t i = 0; i < count; i++)
-        originals_record(c->env->sink.originals, &found[i], c->env->cfg.classic);
+        originals_record(c->env->client_env.originals, &found[i], c->env->cfg.is_classic);
     lock_acquire(&c->lock);
     struct rs_endpoint *s = &l->is;
     if (count > 0) {
@@ -303,14 +303,14 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         if (limits->first_byte_us != 0)
             until.first_byte_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
-        err = call(&env->sink, l, &rs[i], request, &until, out, &was_kept);
+        err = call(&env->client_env, l, &rs[i], request, &until, out, &was_kept);
         const bool is_back = note_outcome(c, l, err, out);
         if (was_kept)
             l->kept = reply_detach(out);
         if (is_back)
             report_recovery(c, server);
         if (err == DI_OK)
-            net_limit_spend(env->down, out->head.content_length);
+            net_limit_spend(env->down_limit, out->head.content_length);
         if (!is_transport(err))
             break;
         c->events.silent(c->events.arg, server);

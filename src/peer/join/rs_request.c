@@ -197,7 +197,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
                                         .peer_id = head->peer,
                                         .ttl_s = head->ttl_s,
                                         .reachable = reachable,
-                                        .tunnel = serves_by_tunnel});
+                                        .uses_tunnel = serves_by_tunnel});
     return DI_OK;
 }
 

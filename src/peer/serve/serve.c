@@ -68,7 +68,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     s->service = (struct service){.role = &role,
                                   .owner = s,
                                   .stats = &env->stats,
-                                  .tracer = &env->sink.tracer,
+                                  .tracer = &env->client_env.tracer,
                                   .is_compression_off = env->cfg.compress == PEER_COMPRESS_NEVER};
     s->env = env;
     s->catalog = catalog;
@@ -94,7 +94,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
     const struct server_config cfg = {
         .listen = s->env->cfg.listen,
         .listen_failed = s->env->cfg.listen_failed,
-        .workers = s->env->cfg.workers,
+        .workers = s->env->cfg.worker_count,
         .idle_timeout_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,
         .bound_addr =

@@ -73,13 +73,13 @@ static bool has_unfinished(const struct peer_view *v)
 /* Has a download been saved, given up or cancelled since the command of this event began? */
 static bool has_results(const struct peer_view *v, const struct peer_event *complete)
 {
-    return v->ended_us >= complete->at_us - complete->us;
+    return v->ended_us >= complete->at_us - complete->elapsed_us;
 }
 
 void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
 {
     struct snap_content *c = &v->board.content;
-    const int64_t asked_us = ev->at_us - ev->us;
+    const int64_t asked_us = ev->at_us - ev->elapsed_us;
     if (!has_results(v, ev))
         return;
     const bool was_running = view_is_running(v) && !v->is_summarised;
@@ -110,7 +110,7 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
         complete->failed = (size_t)v->run_failed;
         complete->cancelled = view_run_cancelled(v);
         complete->bytes = s->bytes;
-        complete->own_us = view_run_end_us(v) - s->run_start_us;
+        complete->transfer_us = view_run_end_us(v) - s->run_start_us;
         complete->ok = (complete->ok || is_part) && complete->failed + complete->cancelled == 0;
         /* Several commands may end together. Each adds only what it has found about local copies. */
         is_due = !v->is_logged || complete->voted + complete->replaced + complete->differing > 0;

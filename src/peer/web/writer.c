@@ -162,7 +162,7 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
                                 /* Peers ask for cards only once, so old ones will not do. */
                                 .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
                                 .trace = env->cfg.trace != NULL ? trace : NULL,
-                                .trace_arg = &env->sink,
+                                .trace_arg = &env->client_env,
                                 .is_for_web_page = true,
                                 .list_offers = list_offers,
                                 .is_cancelled = is_over};
@@ -176,7 +176,7 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
         cfg.walk_search_peers = walk_search_peers;
         cfg.may_borrow = true;
         /* A peer that shares gets the signed companions into its library instead. */
-        cfg.may_cache_signed = env->cfg.only_downloads;
+        cfg.may_cache_signed = env->cfg.is_download_only;
     }
     return lookup_new(&cfg, out);
 }

@@ -78,8 +78,8 @@ TEST(events_have_their_fields_and_a_sentence)
                                      .addr = here,
                                      .bytes = 100,
                                      .wire_bytes = 40,
-                                     .us = 1234,
-                                     .own_us = 1000,
+                                     .elapsed_us = 1234,
+                                     .transfer_us = 1000,
                                      .sha256 = {{0xab}}},
                  "done",
                  ",\"rfc\":8609,\"from\":\"127.0.0.1:40000\",\"bytes\":100,\"wire_bytes\":40,"
@@ -88,7 +88,8 @@ TEST(events_have_their_fields_and_a_sentence)
                  "\"own_us\":1000,\"tunnel\":false",
                  "RFC 8609 from 127.0.0.1:40000: 100 B in 1.0ms\n");
     assert_event(
-        (struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4, .ok = true},
+        (struct peer_event){
+            .kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .elapsed_us = 4, .ok = true},
         "complete",
         ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0,"
         "\"old_list\":false,\"dead\":0,"
@@ -274,7 +275,7 @@ TEST(the_time_of_a_summary_ends_with_its_last_rfc)
     events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_DONE, .rfc = 5, .at_us = 73 * s});
     events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE,
                                                   .at_us = 100 * s,
-                                                  .us = 90 * s,
+                                                  .elapsed_us = 90 * s,
                                                   .files = 1,
                                                   .bytes = 500,
                                                   .ok = true});

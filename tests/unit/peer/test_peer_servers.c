@@ -38,8 +38,8 @@ static void join_both(struct peer_status *s)
                               .listen = addr_ipv4(127, 0, 0, 1, 0),
                               .library = a.dir,
                               .state = &a.state,
-                              .workers = 1,
-                              .downloads = 1,
+                              .worker_count = 1,
+                              .download_threads = 1,
                               .seed = 1};
     assert_int_equal(peer_start(&cfg, &a.peer, why), DI_OK);
     assert_int_equal(peer_register(a.peer, WORLD_WAIT_US), DI_OK);

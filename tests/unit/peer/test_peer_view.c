@@ -33,8 +33,8 @@ static void tell(enum peer_event_kind kind, uint32_t rfc, int64_t at_us)
                                                .at_us = at_us,
                                                .addr = addr_ipv4(127, 0, 0, 1, 40000),
                                                .bytes = 1000,
-                                               .us = kind == PEER_EV_DONE ? 900 : 0,
-                                               .own_us = kind == PEER_EV_DONE ? 500 : 0});
+                                               .elapsed_us = kind == PEER_EV_DONE ? 900 : 0,
+                                               .transfer_us = kind == PEER_EV_DONE ? 500 : 0});
 }
 
 static void count(size_t pending, bool over)
@@ -125,9 +125,10 @@ VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
 
 static void tell_complete(size_t files, int64_t begin_us, int64_t end_us)
 {
-    peer_view_on_event(
-        v, &(struct peer_event){
-               .kind = PEER_EV_COMPLETE, .files = files, .at_us = end_us, .us = end_us - begin_us});
+    peer_view_on_event(v, &(struct peer_event){.kind = PEER_EV_COMPLETE,
+                                               .files = files,
+                                               .at_us = end_us,
+                                               .elapsed_us = end_us - begin_us});
 }
 
 VIEW_TEST(a_run_lasts_from_its_first_download_to_its_last_saved_rfc)

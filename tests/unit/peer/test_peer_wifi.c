@@ -76,8 +76,10 @@ TEST_WITH(only_other_machines_in_the_wireless_subnet_share_the_air, world_setup,
         enum sched_wifi wifi;
         size_t wireless;
     } askers[] = {
-        {0, 9, PEER_WIFI_ASK, SCHED_WIFI_LIKELY, 1},  {1, 9, PEER_WIFI_ASK, SCHED_WIFI_UNKNOWN, 0},
-        {0, 1, PEER_WIFI_ASK, SCHED_WIFI_UNKNOWN, 0}, {1, 9, PEER_WIFI_YES, SCHED_WIFI_STATED, 1},
+        {0, 9, PEER_WIFI_AUTO, SCHED_WIFI_LIKELY, 1},
+        {1, 9, PEER_WIFI_AUTO, SCHED_WIFI_UNKNOWN, 0},
+        {0, 1, PEER_WIFI_AUTO, SCHED_WIFI_UNKNOWN, 0},
+        {1, 9, PEER_WIFI_YES, SCHED_WIFI_STATED, 1},
         {0, 9, PEER_WIFI_NO, SCHED_WIFI_DENIED, 0},
     };
     struct node holders[2], asker;
@@ -115,7 +117,7 @@ TEST_WITH(a_laptop_among_cables_shares_no_air_until_a_neighbour_states_it, world
 
         node_init(&holders[i], "holder");
         node_write(&holders[i], 1 + i, 1, 3000);
-        holders[i].wifi = states ? PEER_WIFI_YES : PEER_WIFI_ASK;
+        holders[i].wifi = states ? PEER_WIFI_YES : PEER_WIFI_AUTO;
         start(&holders[i], 1, 1); /* its Wi-Fi has another subnet, so it answers over a cable */
         node_join(&holders[i]);
 

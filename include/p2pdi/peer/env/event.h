@@ -29,58 +29,60 @@ enum peer_event_kind {
     /* `rows` lists all `count` other active peers that are known. */
     PEER_EV_PEERS,
     /*
-     * The index has `documents` RFCs in `entries` rows. After a query to all peers, `answered`
-     * counts those that answered, and `tried` lists the `count` others.
+     * The index has `documents` RFCs in `entries` rows. After a query to all peers, `responded`
+     * counts those that responded, and `tried` lists the `count` others.
      */
     PEER_EV_INDEX,
     /*
-     * A list from `addr` is arriving slowly: `here` of its `bytes` have come. Repeats every few
+     * A list from `addr` is arriving slowly: received_bytes of `bytes` so far. Repeats every few
      * seconds.
      */
     PEER_EV_RECEIVING,
     /*
-     * The download of `rfc` from holder `addr` starts. `bytes` and `sha256` are as the holder has
-     * announced them, and `here` bytes are stored already.
+     * The download of `rfc` from holder `addr` starts. `bytes` and `sha256` are as announced by the
+     * holder, and received_bytes are already stored.
      */
     PEER_EV_START,
     /*
-     * `rfc` has arrived from holder `addr`, and is renamed and synced. Sets bytes, wire_bytes and
-     * sha256. `us` is the time from the first request, to whichever holder, to the last byte.
+     * `rfc` has arrived from holder `addr`, and has been renamed and synced. Sets bytes, wire_bytes
+     * and sha256. elapsed_us runs from the first request, to any holder, to the last byte.
      */
     PEER_EV_DONE,
     /*
-     * `rfc` was given up, and `tried` lists the `count` holders that failed. `why` says why this
-     * machine cannot store the document, or is NULL. `err` is the disk's error, or else DI_OK.
+     * The download of `rfc` has failed, and `tried` lists the `count` holders that were tried.
+     * `why` explains why this machine cannot store the document, or is NULL. `err` is the disk
+     * error, or DI_OK.
      */
     PEER_EV_FAILED,
     /* peer_cancel_downloads has cancelled `rfc`, as one of `count` documents. */
     PEER_EV_DROPPED,
     /*
-     * Only the holders' vote has decided among the `count` editions of `rfc` in `candidates`. The
-     * first candidate has won.
+     * The holders' vote alone has decided among the `count` editions of `rfc` in `candidates`. The
+     * first candidate is the winner.
      */
     PEER_EV_VOTED,
     /*
      * Our copy of `rfc`, the first of the `count` editions in `candidates`, has lost to another
-     * edition. Sets flaw. `why` says why the copy could not be replaced; NULL if that was not
-     * tried.
+     * edition. Sets flaw. `why` is the reason that the copy could not be replaced, or NULL if that
+     * was not attempted.
      */
     PEER_EV_DIFFERS,
     /*
-     * A copy from holder `addr` has replaced our file of `rfc`, which had `flaw`. `what` says where
-     * the old file is kept, or is NULL.
+     * A copy from holder `addr` has replaced our file of `rfc`, which had `flaw`. `what` is the
+     * path of the old file's backup, or NULL.
      */
     PEER_EV_REPLACED,
-    /* A signed list of digests has come into force. Sets serial and files; sha256 is the signer. */
+    /* A signed list of digests has been adopted. Sets serial and files; sha256 is the signer. */
     PEER_EV_LIST,
     /*
-     * A get has ended. Sets files, bytes, us, voted, differing, replaced, dead, has_old_list and ok. `what` is the
-     * library's directory. A dashboard's summary also sets failed and cancelled.
+     * A job has ended. Sets files, bytes, elapsed_us, voted, differing, replaced, dead,
+     * has_old_list and ok. `what` is the library's directory. A dashboard's summary also sets
+     * failed and cancelled.
      */
     PEER_EV_COMPLETE,
     /*
-     * An error: `what` has failed because of `why`, and `hint` is advice for the user. A dashboard
-     * shows `key_hint` instead, which names a key, unless that is NULL.
+     * An error: `what` has failed because of `why`, and `hint` is advice for the user. If key_hint
+     * is not NULL, a dashboard shows it instead; it refers to a key rather than a command.
      */
     PEER_EV_ERROR
 };
@@ -91,23 +93,23 @@ struct peer_event {
     int64_t at_us;
     struct addr addr;
     uint32_t rfc;
-    uint64_t bytes, wire_bytes, here;
+    uint64_t bytes, wire_bytes, received_bytes;
     uint64_t serial;
-    int64_t us;
+    int64_t elapsed_us;
     /*
      * PEER_EV_DONE: transfer time without pauses and waits behind other RFCs. PEER_EV_COMPLETE: the
      * time until the last RFC was saved; 0 if unknown.
      */
-    int64_t own_us;
-    size_t answered;
+    int64_t transfer_us;
+    size_t responded;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
     /*
-     * With PEER_EV_REGISTERED, this peer uploads through the server's tunnels. With PEER_EV_DONE,
-     * the document came through a tunnel.
+     * For PEER_EV_REGISTERED: this peer uploads through the server's tunnels. For PEER_EV_DONE: the
+     * document arrived through a tunnel.
      */
-    bool tunnel;
+    bool uses_tunnel;
     const struct wire_peer_row *rows;
     const struct sched_tried *tried;
     const struct candidate *candidates;
@@ -124,7 +126,7 @@ struct peer_event {
 typedef void peer_event_fn(void *arg, const struct peer_event *ev);
 
 #define RS_ERROR_SIZE 500
-/* A failure of a registration server that still lasts. */
+/* An ongoing failure of a registration server. */
 struct rs_error {
     enum di_err err; /* DI_OK: no failure is known, and why and hint are empty */
     char why[RS_ERROR_SIZE], hint[RS_ERROR_SIZE]; /* for a dashboard */

@@ -13,19 +13,19 @@ struct net_waker;
 
 struct stop {
     struct net_waker *waker; /* interrupts threads that wait for the network (net/stream.h) */
-    _Atomic(bool) requested;
-    _Atomic(int64_t) done_by_us; /* when the peer must have stopped; 0: no stop was requested */
+    _Atomic(bool) is_requested;
+    _Atomic(int64_t) deadline_us; /* when the peer must have stopped; 0 if no stop was requested */
     struct lock lock;
     struct cond changed; /* wakes the threads in stop_sleep */
 };
 
 enum di_err stop_init(struct stop *s) DI_MUST_CHECK;
 void stop_fini(struct stop *s);
-/* Requests the stop, and wakes waiting threads. Only the first call sets the deadline done_by_us. */
-void stop_request(struct stop *s, int64_t done_by_us);
+/* Requests the stop, and wakes waiting threads. Only the first call sets the deadline. */
+void stop_request(struct stop *s, int64_t deadline_us);
 static inline bool stop_is_requested(const struct stop *s)
 {
-    return s->requested;
+    return s->is_requested;
 }
 /* Sleeps until until_us. Returns DI_CANCELLED as soon as a stop is requested. */
 enum di_err stop_sleep(struct stop *s, int64_t until_us) DI_MUST_CHECK;
