@@ -133,10 +133,10 @@ static void check_unlisted(const struct exit_status_input *g, struct exit_status
         add_failure(v, CLI_EXIT_NOBODY, format_cannot_download(&list->unlisted).text, why.text,
                     g->in_dashboard ? "restart this peer with --unlisted"
                                     : "run the same command with --unlisted");
-    } else if (list->left_out > 0) {
-        const struct phrase line =
-            phrase("skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
-                   list->left_out, list->left_out == 1 ? "" : "s", format_list_date(g).text);
+    } else if (list->unlisted_offers > 0) {
+        const struct phrase line = phrase(
+            "skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
+            list->unlisted_offers, list->unlisted_offers == 1 ? "" : "s", format_list_date(g).text);
 
         add_message(v, EXIT_STATUS_INFO, line.text);
     }
@@ -165,8 +165,8 @@ static bool is_single_rfc(const struct get_request *get)
 /* Was any peer unreachable only because its server had no free tunnel? */
 static bool was_server_full(const struct silent_peers *silent)
 {
-    for (size_t i = 0; i < silent->unheard.count && i < PEER_SILENT_MAX; i++)
-        if (silent->unheard.first[i].why == SCHED_NO_TUNNEL)
+    for (size_t i = 0; i < silent->unresponsive.count && i < PEER_SILENT_MAX; i++)
+        if (silent->unresponsive.first[i].why == SCHED_NO_TUNNEL)
             return true;
     return false;
 }
@@ -174,7 +174,7 @@ static bool was_server_full(const struct silent_peers *silent)
 /* Would --tunnel help a silent peer that may have a wanted RFC? */
 static bool would_tunnel_help(const struct silent_peers *silent)
 {
-    return silent->unheard.needs_tunnel ||
+    return silent->unresponsive.needs_tunnel ||
            (silent->firewalled.rfcs.count > 0 && silent->firewalled.needs_tunnel);
 }
 
@@ -188,7 +188,7 @@ static bool has_found_nothing(const struct exit_status_input *g)
         return false;
     if (r->failed > 0)
         return true;
-    if (g->request->all || r->cancelled || silent->unheard.count > 0 ||
+    if (g->request->all || r->cancelled || silent->unresponsive.count > 0 ||
         silent->firewalled.rfcs.count > 0)
         return false;
     if (g->snapshot->list.unlisted.count > 0 &&
@@ -356,7 +356,7 @@ static void report_silence(const struct exit_status_input *g, struct exit_status
 static void check_unresponsive(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
-    const size_t named = DI_MIN(silent->unheard.count, (size_t)PEER_SILENT_MAX);
+    const size_t named = DI_MIN(silent->unresponsive.count, (size_t)PEER_SILENT_MAX);
     const char *hint = PEER_LONG_INDEX_HINT;
     struct phrase what = {"no response from "};
 
@@ -368,16 +368,16 @@ static void check_unresponsive(const struct exit_status_input *g, struct exit_st
     if (named == 0)
         return;
     for (size_t i = 0; i < named; i++) {
-        const struct sched_tried *peer = &silent->unheard.first[i];
+        const struct sched_tried *peer = &silent->unresponsive.first[i];
 
         if (peer->why != SCHED_LONG_INDEX)
-            hint = silent->unheard.needs_tunnel ? HINT_VERBATIM HINT_RETRY "; " DI_TUNNEL_HINT
-                                                : HINT_RETRY;
+            hint = silent->unresponsive.needs_tunnel ? HINT_VERBATIM HINT_RETRY "; " DI_TUNNEL_HINT
+                                                     : HINT_RETRY;
         what = phrase("%s%s%s (%s)", what.text, i > 0 ? ", " : "", format_peer(&peer->holder).text,
                       sched_why_text(peer->why));
     }
-    if (silent->unheard.count > named)
-        what = phrase("%s and %zu more", what.text, silent->unheard.count - named);
+    if (silent->unresponsive.count > named)
+        what = phrase("%s and %zu more", what.text, silent->unresponsive.count - named);
     report_silence(g, v, what.text, "some RFCs may be missing as a result", hint);
 }
 
@@ -423,12 +423,12 @@ static struct phrase format_dead_peers(const struct addr *one, size_t count)
 static void check_dead(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct rfc_summary *stranded = &g->snapshot->on_dead_peers;
-    const size_t count = g->snapshot->gaps.dead;
+    const size_t count = g->snapshot->gaps.dead_count;
 
     if (count == 0)
         return;
     const bool are_named_as_failed = stranded->count <= g->snapshot->result.failed;
-    const struct phrase dead = format_dead_peers(&g->snapshot->gaps.one_dead, count);
+    const struct phrase dead = format_dead_peers(&g->snapshot->gaps.dead_example, count);
     const struct phrase missing =
         phrase("%s (%s) because all known holders are dead", format_missing_count(stranded).text,
                format_rfcs(stranded).text);
@@ -489,7 +489,7 @@ static void check_firewalled(const struct exit_status_input *g, struct exit_stat
         return;
     const struct phrase what =
         phrase("%s, which the server cannot reach either",
-               format_no_response(&silent->firewalled.one, silent->firewalled.count).text);
+               format_no_response(&silent->firewalled.example, silent->firewalled.count).text);
     const struct phrase why = format_exclusive_files(g);
     const char *hint = HINT_RETRY "; that machine may be asleep";
 
@@ -507,7 +507,7 @@ static void check_unneeded_peers(const struct exit_status_input *g, struct exit_
 
     if (silent->unneeded.count > 0)
         report_harmless_silence(
-            g, v, format_no_response(&silent->unneeded.one, silent->unneeded.count).text,
+            g, v, format_no_response(&silent->unneeded.example, silent->unneeded.count).text,
             silent->unneeded.needs_tunnel);
 }
 
