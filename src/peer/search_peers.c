@@ -23,7 +23,7 @@ static bool visit_if_listed(void *arg, const struct wire_peer_row *row)
 {
     struct search_peer_walk *h = arg;
     const bool is_eligible = neighbours_is_same_network(h->peer->neighbours, &row->addr) &&
-                             registrar_names(h->peer->registrar, row, h->since_us);
+                             registrar_is_listed_alive(h->peer->registrar, row, h->since_us);
     if (!is_eligible) {
         h->has_skipped = true;
         return true;
@@ -41,7 +41,7 @@ bool peer_walk_search_peers(struct peer *p,
         neighbours_walk(p->neighbours, visit, arg);
         return true;
     }
-    registrar_want_whole_lists(p->registrar);
+    registrar_want_full_lists(p->registrar);
     /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
     (void)purpose_ask_servers(&p->queries, LIST_FOR_READER);
     neighbours_walk(p->neighbours, visit_if_listed, &h);

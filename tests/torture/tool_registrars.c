@@ -72,7 +72,7 @@ static void on_numbered(void *arg)
 
 static void start(struct member *m, size_t i, uint16_t port, const char *root, uint64_t seed)
 {
-    const struct join_events events = {.numbered = on_numbered};
+    const struct join_events events = {.id_assigned = on_numbered};
     const struct peer_config cfg = {.rs = {addr_ipv4(127, 0, 0, 1, port)},
                                     .rs_count = 1,
                                     .library = "",

@@ -400,7 +400,7 @@ static void check_servers(const struct exit_status_input *g, struct exit_status_
 
     report_servers(g, v);
     for (size_t i = 0; i < gaps->server_count; i++)
-        if (gaps->servers[i].hangs)
+        if (gaps->servers[i].is_hanging)
             what = NO_RESPONSE_SERVER_HANGS;
     if (gaps->has_no_server)
         what = "only previously known peers were queried";

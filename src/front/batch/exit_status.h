@@ -30,7 +30,7 @@ struct exit_status_line {
     enum exit_status_line_kind kind;
     union {
         struct problem error;
-        struct unheard_server server;
+        struct unresponsive_server server;
         char message[512]; /* for EXIT_STATUS_WARNING, EXIT_STATUS_NOTICE and EXIT_STATUS_INFO */
     };
 };

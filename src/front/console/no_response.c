@@ -35,13 +35,13 @@ void no_response_warn_server(struct events *e, const char *name, enum di_err why
 
 bool no_response_warn_servers(struct events *e, struct peer *peer)
 {
-    struct unheard_server servers[PEER_RS_MAX];
-    const size_t count = registrar_unheard(peer_modules(peer).registrar, servers);
+    struct unresponsive_server servers[PEER_RS_MAX];
+    const size_t count = registrar_list_unresponsive(peer_modules(peer).registrar, servers);
     bool hangs = false;
 
     for (size_t i = 0; i < count; i++) {
-        no_response_warn_server(e, servers[i].name, servers[i].why);
-        hangs = hangs || servers[i].hangs;
+        no_response_warn_server(e, servers[i].name, servers[i].err);
+        hangs = hangs || servers[i].is_hanging;
     }
     return hangs;
 }

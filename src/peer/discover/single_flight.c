@@ -388,7 +388,7 @@ bool neighbours_may_respond(struct neighbours *n, const struct addr *only, int64
                             int64_t get_us)
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
-    const bool is_online = rs_client_survey(n->parts.rs).is_any_heard;
+    const bool is_online = rs_client_survey(n->parts.rs).is_any_responsive;
     bool any = false;
     struct neighbour awaited = {0};
     lock_acquire(&n->lock);

@@ -1,5 +1,5 @@
 /*
- * Finds out which tool manages the firewall, and writes the commands by which the user can open a
+ * Detects which tool manages the firewall, and builds the commands with which the user can open a
  * port. Any thread.
  */
 #include "p2pdi/peer/join/firewall.h"
@@ -16,10 +16,17 @@
 #define CONFIG_MAX ((size_t)64 << 10)
 
 /* TOOL_PERSISTENT is iptables with Debian's iptables-persistent, which loads the rules at boot. */
-enum tool { TOOL_FIREWALLD, TOOL_UFW, TOOL_PERSISTENT, TOOL_NFT, TOOL_IPTABLES, TOOL_UNKNOWN };
+enum firewall_tool {
+    TOOL_FIREWALLD,
+    TOOL_UFW,
+    TOOL_PERSISTENT,
+    TOOL_NFT,
+    TOOL_IPTABLES,
+    TOOL_UNKNOWN
+};
 
-/* Does one of the files that match the pattern contain these words? */
-static bool is_written(const char *pattern, const char *words)
+/* Does any file that matches the pattern contain this string? */
+static bool any_file_contains(const char *pattern, const char *needle)
 {
     glob_t found = {0};
     bool is_found = false;
@@ -28,7 +35,7 @@ static bool is_written(const char *pattern, const char *words)
         for (size_t i = 0; i < found.gl_pathc && !is_found; i++) {
             char *text = NULL;
             is_found = text_file_read(found.gl_pathv[i], CONFIG_MAX, &text) == DI_OK &&
-                       strstr(text, words) != NULL;
+                       strstr(text, needle) != NULL;
             free(text);
         }
     }
@@ -40,12 +47,12 @@ static bool is_written(const char *pattern, const char *words)
  * Finds the tool that manages the firewall. firewalld and ufw undo rules of other tools, so they
  * come first. Most systems have nft and iptables without using them, so those come last.
  */
-static enum tool find_tool(void)
+static enum firewall_tool find_tool(void)
 {
-    /* Look for the process, since /run/firewalld remains after the daemon has ended. */
-    if (is_written("/proc/[0-9]*/comm", "firewalld\n"))
+    /* Look for the process, since /run/firewalld remains after the daemon has exited. */
+    if (any_file_contains("/proc/[0-9]*/comm", "firewalld\n"))
         return TOOL_FIREWALLD;
-    if (is_written("/etc/ufw/ufw.conf", "\nENABLED=yes"))
+    if (any_file_contains("/etc/ufw/ufw.conf", "\nENABLED=yes"))
         return TOOL_UFW;
     if (access("/etc/iptables/rules.v4", F_OK) == 0)
         return TOOL_PERSISTENT;
@@ -54,7 +61,7 @@ static enum tool find_tool(void)
     return access("/usr/sbin/iptables", X_OK) == 0 ? TOOL_IPTABLES : TOOL_UNKNOWN;
 }
 
-static void append_port(struct buf *out, enum tool tool, const struct firewall_port *p)
+static void append_port(struct buf *out, enum firewall_tool tool, const struct firewall_port *p)
 {
     switch (tool) {
     case TOOL_FIREWALLD:
@@ -82,7 +89,7 @@ static void append_port(struct buf *out, enum tool tool, const struct firewall_p
 
 struct firewall_command firewall_command(const struct firewall_port *ports, size_t count)
 {
-    static const char *const lasting[] = {
+    static const char *const persist_suffix[] = {
         [TOOL_FIREWALLD] = "; sudo firewall-cmd --reload",
         [TOOL_UFW] = "",
         [TOOL_PERSISTENT] = "; sudo netfilter-persistent save",
@@ -91,7 +98,7 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
         [TOOL_IPTABLES] = "; # to keep the rules after a reboot, save them with iptables-save",
         [TOOL_UNKNOWN] = "",
     };
-    const enum tool tool = find_tool();
+    const enum firewall_tool tool = find_tool();
     struct firewall_command c;
     struct buf text;
 
@@ -101,7 +108,8 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
             buf_append_str(&text, "; ");
         append_port(&text, tool, &ports[i]);
     }
-    snprintf(c.text, sizeof(c.text), "%.*s%s", (int)text.len, buf_bytes(&text), lasting[tool]);
+    snprintf(c.text, sizeof(c.text), "%.*s%s", (int)text.len, buf_bytes(&text),
+             persist_suffix[tool]);
     buf_fini(&text);
     return c;
 }

@@ -15,22 +15,23 @@
 /* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
 #define ID_OFFSET 1000000
 
-struct placed_row {
+struct merge_row {
     struct wire_peer_row row;
-    struct addr place; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
-    size_t number;     /* the row's position in the input, which is in the order of the servers */
-    bool has_address;  /* an earlier merge chose this peer among those that share its address */
+    struct addr
+        canonical_addr; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
+    size_t input_index; /* the row's position in the input, which is in the order of the servers */
+    bool is_chosen;     /* an earlier merge chose this peer among those that share its address */
 };
 
-static int by_number(const struct placed_row *x, const struct placed_row *y)
+static int compare_by_index(const struct merge_row *x, const struct merge_row *y)
 {
-    if (x->number == y->number)
+    if (x->input_index == y->input_index)
         return 0;
-    return x->number < y->number ? -1 : 1;
+    return x->input_index < y->input_index ? -1 : 1;
 }
 
 /* Compares two duplicate rows. The row to keep sorts first. */
-static int by_worth(const struct placed_row *x, const struct placed_row *y)
+static int compare_by_preference(const struct merge_row *x, const struct merge_row *y)
 {
     if (x->row.dead != y->row.dead) /* a dead peer may have returned to only one server */
         return x->row.dead ? 1 : -1;
@@ -39,31 +40,31 @@ static int by_worth(const struct placed_row *x, const struct placed_row *y)
     if ((x->row.tunnel.tag != 0) != (y->row.tunnel.tag != 0))
         return x->row.tunnel.tag != 0 ? -1 : 1;
     /* Keep the earlier choice, since the catalog has that peer's index under this address. */
-    if (x->has_address != y->has_address)
-        return x->has_address ? -1 : 1;
+    if (x->is_chosen != y->is_chosen)
+        return x->is_chosen ? -1 : 1;
     if (x->row.is_firewalled != y->row.is_firewalled)
         return x->row.is_firewalled ? -1 : 1;
-    return by_number(x, y);
+    return compare_by_index(x, y);
 }
 
-static int by_place(const void *a, const void *b)
+static int compare_by_addr(const void *a, const void *b)
 {
-    const struct placed_row *x = a, *y = b;
-    const int order = addr_compare(&x->place, &y->place);
+    const struct merge_row *x = a, *y = b;
+    const int order = addr_compare(&x->canonical_addr, &y->canonical_addr);
     if (order != 0)
         return order;
-    return by_worth(x, y);
+    return compare_by_preference(x, y);
 }
 
-static int by_tag(const void *a, const void *b)
+static int compare_by_tag(const void *a, const void *b)
 {
-    const struct placed_row *x = a, *y = b;
+    const struct merge_row *x = a, *y = b;
     if (x->row.tunnel.tag != y->row.tunnel.tag)
         return x->row.tunnel.tag > y->row.tunnel.tag ? 1 : -1;
-    return by_worth(x, y);
+    return compare_by_preference(x, y);
 }
 
-/* A peer is no newcomer if one of its servers has listed it before. */
+/* A peer is not a newcomer if any of its servers has listed it before. */
 static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
 {
     kept->last_absent_us = DI_MIN(kept->last_absent_us, duplicate->last_absent_us);
@@ -73,10 +74,10 @@ static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_ro
  * Keeps one row for each tunnel tag, and returns the new count. A tag identifies a peer, which
  * would otherwise count once for each of its addresses.
  */
-static size_t merge_tags(struct placed_row *rows, size_t count)
+static size_t merge_tags(struct merge_row *rows, size_t count)
 {
     size_t kept = 0;
-    qsort(rows, count, sizeof(*rows), by_tag);
+    qsort(rows, count, sizeof(*rows), compare_by_tag);
     for (size_t i = 0; i < count; i++) {
         const uint64_t tag = rows[i].row.tunnel.tag;
         const bool is_duplicate = kept > 0 && tag != 0 && tag == rows[kept - 1].row.tunnel.tag;
@@ -88,37 +89,39 @@ static size_t merge_tags(struct placed_row *rows, size_t count)
     return kept;
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_by_id(const void *a, const void *b)
 {
-    const struct placed_row *x = a, *y = b;
+    const struct merge_row *x = a, *y = b;
     if (x->row.peer != y->row.peer)
         return x->row.peer > y->row.peer ? 1 : -1;
-    return by_number(x, y);
+    return compare_by_index(x, y);
 }
 
 /*
- * Gives all rows of a peer on this machine the same `place`. A local server may list that peer by
- * loopback, and a remote server by the machine's network address.
+ * Gives all rows of a peer on this machine the same canonical_addr. A local server may list that
+ * peer by loopback, and a remote server by the machine's network address.
  */
-static void place_rows(struct placed_row *rows, size_t count)
+static void canonicalise_addrs(struct merge_row *rows, size_t count)
 {
-    const struct addr here = addr_ipv4(127, 0, 0, 1, 0);
+    const struct addr loopback = addr_ipv4(127, 0, 0, 1, 0);
     /* Bit set of the ports in rows with a loopback address. */
     uint8_t ports[(UINT16_MAX + 1) / 8] = {0};
     for (size_t i = 0; i < count; i++)
-        if (addr_is_loopback(&rows[i].place))
-            ports[rows[i].place.port / 8] |= (uint8_t)(1U << rows[i].place.port % 8);
+        if (addr_is_loopback(&rows[i].canonical_addr))
+            ports[rows[i].canonical_addr.port / 8] |=
+                (uint8_t)(1U << rows[i].canonical_addr.port % 8);
     for (size_t i = 0; i < count; i++) {
-        struct addr *at = &rows[i].place;
+        struct addr *at = &rows[i].canonical_addr;
         const bool has_loopback_row = (ports[at->port / 8] >> at->port % 8 & 1) != 0;
         if (has_loopback_row && net_is_own_address(at))
-            memcpy(at->ip, here.ip, sizeof(here.ip));
+            memcpy(at->ip, loopback.ip, sizeof(loopback.ip));
     }
 }
 
 /*
- * Do two rows with one address mean two peers? They may be behind one router, or beside two servers
- * that this machine reaches by port forwards. Only their tags tell them apart.
+ * Do two rows with the same address belong to different peers? They may be behind one router, or
+ * next to two servers that this machine reaches through port forwards. Only their tags distinguish
+ * them.
  */
 static bool is_another_peer(const struct wire_peer_row *row, const struct wire_peer_row *first)
 {
@@ -129,19 +132,21 @@ static bool is_another_peer(const struct wire_peer_row *row, const struct wire_p
 
 size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
 {
-    struct placed_row *all = calloc(count + 1, sizeof(*all));
+    struct merge_row *all = calloc(count + 1, sizeof(*all));
     size_t kept = 0;
     if (all == NULL)
         return count;
     for (size_t i = 0; i < count; i++)
-        all[i] = (struct placed_row){.row = rows[i], .place = rows[i].addr, .number = i};
+        all[i] =
+            (struct merge_row){.row = rows[i], .canonical_addr = rows[i].addr, .input_index = i};
     count = merge_tags(all, count);
     for (size_t i = 0; i < count; i++)
-        all[i].has_address = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
-    place_rows(all, count);
-    qsort(all, count, sizeof(*all), by_place);
+        all[i].is_chosen = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
+    canonicalise_addrs(all, count);
+    qsort(all, count, sizeof(*all), compare_by_addr);
     for (size_t i = 0; i < count; i++) {
-        bool is_distinct = kept == 0 || !addr_equal(&all[i].place, &all[kept - 1].place);
+        bool is_distinct =
+            kept == 0 || !addr_equal(&all[i].canonical_addr, &all[kept - 1].canonical_addr);
         if (!is_distinct && is_another_peer(&all[i].row, &all[kept - 1].row))
             is_distinct = net_route_alias(&all[i].row);
         if (is_distinct)
@@ -149,7 +154,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         else
             drop_duplicate(&all[kept - 1].row, &all[i].row);
     }
-    qsort(all, kept, sizeof(*all), by_id);
+    qsort(all, kept, sizeof(*all), compare_by_id);
     for (size_t i = 0; i < kept; i++) {
         bool is_taken = i > 0 && all[i].row.peer == all[i - 1].row.peer;
         rows[i] = all[i].row;

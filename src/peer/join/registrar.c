@@ -1,10 +1,10 @@
 /*
  * Fans the user's requests to register, renew or leave out to all servers, and waits for the first
- * success. Runs on the caller's thread. membership.c does the work, in a thread for each server.
+ * success. Runs on the caller's thread. membership.c does the work, on one thread per server.
  *
- * A caller and a server's thread meet in struct membership. The caller raises `target` and counts
- * requests_made up. The thread serves all pending requests at once, and sets requests_done. So a
- * caller has its answer when requests_done has reached the number of its own request.
+ * Callers communicate with a server's thread through struct membership. A caller raises `target`
+ * and increments requests_made. The thread handles all pending requests at once, and then sets
+ * requests_done. A request is therefore complete when requests_done has reached its number.
  */
 #include "registrar_impl.h"
 
@@ -21,14 +21,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* After a server has not answered, a KEEP-ALIVE follows about this much later. */
+/* The approximate delay before a KEEP-ALIVE, after a server has failed to respond. */
 #define RECHECK_US CLOCK_US_PER_S
-/* The servers learn of a change of the library this much later, with the changes meanwhile. */
+/* The delay before a library change is sent to the servers, so that changes are batched. */
 #define ANNOUNCE_DELAY_US (2 * CLOCK_US_PER_S)
 
 /* ---- the RS client's events ------------------------------------------------------------------ */
 
-/* Adds to a request what identifies this peer at that server: its cookie, and its alias port. */
+/* Adds this peer's identity at that server to a request: its cookie and its alias port. */
 static void add_identity(void *arg, size_t server, struct wire_request *request)
 {
     struct registrar *r = arg;
@@ -37,9 +37,9 @@ static void add_identity(void *arg, size_t server, struct wire_request *request)
     lock_acquire(&r->lock);
     request->has_cookie = m->has_cookie;
     request->cookie = m->cookie;
-    request->has_tunnel_field = r->tunnels && request->nonce.n > 0;
+    request->has_tunnel_field = r->allows_tunnels && request->nonce.n > 0;
 
-    const uint16_t alias = request->method == WIRE_REGISTER ? m->tried_alias : m->alias;
+    const uint16_t alias = request->method == WIRE_REGISTER ? m->tried_alias_port : m->alias_port;
 
     if (alias != 0)
         request->port = alias;
@@ -47,17 +47,17 @@ static void add_identity(void *arg, size_t server, struct wire_request *request)
 }
 
 /*
- * Called when the server has not answered a request. Schedules an early KEEP-ALIVE, which finds out
+ * Called when the server has not responded to a request. Schedules an early KEEP-ALIVE to check
  * whether the server is back.
  */
-static void on_silence(void *arg, size_t server)
+static void on_no_response(void *arg, size_t server)
 {
     struct registrar *r = arg;
     struct membership *m = &r->memberships[server];
 
     lock_acquire(&r->lock);
     int64_t soon_us = clock_mono_us() + registrar_jitter_locked(r, RECHECK_US);
-    if (r->wanted && soon_us < m->due_us) {
+    if (r->should_register && soon_us < m->due_us) {
         m->due_us = soon_us;
         membership_wake_locked(m);
     }
@@ -90,7 +90,7 @@ void registrar_on_library_changed(struct registrar *r)
 static void load_cookie(struct membership *m)
 {
     const struct state_dir *state = m->registrar->env->cfg.state;
-    unsigned place = rs_client_place(m->registrar->rs, m->server);
+    unsigned place = rs_client_cookie_slot(m->registrar->rs, m->server_index);
     enum di_err err = state_cookie_load(state, place, &m->cookie);
     if (err == DI_NOT_FOUND && place > 0) {
         err = state_cookie_load(state, 0, &m->cookie);
@@ -115,8 +115,9 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     r->rs = rs;
     r->events = *events;
     r->count = count;
-    rs_client_set_events(rs,
-                         &(struct rs_events){.sign = add_identity, .silent = on_silence, .arg = r});
+    rs_client_set_events(rs, &(struct rs_events){.add_identity = add_identity,
+                                                 .on_no_response = on_no_response,
+                                                 .arg = r});
     lock_init(&r->lock);
     cond_init(&r->changed);
     prng_seed(&r->prng, env->cfg.seed);
@@ -125,7 +126,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         struct membership *m = &r->memberships[i];
         m->registrar = r;
-        m->server = i;
+        m->server_index = i;
         m->tether_due_us = INT64_MAX;
         m->announce_due_us = INT64_MAX;
         if (!env->cfg.is_download_only)
@@ -161,13 +162,13 @@ void registrar_free(struct registrar *r)
     free(r);
 }
 
-/* ---- what the user asks for ------------------------------------------------------------------ */
+/* ---- user requests --------------------------------------------------------------------------- */
 
 static void set_wanted_locked(struct registrar *r, bool is_wanted)
 {
-    r->wanted = is_wanted;
+    r->should_register = is_wanted;
     if (r->env->server != NULL)
-        server_allow_tunnels(r->env->server, is_wanted && r->tunnels);
+        server_allow_tunnels(r->env->server, is_wanted && r->allows_tunnels);
 }
 
 const char *registrar_allow_tunnels(struct registrar *r, bool allows)
@@ -178,26 +179,27 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
         return r->env->cfg.is_classic ? "legacy servers do not support tunnels"
                                       : "the server was not specified with --rs";
     lock_acquire(&r->lock);
-    for (size_t i = 0; i < r->count && r->tunnels != allows; i++) {
-        r->memberships[i].announce_due_us = r->wanted ? 0 : INT64_MAX;
+    for (size_t i = 0; i < r->count && r->allows_tunnels != allows; i++) {
+        r->memberships[i].announce_due_us = r->should_register ? 0 : INT64_MAX;
         membership_wake_locked(&r->memberships[i]);
     }
-    r->tunnels = allows;
-    set_wanted_locked(r, r->wanted);
+    r->allows_tunnels = allows;
+    set_wanted_locked(r, r->should_register);
     lock_release(&r->lock);
     return NULL;
 }
 
 /* Passes a request to one server's thread, which merges it with those that are pending. */
-static void request_locked(struct membership *m, enum target target, int64_t deadline_us)
+static void request_locked(struct membership *m, enum registration_target target,
+                           int64_t deadline_us)
 {
     lock_assert_held(&m->registrar->lock);
     /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
-    bool registers = m->registrar->wanted && target != TARGET_RENEWED;
+    bool registers = m->registrar->should_register && target != TARGET_RENEWED;
     if (m->requests_done == m->requests_made)
         m->expected_us = clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
     m->requests_made++;
-    m->target = (enum target)DI_MAX(m->target, target);
+    m->target = (enum registration_target)DI_MAX(m->target, target);
     m->deadline_us = DI_MAX(m->deadline_us, deadline_us);
     membership_wake_locked(m);
 }
@@ -206,7 +208,8 @@ static void request_locked(struct membership *m, enum target target, int64_t dea
  * Passes a request to each server's thread. The caller that waits for the results reports
  * failures.
  */
-static void request_all_locked(struct registrar *r, enum target target, int64_t deadline_us)
+static void request_all_locked(struct registrar *r, enum registration_target target,
+                               int64_t deadline_us)
 {
     for (size_t i = 0; i < r->count; i++) {
         r->memberships[i].is_outage_reported = true;
@@ -214,20 +217,20 @@ static void request_all_locked(struct registrar *r, enum target target, int64_t 
     }
 }
 
-/* Counts the answers so far. awaited[i] is the number of the caller's request to server i. */
-static struct progress count_answers_locked(struct registrar *r,
-                                            const uint64_t awaited[PEER_RS_MAX])
+/* Counts the responses so far. awaited[i] is the number of the caller's request to server i. */
+static struct request_progress count_responses_locked(struct registrar *r,
+                                                      const uint64_t awaited[PEER_RS_MAX])
 {
-    struct progress p = {.first_err = DI_OK};
+    struct request_progress p = {.first_err = DI_OK};
 
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->memberships[i];
         if (m->requests_done < awaited[i]) {
             p.pending++;
-            p.likely++;
+            p.likely_pending++;
             p.extra_us = DI_MAX(p.extra_us, timeout_extra_us(&m->rtt));
-            if (rs_client_is_heard(r->rs, i))
+            if (rs_client_is_responsive(r->rs, i))
                 p.expected_us = DI_MAX(p.expected_us, m->expected_us);
         } else if (m->result == DI_OK) {
             p.succeeded++;
@@ -238,13 +241,13 @@ static struct progress count_answers_locked(struct registrar *r,
     return p;
 }
 
-bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
+bool registrar_wait_more_locked(struct registrar *r, const struct request_progress *p,
                                 int64_t *first_success_us, int64_t deadline_us)
 {
     int64_t until_us = INT64_MAX;
 
     lock_assert_held(&r->lock);
-    if (p->pending == 0 || (p->succeeded > 0 && p->likely == 0))
+    if (p->pending == 0 || (p->succeeded > 0 && p->likely_pending == 0))
         return false;
     if (p->succeeded > 0) {
         if (*first_success_us == 0)
@@ -255,22 +258,22 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
 }
 
 /*
- * Returns the result of request number `awaited`, if the user has yet to hear of it; else DI_OK.
- * If that request is still pending, the server's thread will report a failure.
+ * Returns the result of request number `awaited` if it has not been reported yet, or else DI_OK. If
+ * that request is still pending, the server's thread will report any failure.
  */
 static enum di_err take_unreported_locked(struct membership *m, uint64_t awaited)
 {
-    if (m->last_reported >= awaited)
+    if (m->last_reported_seq >= awaited)
         return DI_OK;
     if (m->requests_done < awaited) {
         m->is_outage_reported = false;
         return DI_OK;
     }
-    m->last_reported = m->requests_done;
+    m->last_reported_seq = m->requests_done;
     return m->result;
 }
 
-/* Tells the user of each server that has failed, when another server has succeeded. */
+/* Reports each server that has failed, when another server has succeeded. */
 static void report_failed_servers(struct registrar *r, const uint64_t awaited[PEER_RS_MAX],
                                   const char *what)
 {
@@ -283,7 +286,7 @@ static void report_failed_servers(struct registrar *r, const uint64_t awaited[PE
 }
 
 /* Waits for the pending requests to the servers. One server that succeeds is enough. */
-static enum di_err await_answers(struct registrar *r, int64_t deadline_us, const char *what)
+static enum di_err await_responses(struct registrar *r, int64_t deadline_us, const char *what)
 {
     uint64_t awaited[PEER_RS_MAX] = {0};
     int64_t first_success_us = 0;
@@ -292,10 +295,10 @@ static enum di_err await_answers(struct registrar *r, int64_t deadline_us, const
     for (size_t i = 0; i < r->count; i++)
         awaited[i] = r->memberships[i].requests_made;
 
-    struct progress p = count_answers_locked(r, awaited);
+    struct request_progress p = count_responses_locked(r, awaited);
 
     while (registrar_wait_more_locked(r, &p, &first_success_us, deadline_us))
-        p = count_answers_locked(r, awaited);
+        p = count_responses_locked(r, awaited);
     lock_release(&r->lock);
     if (p.succeeded > 0 && p.succeeded < r->count)
         report_failed_servers(r, awaited, what);
@@ -305,7 +308,7 @@ static enum di_err await_answers(struct registrar *r, int64_t deadline_us, const
 }
 
 /* Emits the events that the servers' threads have left for this caller, such as "registered". */
-static void emit_kept_events(struct registrar *r)
+static void emit_deferred_events(struct registrar *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->memberships[i];
@@ -313,7 +316,7 @@ static void emit_kept_events(struct registrar *r)
         struct peer_event event = m->event;
         bool has_event = m->has_event;
         m->has_event = false;
-        m->callers--;
+        m->waiting_callers--;
         lock_release(&r->lock);
         if (has_event)
             emit(r->env, event);
@@ -321,19 +324,20 @@ static void emit_kept_events(struct registrar *r)
 }
 
 /* Sends the user's request to all servers. `what` is the message if only some of them fail. */
-static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum target target,
-                                    int64_t timeout_us, const char *what)
+static enum di_err request_and_wait(struct registrar *r, bool is_wanted,
+                                    enum registration_target target, int64_t timeout_us,
+                                    const char *what)
 {
     int64_t deadline_us = clock_mono_us() + timeout_us;
 
     lock_acquire(&r->lock);
     set_wanted_locked(r, is_wanted);
     for (size_t i = 0; i < r->count; i++)
-        r->memberships[i].callers++;
+        r->memberships[i].waiting_callers++;
     request_all_locked(r, target, deadline_us);
     lock_release(&r->lock);
-    enum di_err err = await_answers(r, deadline_us, what);
-    emit_kept_events(r);
+    enum di_err err = await_responses(r, deadline_us, what);
+    emit_deferred_events(r);
     return err;
 }
 
@@ -345,8 +349,8 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
                   "to register and share your documents, specify the server with --rs");
         return DI_ACCESS;
     }
-    enum di_err err =
-        request_and_wait(r, true, TARGET_ANEW, timeout_us, "registration failed (will retry)");
+    enum di_err err = request_and_wait(r, true, TARGET_REREGISTER, timeout_us,
+                                       "registration failed (will retry)");
     return rs_report(r->rs, "registration failed", err);
 }
 
@@ -360,7 +364,7 @@ void registrar_begin(struct registrar *r)
 
 enum di_err registrar_await(struct registrar *r, int64_t deadline_us)
 {
-    return await_answers(r, deadline_us, "registration failed (will retry)");
+    return await_responses(r, deadline_us, "registration failed (will retry)");
 }
 
 enum di_err registrar_leave(struct registrar *r, int64_t timeout_us)
@@ -374,7 +378,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
     static const char what[] = "cannot renew the registration";
 
     lock_acquire(&r->lock);
-    bool is_wanted = r->wanted;
+    bool is_wanted = r->should_register;
     lock_release(&r->lock);
     enum di_err err = DI_NOT_FOUND;
     if (is_wanted)
@@ -391,13 +395,13 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
     lock_acquire(&r->lock);
     int64_t elapsed_s = (clock_mono_us() - m->renewed_us) / CLOCK_US_PER_S;
     struct registration status = {
-        .registered = m->registered,
+        .is_registered = m->is_registered,
         .peer_id = m->peer_id,
-        .ttl_s = m->registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
-        .failure = r->wanted ? m->failure : DI_OK,
+        .ttl_s = m->is_registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
+        .failure = r->should_register ? m->failure : DI_OK,
         .reachable = m->reachable,
-        .allows_tunnels = r->tunnels,
-        .serves_by_tunnel = m->registered && m->serves_by_tunnel && r->tunnels,
+        .allows_tunnels = r->allows_tunnels,
+        .serves_by_tunnel = m->is_registered && m->serves_by_tunnel && r->allows_tunnels,
     };
     memcpy(status.rs_version, m->rs_version, sizeof(status.rs_version));
     lock_release(&r->lock);
@@ -407,9 +411,9 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
 struct registration registrar_status(struct registrar *r)
 {
     struct registration status = registrar_status_at(r, 0);
-    for (size_t i = 1; i < r->count && !status.registered; i++) {
+    for (size_t i = 1; i < r->count && !status.is_registered; i++) {
         struct registration other = registrar_status_at(r, i);
-        if (other.registered)
+        if (other.is_registered)
             status = other;
     }
     return status;
@@ -417,17 +421,17 @@ struct registration registrar_status(struct registrar *r)
 
 bool registrar_is_registered(struct registrar *r)
 {
-    return registrar_status(r).registered;
+    return registrar_status(r).is_registered;
 }
 
-/* ---- what an answer to PQUERY says about our registration ------------------------------------ */
+/* ---- registration state from PQUERY responses ------------------------------------------------ */
 
 void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
 {
     lock_acquire(&m->registrar->lock);
-    if (m->registered && ttl_s > 0)
+    if (m->is_registered && ttl_s > 0)
         registrar_on_renewed_locked(m, ttl_s);
-    else if (m->registered && m->renewed_us < asked_us)
+    else if (m->is_registered && m->renewed_us < asked_us)
         registrar_on_lapsed_locked(m);
     lock_release(&m->registrar->lock);
 }
@@ -438,7 +442,7 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
     enum di_err err = DI_OK;
 
     lock_acquire(&r->lock);
-    if (r->wanted && !m->registered) {
+    if (r->should_register && !m->is_registered) {
         request_locked(m, TARGET_LISTED, deadline_us);
         uint64_t awaited = m->requests_made;
         while (m->requests_done < awaited && cond_wait_until(&r->changed, &r->lock, deadline_us))
@@ -457,7 +461,7 @@ static void on_network_changed(void *arg, bool woke)
     if (r->events.network_changed != NULL)
         r->events.network_changed(r->events.arg);
     for (size_t i = 0; i < r->count; i++)
-        membership_on_changed(&r->memberships[i], woke);
+        membership_on_network_changed(&r->memberships[i], woke);
 }
 
 enum di_err registrar_start(struct registrar *r)
@@ -481,15 +485,15 @@ void registrar_wake(struct registrar *r)
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->memberships[i];
         membership_wake_locked(m);
-        if (!m->leaving)
+        if (!m->is_leaving)
             net_waker_wake(m->waker); /* cancels the thread's request to its server */
     }
     lock_release(&r->lock);
 }
 
 /*
- * Returns until when to wait for the servers' answers to LEAVE. *left_us is when this peer first
- * finished leaving some server. The caller sets it to 0 before the first call.
+ * Returns the deadline for the servers' responses to LEAVE. *left_us is when this peer first
+ * finished leaving a server; the caller sets it to 0 before the first call.
  */
 static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
 {
@@ -500,22 +504,22 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->memberships[i];
         const bool is_running = m->thread.started && !m->is_finished;
-        const bool has_left = m->is_finished && !m->registered && m->backoff_us == 0;
-        const int64_t answer_us = timeout_for(&m->rtt, URGENCY_HINT);
+        const bool has_left = m->is_finished && !m->is_registered && m->backoff_us == 0;
+        const int64_t response_us = timeout_for(&m->rtt, URGENCY_HINT);
 
         if (is_running)
             is_leaving = true;
-        if (is_running && rs_client_is_heard(r->rs, i))
-            wait_us = DI_MAX(wait_us, answer_us);
+        if (is_running && rs_client_is_responsive(r->rs, i))
+            wait_us = DI_MAX(wait_us, response_us);
         if (has_left && *left_us == 0)
             *left_us = clock_mono_us();
     }
     if (is_leaving && *left_us == 0)
-        return INT64_MAX; /* no server has answered yet: the requests' own deadlines apply */
+        return INT64_MAX; /* no response yet, so the requests' own deadlines apply */
     return *left_us + wait_us;
 }
 
-/* Waits for the answers to LEAVE. After the first, the other servers get only a short time. */
+/* Waits for the responses to LEAVE. After the first, the other servers get a short grace period. */
 static void await_leaves(struct registrar *r)
 {
     int64_t left_us = 0;
@@ -531,7 +535,7 @@ static void await_leaves(struct registrar *r)
 void registrar_stop(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    r->stop = true;
+    r->should_stop = true;
     for (size_t i = 0; i < r->count; i++)
         membership_wake_locked(&r->memberships[i]);
     lock_release(&r->lock);

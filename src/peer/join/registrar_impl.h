@@ -1,13 +1,13 @@
 /*
- * Declares the state of this peer's registrations and of the servers' lists. Only the following
- * files include this header, and each calls only those below it:
+ * The state of this peer's registrations and of the servers' lists. Only the following files
+ * include this header, and each calls only those below it:
  *
- *   peer_lists.c  the peers that the servers list
- *   newcomers.c   since when they are listed
- *   ask_holds.c   what these peers hold
- *   registrar.c   what users ask for
- *   membership.c  the thread that keeps this peer registered with one server
- *   rs_request.c    one message to a server, and what its answer changes
+ *    peer_lists.c   the peers that the servers list
+ *    newcomers.c    since when they have been listed
+ *    query_holds.c  what these peers hold
+ *    registrar.c    user requests
+ *    membership.c   the thread that keeps this peer registered with one server
+ *    rs_request.c   one request to a server, and the effects of its response
  */
 #ifndef P2PDI_JOIN_REGISTRAR_IMPL_H
 #define P2PDI_JOIN_REGISTRAR_IMPL_H
@@ -24,89 +24,91 @@ struct roster_rows {
     size_t count, cap;
 };
 
-#define ROSTER_LEFT_MAX 64
+#define ROSTER_DEPARTED_MAX 64
 
 /* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
     struct roster_rows rows;
-    int64_t aged_us;                    /* the time from which the rows' TTLs count */
-    int64_t heard_us;                   /* when the server last answered a PQUERY */
+    int64_t ttl_base_us;                /* the time from which the rows' TTLs count */
+    int64_t responded_us;               /* when the server last responded to a PQUERY */
     bool is_sample;                     /* the rows are only a random sample of the active peers */
-    uint64_t active;                    /* number of active peers, without the dead ones */
+    uint64_t active_count;              /* excluding dead peers */
     uint64_t dead_unsent;               /* dead peers for which a sample had no room */
-    char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we ask for a whole list */
-    uint32_t left[ROSTER_LEFT_MAX];     /* a ring with the ids of the peers that have left last */
-    size_t left_count;
+    char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we request a full list */
+    uint32_t
+        departed_ids[ROSTER_DEPARTED_MAX]; /* ring buffer of the ids of recently departed peers */
+    size_t departed_count;
 
     /* The fields below are used only with several servers, which are asked in parallel. */
     struct thread thread; /* asks the server for its list of peers */
     struct call_limits limits;
-    uint64_t limit; /* the most peers to ask for, as a random sample; 0 for all */
+    uint64_t limit; /* the maximum size of a random sample; 0 requests all peers */
     bool is_running;
     int64_t asked_us;       /* when the last request for the list began */
-    bool is_overdue;        /* a caller that needed this server's answer has stopped waiting */
+    bool is_overdue;        /* a caller that needed this server's response has stopped waiting */
     enum di_err err;        /* the result of the last request for the list */
-    enum di_err merged_err; /* why the last merged list lacks this server's answer, or DI_OK */
+    enum di_err merged_err; /* why this server is absent from the last merged list, or DI_OK */
 };
 
 /* What a caller asks of the thread for one server. Each value includes the lower ones. */
-enum target {
+enum registration_target {
     TARGET_NONE,
-    TARGET_LISTED,  /* be registered, or have left, whichever the user wants */
-    TARGET_RENEWED, /* also have the server confirm the registration */
-    TARGET_ANEW     /* send a new REGISTER, even if this peer is registered */
+    TARGET_LISTED,    /* be registered, or have left, whichever the user wants */
+    TARGET_RENEWED,   /* also have the server confirm the registration */
+    TARGET_REREGISTER /* send a new REGISTER, even if this peer is registered */
 };
 
 /*
- * The registration with one server. Its own thread sends the requests, so a server that hangs
- * delays no other. Two flags decide what that thread does at due_us:
+ * The registration with one server. Its own thread sends the requests, so a server that hangs does
+ * not delay the others. Two flags determine what that thread does at due_us:
  *
- *   wanted  registered
- *   no      no          nothing: the state at the start and after leaving
- *   yes     no          it registers; after a failure it tries again, later each time
- *   yes     yes         it renews the registration
- *   no      yes         nothing: if leaving failed, the RS's record runs out
+ *    should_register  is_registered
+ *    no               no             nothing: the initial state, and the state after leaving
+ *    yes              no             registers, and retries with backoff after a failure
+ *    yes              yes            renews the registration
+ *    no               yes            nothing: LEAVE has failed, so the RS's record will expire
  */
 struct membership {
     struct registrar *registrar;
-    size_t server; /* the server's index in the user's list (rs_client.h) */
+    size_t server_index; /* the server's index in the user's list (rs_client.h) */
     struct thread thread;
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
-    bool registered;        /* the RS lists this peer, as far as is known here */
-    int64_t due_us;         /* when the thread renews the registration, or tries again */
-    uint64_t requests_made; /* how many requests callers have made to the thread */
-    uint64_t requests_done; /* how many of the callers' requests the thread has finished */
-    enum di_err result;     /* the result of the last finished request */
-    uint64_t last_reported; /* sequence number of the last request whose result the user was told */
-    /* The strongest action among the pending requests: be listed, renew, or register anew. */
-    enum target target;
+    bool is_registered;         /* the RS lists this peer, as far as we know */
+    int64_t due_us;             /* when the thread renews the registration, or tries again */
+    uint64_t requests_made;     /* how many requests callers have made to the thread */
+    uint64_t requests_done;     /* how many of the callers' requests the thread has finished */
+    enum di_err result;         /* the result of the last finished request */
+    uint64_t last_reported_seq; /* sequence number of the last request whose result was reported */
+    /* The strongest action among the pending requests: be listed, renew, or register again. */
+    enum registration_target target;
     int64_t deadline_us; /* the latest deadline of the pending requests */
     int64_t expected_us; /* when the pending requests should be done, unless the server hangs */
-    unsigned callers;    /* how many callers wait; one of them emits `event` */
+    unsigned waiting_callers; /* number of waiting callers; one of them emits `event` */
     bool has_event;
     struct peer_event event;
 
     bool has_cookie;
-    bool is_cookie_shared; /* the cookie is an old release's, and may belong to another server */
+    bool is_cookie_shared; /* the cookie is from an old release, and may belong to another server */
     uint64_t cookie;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
     bool serves_by_tunnel; /* the server has agreed to relay tunnels to this peer */
-    uint16_t alias; /* the port under which the server lists us if ours was taken; otherwise 0 */
-    uint16_t tried_alias; /* the alias that the current REGISTER asks for; 0 for our real port */
+    uint16_t alias_port;   /* the port under which the server lists us if ours was taken, or 0 */
+    uint16_t
+        tried_alias_port; /* the alias that the current REGISTER asks for; 0 for our real port */
     char rs_version[WIRE_VERSION_SIZE];
     int64_t renewed_us; /* when the TTL started */
     /*
-     * When to tell the server that our documents or our consent to tunnels have changed. INT64_MAX
-     * if nothing has changed.
+     * When to notify the server that our documents or our tunnel setting have changed. INT64_MAX if
+     * nothing has changed.
      */
     int64_t announce_due_us;
 
     int64_t backoff_us;      /* the pause before the next try; 0 if the last try succeeded */
     enum di_err failure;     /* why the last try failed; DI_OK after a success */
-    bool is_outage_reported; /* the user was told of the current outage of this server */
+    bool is_outage_reported; /* the current outage of this server has been reported */
 
     /*
      * An idle connection that the server keeps open while it runs and lists this peer, or NULL.
@@ -115,18 +117,19 @@ struct membership {
      */
     struct client *tether;
     struct net_waker *waker; /* cancels the thread's requests, and its wait on `tether` */
-    bool has_tether; /* the thread is blocked on the connection `tether`; guarded by the lock */
-    bool is_rung;    /* the server announces tunnels on the connection `tether` */
-    int64_t rung_us; /* when the server last announced a tunnel; 0 if never */
-    /* When to open the standing connection to the server. INT64_MAX: with the next renewal. */
+    bool
+        is_waiting_on_tether; /* the thread is blocked on the connection `tether`; guarded by the lock */
+    bool has_tunnel_notices;  /* the server announces tunnels on `tether` */
+    int64_t tunnel_notice_us; /* when the server last announced a tunnel; 0 if never */
+    /* When to open the tether. INT64_MAX means with the next renewal. */
     int64_t tether_due_us;
 
     /* This machine's address at the last registration or renewal; all zero before the first. */
-    struct addr source;
-    bool is_changed; /* the network has changed since the thread's current request began */
+    struct addr source_addr;
+    bool has_network_changed; /* the network has changed since the thread's current request began */
 
-    bool leaving;     /* the peer is stopping, and the thread sends the last LEAVE */
-    bool is_finished; /* the thread has tried its last LEAVE, if any, and ends */
+    bool is_leaving;  /* the peer is stopping, and the thread is sending the final LEAVE */
+    bool is_finished; /* the thread has attempted its final LEAVE, if any, and is exiting */
 
     struct roster roster;
 };
@@ -140,13 +143,13 @@ struct registrar {
 
     struct lock lock; /* guards all below; never held while waiting for a server */
     struct cond changed;
-    bool wanted;    /* the user wants this peer to be registered */
-    bool tunnels;   /* the user lets others download from this peer through tunnels */
-    bool stop;      /* tells the threads to end */
-    bool wants_all; /* the next registrar_ask_lists waits for all servers */
-    uint64_t lists; /* how many merged lists of peers were made so far */
-    size_t dead;    /* how many dead peers the last merged list has left out */
-    struct addr one_dead;
+    bool should_register; /* the user wants this peer to be registered */
+    bool allows_tunnels;  /* the user lets others download from this peer through tunnels */
+    bool should_stop;     /* makes the threads exit */
+    bool wants_all;       /* the next registrar_fetch_lists waits for all servers */
+    uint64_t list_seq;    /* number of merged peer lists built so far */
+    size_t dead_count;    /* dead peers omitted from the last merged list */
+    struct addr dead_example;
     struct prng prng;
     size_t count;
     struct membership memberships[]; /* one for each server */
@@ -154,33 +157,33 @@ struct registrar {
 
 /* ---- newcomers.c ----------------------------------------------------------------------------- */
 
-/* Sets last_absent_us in the rows of an answer. Call this before the answer changes the roster. */
-void registrar_note_newcomers_locked(struct roster *l, struct roster_rows *answer, bool is_delta);
+/* Sets last_absent_us in the rows of a response. Call this before applying them to the roster. */
+void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *response, bool is_delta);
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */
 
 void registrar_free_rows(struct roster_rows *rows);
 
-/* The state of a request that went to all servers. */
-struct progress {
-    size_t succeeded;      /* servers that have answered with success */
-    size_t pending;        /* servers whose answer is outstanding */
-    size_t likely;         /* servers whose outstanding answer will probably still come */
-    int64_t expected_us;   /* by when the outstanding answers are expected, or 0 */
+/* The progress of a request that was sent to all servers. */
+struct request_progress {
+    size_t succeeded;      /* servers that have responded successfully */
+    size_t pending;        /* servers whose response is outstanding */
+    size_t likely_pending; /* pending servers that are still likely to respond */
+    int64_t expected_us;   /* when the outstanding responses are expected, or 0 */
     int64_t extra_us;      /* extra time for the round trips to the farthest outstanding server */
     enum di_err first_err; /* the error of the first server that has failed, or DI_OK */
 };
 /*
- * Waits for the next server's answer, and returns false once the wait is over. After one success,
- * servers that will probably answer get a moment more, and at least until p->expected_us. The
- * caller sets *first_success_us to 0 before the first call.
+ * Waits for the next server's response, and returns false once the wait is over. After one success,
+ * servers that are likely to respond get a short grace period, lasting at least until
+ * p->expected_us. The caller sets *first_success_us to 0 before the first call.
  */
-bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
+bool registrar_wait_more_locked(struct registrar *r, const struct request_progress *p,
                                 int64_t *first_success_us, int64_t deadline_us);
 /*
- * Applies our own TTL from the answer to a PQUERY that was sent at asked_us (PROTOCOL.md "PQUERY").
- * A ttl_s of 0 means that our record is inactive or has another port. The thread then registers
- * again, if the user wants that.
+ * Applies our own TTL from the response to a PQUERY that was sent at asked_us (PROTOCOL.md
+ * "PQUERY"). A ttl_s of 0 means that our record is inactive or has another port. The thread then
+ * registers again, if this peer should be registered.
  */
 void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us);
 /* Waits until the server lists this peer. Returns at once if the user does not want to register. */
@@ -189,8 +192,8 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us) DI
 /* ---- membership.c ---------------------------------------------------------------------------- */
 
 void membership_run(void *arg);
-/* Call this when the network has changed, or the machine has woken up. Renews soon if need be. */
-void membership_on_changed(struct membership *m, bool woke);
+/* Call this after a network change or a resume from sleep. Schedules a renewal if necessary. */
+void membership_on_network_changed(struct membership *m, bool woke);
 
 /* ---- rs_request.c ------------------------------------------------------------------------------ */
 
@@ -199,14 +202,14 @@ void membership_on_changed(struct membership *m, bool woke);
  * not all return together.
  */
 int64_t registrar_jitter_locked(struct registrar *r, int64_t us);
-/* Notes that the server has granted ttl_s seconds. Schedules a renewal after about ttl_s / 3. */
+/* Records that the server has granted ttl_s seconds. Schedules a renewal after about ttl_s / 3. */
 void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
 /*
- * Notes that the server does not list this peer. The thread registers at once, if that is
- * wanted.
+ * Records that the server does not list this peer. The thread registers immediately, if this peer
+ * should be registered.
  */
 void registrar_on_lapsed_locked(struct membership *m);
-/* Does this peer tell that server what it holds? */
+/* Does this peer send its Holds value to that server? */
 bool rs_request_announces_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
 void membership_wake_locked(struct membership *m);
@@ -216,7 +219,7 @@ void membership_wake_locked(struct membership *m);
  */
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why);
 
-/* Each exchange_* function sends its request and applies the answer. Only m->thread calls them. */
+/* Each of these functions sends its request and applies the response. Only m->thread calls them. */
 enum di_err rs_request_register(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 enum di_err rs_request_leave(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 /*

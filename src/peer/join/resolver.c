@@ -1,6 +1,6 @@
 /*
  * Resolves a server's name asynchronously. The system's resolver may block for many seconds, and
- * cannot be cancelled. So each lookup runs on a detached thread "lookup". The thread or the owner
+ * cannot be cancelled, so each lookup runs on a detached "resolver" thread. The thread or the owner
  * frees the memory, whichever finishes last.
  */
 #include "resolver.h"
@@ -42,11 +42,11 @@ enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out
     return DI_OK;
 }
 
-/* Clears *use, which is is_running or is_owned. Frees `l` once both flags are clear. */
-static void release(struct resolver *l, bool *use)
+/* Clears *flag, which is is_running or is_owned. Frees `l` once both flags are clear. */
+static void release(struct resolver *l, bool *flag)
 {
     lock_acquire(&l->lock);
-    *use = false;
+    *flag = false;
     bool is_last = !l->is_running && !l->is_owned;
     lock_release(&l->lock);
     if (!is_last)
@@ -61,7 +61,7 @@ void resolver_free(struct resolver *l)
         release(l, &l->is_owned);
 }
 
-static void run(void *arg)
+static void resolver_thread(void *arg)
 {
     struct resolver *l = arg;
     struct addr found[PEER_RS_MAX];
@@ -80,14 +80,14 @@ void resolver_begin(struct resolver *l)
     if (l == NULL)
         return;
     lock_acquire(&l->lock);
-    if (!l->is_running && thread_start(&l->thread, "lookup", run, l) == DI_OK) {
+    if (!l->is_running && thread_start(&l->thread, "lookup", resolver_thread, l) == DI_OK) {
         l->is_running = true;
         (void)pthread_detach(l->thread.id);
     }
     lock_release(&l->lock);
 }
 
-size_t resolver_take(struct resolver *l, struct addr out[PEER_RS_MAX])
+size_t resolver_take_results(struct resolver *l, struct addr out[PEER_RS_MAX])
 {
     if (l == NULL)
         return 0;

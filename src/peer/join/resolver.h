@@ -16,9 +16,9 @@ struct rs_endpoint;
  */
 enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out) DI_MUST_CHECK;
 void resolver_free(struct resolver *l);
-/* Starts resolving the name, unless that is under way. Does not wait. */
+/* Starts resolving the name, unless that is already in progress. Does not wait. */
 void resolver_begin(struct resolver *l);
 /* Moves the addresses that were found since the last call to `out`, and returns their count. */
-size_t resolver_take(struct resolver *l, struct addr out[PEER_RS_MAX]);
+size_t resolver_take_results(struct resolver *l, struct addr out[PEER_RS_MAX]);
 
 #endif

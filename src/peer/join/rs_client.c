@@ -25,22 +25,23 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* How long a kept connection may be reused. Later a NAT router may have forgotten it. */
-#define KEPT_US (20 * CLOCK_US_PER_S)
+/* How long an idle connection may be reused. After that, a NAT router may have forgotten it. */
+#define IDLE_CONN_MAX_US (20 * CLOCK_US_PER_S)
 #define NAME_SIZE 64
 
 /* What is known about one server. */
-struct link {
-    struct resolver *lookup;
-    struct rs_endpoint is; /* the server's name and addresses; the lock guards the addresses */
-    size_t at;             /* index of the address that answered last */
-    bool heard;            /* the last call got an answer; false before the first call */
-    bool silent;           /* the last call got no answer; false before the first call */
-    enum di_err err;       /* why the last call got no response, or DI_OK */
-    bool reported;         /* the user was told of the outage */
-    bool is_near;          /* some connection to the server had a short round trip */
-    struct client *kept;   /* an open connection to reuse for REGISTER and LEAVE, or NULL */
-    int64_t kept_us;
+struct server_state {
+    struct resolver *resolver;
+    struct rs_endpoint
+        endpoint;             /* the server's name and addresses; the lock guards the addresses */
+    size_t addr_index;        /* index of the address that responded last */
+    bool is_responsive;       /* the last call got a response; false before the first call */
+    bool is_silent;           /* the last call got no response; false before the first call */
+    enum di_err err;          /* why the last call got no response, or DI_OK */
+    bool is_outage_reported;  /* the outage has been reported */
+    bool is_near;             /* some connection to the server had a short round trip */
+    struct client *idle_conn; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
+    int64_t idle_since_us;
 };
 
 struct rs_client {
@@ -52,10 +53,10 @@ struct rs_client {
 
     struct lock lock;
     size_t count;
-    struct link links[]; /* one for each server */
+    struct server_state servers[]; /* one for each server */
 };
 
-static void read_names(struct rs_client *c)
+static void read_host_info(struct rs_client *c)
 {
     struct utsname u;
     (void)snprintf(c->agent, sizeof(c->agent), WIRE_AGENT "%s", p2pdi_version());
@@ -74,17 +75,17 @@ enum di_err rs_client_new(struct peer_env *env, struct rs_client **out)
 {
     struct rs_endpoint servers[PEER_RS_MAX];
     size_t count = servers_list(&env->cfg, servers);
-    struct rs_client *c = calloc(1, sizeof(*c) + count * sizeof(c->links[0]));
+    struct rs_client *c = calloc(1, sizeof(*c) + count * sizeof(c->servers[0]));
     enum di_err err = DI_OK;
     if (c == NULL)
         return DI_NOMEM;
     c->env = env;
     c->count = count;
     lock_init(&c->lock);
-    read_names(c);
+    read_host_info(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
-        c->links[i].is = servers[i];
-        err = resolver_new(&servers[i], &c->links[i].lookup);
+        c->servers[i].endpoint = servers[i];
+        err = resolver_new(&servers[i], &c->servers[i].resolver);
     }
     if (err != DI_OK) {
         rs_client_free(c);
@@ -99,8 +100,8 @@ void rs_client_free(struct rs_client *c)
     if (c == NULL)
         return;
     for (size_t i = 0; i < c->count; i++) {
-        resolver_free(c->links[i].lookup);
-        client_close(c->links[i].kept);
+        resolver_free(c->servers[i].resolver);
+        client_close(c->servers[i].idle_conn);
     }
     lock_fini(&c->lock);
     free(c);
@@ -111,9 +112,9 @@ size_t rs_client_count(const struct rs_client *c)
     return c->count;
 }
 
-unsigned rs_client_place(const struct rs_client *c, size_t server)
+unsigned rs_client_cookie_slot(const struct rs_client *c, size_t server)
 {
-    return c->links[server].is.place;
+    return c->servers[server].endpoint.cookie_slot;
 }
 
 void rs_client_set_events(struct rs_client *c, const struct rs_events *events)
@@ -123,18 +124,18 @@ void rs_client_set_events(struct rs_client *c, const struct rs_events *events)
 
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent)
 {
-    const struct link *l = &c->links[server];
+    const struct server_state *l = &c->servers[server];
     lock_acquire(&c->lock);
-    struct addr at = l->is.addr[l->at];
-    *silent = l->silent;
+    struct addr at = l->endpoint.addr[l->addr_index];
+    *silent = l->is_silent;
     lock_release(&c->lock);
     return at;
 }
 
-bool rs_client_is_heard(struct rs_client *c, size_t server)
+bool rs_client_is_responsive(struct rs_client *c, size_t server)
 {
     lock_acquire(&c->lock);
-    bool is_heard = c->links[server].heard;
+    bool is_heard = c->servers[server].is_responsive;
     lock_release(&c->lock);
     return is_heard;
 }
@@ -144,68 +145,67 @@ struct rs_survey rs_client_survey(struct rs_client *c)
     struct rs_survey s = {.are_all_silent = true};
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rs_client_count(c); i++) {
-        const struct link *l = &c->links[i];
-        s.has_address = s.has_address || l->is.addr[l->at].port != 0;
-        s.is_any_heard = s.is_any_heard || l->heard;
-        s.are_all_silent = s.are_all_silent && l->silent;
+        const struct server_state *l = &c->servers[i];
+        s.has_address = s.has_address || l->endpoint.addr[l->addr_index].port != 0;
+        s.is_any_responsive = s.is_any_responsive || l->is_responsive;
+        s.are_all_silent = s.are_all_silent && l->is_silent;
     }
     lock_release(&c->lock);
     return s;
 }
 
-static bool is_transport(enum di_err err)
+static bool is_transport_error(enum di_err err)
 {
     return err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT || err == DI_CLOSED;
 }
 
 /* Makes `a` the server's address to try first, if it is one of the server's addresses. */
-static void prefer_address_locked(struct link *l, const struct addr *a)
+static void prefer_address_locked(struct server_state *l, const struct addr *a)
 {
-    for (size_t i = 0; i < l->is.count; i++)
-        if (addr_equal(&l->is.addr[i], a))
-            l->at = i;
+    for (size_t i = 0; i < l->endpoint.count; i++)
+        if (addr_equal(&l->endpoint.addr[i], a))
+            l->addr_index = i;
 }
 
 /*
- * Copies the server's addresses to `out`, starting with the one that answered last, and returns
- * their count. If the name was resolved again, the new addresses replace the old ones first.
+ * Copies the server's addresses to `out`, starting with the one that responded last, and returns
+ * their count. If the name was resolved again, the new addresses first replace the old ones.
  */
-static size_t list_addresses(struct rs_client *c, struct link *l, struct addr out[PEER_RS_MAX])
+static size_t list_addresses(struct rs_client *c, struct server_state *l,
+                             struct addr out[PEER_RS_MAX])
 {
     struct addr found[PEER_RS_MAX];
-    size_t count = resolver_take(l->lookup, found);
+    size_t count = resolver_take_results(l->resolver, found);
     for (size_t i = 0; i < count; i++)
         originals_record(c->env->client_env.originals, &found[i], c->env->cfg.is_classic);
     lock_acquire(&c->lock);
-    struct rs_endpoint *s = &l->is;
+    struct rs_endpoint *s = &l->endpoint;
     if (count > 0) {
-        struct addr last = s->addr[l->at];
+        struct addr last = s->addr[l->addr_index];
         memcpy(s->addr, found, count * sizeof(found[0]));
         s->count = count;
-        l->at = 0;
+        l->addr_index = 0;
         prefer_address_locked(l, &last);
     }
     count = s->count;
     for (size_t i = 0; i < count; i++)
-        out[i] = s->addr[(l->at + i) % count];
+        out[i] = s->addr[(l->addr_index + i) % count];
     lock_release(&c->lock);
     return count;
 }
 
-/*
- * Notes that the server has answered on the connection `by`, and whether the round trip is
- * short.
- */
-static void set_last_locked(struct rs_client *c, struct link *l, const struct client *by)
+/* Records that the server has responded on `conn`, and whether the round trip is short. */
+static void record_response_locked(struct rs_client *c, struct server_state *l,
+                                   const struct client *conn)
 {
     bool is_any_far = false;
     lock_assert_held(&c->lock);
-    prefer_address_locked(l, client_remote(by));
-    l->heard = true;
+    prefer_address_locked(l, client_remote(conn));
+    l->is_responsive = true;
     if (!l->is_near)
-        l->is_near = client_rtt_us(by) < RTT_FAR_US;
+        l->is_near = client_rtt_us(conn) < RTT_FAR_US;
     for (size_t i = 0; i < c->count; i++)
-        if (c->links[i].heard && !c->links[i].is_near)
+        if (c->servers[i].is_responsive && !c->servers[i].is_near)
             is_any_far = true;
     c->env->has_far_server = is_any_far;
 }
@@ -214,19 +214,20 @@ bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
 {
     bool has_all = true;
     lock_acquire(&c->lock);
-    for (struct link *l = c->links; l < c->links + c->count; l++) {
-        for (size_t i = 0; i < PEER_RS_MAX && !l->heard; i++) {
-            if (kept[i] == NULL || !addr_is_among(l->is.addr, l->is.count, client_remote(kept[i])))
+    for (struct server_state *l = c->servers; l < c->servers + c->count; l++) {
+        for (size_t i = 0; i < PEER_RS_MAX && !l->is_responsive; i++) {
+            if (kept[i] == NULL ||
+                !addr_is_among(l->endpoint.addr, l->endpoint.count, client_remote(kept[i])))
                 continue;
-            set_last_locked(c, l, kept[i]);
+            record_response_locked(c, l, kept[i]);
             /* A peer that listens on one address must send REGISTER from that address. */
             if (l->is_near || !addr_is_any(&c->env->addr))
                 continue;
-            l->kept = kept[i];
-            l->kept_us = clock_mono_us();
+            l->idle_conn = kept[i];
+            l->idle_since_us = clock_mono_us();
             kept[i] = NULL;
         }
-        if (!l->heard)
+        if (!l->is_responsive)
             has_all = false;
     }
     lock_release(&c->lock);
@@ -234,40 +235,40 @@ bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
 }
 
 /*
- * Sends the request to the address `rs`, over l->kept if possible, or else over a new connection.
- * Sets *was_kept if the answer came over l->kept. Only the server's registrar thread sends REGISTER
- * and LEAVE, so l->kept needs no lock.
+ * Sends the request to the address `rs`, over l->idle_conn if possible, or else over a new
+ * connection. Sets *was_kept if the response arrived over l->idle_conn. Only the server's registrar
+ * thread sends REGISTER and LEAVE, so that field needs no lock.
  */
-static enum di_err call(struct client_env *sink, struct link *l, const struct addr *rs,
-                        const struct wire_request *request, const struct call_limits *limits,
-                        struct reply *out, bool *was_kept)
+static enum di_err call_address(struct client_env *client_env, struct server_state *l,
+                                const struct addr *rs, const struct wire_request *request,
+                                const struct call_limits *limits, struct reply *out, bool *was_kept)
 {
     enum di_err err = DI_CLOSED;
     const bool may_reuse = request->method == WIRE_REGISTER || request->method == WIRE_LEAVE;
     const bool has_connection =
-        may_reuse && l->kept != NULL && addr_equal(client_remote(l->kept), rs);
-    if (has_connection && clock_mono_us() < l->kept_us + KEPT_US)
-        err = client_call(sink, rs, request, limits, &l->kept, out);
+        may_reuse && l->idle_conn != NULL && addr_equal(client_remote(l->idle_conn), rs);
+    if (has_connection && clock_mono_us() < l->idle_since_us + IDLE_CONN_MAX_US)
+        err = client_call(client_env, rs, request, limits, &l->idle_conn, out);
     *was_kept = err == DI_OK;
     if (err == DI_CLOSED)
-        err = client_call(sink, rs, request, limits, NULL, out);
+        err = client_call(client_env, rs, request, limits, NULL, out);
     return err;
 }
 
-/* Notes how a call to the server has ended. Returns whether that ends a reported outage. */
-static bool note_outcome(struct rs_client *c, struct link *l, enum di_err err,
-                         const struct reply *reply)
+/* Records the outcome of a call to the server. Returns whether that ends a reported outage. */
+static bool record_outcome(struct rs_client *c, struct server_state *l, enum di_err err,
+                           const struct reply *reply)
 {
     lock_acquire(&c->lock);
-    const bool is_back = err == DI_OK && l->reported;
-    if (err != DI_CANCELLED) { /* a cancelled call says nothing about the server */
+    const bool is_back = err == DI_OK && l->is_outage_reported;
+    if (err != DI_CANCELLED) { /* a cancelled call reveals nothing about the server */
         l->err = err;
-        l->silent = is_transport(err);
-        l->heard = !l->silent;
+        l->is_silent = is_transport_error(err);
+        l->is_responsive = !l->is_silent;
     }
     if (err == DI_OK) {
-        set_last_locked(c, l, reply->client);
-        l->reported = false;
+        record_response_locked(c, l, reply->client);
+        l->is_outage_reported = false;
     }
     lock_release(&c->lock);
     return is_back;
@@ -282,15 +283,16 @@ static void report_recovery(struct rs_client *c, size_t server)
     log_recovery("the registration server %s%sis responding again", name, c->count > 1 ? " " : "");
 }
 
-/* Tries each address in turn, first the one that answered last. */
-static enum di_err try_all(struct rs_client *c, size_t server, const struct wire_request *request,
-                           const struct call_limits *limits, struct reply *out)
+/* Tries each address in turn, starting with the one that responded last. */
+static enum di_err try_all_addresses(struct rs_client *c, size_t server,
+                                     const struct wire_request *request,
+                                     const struct call_limits *limits, struct reply *out)
 {
     struct peer_env *env = c->env;
-    struct link *l = &c->links[server];
+    struct server_state *l = &c->servers[server];
     struct addr rs[PEER_RS_MAX];
     size_t count = list_addresses(c, l, rs);
-    /* Each address gets this much time to begin its answer. */
+    /* Each address gets this much time to start its response. */
     int64_t prompt_us = limits->first_byte_us - clock_mono_us();
 
     enum di_err err = DI_UNREACHABLE;
@@ -303,20 +305,20 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         if (limits->first_byte_us != 0)
             until.first_byte_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
-        err = call(&env->client_env, l, &rs[i], request, &until, out, &was_kept);
-        const bool is_back = note_outcome(c, l, err, out);
+        err = call_address(&env->client_env, l, &rs[i], request, &until, out, &was_kept);
+        const bool is_back = record_outcome(c, l, err, out);
         if (was_kept)
-            l->kept = reply_detach(out);
+            l->idle_conn = reply_detach(out);
         if (is_back)
             report_recovery(c, server);
         if (err == DI_OK)
             net_limit_spend(env->down_limit, out->head.content_length);
-        if (!is_transport(err))
+        if (!is_transport_error(err))
             break;
-        c->events.silent(c->events.arg, server);
+        c->events.on_no_response(c->events.arg, server);
     }
-    if (is_transport(err))
-        resolver_begin(l->lookup);
+    if (is_transport_error(err))
+        resolver_begin(l->resolver);
     return err;
 }
 
@@ -330,13 +332,13 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     request->has_port = true;
     request->port = env_port(c->env);
     for (;;) {
-        c->events.sign(c->events.arg, server, request);
-        enum di_err err = try_all(c, server, request, limits, out);
+        c->events.add_identity(c->events.arg, server, request);
+        enum di_err err = try_all_addresses(c, server, request, limits, out);
         /* A busy server with a network key may refuse the TLS handshake, and send no reply. */
         const bool is_busy = err == DI_BUSY || (err == DI_OK && reply_fault(out) == DI_BUSY);
         if (!is_busy)
             return err;
-        int64_t pause_s = 1; /* pause at least a second, whatever Retry-After says */
+        int64_t pause_s = 1; /* pause at least a second, regardless of Retry-After */
         if (err == DI_OK && out->head.has_retry_after)
             pause_s = DI_MAX(pause_s, (int64_t)out->head.retry_after_s);
         const int64_t again_us = clock_mono_us() + pause_s * CLOCK_US_PER_S;
@@ -348,7 +350,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     }
 }
 
-static const char *words_for(enum di_err err)
+static const char *error_text(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
         return "this peer is not registered with that server";
@@ -364,7 +366,7 @@ static const char *hint_for(enum di_err err)
         return "start a server on that host with `p2pdi rs`, or check --rs";
     case DI_PROTOCOL:
     case DI_CLOSED:
-        return RS_STRANGE_HINT;
+        return RS_BAD_RESPONSE_HINT;
     case DI_TIMEOUT:
         return RS_SILENT_HINT;
     case DI_FULL_LIST:
@@ -381,13 +383,14 @@ static const char *hint_for(enum di_err err)
     case DI_REMOTE:
         return "check the server's log; the server may have run out of memory or disk space";
     default:
-        return is_transport(err) ? "check --rs and your network connection, then test the server "
-                                   "with `p2pdi peers`"
-                                 : "check --rs, and test the server with `p2pdi peers`";
+        return is_transport_error(err)
+                   ? "check --rs and your network connection, then test the server "
+                     "with `p2pdi peers`"
+                   : "check --rs, and test the server with `p2pdi peers`";
     }
 }
 
-/* Returns the advice for a dashboard if one of its keys does what hint_for suggests, or else NULL. */
+/* Returns a dashboard's version of hint_for if one of its keys does the same, or else NULL. */
 static const char *key_hint_for(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
@@ -405,12 +408,12 @@ static void name_servers_locked(struct rs_client *c, size_t first, size_t last, 
     out[0] = '\0';
     lock_assert_held(&c->lock);
     for (size_t i = first; i <= last && n < size; i++) {
-        const struct link *l = &c->links[i];
+        const struct server_state *l = &c->servers[i];
         char name[SERVER_HOST_SIZE + 8] = "no registration server";
-        if (l->is.count > 0)
-            addr_format(&l->is.addr[l->at], name);
-        else if (l->is.host[0] != '\0')
-            snprintf(name, sizeof(name), "%s:%u", l->is.host, l->is.port);
+        if (l->endpoint.count > 0)
+            addr_format(&l->endpoint.addr[l->addr_index], name);
+        else if (l->endpoint.host[0] != '\0')
+            snprintf(name, sizeof(name), "%s:%u", l->endpoint.host, l->endpoint.port);
         n += (size_t)snprintf(out + n, size - n, "%s%s", i > first ? ", " : "", name);
     }
 }
@@ -423,24 +426,24 @@ void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size)
 }
 
 /*
- * Writes why the servers `first` to `last` have failed with `err`. Returns an error event with that
- * reason and a hint.
+ * Describes in `why` how the servers `first` to `last` have failed with `err`. Returns an error
+ * event with that reason and a hint.
  */
-static struct peer_event explain_locked(struct rs_client *c, size_t first, size_t last,
-                                        enum di_err err, char why[RS_ERROR_SIZE])
+static struct peer_event explain_failure_locked(struct rs_client *c, size_t first, size_t last,
+                                                enum di_err err, char why[RS_ERROR_SIZE])
 {
     struct peer_event ev = {.kind = PEER_EV_ERROR, .why = why};
     char names[400];
     bool is_found = false;
     for (size_t i = first; i <= last; i++)
-        if (c->links[i].is.count > 0 || c->links[i].is.host[0] == '\0')
+        if (c->servers[i].endpoint.count > 0 || c->servers[i].endpoint.host[0] == '\0')
             is_found = true;
     name_servers_locked(c, first, last, names, sizeof(names));
     if (is_found) {
-        snprintf(why, RS_ERROR_SIZE, "%s: %s", names, words_for(err));
+        snprintf(why, RS_ERROR_SIZE, "%s: %s", names, error_text(err));
         ev.hint = hint_for(err);
         ev.key_hint = key_hint_for(err);
-    } else if (strcmp(c->links[first].is.host, FIND_ANY) == 0) {
+    } else if (strcmp(c->servers[first].endpoint.host, FIND_ANY) == 0) {
         snprintf(why, RS_ERROR_SIZE, "no registration server responded on the local network");
         ev.hint = "start one with `p2pdi rs`; if this machine's firewall blocks discovery "
                   "replies, specify the server with --rs";
@@ -453,18 +456,18 @@ static struct peer_event explain_locked(struct rs_client *c, size_t first, size_
 
 void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, struct rs_error *out)
 {
-    const struct link *l = &c->links[server];
+    const struct server_state *l = &c->servers[server];
     *out = (struct rs_error){0};
     lock_acquire(&c->lock);
     out->err = l->err;
-    if (l->is.count == 0) {
+    if (l->endpoint.count == 0) {
         out->err = DI_UNREACHABLE;
-        snprintf(out->name, sizeof(out->name), "%s", l->is.host);
-    } else if (l->err == DI_OK && !is_transport(refusal) && net_keys_hint(refusal) == NULL) {
+        snprintf(out->name, sizeof(out->name), "%s", l->endpoint.host);
+    } else if (l->err == DI_OK && !is_transport_error(refusal) && net_keys_hint(refusal) == NULL) {
         out->err = refusal;
     }
     if (out->err != DI_OK) {
-        const struct peer_event ev = explain_locked(c, server, server, out->err, out->why);
+        const struct peer_event ev = explain_failure_locked(c, server, server, out->err, out->why);
         snprintf(out->hint, sizeof(out->hint), "%s",
                  ev.key_hint != NULL ? ev.key_hint : hint_text(ev.hint));
     }
@@ -472,16 +475,16 @@ void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, st
 }
 
 /* Reports a failure of the servers with the numbers `first` to `last`. Returns `err`. */
-static enum di_err report(struct rs_client *c, size_t first, size_t last, const char *what,
-                          enum di_err err)
+static enum di_err report_failure(struct rs_client *c, size_t first, size_t last, const char *what,
+                                  enum di_err err)
 {
     if (err == DI_OK || err == DI_CANCELLED)
         return err;
     char why[RS_ERROR_SIZE];
     lock_acquire(&c->lock);
-    for (size_t i = first; i <= last && is_transport(err); i++)
-        c->links[i].reported = true;
-    struct peer_event ev = explain_locked(c, first, last, err, why);
+    for (size_t i = first; i <= last && is_transport_error(err); i++)
+        c->servers[i].is_outage_reported = true;
+    struct peer_event ev = explain_failure_locked(c, first, last, err, why);
     lock_release(&c->lock);
     ev.what = what;
     emit(c->env, ev);
@@ -490,10 +493,10 @@ static enum di_err report(struct rs_client *c, size_t first, size_t last, const 
 
 enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err)
 {
-    return report(c, 0, c->count - 1, what, err);
+    return report_failure(c, 0, c->count - 1, what, err);
 }
 
 enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err)
 {
-    return report(c, server, server, what, err);
+    return report_failure(c, server, server, what, err);
 }

@@ -1,6 +1,7 @@
 /*
- * Sends REGISTER, LEAVE and KEEP-ALIVE to one server, and applies the answers to the registration.
- * The server's thread "registrar" sends; any thread may call the registrar_* functions.
+ * Sends REGISTER, LEAVE and KEEP-ALIVE to one server, and applies the responses to the
+ * registration. The server's "registrar" thread sends; any thread may call the registrar_*
+ * functions.
  */
 #include "registrar_impl.h"
 
@@ -18,7 +19,7 @@ void membership_wake_locked(struct membership *m)
 {
     lock_assert_held(&m->registrar->lock);
     cond_broadcast(&m->registrar->changed);
-    if (m->has_tether)
+    if (m->is_waiting_on_tether)
         net_waker_wake(m->waker);
 }
 
@@ -43,7 +44,7 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
 void registrar_on_lapsed_locked(struct membership *m)
 {
     lock_assert_held(&m->registrar->lock);
-    m->registered = false;
+    m->is_registered = false;
     m->due_us = 0;
     membership_wake_locked(m);
 }
@@ -65,33 +66,35 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     if (why->len > 0)
         (void)text_clean(text, sizeof(text), buf_slice(why));
     log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
-    if (state_cookie_delete(r->env->cfg.state, rs_client_place(r->rs, m->server)) != DI_OK)
+    if (state_cookie_delete(r->env->cfg.state, rs_client_cookie_slot(r->rs, m->server_index)) !=
+        DI_OK)
         log_write(LOG_WARN, "cannot remove the old registration cookie");
 }
 
-static enum di_err call(struct membership *m, struct wire_request *q, int64_t deadline_us,
-                        struct reply *out)
+static enum di_err call_server(struct membership *m, struct wire_request *q, int64_t deadline_us,
+                               struct reply *out)
 {
     /*
-     * A cancelled REGISTER still waits a moment for its answer. The server may have made a record,
-     * and without its cookie we could never send LEAVE.
+     * A cancelled REGISTER still waits briefly for its response. The server may have created a
+     * record, and without its cookie we could never send LEAVE.
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
         limits.linger_us =
             timeout_for(NULL, m->registrar->count > 1 ? URGENCY_EXTRA_RESULTS : URGENCY_HINT);
-    return rs_call(m->registrar->rs, m->server, q, &limits, out);
+    return rs_call(m->registrar->rs, m->server_index, q, &limits, out);
 }
 
-static enum wire_reachable reachable_of(struct slice word)
+static enum wire_reachable parse_reachable(struct slice word)
 {
     if (slice_equal(word, SLICE("yes")))
         return WIRE_REACHABLE_YES;
     return slice_equal(word, SLICE("no")) ? WIRE_REACHABLE_NO : WIRE_REACHABLE_UNKNOWN;
 }
 
-/* Tells the user the likely reason why the server cannot connect to this peer, and what helps. */
-static void tell_unreachable(const struct registrar *r, bool has_asked, bool serves_by_tunnel)
+/* Logs the likely reason why the server cannot connect to this peer, and the remedy. */
+static void warn_unreachable(const struct registrar *r, bool has_requested_tunnel,
+                             bool serves_by_tunnel)
 {
     const struct addr *at = &r->env->addr;
     char text[ADDR_TEXT_SIZE];
@@ -115,19 +118,22 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
               "other machines cannot connect to this peer because a firewall or NAT router is "
               "blocking port %u. Downloads still work. %s. Run `p2pdi doctor` to see how to "
               "allow direct connections",
-              env_port(r->env), has_asked ? "This server does not provide tunnels" : remedy);
+              env_port(r->env),
+              has_requested_tunnel ? "This server does not provide tunnels" : remedy);
 }
 
-/* Writes the cookie to the disk before anyone relies on it. */
-static void keep_cookie(struct membership *m, uint64_t cookie)
+/* Saves the cookie to disk before anything relies on it. */
+static void save_cookie(struct membership *m, uint64_t cookie)
 {
     const struct state_dir *state = m->registrar->env->cfg.state;
     lock_acquire(&m->registrar->lock);
     bool is_cookie_shared = m->is_cookie_shared && m->cookie == cookie;
     lock_release(&m->registrar->lock);
     enum di_err err =
-        state_cookie_save(state, rs_client_place(m->registrar->rs, m->server), cookie);
-    /* The cookie that old releases kept for all servers is this server's, so drop the shared copy. */
+        state_cookie_save(state, rs_client_cookie_slot(m->registrar->rs, m->server_index), cookie);
+    /*
+     * The cookie that old releases used for all servers is this server's, so drop the shared copy.
+     */
     if (err == DI_OK && is_cookie_shared)
         err = state_cookie_delete(state, 0);
     if (err != DI_OK)
@@ -135,13 +141,13 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
 }
 
 /*
- * Emits the event, or hands it to a caller that waits for this server. The dashboard shows an event
- * as the answer to a command only if the command's own thread emits it.
+ * Emits the event, or hands it to a caller that is waiting for this server. The dashboard shows an
+ * event as the result of a command only if the command's own thread emits it.
  */
-static void emit_or_keep(struct membership *m, struct peer_event ev)
+static void emit_or_defer(struct membership *m, struct peer_event ev)
 {
     lock_acquire(&m->registrar->lock);
-    bool is_awaited = m->callers > 0 && !m->has_event;
+    bool is_awaited = m->waiting_callers > 0 && !m->has_event;
     if (is_awaited) {
         m->has_event = true;
         m->event = ev;
@@ -162,61 +168,61 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     if (!head->has_cookie || !head->has_peer)
         return warn_bad_response(from, "REGISTER: the %s field is missing",
                                  head->has_cookie ? "Peer" : "Cookie");
-    /* A registration that runs out at once would be renewed without a pause. */
+    /* A registration that expires immediately would be renewed in a tight loop. */
     if (!head->has_ttl || head->ttl_s == 0)
         return warn_bad_response(from, "REGISTER: the TTL field is missing or 0");
-    keep_cookie(m, head->cookie);
-    enum wire_reachable reachable = reachable_of(head->reachable);
+    save_cookie(m, head->cookie);
+    enum wire_reachable reachable = parse_reachable(head->reachable);
     const bool serves_by_tunnel = q->has_tunnel_field && head->tunnel_tag != 0;
     bool silent = false;
-    struct addr rs = rs_client_address(r->rs, m->server, &silent);
+    struct addr rs = rs_client_address(r->rs, m->server_index, &silent);
     lock_acquire(&r->lock);
     m->has_cookie = true;
     m->is_cookie_shared = false;
     m->cookie = head->cookie;
     bool has_new_id = m->peer_id != head->peer;
     m->peer_id = head->peer;
-    bool was_told = m->reachable == WIRE_REACHABLE_NO;
+    bool was_reported = m->reachable == WIRE_REACHABLE_NO;
     m->reachable = reachable;
     m->serves_by_tunnel = serves_by_tunnel;
-    m->alias = m->tried_alias;
-    if (m->server == 0)
-        r->env->alias_port = m->alias;
+    m->alias_port = m->tried_alias_port;
+    if (m->server_index == 0)
+        r->env->alias_port = m->alias_port;
     wire_parse_version(head->server, m->rs_version);
-    m->registered = true;
+    m->is_registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
     m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
     membership_wake_locked(m);
     lock_release(&r->lock);
-    if (reachable == WIRE_REACHABLE_NO && !was_told)
-        tell_unreachable(r, q->has_tunnel_field, serves_by_tunnel);
+    if (reachable == WIRE_REACHABLE_NO && !was_reported)
+        warn_unreachable(r, q->has_tunnel_field, serves_by_tunnel);
     if (has_new_id)
-        r->events.numbered(r->events.arg);
-    emit_or_keep(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
-                                        .addr = rs,
-                                        .peer_id = head->peer,
-                                        .ttl_s = head->ttl_s,
-                                        .reachable = reachable,
-                                        .uses_tunnel = serves_by_tunnel});
+        r->events.id_assigned(r->events.arg);
+    emit_or_defer(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
+                                         .addr = rs,
+                                         .peer_id = head->peer,
+                                         .ttl_s = head->ttl_s,
+                                         .reachable = reachable,
+                                         .uses_tunnel = serves_by_tunnel});
     return DI_OK;
 }
 
 /*
- * Chooses the port for the next REGISTER: our own port, or an alias if the server says that the
- * port is taken (409). We reuse our earlier alias, unless an alias was just refused.
+ * Chooses the port for the next REGISTER: our own port, or an alias if the server reports that the
+ * port is taken (409). Reuses our earlier alias, unless an alias was just refused.
  */
 static void choose_port(struct membership *m, bool is_taken)
 {
     const uint16_t any = net_route_alias_port(random_cookie());
-    const uint16_t other = m->tried_alias == 0 && m->alias != 0 ? m->alias : any;
+    const uint16_t other = m->tried_alias_port == 0 && m->alias_port != 0 ? m->alias_port : any;
     lock_acquire(&m->registrar->lock);
-    m->tried_alias = is_taken ? other : 0;
+    m->tried_alias_port = is_taken ? other : 0;
     lock_release(&m->registrar->lock);
 }
 
 /*
- * Sends REGISTER. If p2pdi's server has listed us before, the request tells what we hold. Behind a
- * NAT router, a peer with our port may displace us again before our next KEEP-ALIVE.
+ * Sends REGISTER, with our Holds value if a p2pdi server has listed us before. Behind a NAT router,
+ * a peer with our port may displace us again before our next KEEP-ALIVE.
  */
 static enum di_err call_register(struct membership *m, struct wire_request *q, int64_t deadline_us,
                                  struct reply *out)
@@ -228,7 +234,7 @@ static enum di_err call_register(struct membership *m, struct wire_request *q, i
         events->write_holds(events->arg, &holds);
     if (buf_status(&holds) == DI_OK)
         q->holds_on_request = buf_slice(&holds);
-    const enum di_err err = call(m, q, deadline_us, out);
+    const enum di_err err = call_server(m, q, deadline_us, out);
     q->holds_on_request = SLICE("");
     buf_fini(&holds);
     return err;
@@ -273,7 +279,7 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_LEAVE};
     struct reply reply;
-    enum di_err err = call(m, &q, deadline_us, &reply);
+    enum di_err err = call_server(m, &q, deadline_us, &reply);
     if (err != DI_OK)
         return err;
     /* A 401 counts as success: a server that does not know this peer does not list it either. */
@@ -284,24 +290,23 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
     if (err != DI_OK)
         return err;
     on_lapsed(m); /* the thread registers again if the user has asked for that meanwhile */
-    emit_or_keep(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
+    emit_or_defer(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
     return DI_OK;
 }
 
 /*
- * Keeps the reply's connection open as the standing connection to the server (m->tether), if the
- * server has agreed by echoing our Nonce.
+ * Keeps the reply's connection open as the tether, if the server has agreed by echoing our Nonce.
  */
-static void take_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
+static void adopt_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
         m->tether = reply_release(reply);
-    m->is_rung = m->tether != NULL && q->has_tunnel_field && reply->head.tunnel_tag != 0;
+    m->has_tunnel_notices = m->tether != NULL && q->has_tunnel_field && reply->head.tunnel_tag != 0;
     lock_acquire(&m->registrar->lock);
     m->tether_due_us = INT64_MAX;
-    m->serves_by_tunnel = m->is_rung;
+    m->serves_by_tunnel = m->has_tunnel_notices;
     lock_release(&m->registrar->lock);
-    if (m->is_rung)
+    if (m->has_tunnel_notices)
         net_stream_expect_rings(client_stream(m->tether), m->reachable != WIRE_REACHABLE_YES);
 }
 
@@ -311,13 +316,15 @@ static void close_tether(struct membership *m)
     m->tether = NULL;
 }
 
-/* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
+/*
+ * A p2pdi server reports "unknown" if too many firewalled peers register at once to probe them all.
+ */
 bool rs_request_announces_holds(const struct membership *m)
 {
     return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
 }
 
-/* Lets the request tell the server what this peer holds. The request then points into `holds`. */
+/* Adds this peer's Holds value to the request, which then points into `holds`. */
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
     const struct join_events *events = &m->registrar->events;
@@ -339,23 +346,23 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
     struct buf holds;
     /*
      * If the server announces tunnels on the old connection, keep it until the new one exists. The
-     * server makes no tunnels to a peer without such a connection.
+     * server does not open tunnels to a peer without such a connection.
      */
-    if (!m->is_rung)
+    if (!m->has_tunnel_notices)
         close_tether(m);
     lock_acquire(&m->registrar->lock);
     m->announce_due_us = INT64_MAX;
     lock_release(&m->registrar->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
     add_holds(m, &q, &holds);
-    enum di_err err = call(m, &q, deadline_us, &reply);
+    enum di_err err = call_server(m, &q, deadline_us, &reply);
     buf_fini(&holds);
     close_tether(m);
     if (err != DI_OK)
         return err;
     int status = reply.head.status;
     uint32_t ttl_s = reply.head.has_ttl ? reply.head.ttl_s : WIRE_TTL_MAX_S;
-    bool is_reached = reachable_of(reply.head.reachable) == WIRE_REACHABLE_YES;
+    bool is_reached = parse_reachable(reply.head.reachable) == WIRE_REACHABLE_YES;
     if (status == 200 && ttl_s == 0)
         err = warn_bad_response(client_remote(reply.client),
                                 "KEEP-ALIVE: TTL is 0, but must be between 1 and 7200");
@@ -363,7 +370,7 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
         err = reply_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)
         registrar_forget_cookie(m, q.cookie, &reply.body);
-    take_tether(m, &q, &reply);
+    adopt_tether(m, &q, &reply);
     reply_fini(&reply);
     if (err != DI_OK)
         return err;

@@ -13,7 +13,7 @@
  * Parses the next server of the comma-separated list *rest into *s. Returns false at the end. An IP
  * address is filled in at once; a host name stays unresolved.
  */
-static bool next_word(struct slice *rest, struct rs_endpoint *s)
+static bool parse_next_server(struct slice *rest, struct rs_endpoint *s)
 {
     while (rest->p != NULL) {
         struct slice host = {0}, word = slice_trim(slice_split(*rest, ',', rest));
@@ -35,8 +35,8 @@ static bool next_word(struct slice *rest, struct rs_endpoint *s)
 }
 
 /*
- * Resolves the server's name, and keeps the addresses that cfg->rs has too. They keep the order of
- * cfg->rs, which begins with an address that answers.
+ * Resolves the server's name, and keeps the addresses that are also in cfg->rs. Preserves the order
+ * of cfg->rs, which begins with an address that responds.
  */
 static void find_addresses(const struct peer_config *cfg, struct rs_endpoint *s)
 {
@@ -59,17 +59,17 @@ static bool is_known(const struct rs_endpoint *list, size_t count, const struct 
     return false;
 }
 
-static size_t list_words(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
+static size_t parse_server_names(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
 {
     struct slice rest = slice_of(cfg->rs_names);
     size_t count = 0;
-    for (unsigned place = 1; count < PEER_RS_MAX && next_word(&rest, &out[count]); place++) {
+    for (unsigned slot = 1; count < PEER_RS_MAX && parse_next_server(&rest, &out[count]); slot++) {
         struct rs_endpoint *s = &out[count];
-        s->place = place;
-        if (place == 1 && rest.p == NULL) { /* a single server gets all the addresses */
+        s->cookie_slot = slot;
+        if (slot == 1 && rest.p == NULL) { /* a single server gets all the addresses */
             memcpy(s->addr, cfg->rs, sizeof(s->addr));
             s->count = cfg->rs_count;
-            s->place = 0;
+            s->cookie_slot = 0;
         } else if (s->host[0] != '\0') {
             find_addresses(cfg, s);
         }
@@ -83,13 +83,14 @@ size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_R
 {
     size_t count = 0;
     if (cfg->rs_names != NULL) {
-        count = list_words(cfg, out);
+        count = parse_server_names(cfg, out);
     } else {
         for (; count < cfg->rs_count; count++)
-            out[count] = (struct rs_endpoint){.port = cfg->rs[count].port,
-                                              .place = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
-                                              .addr = {cfg->rs[count]},
-                                              .count = 1};
+            out[count] =
+                (struct rs_endpoint){.port = cfg->rs[count].port,
+                                     .cookie_slot = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
+                                     .addr = {cfg->rs[count]},
+                                     .count = 1};
     }
     if (count > 0)
         return count;

@@ -226,7 +226,7 @@ LIST_TEST(users_name_a_peer_by_id_or_address)
 /* ---- many peers ------------------------------------------------------------------------------ */
 
 #define FIRST_ID 100
-#define LEAVERS (ROSTER_LEFT_MAX + 10)
+#define LEAVERS (ROSTER_DEPARTED_MAX + 10)
 
 /* The server's whole list has these peers. A peer's port is its id plus 2000. */
 static void list_peers(unsigned first, unsigned count)
@@ -260,10 +260,11 @@ LIST_TEST(the_peers_that_left_last_are_no_newcomers_when_they_return)
     list_peers(FIRST_ID, LEAVERS + 1);
     peer_walk_peers(node.peer, note_newcomer, is_new);
     for (int i = 0; i < LEAVERS; i++)
-        if (is_new[i] != (i < LEAVERS - ROSTER_LEFT_MAX))
+        if (is_new[i] != (i < LEAVERS - ROSTER_DEPARTED_MAX))
             fail_msg("leaver %d of %d returns as %s, but newcomers.c should remember the last %d "
                      "(ROSTER_LEFT_MAX)",
-                     i + 1, LEAVERS, is_new[i] ? "a newcomer" : "a known peer", ROSTER_LEFT_MAX);
+                     i + 1, LEAVERS, is_new[i] ? "a newcomer" : "a known peer",
+                     ROSTER_DEPARTED_MAX);
     assert_true(is_new[LEAVERS]);
 }
 

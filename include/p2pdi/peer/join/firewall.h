@@ -1,5 +1,5 @@
 /*
- * Writes the shell command that opens ports in this system's firewall. Only a connection from
+ * Builds the shell command that opens ports in this system's firewall. Only a connection from
  * another machine can show whether the ports are closed. Any thread.
  */
 #ifndef P2PDI_JOIN_FIREWALL_H
@@ -18,7 +18,9 @@ struct firewall_command {
     char text[512];
 };
 
-/* Returns a command that opens up to three ports for good, with this machine's firewall tool. */
+/*
+ * Returns a command that permanently opens up to three ports, using this machine's firewall tool.
+ */
 struct firewall_command firewall_command(const struct firewall_port *ports, size_t count);
 
 #endif

@@ -11,23 +11,24 @@
 
 #include <stdbool.h>
 
-/* The hint for the user if a server answers in another protocol, or closes without an answer. */
-#define RS_STRANGE_HINT                                                                            \
+/* The hint for a server that responds in another protocol, or closes without responding. */
+#define RS_BAD_RESPONSE_HINT                                                                       \
     "check --rs, and make sure that any forwarded port or proxy points to a running server; if "   \
     "the server uses the legacy "                                                                  \
     "protocol, pass --classic"
-/* The hint for the user if a server does not answer in time. */
+/* The hint for a server that does not respond in time. */
 #define RS_SILENT_HINT                                                                             \
     "check --rs and your network connection; if the server uses the legacy protocol, pass "        \
     "--classic"
 
 struct rs_client;
 
-/* Callbacks of the client. Any thread calls them, without holding a lock. */
+/* The client's callbacks, which are called on any thread, with no lock held. */
 struct rs_events {
     /* Adds this peer's cookie for the server to the request, if the peer has one. */
-    void (*sign)(void *arg, size_t server, struct wire_request *request);
-    void (*silent)(void *arg, size_t server); /* one of the server's addresses did not answer */
+    void (*add_identity)(void *arg, size_t server, struct wire_request *request);
+    void (*on_no_response)(void *arg,
+                           size_t server); /* one of the server's addresses did not respond */
     void *arg;
 };
 
@@ -37,28 +38,31 @@ void rs_client_set_events(struct rs_client *c, const struct rs_events *events);
 void rs_client_free(struct rs_client *c);
 /* Returns how many servers the user has named, but at least 1. */
 size_t rs_client_count(const struct rs_client *c);
-/* Returns the number under which this peer stores its cookie for the server (state/state.h). */
-unsigned rs_client_place(const struct rs_client *c, size_t server);
+/* Returns the slot in which this peer stores its cookie for the server (state/state.h). */
+unsigned rs_client_cookie_slot(const struct rs_client *c, size_t server);
 /*
- * Sends the request with this peer's cookie and port. Tries again while the server answers 503 or
- * 429. DI_BUSY: the server stayed busy until the deadline. Any other error is that of the last
+ * Sends the request with this peer's cookie and port. Retries while the server responds with 503 or
+ * 429, and returns DI_BUSY if that lasts until the deadline. Any other error is that of the last
  * address tried.
  */
 enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *request,
                     const struct call_limits *limits, struct reply *out) DI_MUST_CHECK;
 /*
- * Returns the server's address that answered last, or else its first address. Sets *silent if the
- * last call got no answer.
+ * Returns the server's address that responded last, or else its first address. Sets *silent if the
+ * last call got no response.
  */
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent);
-/* Did the server answer the last call? */
-bool rs_client_is_heard(struct rs_client *c, size_t server);
+/* Did the server respond to the last call? */
+bool rs_client_is_responsive(struct rs_client *c, size_t server);
 
-/* The state of all servers together. Before its first call, a server is neither heard nor silent. */
+/*
+ * The combined state of all servers. Before its first call, a server is neither responsive nor
+ * silent.
+ */
 struct rs_survey {
-    bool has_address;    /* some server has an address; a host name may not have resolved */
-    bool is_any_heard;   /* some server has answered its last call */
-    bool are_all_silent; /* each server has left its last call unanswered */
+    bool has_address;       /* some server has an address; a host name may not have resolved */
+    bool is_any_responsive; /* some server responded to its last call */
+    bool are_all_silent;    /* no server responded to its last call */
 };
 struct rs_survey rs_client_survey(struct rs_client *c);
 
@@ -75,9 +79,9 @@ enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
 /* Works like rs_report, but names only one server. */
 enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err);
 /*
- * Notes that the servers have already answered on the connections in `kept` (reply_detach). Takes
- * the connections with a long round trip out of `kept`, to reuse them for REGISTER and LEAVE.
- * Returns whether every server has answered.
+ * Records that the servers have already responded on the connections in `kept` (reply_detach).
+ * Takes over those with a long round trip, removing them from `kept`, to reuse them for REGISTER
+ * and LEAVE. Returns whether every server has responded.
  */
 bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
 
