@@ -1,6 +1,6 @@
 /*
- * Downloads a body by pipelined range requests from the previous peer in a chain, and falls back to
- * the holder. Runs on the thread that asked the holder.
+ * Downloads a body with pipelined range requests from the previous peer in a chain, and falls back
+ * to the holder. Runs on the thread that queried the holder.
  */
 #include "p2pdi/peer/relay/relay.h"
 
@@ -19,22 +19,22 @@
  * How many seconds the previous peer in the chain may lag behind a sender at RATE_MIN. Connecting
  * must fail much sooner, or a firewall at one peer would send all later peers to the holder.
  */
-#define WAIT_S 2
-#define RATE_MIN 100000 /* bytes/s that we expect at least from the previous peer in the chain */
+#define LAG_MAX_S 2
+#define RATE_MIN 100000 /* minimum bytes/s expected from the previous peer in the chain */
 
 /* One attempt to download a relayed body. */
-struct receipt {
-    const struct relay *with;
+struct relay_download {
+    const struct relay *relay;
     const struct relayed_body *body;
     struct compressed *bytes;
-    struct sliding_deadline pace; /* checks the sender's speed, over all its answers together */
-    int64_t tell_us;       /* client_env_report_progress uses this time to space its reports */
-    bool is_from_previous; /* the previous peer in the chain is sending, not the holder */
-    int64_t begun_us;      /* when we turned to the previous peer in the chain */
+    struct sliding_deadline pace; /* checks the sender's speed across all its responses */
+    int64_t next_report_us;       /* when the next progress report is due */
+    bool is_from_previous;        /* the previous peer in the chain is sending, not the holder */
+    int64_t begun_us;             /* when the download from the previous peer began */
 };
 
 /* Requests all missing bytes of the body at once, as ranges of `piece` bytes. */
-static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_t piece)
+static enum di_err request_remaining(const struct relay_download *r, struct client *c, size_t piece)
 {
     const size_t len = r->body->len;
     char name[SHA256_HEX_SIZE];
@@ -46,7 +46,7 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
             .method = WIRE_GET_COMPANION,
             .target = slice_of(name),
             .range = {WIRE_RANGE_FROM_TO, at, DI_MIN(at + piece, len) - 1},
-            .wait_s = WAIT_S};
+            .wait_s = LAG_MAX_S};
         wire_request_format(&out, &q);
     }
     const enum di_err err = client_send(c, &out, clock_mono_us() + timeout_scaled(WAIT_CALL));
@@ -55,26 +55,28 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
 }
 
 /*
- * Returns the deadline for the next bytes. The holder gets as much time as for any answer, but the
- * previous peer in the chain must keep up with RATE_MIN.
+ * Returns the deadline for the next bytes. The holder gets as much time as for any response, but
+ * the previous peer in the chain must keep up with RATE_MIN.
  */
-static int64_t due_us(const struct receipt *r)
+static int64_t next_deadline_us(const struct relay_download *r)
 {
     if (!r->is_from_previous)
         return DI_MIN(r->pace.deadline_us, r->body->end_us);
     const int64_t sent_us = (int64_t)compressed_filled(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
-    return DI_MIN(r->begun_us + WAIT_S * CLOCK_US_PER_S + sent_us, r->body->end_us);
+    return DI_MIN(r->begun_us + LAG_MAX_S * CLOCK_US_PER_S + sent_us, r->body->end_us);
 }
 
-static enum di_err receive_piece(struct receipt *r, struct client *c)
+static enum di_err receive_piece(struct relay_download *r, struct client *c)
 {
-    struct client_env *sink = r->with->sink;
+    struct client_env *env = r->relay->env;
     struct wire_response head;
     size_t at = compressed_filled(r->bytes);
-    enum di_err err = client_head(c, &head, due_us(r));
+    enum di_err err = client_head(c, &head, next_deadline_us(r));
     if (err != DI_OK)
         return err;
-    /* The body has left the sender's cache. The holder makes it anew if the caller asks again. */
+    /*
+     * The sender has evicted the body from its cache. The holder rebuilds it if the caller retries.
+     */
     if (head.status == 404)
         return DI_BUSY;
     if (head.status != 206)
@@ -84,32 +86,32 @@ static enum di_err receive_piece(struct receipt *r, struct client *c)
         return DI_PROTOCOL;
     while (at <= head.range_last) {
         struct slice got;
-        err = client_bytes(c, head.range_last + 1 - at, &got.p, &got.n, due_us(r));
+        err = client_bytes(c, head.range_last + 1 - at, &got.p, &got.n, next_deadline_us(r));
         if (err != DI_OK)
             return err;
         compressed_fill(r->bytes, got);
-        r->with->arrived(r->with->arg);
+        r->relay->on_bytes(r->relay->arg);
         at += got.n;
         sliding_deadline_on_bytes(&r->pace, got.n);
-        sink->list_received += got.n;
-        client_env_report_progress(sink, &r->body->holder, r->body->len, at, &r->tell_us);
+        env->list_received += got.n;
+        client_env_report_progress(env, &r->body->holder, r->body->len, at, &r->next_report_us);
     }
     return DI_OK;
 }
 
-static enum di_err receive_rest(struct receipt *r, const struct addr *from, size_t piece,
+static enum di_err receive_rest(struct relay_download *r, const struct addr *from, size_t piece,
                                 int64_t connect_us)
 {
     struct client *c = NULL;
     if (compressed_filled(r->bytes) == r->body->len)
         return DI_OK;
-    enum di_err err = client_open(r->with->sink, from, CLIENT_BUFFER, r->body->waker,
+    enum di_err err = client_open(r->relay->env, from, CLIENT_BUFFER, r->body->waker,
                                   DI_MIN(clock_mono_us() + connect_us, r->body->end_us), &c);
     if (err != DI_OK)
         return err;
     client_limit(c, r->body->limit);
     client_watch(c, r->body->watch);
-    err = ask_for_rest(r, c, piece);
+    err = request_remaining(r, c, piece);
     r->pace = sliding_deadline_begin(0);
     while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)
         err = receive_piece(r, c);
@@ -118,7 +120,7 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
 }
 
 /* Receives as much of the body as the previous peer in the chain sends in time. */
-static void receive_from_previous(struct receipt *r)
+static void receive_from_previous(struct relay_download *r)
 {
     const size_t piece = DI_MAX(r->body->len / PIECES_MAX + 1, PIECE_MIN);
     r->is_from_previous = true;
@@ -127,21 +129,22 @@ static void receive_from_previous(struct receipt *r)
     r->is_from_previous = false;
 }
 
-static enum di_err receive(const struct relay *with, const struct relayed_body *body,
-                           bool uses_previous, struct buf *out)
+static enum di_err download_body(const struct relay *relay, const struct relayed_body *body,
+                                 bool uses_previous, struct buf *out)
 {
-    struct receipt r = {.with = with,
-                        .body = body,
-                        .bytes = compressed_begin(with->cache, &body->name, body->len, SLICE(""))};
+    struct relay_download r = {
+        .relay = relay,
+        .body = body,
+        .bytes = compressed_begin(relay->cache, &body->name, body->len, SLICE(""))};
     struct sha256 digest;
     if (r.bytes == NULL)
         return DI_NOMEM;
-    with->sink->list_bytes += body->len;
+    relay->env->list_bytes += body->len;
     if (uses_previous)
         receive_from_previous(&r);
     enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_scaled(WAIT_CALL));
-    with->sink->list_bytes -= body->len;
-    with->sink->list_received -= compressed_filled(r.bytes);
+    relay->env->list_bytes -= body->len;
+    relay->env->list_received -= compressed_filled(r.bytes);
     if (err == DI_OK) {
         sha256_of(compressed_bytes(r.bytes).p, body->len, &digest);
         if (!sha256_equal(&digest, &body->name))
@@ -151,7 +154,7 @@ static enum di_err receive(const struct relay *with, const struct relayed_body *
         buf_append(out, compressed_bytes(r.bytes).p, body->len);
         err = buf_status(out);
     } else {
-        compressed_drop(with->cache, r.bytes);
+        compressed_drop(relay->cache, r.bytes);
     }
     compressed_unref(r.bytes);
     return err;
@@ -159,11 +162,11 @@ static enum di_err receive(const struct relay *with, const struct relayed_body *
 
 enum di_err relay_get(void *relay, const struct relayed_body *body, struct buf *out)
 {
-    const struct relay *with = relay;
+    const struct relay *ctx = relay;
     const bool uses_previous =
-        body->previous.port != 0 && with->may_ask(with->arg, &body->previous);
-    enum di_err err = receive(with, body, uses_previous, out);
+        body->previous.port != 0 && ctx->may_connect(ctx->arg, &body->previous);
+    enum di_err err = download_body(ctx, body, uses_previous, out);
     if (err == DI_MISMATCH && uses_previous)
-        err = receive(with, body, false, out);
+        err = download_body(ctx, body, false, out);
     return err == DI_MISMATCH ? DI_PROTOCOL : err;
 }
