@@ -195,15 +195,15 @@ static void drain(struct sched *s)
     int64_t retry_us;
 
     while (sched_pending(s) > 0) {
-        while (tasks < 8 && sched_link_open(s, 0, &addr, &task[tasks].link, &retry_us) == DI_OK) {
-            sched_link_up(s, task[tasks].link);
+        while (tasks < 8 && sched_conn_open(s, 0, &addr, &task[tasks].link, &retry_us) == DI_OK) {
+            sched_conn_up(s, task[tasks].link);
             task[tasks++].queued = 0;
         }
         for (size_t i = 0; i < tasks; i++) {
             while (sched_next(s, task[i].link, 0, &task[i].queue[task[i].queued]))
                 task[i].queued++;
             if (task[i].queued == 0) {
-                sched_link_closed(s, task[i].link, SCHED_CLOSED, 0);
+                sched_conn_closed(s, task[i].link, SCHED_CLOSED, 0);
                 task[i--] = task[--tasks];
                 continue;
             }
@@ -223,7 +223,7 @@ static int compare_doubles(const void *a, const void *b)
 
 static void measure_sched(unsigned docs, unsigned holders, bool serial)
 {
-    struct sched_config cfg = {.window_max = 16, .links_per_holder_max = 4, .serial = serial};
+    struct sched_config cfg = {.window_max = 16, .conns_per_holder_max = 4, .is_serial = serial};
     double ms[ROUNDS];
 
     for (int round = 0; round < ROUNDS; round++) {
@@ -232,7 +232,7 @@ static void measure_sched(unsigned docs, unsigned holders, bool serial)
 
         must(sched_new(&cfg, 1, &s));
         for (uint32_t rfc = 1; rfc <= docs; rfc++)
-            must(sched_want_on(s, rfc, &(struct sched_options){0}));
+            must(sched_want_with(s, rfc, &(struct sched_options){0}));
         for (unsigned holder = 1; holder <= holders; holder++) {
             for (uint32_t rfc = 1; rfc <= docs; rfc++) {
                 struct rfc_entry e = row_of(rfc, holder);

@@ -132,7 +132,7 @@ static enum sched_route way_to(const struct addr *holder)
 static void peer_init(struct world *w, uint32_t i)
 {
     struct peer *p = &w->peers[i];
-    struct sched_config cfg = {.window_max = w->cfg.window_max, .links_per_holder_max = LINKS};
+    struct sched_config cfg = {.window_max = w->cfg.window_max, .conns_per_holder_max = LINKS};
     struct sched_options terms = {.is_single = w->cfg.docs == 1};
     double rate = w->cfg.rate_bps;
 
@@ -152,9 +152,9 @@ static void peer_init(struct world *w, uint32_t i)
     if (p->has_limit && pipes_byte_us(w->cfg.limit_bps) > p->up_us)
         p->up_us = pipes_byte_us(w->cfg.limit_bps);
     if (w->cfg.shared.wall == PIPES_TUNNELS)
-        cfg.way_to = way_to;
+        cfg.get_route = way_to;
     if (w->cfg.is_central)
-        terms.only = pipes_addr(0);
+        terms.only_holder = pipes_addr(0);
     if (i > w->cfg.mirrors)
         p->begun_us = (i - 1 - w->cfg.mirrors) * w->cfg.apart_us;
     if (sched_new(&cfg, prng_next(&w->prng), &p->sched) != DI_OK)
@@ -172,7 +172,7 @@ static void peer_init(struct world *w, uint32_t i)
             p->holds[rfc] = p->known[rfc] = true;
             p->own[p->own_count++] = rfc;
         } else {
-            if (sched_want_on(p->sched, rfc, &terms) != DI_OK)
+            if (sched_want_with(p->sched, rfc, &terms) != DI_OK)
                 abort();
             p->want++;
         }

@@ -41,21 +41,21 @@ static void open_links(struct world *w)
     uint32_t link;
     int64_t retry_us;
 
-    while (sched_link_open(w->sched, w->now_us, &a, &link, &retry_us) == DI_OK) {
+    while (sched_conn_open(w->sched, w->now_us, &a, &link, &retry_us) == DI_OK) {
         struct holder *h = &w->holder[a.ip[15]];
 
         if (h->is_gone) {
-            sched_link_closed(w->sched, link, SCHED_REFUSED, w->now_us);
+            sched_conn_closed(w->sched, link, SCHED_REFUSED, w->now_us);
             continue;
         }
         *h = (struct holder){.link = link, .is_open = true, .sent = h->sent};
-        sched_link_up(w->sched, link);
+        sched_conn_up(w->sched, link);
     }
 }
 
 static void close_link(struct world *w, struct holder *h, enum sched_why why)
 {
-    sched_link_closed(w->sched, h->link, why, w->now_us);
+    sched_conn_closed(w->sched, h->link, why, w->now_us);
     h->is_open = false;
     h->q.len = 0;
 }
@@ -85,7 +85,7 @@ static bool step(struct world *w, unsigned who)
     if (h->q.len == 0) {
         h->is_helping = false;
         if (!sched_next(w->sched, h->link, w->now_us, &h->q)) {
-            h->is_helping = sched_help(w->sched, h->link, w->now_us, &h->q);
+            h->is_helping = sched_next_range(w->sched, h->link, w->now_us, &h->q);
             if (!h->is_helping) {
                 close_link(w, h, SCHED_CLOSED);
                 return true;
@@ -103,14 +103,14 @@ static bool step(struct world *w, unsigned who)
         h->is_gone = true;
         close_link(w, h, SCHED_CLOSED);
     } else if (h->is_helping && come == left) {
-        sched_help_ended(w->sched, h->link, h->q.id, true, w->now_us);
+        sched_on_range_end(w->sched, h->link, h->q.id, true, w->now_us);
         h->q.len = 0;
     } else if (sched_is_late(w->sched, h->link, w->now_us, &again_us)) {
         close_link(w, h, SCHED_SLOW);
     } else if (!h->is_helping) {
         if (come > 0)
             sched_on_progress(w->sched, h->link, h->q.id, h->at, w->now_us);
-        return h->at < SIZE && h->at < sched_rest_from(w->sched, h->link, h->q.id);
+        return h->at < SIZE && h->at < sched_tail_offset(w->sched, h->link, h->q.id);
     }
     return true;
 }
@@ -118,13 +118,13 @@ static bool step(struct world *w, unsigned who)
 /* Seconds until the document is whole; *twice: bytes that were of no use. */
 static double run(unsigned holders, const struct trouble *trouble, uint64_t *twice)
 {
-    struct sched_config cfg = {.window_max = 16, .links_per_holder_max = 1, .help = true};
+    struct sched_config cfg = {.window_max = 16, .conns_per_holder_max = 1, .allows_ranges = true};
     struct sha256 edition = {{1}};
     struct world w = {.trouble = trouble};
     bool is_whole = false;
 
     assert_int_equal(sched_new(&cfg, 1, &w.sched), DI_OK);
-    assert_int_equal(sched_want_on(w.sched, 1, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_want_with(w.sched, 1, &(struct sched_options){0}), DI_OK);
     for (unsigned i = 1; i <= holders; i++) {
         struct addr a = addr_ipv4(10, 0, 0, (uint8_t)i, 4000);
 

@@ -25,7 +25,7 @@ struct world {
 /* An event, with copies of what it points to. */
 struct seen {
     struct peer_event ev;
-    struct sched_tried tried[WORLD_TRIED];
+    struct sched_attempt tried[WORLD_TRIED];
     char what[160], why[160];
 };
 

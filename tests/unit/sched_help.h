@@ -17,7 +17,7 @@
 static inline struct sched *make_with(unsigned window, unsigned links, bool serial, uint64_t seed)
 {
     struct sched_config cfg = {
-        .window_max = window, .links_per_holder_max = links, .serial = serial};
+        .window_max = window, .conns_per_holder_max = links, .is_serial = serial};
     struct sched *s = NULL;
 
     assert_int_equal(sched_new(&cfg, seed, &s), DI_OK);
@@ -36,7 +36,7 @@ static inline struct addr addr_of(unsigned holder)
 
 static inline void want(struct sched *s, uint32_t rfc)
 {
-    assert_int_equal(sched_want_on(s, rfc, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_want_with(s, rfc, &(struct sched_options){0}), DI_OK);
 }
 
 static inline void offer_other(struct sched *s, uint32_t rfc, unsigned holder, uint8_t edition)
@@ -62,7 +62,7 @@ static inline struct opened open_at(struct sched *s, int64_t now_us)
 {
     struct opened o = {0};
     struct addr a;
-    enum di_err err = sched_link_open(s, now_us, &a, &o.link, &o.retry_us);
+    enum di_err err = sched_conn_open(s, now_us, &a, &o.link, &o.retry_us);
 
     if (err == DI_OK)
         o.holder = (unsigned)a.ip[14] << 8 | a.ip[15];
@@ -77,7 +77,7 @@ static inline struct opened up_at(struct sched *s, int64_t now_us)
     struct opened o = open_at(s, now_us);
 
     assert_int_not_equal(o.holder, 0);
-    sched_link_up(s, o.link);
+    sched_conn_up(s, o.link);
     return o;
 }
 
@@ -120,7 +120,7 @@ static inline void failed(struct sched *s, struct opened o, struct sched_request
     sched_on_failed(s, o.link, q.id, why, kept, 0, now_us);
 }
 
-static inline size_t pop_one(struct sched *s, uint32_t rfc, struct sched_tried *tried, size_t max)
+static inline size_t pop_one(struct sched *s, uint32_t rfc, struct sched_attempt *tried, size_t max)
 {
     uint32_t popped = 0;
     size_t count = 0;

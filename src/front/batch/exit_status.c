@@ -368,7 +368,7 @@ static void check_unresponsive(const struct exit_status_input *g, struct exit_st
     if (named == 0)
         return;
     for (size_t i = 0; i < named; i++) {
-        const struct sched_tried *peer = &silent->unresponsive.first[i];
+        const struct sched_attempt *peer = &silent->unresponsive.first[i];
 
         if (peer->why != SCHED_LONG_INDEX)
             hint = silent->unresponsive.needs_tunnel ? HINT_VERBATIM HINT_RETRY "; " DI_TUNNEL_HINT

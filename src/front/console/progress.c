@@ -171,7 +171,7 @@ uint64_t progress_bytes(struct progress *p, uint64_t running)
 static void detect_stall(struct progress *p, const struct running_totals *running,
                          struct progress_state *s)
 {
-    struct sched_tried silent = {.holder = running->holder};
+    struct sched_attempt silent = {.holder = running->holder};
     uint64_t activity_count = s->received.bytes + s->growth.list_received_bytes + s->finished;
     int64_t now_us = clock_mono_us();
     if (activity_count != p->activity_count || p->last_data_us == 0) {

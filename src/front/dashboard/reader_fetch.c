@@ -273,7 +273,7 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
 {
     static const char *const sentences[] = {
         [SCHED_WAIT_TURN] = "Waiting for the peer to finish sending another RFC.",
-        [SCHED_WAIT_LINK] = "Waiting for a connection to the peer that has this RFC.",
+        [SCHED_WAIT_CONNECTION] = "Waiting for a connection to the peer that has this RFC.",
         [SCHED_WAIT_BUSY] = "The peer that has this RFC is busy serving other peers.",
         [SCHED_WAIT_SILENT] = "The peer that has this RFC is not responding. Retrying.",
         [SCHED_WAIT_HOLDER] = "",

@@ -294,7 +294,7 @@ static bool matches_filter(const struct neighbour *e, const struct addr *only)
 }
 
 size_t neighbours_list_queried(struct neighbours *n, const struct addr *only,
-                               struct sched_tried *out, size_t max)
+                               struct sched_attempt *out, size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
@@ -307,26 +307,26 @@ size_t neighbours_list_queried(struct neighbours *n, const struct addr *only,
         if (only != NULL && !neighbour_is_usable(e))
             why = SCHED_UNREACHABLE;
         if (count < max)
-            out[count] = (struct sched_tried){.holder = e->addr, .why = why};
+            out[count] = (struct sched_attempt){.holder = e->addr, .why = why};
         count++;
     }
     lock_release(&n->lock);
     return count;
 }
 
-struct sched_tried *neighbours_list_unanswered(struct neighbours *n, int64_t since_us,
-                                               size_t *answered, size_t *count)
+struct sched_attempt *neighbours_list_unanswered(struct neighbours *n, int64_t since_us,
+                                                 size_t *answered, size_t *count)
 {
     *count = 0;
     lock_acquire(&n->lock);
-    struct sched_tried *out = calloc(HASH_COUNT(n->table) + 1, sizeof(*out));
+    struct sched_attempt *out = calloc(HASH_COUNT(n->table) + 1, sizeof(*out));
     for (const struct neighbour *e = n->table; e != NULL && out != NULL; e = e->hh.next) {
         /* A peer that the user has named stays in the table after the server has dropped it. */
         const bool has_left = !e->is_listed && e->row.peer != 0;
         if (e->outcome == DI_OK && e->last_alive_us >= since_us)
             ++*answered;
         else if (neighbour_is_usable(e) && e->asked_us != 0 && !has_left)
-            out[(*count)++] = (struct sched_tried){
+            out[(*count)++] = (struct sched_attempt){
                 e->addr, e->outcome == DI_OK ? SCHED_TIMEOUT : catalog_failure_reason(e->outcome)};
     }
     lock_release(&n->lock);
@@ -360,7 +360,7 @@ void neighbours_wait_event(struct neighbours *n, uint64_t seen, int64_t until_us
 }
 
 size_t neighbours_list_silent(struct neighbours *n, const struct addr *only,
-                              struct sched_tried *out, size_t max)
+                              struct sched_attempt *out, size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
@@ -368,8 +368,8 @@ size_t neighbours_list_silent(struct neighbours *n, const struct addr *only,
         if (!neighbour_is_silent(e, 0) || !neighbour_is_usable(e) || !matches_filter(e, only))
             continue;
         if (count < max)
-            out[count] =
-                (struct sched_tried){.holder = e->addr, .why = catalog_failure_reason(e->outcome)};
+            out[count] = (struct sched_attempt){.holder = e->addr,
+                                                .why = catalog_failure_reason(e->outcome)};
         count++;
     }
     lock_release(&n->lock);
@@ -437,7 +437,7 @@ static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder,
         if (sends_index)
             first_us = DI_MIN(first_us, e->asked_us);
         /* In a swarm, long round trips come from saturated links, so an index gets no extra time. */
-        const bool is_in_swarm = sends_index && n->active_count >= SCHED_CLASS_MIN;
+        const bool is_in_swarm = sends_index && n->active_count >= SCHED_LARGE_SWARM_MIN;
         if (!is_in_swarm && !neighbour_is_firewalled(e))
             last_us = DI_MAX(last_us, e->asked_us);
     }

@@ -96,7 +96,7 @@ static void download_thread(void *arg)
         struct session s = {.pool = pool, .owner = d, .body = &body, .epoch = d->epoch};
         int64_t retry_us = INT64_MAX;
         if (pool->threads_busy < pool_thread_limit_locked(pool) &&
-            sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.conn_id, &retry_us) ==
+            sched_conn_open(pool->sched, clock_mono_us(), &s.holder, &s.conn_id, &retry_us) ==
                 DI_OK) {
             pool->threads_busy++;
             /* Keep one thread spare. If it cannot be started, the running threads do the work. */
@@ -143,10 +143,10 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
 {
     struct sched_config cfg = {
         .window_max = serial ? 1 : NEAR_WINDOW,
-        .links_per_holder_max = CONNS_PER_HOLDER,
-        .serial = serial,
-        .help = !serial,
-        .way_to = holder_route,
+        .conns_per_holder_max = CONNS_PER_HOLDER,
+        .is_serial = serial,
+        .allows_ranges = !serial,
+        .get_route = holder_route,
     };
     struct pool *pool = calloc(1, sizeof(*pool));
     if (pool == NULL)

@@ -13,7 +13,7 @@
 static bool has_named_holder(struct session *s, const struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
-    bool is_named = !sched_takes_any_holder(s->pool->sched, s->conn_id, t->request.id);
+    bool is_named = !sched_allows_any_holder(s->pool->sched, s->conn_id, t->request.id);
     lock_release(&s->owner->lock);
     return is_named;
 }

@@ -34,7 +34,7 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
 /* Does one fast holder deliver everything? */
 static bool has_one_source_locked(const struct downloads *d)
 {
-    return d->common_pool != NULL && !sched_needs_news(d->common_pool->sched);
+    return d->common_pool != NULL && !sched_should_poll(d->common_pool->sched);
 }
 
 size_t downloads_count_idle(struct downloads *d)
@@ -55,7 +55,7 @@ bool downloads_await_poll_demand(struct downloads *d, const struct addr *peer, i
            cond_wait_until(&d->poll_demand, &d->lock, until_us))
         continue;
     while (!*cancelled && has_one_source_locked(d) &&
-           cond_wait_until(&d->poll_demand, &d->lock, until_us + SCHED_NEWS_PAUSE_US))
+           cond_wait_until(&d->poll_demand, &d->lock, until_us + SCHED_POLL_DELAY_US))
         continue;
     lock_release(&d->lock);
     return !*cancelled;

@@ -20,16 +20,16 @@ bool session_has_stale_tunnel(const struct session *s)
 void session_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);
-    sched_link_up(s->pool->sched, s->conn_id);
+    sched_conn_up(s->pool->sched, s->conn_id);
     s->is_far =
-        sched_link_rtt(s->pool->sched, s->conn_id, client_rtt_us(s->client), clock_mono_us());
+        sched_conn_set_rtt(s->pool->sched, s->conn_id, client_rtt_us(s->client), clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
 void session_closed(struct session *s, enum sched_why why)
 {
     lock_acquire(&s->owner->lock);
-    sched_link_closed(s->pool->sched, s->conn_id, why, clock_mono_us());
+    sched_conn_closed(s->pool->sched, s->conn_id, why, clock_mono_us());
     pool_wake_locked(s->pool);
     lock_release(&s->owner->lock);
 }
@@ -65,10 +65,10 @@ bool session_next_range(struct session *s, struct sched_request *out,
     *ranges = NULL;
     lock_acquire(&s->owner->lock);
     if (!pool->should_stop && !session_is_aborted(s) &&
-        sched_help(pool->sched, s->conn_id, now_us, out)) {
+        sched_next_range(pool->sched, s->conn_id, now_us, out)) {
         *ranges = find_ranges_locked(pool, out);
         if (*ranges == NULL)
-            sched_help_ended(pool->sched, s->conn_id, out->id, false, now_us);
+            sched_on_range_end(pool->sched, s->conn_id, out->id, false, now_us);
         else
             cond_signal(&pool->work_cond); /* another idle thread may fetch a range, too */
     }
@@ -91,7 +91,7 @@ void session_cancel(struct session *s, const struct sched_request *r, enum di_er
     struct sched *sched = s->pool->sched;
     lock_acquire(&s->owner->lock);
     const bool should_wait =
-        err == DI_IN_USE || survives_store_error(sched_terms(sched, r->rfc).timeout, err);
+        err == DI_IN_USE || survives_store_error(sched_get_options(sched, r->rfc).timeout, err);
     lock_release(&s->owner->lock);
     if (should_wait)
         waits_on_stall(s->owner->deps.waits);
@@ -150,7 +150,7 @@ static bool is_rest_received_locked(const struct session *s, const struct transf
 {
     if (t->ranges == NULL || t->next_offset >= t->request.size_bytes)
         return false;
-    return t->next_offset >= sched_rest_from(s->pool->sched, s->conn_id, t->request.id);
+    return t->next_offset >= sched_tail_offset(s->pool->sched, s->conn_id, t->request.id);
 }
 
 static void update_state_locked(struct session *s, struct transfer *t)
@@ -201,7 +201,7 @@ void session_on_throttled(struct session *s, bool has_limit, bool is_throttled)
 void session_on_wire_bytes(struct session *s, size_t bytes)
 {
     lock_acquire(&s->owner->lock);
-    if (sched_on_wire(s->pool->sched, s->conn_id, bytes, clock_mono_us()))
+    if (sched_on_wire_bytes(s->pool->sched, s->conn_id, bytes, clock_mono_us()))
         cond_signal(&s->pool->work_cond);
     lock_release(&s->owner->lock);
 }
@@ -291,7 +291,7 @@ void session_abandon(struct session *s, struct transfer *t)
 void session_end_range(struct session *s, struct transfer *t, bool is_complete)
 {
     lock_acquire(&s->owner->lock);
-    sched_help_ended(s->pool->sched, s->conn_id, t->request.id, is_complete, clock_mono_us());
+    sched_on_range_end(s->pool->sched, s->conn_id, t->request.id, is_complete, clock_mono_us());
     lock_release(&s->owner->lock);
     transfer_free(s->owner, t);
 }

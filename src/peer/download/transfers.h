@@ -60,7 +60,7 @@ bool is_publishing_locked(struct downloads *d, uint32_t rfc);
  */
 static inline bool survives_store_error(enum sched_timeout timeout, enum di_err err)
 {
-    return timeout >= SCHED_ENDLESS && err == DI_NOT_FOUND;
+    return timeout >= SCHED_FOREVER && err == DI_NOT_FOUND;
 }
 
 /* Frees the transfer, and counts its unused range bytes in the statistics. Do not hold d->lock. */

@@ -1,6 +1,6 @@
 /*
- * Tells whether downloads from neighbours take bandwidth from the fastest holder. Pure, under the
- * caller's lock.
+ * Determines whether downloads from neighbours take bandwidth from the fastest holder. Pure, under
+ * the caller's lock.
  */
 #include "contention.h"
 
@@ -10,19 +10,19 @@ static bool is_marked(const struct sched *s, const bool *flags, const struct hol
     const struct sched_neighbours *n = &s->neighbours;
 
     for (size_t i = 0; i < n->count; i++)
-        if (flags[i] && addr_equal(&n->at[i], &h->addr))
+        if (flags[i] && addr_equal(&n->addrs[i], &h->addr))
             return true;
     return false;
 }
 
-bool contention_has_detour(const struct sched *s, const struct holder *h)
+bool contention_shares_path(const struct sched *s, const struct holder *h)
 {
-    return h->way == SCHED_ROUTE_TUNNEL || is_marked(s, s->neighbours.is_wireless, h);
+    return h->route == SCHED_ROUTE_TUNNEL || is_marked(s, s->neighbours.is_wireless, h);
 }
 
-bool contention_may_have_detour(const struct sched *s, const struct holder *h)
+bool contention_may_share_path(const struct sched *s, const struct holder *h)
 {
-    return contention_has_detour(s, h) || is_marked(s, s->neighbours.has_stated_wifi, h);
+    return contention_shares_path(s, h) || is_marked(s, s->neighbours.has_stated_wifi, h);
 }
 
 static bool are_most_behind_tunnels(const struct sched *s)
@@ -31,31 +31,31 @@ static bool are_most_behind_tunnels(const struct sched *s)
     unsigned tunnels = 0;
 
     /*
-     * With no other holder known, keep the previous answer. The scheduler forgets a holder whenever
+     * With no other holder known, keep the previous result. The scheduler forgets a holder whenever
      * that holder offers no wanted document.
      */
     if (others == 0)
         return s->trial.is_costly;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
-        if (h->way == SCHED_ROUTE_TUNNEL)
+        if (h->route == SCHED_ROUTE_TUNNEL)
             tunnels++;
     return 2 * tunnels > others;
 }
 
-bool contention_limits_set_pace(const struct sched *s, const struct holder *lead)
+bool contention_is_rate_limited(const struct sched *s, const struct holder *lead)
 {
-    const bool only_lead_has_limit = s->limits.one_has_none && !s->limits.several_have;
+    const bool only_lead_has_limit = s->limits.has_unlimited && !s->limits.has_several_limited;
 
     return lead->is_throttled && !only_lead_has_limit;
 }
 
-bool contention_beside(const struct sched *s, const struct holder *lead)
+bool contention_affects_lead(const struct sched *s, const struct holder *lead)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
-    if (n->wifi == SCHED_WIFI_DENIED || contention_limits_set_pace(s, lead))
+    if (n->wifi == SCHED_WIFI_DENIED || contention_is_rate_limited(s, lead))
         return false;
     if (n->wifi != SCHED_WIFI_UNKNOWN && !is_marked(s, n->is_wireless, lead))
         return true;
-    return lead->way == SCHED_ROUTE_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
+    return lead->route == SCHED_ROUTE_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
 }

@@ -1,8 +1,8 @@
 /*
- * Finds out whether downloads from other holders take bandwidth from the lead, the fastest holder.
- * Such holders are called "costly". On a shared Wi-Fi their bytes cross the air twice, and those of
- * a wired lead only once. Through a tunnel their bytes use the server's network link, which a lead
- * on the server's machine needs, too. Pure.
+ * Determines whether downloads from other holders take bandwidth from the lead, the fastest holder.
+ * Such holders are called "costly". On a shared Wi-Fi network, their bytes cross the channel twice,
+ * and those of a wired lead only once. Through a tunnel, their bytes use the server's network link,
+ * which a lead on the server's machine also needs. Pure.
  */
 #ifndef P2PDI_SCHED_CONTENTION_H
 #define P2PDI_SCHED_CONTENTION_H
@@ -10,18 +10,20 @@
 #include "plan.h"
 
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
-bool contention_has_detour(const struct sched *s, const struct holder *h);
+bool contention_shares_path(const struct sched *s, const struct holder *h);
 /*
- * Like contention_has_detour, but the holder's user may also have stated the Wi-Fi. That proves nothing
- * about the lead, since a teacher on a cable may use the class's configuration.
+ * Like contention_shares_path, but also accepts the holder's user's claim to be on Wi-Fi. That
+ * proves nothing about the lead, since a teacher on a wired connection may use the same
+ * configuration as the class.
  */
-bool contention_may_have_detour(const struct sched *s, const struct holder *h);
+bool contention_may_share_path(const struct sched *s, const struct holder *h);
 /*
- * Does the lead's own upload limit hold it back, and may the others have limits, too? Then equal
- * rates do not show a full link. Neighbours without a limit can prove faster than the lead.
+ * Is the lead throttled by its own upload limit, and might the others also have limits? If so,
+ * equal rates do not indicate a saturated link. Neighbours without a limit can prove faster than
+ * the lead.
  */
-bool contention_limits_set_pace(const struct sched *s, const struct holder *lead);
+bool contention_is_rate_limited(const struct sched *s, const struct holder *lead);
 /* Would downloads from the neighbours take bandwidth from `lead`, on Wi-Fi or through tunnels? */
-bool contention_beside(const struct sched *s, const struct holder *lead);
+bool contention_affects_lead(const struct sched *s, const struct holder *lead);
 
 #endif

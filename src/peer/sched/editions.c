@@ -8,7 +8,7 @@
 
 #include <utlist.h>
 
-static struct candidate candidate_of(const struct wanted_doc *d, const struct edition *ed)
+static struct candidate make_candidate(const struct wanted_doc *d, const struct edition *ed)
 {
     struct candidate c = {
         .size_bytes = ed->size_bytes, .sha256 = ed->sha256, .evidence = ed->evidence};
@@ -23,16 +23,16 @@ static struct candidate candidate_of(const struct wanted_doc *d, const struct ed
 size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
                         struct candidate out[VERDICT_CANDIDATES_MAX])
 {
-    const struct request *r = link_request(link_find(s, link), id);
+    const struct request *r = connection_find_request(connection_find(s, link), id);
     size_t count = 0;
 
     if (r == NULL)
         return 0;
-    out[count++] = candidate_of(r->doc, r->edition);
+    out[count++] = make_candidate(r->doc, r->edition);
     for (const struct edition *ed = r->doc->editions; ed != NULL; ed = ed->next) {
-        if (ed == r->edition || ed->live == 0 || ed->evidence.flaw != FLAW_NONE)
+        if (ed == r->edition || ed->live_offers == 0 || ed->evidence.flaw != FLAW_NONE)
             continue;
-        struct candidate c = candidate_of(r->doc, ed);
+        struct candidate c = make_candidate(r->doc, ed);
         count = candidates_add(out, count, &c);
     }
     return count;
@@ -41,7 +41,7 @@ size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
 void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct candidate *all,
                       size_t count, size_t chosen)
 {
-    const struct request *r = link_request(link_find(s, link), id);
+    const struct request *r = connection_find_request(connection_find(s, link), id);
 
     if (r == NULL)
         return;
@@ -50,6 +50,6 @@ void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct 
         if (ed != NULL)
             ed->evidence = all[i].evidence;
         if (i == chosen)
-            r->doc->chosen = ed;
+            r->doc->vote_winner = ed;
     }
 }

@@ -1,16 +1,16 @@
 /*
- * Runs the endgame by ranges: several holders send pieces of one large document. One link, the
- * front link, fetches the document from its start as usual. Idle links fetch pieces from its end,
- * until the front link meets them:
+ * Runs the endgame with range requests: several holders send pieces of one large document. The main
+ * connection fetches the document from its start as usual. Idle connections fetch pieces from its
+ * end, until the main connection meets them:
  *
- *     0         have -->          <-- here             size
- *     | front    |                 |####|asked|########|
+ *      0         stored -->        <-- received             size
+ *      | main     |                 |####|requested|########|
  *
- * The front link never waits for the others. If a piece fails, another link fetches it. When no
- * piece is left, idle links also request pieces that are in flight elsewhere, and at last the piece
- * that the front link is in. The document is complete as soon as the faster link is done, so no
- * single holder can delay it. At most one piece for each link comes twice. Pure, under the caller's
- * lock.
+ * The main connection never waits for the others. If a piece fails, another connection fetches it.
+ * When no piece is left, idle connections also request pieces that are in flight elsewhere, and
+ * finally the piece that the main connection is receiving. The document is complete as soon as the
+ * faster connection finishes, so no single holder can delay it. At most one piece per connection is
+ * received twice. Pure, under the caller's lock.
  */
 #include "endgame.h"
 
@@ -29,10 +29,10 @@
 /* A holder that has failed to send a piece is not asked for another piece for this time. */
 #define PAUSE_US INT64_C(2000000)
 /*
- * The smallest document that is split into ranges in a large swarm. There no uplink is idle, and
- * one uncompressed piece costs about as much as a compressed RFC of 256 KB.
+ * The smallest document that is split into ranges in a large swarm, where no uplink is idle. One
+ * uncompressed piece costs about as much as a compressed RFC of 256 KB.
  */
-#define ENDGAME_IN_CLASS_MIN (4 * SCHED_HELP_MIN)
+#define LARGE_SWARM_SPLIT_MIN_BYTES (4 * SCHED_SPLIT_MIN_BYTES)
 
 static uint64_t piece_bytes(const struct edition *ed)
 {
@@ -60,123 +60,126 @@ static uint64_t piece_bit(unsigned piece)
     return UINT64_C(1) << piece;
 }
 
-void endgame_note_progress(struct request *r, int64_t now_us)
+void endgame_record_progress(struct request *r, int64_t now_us)
 {
     r->progress_us = now_us;
-    if (now_us - r->mark_us < STALL_US)
+    if (now_us - r->period_start_us < STALL_US)
         return;
-    r->lately_us = now_us - r->mark_us;
-    r->lately = r->have - r->mark;
-    r->mark_us = now_us;
-    r->mark = r->have;
+    r->last_period_us = now_us - r->period_start_us;
+    r->last_period_bytes = r->stored_bytes - r->period_start_bytes;
+    r->period_start_us = now_us;
+    r->period_start_bytes = r->stored_bytes;
 }
 
 /* Will request `r` need more than SOON_US to reach offset `end`, at its recent rate? */
-static bool is_far(const struct sched_link *front, const struct request *r, uint64_t end,
-                   int64_t now_us)
+static bool is_slow_to_reach(const struct sched_conn *main_conn, const struct request *r,
+                             uint64_t end, int64_t now_us)
 {
-    int64_t us = now_us - link_begun_us(front, r);
-    uint64_t got = DI_MAX(r->have, r->offset) - r->offset;
+    int64_t us = now_us - connection_request_start_us(main_conn, r);
+    uint64_t got = DI_MAX(r->stored_bytes, r->offset) - r->offset;
 
     if (us < SOON_US)
         return false;
-    if (r->lately_us > 0) {
-        us = r->lately_us;
-        got = r->lately;
+    if (r->last_period_us > 0) {
+        us = r->last_period_us;
+        got = r->last_period_bytes;
     }
     if (got == 0 || now_us - r->progress_us >= STALL_US)
         return true;
-    return (double)(end - r->have) * (double)us / (double)got > (double)SOON_US;
+    return (double)(end - r->stored_bytes) * (double)us / (double)got > (double)SOON_US;
 }
 
 /*
  * Finds the document's last piece that is not in the bit mask `taken`. Returns false if there is
- * none, or if the request on link `front` will soon have fetched that piece itself.
+ * none, or if the request on `main_conn` will soon fetch that piece itself.
  */
-static bool pick_untaken(const struct sched_link *front, uint64_t taken, int64_t now_us,
+static bool pick_untaken(const struct sched_conn *main_conn, uint64_t taken, int64_t now_us,
                          unsigned *piece)
 {
-    const struct request *r = front->requests;
+    const struct request *r = main_conn->requests;
 
     for (unsigned i = piece_count(r->edition); i-- > 0;) {
         const uint64_t end = piece_end(r->edition, i);
 
-        if (end <= r->have)
+        if (end <= r->stored_bytes)
             return false;
         if ((taken & piece_bit(i)) == 0) {
             *piece = i;
-            return is_far(front, r, end, now_us);
+            return is_slow_to_reach(main_conn, r, end, now_us);
         }
     }
     return false;
 }
 
 /*
- * Picks a piece of the document that link `front` fetches: one that is not requested yet, or else
- * one that is requested only once. Returns false if no piece is worth a request.
+ * Picks a piece of the document that `main_conn` is fetching: one that is not requested yet, or
+ * else one that is requested only once. Returns false if no piece is worth a request.
  */
-static bool pick(const struct sched_link *front, int64_t now_us, unsigned *piece)
+static bool pick_piece(const struct sched_conn *main_conn, int64_t now_us, unsigned *piece)
 {
-    const struct help_map *m = &front->requests->edition->help;
+    const struct piece_map *m = &main_conn->requests->edition->pieces;
 
-    return pick_untaken(front, m->here | m->asked, now_us, piece) ||
-           pick_untaken(front, m->here | m->twice, now_us, piece);
+    return pick_untaken(main_conn, m->received | m->requested, now_us, piece) ||
+           pick_untaken(main_conn, m->received | m->requested_twice, now_us, piece);
 }
 
-static bool needs_help(const struct sched_link *front, int64_t now_us)
+static bool needs_range(const struct sched_conn *main_conn, int64_t now_us)
 {
     unsigned piece = 0;
 
-    return pick(front, now_us, &piece);
+    return pick_piece(main_conn, now_us, &piece);
 }
 
 /*
- * Does this link fetch a large document of which other links may fetch ranges? After a wrong
- * digest, a document must come from a single holder. Before the endgame, ranges would only add
+ * Is this connection fetching a large document of which others may fetch ranges? After a digest
+ * mismatch, a document must come from a single holder. Before the endgame, ranges would only add
  * traffic, because they are not compressed.
  */
-static bool is_front(const struct sched *s, const struct sched_link *l)
+static bool is_splittable(const struct sched *s, const struct sched_conn *l)
 {
     const struct request *r = l->requests;
 
-    if (r == NULL || r->doc->is_dropped || r->edition->is_suspect || !plan_is_ending(s))
+    if (r == NULL || r->doc->is_dropped || r->edition->needs_single_source || !plan_is_endgame(s))
         return false;
-    return r->edition->size_bytes >= (plan_is_in_class(s) ? ENDGAME_IN_CLASS_MIN : SCHED_HELP_MIN);
+    return r->edition->size_bytes >=
+           (plan_is_large_swarm(s) ? LARGE_SWARM_SPLIT_MIN_BYTES : SCHED_SPLIT_MIN_BYTES);
 }
 
-static bool can_help(const struct sched *s, const struct offer *o, const struct sched_link *front)
+static bool can_serve_range(const struct sched *s, const struct offer *o,
+                            const struct sched_conn *main_conn)
 {
-    return o->is_live && o->edition == front->requests->edition && o->holder != front->holder &&
-           !plan_is_held_back(o) && !plan_is_doubted(o->holder) && !fastest_outpaces(s, o);
+    return o->is_live && o->edition == main_conn->requests->edition &&
+           o->holder != main_conn->holder && !plan_prefers_direct(o) &&
+           !plan_is_distrusted(o->holder) && !fastest_outpaces(s, o);
 }
 
 /* ---- choosing a holder and a range ----------------------------------------------------------- */
 
-/* Returns the time at which all pauses of the holder are over. */
-static int64_t free_at_us(const struct holder *h)
+/* Returns the time at which all of the holder's pauses have expired. */
+static int64_t available_at_us(const struct holder *h)
 {
     const int64_t usable_us = DI_MAX(h->not_before_us, h->busy_until_us);
 
-    return DI_MAX(usable_us, h->no_help_until_us);
+    return DI_MAX(usable_us, h->no_ranges_until_us);
 }
 
-struct holder *endgame_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
+struct holder *endgame_choose_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
 {
     struct holder *found = NULL;
     unsigned ties = 0;
     const struct offer *o;
 
-    for (const struct sched_link *l = s->links; l != NULL; l = l->hh.next) {
-        if (!is_front(s, l))
+    for (const struct sched_conn *l = s->conns; l != NULL; l = l->hh.next) {
+        if (!is_splittable(s, l))
             continue;
 
-        const int64_t from_us = needs_help(l, now_us) ? now_us : now_us + SOON_US;
+        const int64_t from_us = needs_range(l, now_us) ? now_us : now_us + SOON_US;
 
         DL_FOREACH2 (l->requests->doc->offers, o, doc_next) {
-            if (!can_help(s, o, l) || o->holder->links > 0)
+            if (!can_serve_range(s, o, l) || o->holder->conn_count > 0)
                 continue;
 
-            const int64_t at_us = DI_MAX(free_at_us(o->holder), from_us);
+            const int64_t at_us = DI_MAX(available_at_us(o->holder), from_us);
 
             if (at_us > now_us) {
                 *retry_us = DI_MIN(*retry_us, at_us);
@@ -191,181 +194,187 @@ struct holder *endgame_holder(struct sched *s, int64_t now_us, int64_t *retry_us
 }
 
 /*
- * Returns the link whose document has the most bytes left, among the documents of which `helper`
- * could fetch a range. Returns NULL if there is none.
+ * Returns the connection whose document has the most bytes left, among the documents of which
+ * `helper` could fetch a range. Returns NULL if there is none.
  */
-static const struct sched_link *neediest(const struct sched *s, const struct sched_link *helper,
-                                         int64_t now_us)
+static const struct sched_conn *
+find_largest_backlog(const struct sched *s, const struct sched_conn *helper, int64_t now_us)
 {
-    const struct sched_link *found = NULL;
-    uint64_t most = 0;
+    const struct sched_conn *found = NULL;
+    uint64_t max_left = 0;
 
-    for (const struct sched_link *l = s->links; l != NULL; l = l->hh.next) {
+    for (const struct sched_conn *l = s->conns; l != NULL; l = l->hh.next) {
         const struct request *r = l->requests;
 
-        if (!is_front(s, l) || r->edition->size_bytes - r->have <= most || !needs_help(l, now_us))
+        if (!is_splittable(s, l) || r->edition->size_bytes - r->stored_bytes <= max_left ||
+            !needs_range(l, now_us))
             continue;
 
         const struct offer *o = plan_find_offer(r->doc, helper->holder);
 
-        if (o == NULL || !can_help(s, o, l))
+        if (o == NULL || !can_serve_range(s, o, l))
             continue;
         found = l;
-        most = r->edition->size_bytes - r->have;
+        max_left = r->edition->size_bytes - r->stored_bytes;
     }
     return found;
 }
 
-bool sched_help(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out)
+bool sched_next_range(struct sched *s, uint32_t conn_id, int64_t now_us, struct sched_request *out)
 {
-    struct sched_link *l = link_find(s, link);
+    struct sched_conn *l = connection_find(s, conn_id);
 
-    if (!s->cfg.help || l == NULL)
+    if (!s->cfg.allows_ranges || l == NULL)
         return false;
 
-    const bool is_idle = l->is_up && l->requests == NULL && !l->help.is_in_flight;
+    const bool is_idle = l->is_up && l->requests == NULL && !l->range.is_in_flight;
 
-    if (!is_idle || free_at_us(l->holder) > now_us)
+    if (!is_idle || available_at_us(l->holder) > now_us)
         return false;
 
-    const struct sched_link *front = neediest(s, l, now_us);
+    const struct sched_conn *main_conn = find_largest_backlog(s, l, now_us);
     unsigned piece = 0;
 
-    if (front == NULL || !pick(front, now_us, &piece))
+    if (main_conn == NULL || !pick_piece(main_conn, now_us, &piece))
         return false;
 
-    const struct request *r = front->requests;
-    struct help_map *m = &r->edition->help;
+    const struct request *r = main_conn->requests;
+    struct piece_map *m = &r->edition->pieces;
     /* The document's main request may have stored the start of the piece already. */
-    const uint64_t from = DI_MAX(piece * piece_bytes(r->edition), r->have);
+    const uint64_t from = DI_MAX(piece * piece_bytes(r->edition), r->stored_bytes);
 
-    if ((m->asked | m->here) == 0)
+    if ((m->requested | m->received) == 0)
         m->epoch = ++s->last_epoch;
-    if ((m->asked & piece_bit(piece)) != 0)
-        m->twice |= piece_bit(piece);
-    m->asked |= piece_bit(piece);
-    m->used_us = now_us;
-    l->help = (struct endgame_request){
+    if ((m->requested & piece_bit(piece)) != 0)
+        m->requested_twice |= piece_bit(piece);
+    m->requested |= piece_bit(piece);
+    m->last_active_us = now_us;
+    l->range = (struct endgame_request){
         .is_in_flight = true,
-        .id = ++s->last_request,
+        .id = ++s->last_request_id,
         .rfc = r->doc->rfc,
         .epoch = m->epoch,
         .piece = piece,
         .end = piece_end(r->edition, piece),
         .len = piece_end(r->edition, piece) - from,
-        .asked_us = now_us,
+        .sent_us = now_us,
     };
     *out = (struct sched_request){
-        .id = l->help.id,
+        .id = l->range.id,
         .rfc = r->doc->rfc,
         .size_bytes = r->edition->size_bytes,
         .edition = r->edition->sha256,
         .offset = from,
-        .len = l->help.len,
+        .len = l->range.len,
     };
     return true;
 }
 
 /* ---- the end of a range request -------------------------------------------------------------- */
 
-/* Returns the edition of which the link fetches a range, or NULL if that range has become useless. */
-static struct edition *helped(const struct sched *s, const struct sched_link *l)
+/*
+ * Returns the edition of the connection's range request, or NULL if that range is no longer needed.
+ */
+static struct edition *range_edition(const struct sched *s, const struct sched_conn *l)
 {
-    const struct wanted_doc *d = plan_doc(s, l->help.rfc);
+    const struct wanted_doc *d = plan_find_doc(s, l->range.rfc);
 
     if (d == NULL)
         return NULL;
     for (struct edition *ed = d->editions; ed != NULL; ed = ed->next)
-        if (ed->help.epoch == l->help.epoch)
+        if (ed->pieces.epoch == l->range.epoch)
             return ed;
     return NULL;
 }
 
-void endgame_end(struct sched *s, struct sched_link *l, bool came, int64_t now_us)
+void endgame_end_request(struct sched *s, struct sched_conn *l, bool is_complete, int64_t now_us)
 {
-    if (!l->help.is_in_flight)
+    if (!l->range.is_in_flight)
         return;
 
-    struct edition *ed = helped(s, l);
-    const uint64_t bit = piece_bit(l->help.piece);
+    struct edition *ed = range_edition(s, l);
+    const uint64_t bit = piece_bit(l->range.piece);
 
-    l->help.is_in_flight = false;
+    l->range.is_in_flight = false;
     if (ed == NULL)
         return;
-    ed->help.asked &= ~bit;
-    ed->help.twice &= ~bit;
-    ed->help.used_us = now_us;
-    if (came)
-        ed->help.here |= bit;
+    ed->pieces.requested &= ~bit;
+    ed->pieces.requested_twice &= ~bit;
+    ed->pieces.last_active_us = now_us;
+    if (is_complete)
+        ed->pieces.received |= bit;
     else
-        l->holder->no_help_until_us = now_us + PAUSE_US;
+        l->holder->no_ranges_until_us = now_us + PAUSE_US;
 }
 
-void sched_help_ended(struct sched *s, uint32_t link, uint32_t id, bool came, int64_t now_us)
+void sched_on_range_end(struct sched *s, uint32_t conn_id, uint32_t id, bool is_complete,
+                        int64_t now_us)
 {
-    struct sched_link *l = link_find(s, link);
+    struct sched_conn *l = connection_find(s, conn_id);
 
-    if (l != NULL && l->help.id == id)
-        endgame_end(s, l, came, now_us);
+    if (l != NULL && l->range.id == id)
+        endgame_end_request(s, l, is_complete, now_us);
 }
 
 void endgame_forget(struct edition *ed)
 {
-    ed->help = (struct help_map){0};
+    ed->pieces = (struct piece_map){0};
 }
 
-static struct edition *edition_of(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
-                                  const struct sha256 *sha256)
+static struct edition *find_edition(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
+                                    const struct sha256 *sha256)
 {
-    const struct wanted_doc *d = plan_doc(s, rfc);
+    const struct wanted_doc *d = plan_find_doc(s, rfc);
 
     if (d == NULL)
         return NULL;
     return plan_find_edition(d, size_bytes, sha256);
 }
 
-bool sched_is_helped(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
-                     const struct sha256 *edition)
+bool sched_has_ranges(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
+                      const struct sha256 *edition)
 {
-    const struct edition *ed = edition_of(s, rfc, size_bytes, edition);
+    const struct edition *ed = find_edition(s, rfc, size_bytes, edition);
 
-    return ed != NULL && (ed->help.asked | ed->help.here) != 0;
+    return ed != NULL && (ed->pieces.requested | ed->pieces.received) != 0;
 }
 
-void sched_on_help_lost(struct sched *s, uint32_t rfc, uint64_t size_bytes,
-                        const struct sha256 *edition)
+void sched_on_ranges_lost(struct sched *s, uint32_t rfc, uint64_t size_bytes,
+                          const struct sha256 *edition)
 {
-    struct edition *ed = edition_of(s, rfc, size_bytes, edition);
+    struct edition *ed = find_edition(s, rfc, size_bytes, edition);
 
     if (ed != NULL)
         endgame_forget(ed);
 }
 
-bool endgame_is_at_work(const struct edition *ed, int64_t now_us)
+bool endgame_is_active(const struct edition *ed, int64_t now_us)
 {
-    return ed->help.asked != 0 || (ed->help.here != 0 && now_us - ed->help.used_us < STALL_US);
+    return ed->pieces.requested != 0 ||
+           (ed->pieces.received != 0 && now_us - ed->pieces.last_active_us < STALL_US);
 }
 
-bool endgame_is_needless(const struct sched *s, const struct sched_link *l)
+bool endgame_is_redundant(const struct sched *s, const struct sched_conn *l)
 {
-    const struct wanted_doc *d = plan_doc(s, l->help.rfc);
-    const struct edition *ed = helped(s, l);
+    const struct wanted_doc *d = plan_find_doc(s, l->range.rfc);
+    const struct edition *ed = range_edition(s, l);
 
-    if (ed == NULL || d->is_dropped || (ed->help.here & piece_bit(l->help.piece)) != 0)
+    if (ed == NULL || d->is_dropped || (ed->pieces.received & piece_bit(l->range.piece)) != 0)
         return true;
-    return d->request != NULL && d->request->edition == ed && d->request->have >= l->help.end;
+    return d->request != NULL && d->request->edition == ed &&
+           d->request->stored_bytes >= l->range.end;
 }
 
-uint64_t sched_rest_from(const struct sched *s, uint32_t link, uint32_t id)
+uint64_t sched_tail_offset(const struct sched *s, uint32_t conn_id, uint32_t id)
 {
-    const struct request *r = link_request(link_find(s, link), id);
+    const struct request *r = connection_find_request(connection_find(s, conn_id), id);
 
-    if (r == NULL || r->edition->help.here == 0)
+    if (r == NULL || r->edition->pieces.received == 0)
         return UINT64_MAX;
 
     unsigned first = piece_count(r->edition);
 
-    while (first > 0 && (r->edition->help.here & piece_bit(first - 1)) != 0)
+    while (first > 0 && (r->edition->pieces.received & piece_bit(first - 1)) != 0)
         first--;
     if (first == piece_count(r->edition))
         return UINT64_MAX;

@@ -11,14 +11,14 @@
 #define FASTEST_RECHECK_US INT64_C(20000)
 
 /*
- * Finds the lead (the fastest holder), and decides how many requests the neighbours get beside it.
- * Does nothing if it ran a moment ago. Returns whether that decision has changed.
+ * Finds the lead (the fastest holder), and decides how many requests the neighbours get in
+ * addition. Does nothing if it ran very recently. Returns whether that decision has changed.
  */
 bool fastest_update(struct sched *s, int64_t now_us);
 
-/* The lead_on_* functions update the rate meters of the holder, and of all neighbours together. */
+/* The fastest_on_* functions update the holder's rate meter and the neighbours' combined meter. */
 void fastest_on_request(struct sched *s, struct request *r, int64_t now_us);
-void fastest_on_wire(struct sched *s, struct sched_link *l, size_t bytes, int64_t now_us);
+void fastest_on_wire_bytes(struct sched *s, struct sched_conn *l, size_t bytes, int64_t now_us);
 void fastest_on_request_end(struct sched *s, const struct request *r, int64_t now_us);
 
 /*
@@ -30,14 +30,14 @@ bool fastest_outpaces(const struct sched *s, const struct offer *o);
  * Should holder `h` get no further request at present, because the fastest holder may deliver the
  * same documents sooner?
  */
-bool fastest_spares(const struct sched *s, const struct holder *h);
+bool fastest_should_skip(const struct sched *s, const struct holder *h);
 /* Does holder `h` get requests only to measure how fast the neighbours are? */
-bool fastest_tries(const struct sched *s, const struct holder *h);
+bool fastest_is_probing(const struct sched *s, const struct holder *h);
 /* Should the request be aborted, so that the fastest holder delivers the document instead? */
-bool fastest_takes_over(const struct sched *s, const struct request *r);
-/* Could fastest_takes_over soon become true for this request? */
+bool fastest_should_take_over(const struct sched *s, const struct request *r);
+/* Could fastest_should_take_over soon become true for this request? */
 bool fastest_may_take_over(const struct sched *s, const struct request *r);
-/* Should the request for this offer say `Redirect: no`, to keep it with the fastest holder? */
-bool fastest_pins(const struct sched *s, const struct offer *o);
+/* Should the request for this offer include `Redirect: no`, to keep it with the fastest holder? */
+bool fastest_forbids_redirect(const struct sched *s, const struct offer *o);
 
 #endif

@@ -5,15 +5,15 @@
 
 #include <utlist.h>
 
-struct sched_link *link_find(const struct sched *s, uint32_t id)
+struct sched_conn *connection_find(const struct sched *s, uint32_t id)
 {
-    struct sched_link *l = NULL;
+    struct sched_conn *l = NULL;
 
-    HASH_FIND(hh, s->links, &id, sizeof(id), l);
+    HASH_FIND(hh, s->conns, &id, sizeof(id), l);
     return l;
 }
 
-struct request *link_request(const struct sched_link *l, uint32_t id)
+struct request *connection_find_request(const struct sched_conn *l, uint32_t id)
 {
     struct request *r = NULL;
 
@@ -22,13 +22,13 @@ struct request *link_request(const struct sched_link *l, uint32_t id)
     return r;
 }
 
-int64_t link_begun_us(const struct sched_link *l, const struct request *r)
+int64_t connection_request_start_us(const struct sched_conn *l, const struct request *r)
 {
-    return DI_MAX(l->answered_us, r->asked_us);
+    return DI_MAX(l->last_response_us, r->sent_us);
 }
 
-void link_answer_for_all(const struct sched_link *l, struct request *r)
+void connection_set_sole_source(const struct sched_conn *l, struct request *r)
 {
-    r->is_answerable = true;
-    r->edition->kept_holder = l->holder->addr;
+    r->is_sole_source = true;
+    r->edition->sole_source = l->holder->addr;
 }

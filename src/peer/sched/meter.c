@@ -1,27 +1,27 @@
-/* Measures rates as a moving average over the time of waiting. Pure, under the caller's lock. */
+/* Measures rates as a moving average over the waiting time. Pure, under the caller's lock. */
 #include "meter.h"
 
-#define MEMORY_US 1e6 /* time constant of the moving average */
+#define TIME_CONSTANT_US 1e6 /* time constant of the moving average */
 #define BURST_US 2000 /* added to the measured time, so that a single burst has a finite rate */
 
 void meter_advance(struct meter *m, int64_t now_us)
 {
-    if (m->requests == 0 || now_us <= m->counted_us)
+    if (m->requests == 0 || now_us <= m->counted_until_us)
         return;
 
-    const double passed_us = (double)(now_us - m->counted_us);
-    const double kept = MEMORY_US / (MEMORY_US + passed_us);
+    const double passed_us = (double)(now_us - m->counted_until_us);
+    const double decay = TIME_CONSTANT_US / (TIME_CONSTANT_US + passed_us);
 
-    m->counted_us = now_us;
+    m->counted_until_us = now_us;
     m->total.us += passed_us;
-    m->recent.us = m->recent.us * kept + passed_us;
-    m->recent.bytes *= kept;
+    m->recent.us = m->recent.us * decay + passed_us;
+    m->recent.bytes *= decay;
 }
 
 void meter_on_request(struct meter *m, int64_t due_us)
 {
     if (m->requests == 0)
-        m->counted_us = due_us;
+        m->counted_until_us = due_us;
     m->requests++;
 }
 
@@ -40,10 +40,10 @@ void meter_on_bytes(struct meter *m, size_t bytes, int64_t now_us)
 
 void meter_skip_until(struct meter *m, int64_t until_us)
 {
-    m->counted_us = until_us;
+    m->counted_until_us = until_us;
 }
 
-void meter_forget(struct meter *m)
+void meter_reset(struct meter *m)
 {
     m->total = m->recent = (struct meter_reading){0};
 }

@@ -3,25 +3,25 @@
 
 #include <assert.h>
 
-static void set(struct rarity_queue *r, size_t at, struct rarity_queue_place *p)
+static void set_node(struct rarity_queue *r, size_t index, struct rarity_queue_node *p)
 {
-    r->at[at] = p;
-    p->at = at;
+    r->nodes[index] = p;
+    p->index = index;
 }
 
-static void swap(struct rarity_queue *r, size_t a, size_t b)
+static void swap_nodes(struct rarity_queue *r, size_t a, size_t b)
 {
-    struct rarity_queue_place *p = r->at[a];
+    struct rarity_queue_node *p = r->nodes[a];
 
-    set(r, a, r->at[b]);
-    set(r, b, p);
+    set_node(r, a, r->nodes[b]);
+    set_node(r, b, p);
 }
 
 /* Moves `p` to the next bucket: swaps `p` to the end of its bucket, and shrinks that bucket. */
-static void up(struct rarity_queue *r, struct rarity_queue_place *p)
+static void move_to_next_bucket(struct rarity_queue *r, struct rarity_queue_node *p)
 {
     r->end[p->bucket]--;
-    swap(r, p->at, r->end[p->bucket]);
+    swap_nodes(r, p->index, r->end[p->bucket]);
     p->bucket++;
 }
 
@@ -29,35 +29,35 @@ static void up(struct rarity_queue *r, struct rarity_queue_place *p)
  * Moves `p` to the previous bucket: swaps `p` to the start of its bucket, and grows the previous
  * bucket.
  */
-static void down(struct rarity_queue *r, struct rarity_queue_place *p)
+static void move_to_prev_bucket(struct rarity_queue *r, struct rarity_queue_node *p)
 {
     p->bucket--;
-    swap(r, p->at, r->end[p->bucket]);
+    swap_nodes(r, p->index, r->end[p->bucket]);
     r->end[p->bucket]++;
 }
 
-void rarity_queue_put(struct rarity_queue *r, struct rarity_queue_place *p, unsigned bucket)
+void rarity_queue_put(struct rarity_queue *r, struct rarity_queue_node *p, unsigned bucket)
 {
     assert(bucket < RARITY_QUEUE_BUCKETS);
     if (!rarity_queue_has(p)) {
         assert(rarity_queue_count(r) < r->cap);
         p->bucket = RARITY_QUEUE_LAST;
-        set(r, r->end[RARITY_QUEUE_LAST], p);
+        set_node(r, r->end[RARITY_QUEUE_LAST], p);
         r->end[RARITY_QUEUE_LAST]++;
     }
     while (p->bucket < bucket)
-        up(r, p);
+        move_to_next_bucket(r, p);
     while (p->bucket > bucket)
-        down(r, p);
+        move_to_prev_bucket(r, p);
 }
 
-void rarity_queue_take(struct rarity_queue *r, struct rarity_queue_place *p)
+void rarity_queue_remove(struct rarity_queue *r, struct rarity_queue_node *p)
 {
     if (!rarity_queue_has(p))
         return;
     while (p->bucket < RARITY_QUEUE_LAST)
-        up(r, p);
+        move_to_next_bucket(r, p);
     r->end[RARITY_QUEUE_LAST]--;
-    swap(r, p->at, r->end[RARITY_QUEUE_LAST]);
-    p->at = RARITY_QUEUE_NOT;
+    swap_nodes(r, p->index, r->end[RARITY_QUEUE_LAST]);
+    p->index = RARITY_QUEUE_NONE;
 }

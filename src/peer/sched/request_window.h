@@ -5,23 +5,24 @@
 #include "link.h"
 
 /*
- * May this peer open another connection to the holder h? This function decides only for a holder
- * that has a long round trip and a connection already. For other holders it returns if_near, the
- * caller's own decision. Lowers *retry_us to the time at which the answer may change.
+ * May this peer open another connection to holder `h`? This function decides only for a holder that
+ * has a long round trip and a connection already. For other holders it returns if_near, the
+ * caller's own decision. Lowers *retry_us to the time at which the result may change.
  */
-bool request_window_wants_link(const struct sched *s, const struct holder *h, bool if_near,
+bool request_window_wants_conn(const struct sched *s, const struct holder *h, bool if_near,
                                int64_t now_us, int64_t *retry_us);
 /*
- * Chooses the next offer to request on a link to a distant holder; *out is NULL if the link should
- * wait. Returns false if the caller should choose by the rules for near holders instead.
+ * Chooses the next offer to request on a connection to a distant holder; *out is NULL if the
+ * connection should wait. Returns false if the caller should choose by the rules for near holders
+ * instead.
  */
-bool request_window_choose(const struct sched *s, const struct sched_link *l, int64_t now_us,
+bool request_window_choose(const struct sched *s, const struct sched_conn *l, int64_t now_us,
                            struct offer **out);
 /*
  * Updates the rate of a distant holder after its meter has counted received bytes. Returns whether
  * the holder may get more connections.
  */
-bool request_window_on_wire(const struct sched *s, struct holder *h, int64_t now_us);
+bool request_window_on_wire_bytes(const struct sched *s, struct holder *h, int64_t now_us);
 /* Records that the holder has completed a document by sending `bytes` of text. */
 void request_window_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us);
 

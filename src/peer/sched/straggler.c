@@ -1,8 +1,8 @@
 /*
- * Finds stragglers by an adaptive timeout. A holder that stalls, trickles or has crashed looks like
- * a slow one. The scheduler knows only how long a document of that size usually takes, and whether
- * another holder has it. Received bytes are kept, so closing a link too early only costs a
- * connection. Pure, under the caller's lock.
+ * Finds stragglers with an adaptive timeout. A holder that stalls, trickles or has crashed looks
+ * like a slow one. The scheduler knows only how long a document of that size usually takes, and
+ * whether another holder has it. Received bytes are kept, so closing a connection too early only
+ * costs a reconnect. Pure, under the caller's lock.
  */
 #include "straggler.h"
 
@@ -16,105 +16,107 @@
 /* Time that every request is allowed for connecting, queues and lost packets. */
 #define STRAGGLER_US INT64_C(500000)
 /* A request is late once it takes this many times as long as usual. */
-#define STRAGGLER_TIMES 3
+#define STRAGGLER_FACTOR 3
 /* Until the usual time of a request is known, a request is late after this time without a byte. */
 #define SILENT_US INT64_C(2000000)
 /* After this time without a byte, a connection gives way to a holder that has no connection. */
-#define USELESS_US INT64_C(2000000)
+#define IDLE_CONN_US INT64_C(2000000)
 /* Interval between two checks of whether a request is late. */
-#define AGAIN_US INT64_C(250000)
+#define RECHECK_US INT64_C(250000)
 /*
  * Interval between the checks of a request while other holders send ranges of its document, which
  * may be complete at any moment.
  */
-#define AGAIN_HELPED_US INT64_C(20000)
+#define RECHECK_SPLIT_US INT64_C(20000)
 
 /*
  * Averages bytes and time separately, so that long documents weigh more. Both sums decay by an
  * eighth with each document.
  */
-void straggler_learn(struct sched *s, const struct sched_link *l, const struct request *r,
-                     int64_t now_us)
+void straggler_add_sample(struct sched *s, const struct sched_conn *l, const struct request *r,
+                          int64_t now_us)
 {
-    int64_t took_us = now_us - link_begun_us(l, r);
+    int64_t took_us = now_us - connection_request_start_us(l, r);
 
-    s->usual_bytes = s->usual_bytes / 8 * 7 + r->edition->size_bytes - r->offset;
-    s->usual_us = s->usual_us / 8 * 7 + (uint64_t)DI_MAX(took_us, 0);
+    s->recent_bytes = s->recent_bytes / 8 * 7 + r->edition->size_bytes - r->offset;
+    s->recent_us = s->recent_us / 8 * 7 + (uint64_t)DI_MAX(took_us, 0);
 }
 
 /*
- * Returns the extra time that an answer gets in a large swarm, where full queues may hold up any
- * answer. Aborting the answer would waste its bytes. So before the endgame it gets the time of
- * about eight usual answers.
+ * Returns the extra time that a response gets in a large swarm, where full queues may delay any
+ * response. Aborting it would waste its bytes, so before the endgame it gets the time of about
+ * eight typical responses.
  */
-static int64_t queued_us(const struct sched *s)
+static int64_t queueing_allowance_us(const struct sched *s)
 {
-    if (!plan_is_in_class(s) || plan_is_ending(s))
+    if (!plan_is_large_swarm(s) || plan_is_endgame(s))
         return 0;
-    return (int64_t)s->usual_us;
+    return (int64_t)s->recent_us;
 }
 
 /*
  * Returns how long a transfer of `bytes` may take, or INT64_MAX while the usual rate is unknown.
- * Pipelined answers come in bursts, so their usual time does not include the round trip.
+ * Pipelined responses come in bursts, so their usual time does not include the round trip.
  */
-static int64_t allowed_us(const struct sched *s, const struct sched_link *l, uint64_t bytes)
+static int64_t allowed_us(const struct sched *s, const struct sched_conn *l, uint64_t bytes)
 {
-    if (s->usual_bytes == 0)
+    if (s->recent_bytes == 0)
         return INT64_MAX;
-    return DI_MAX(STRAGGLER_US, STRAGGLER_TIMES * l->holder->line.rtt_us) + queued_us(s) +
-           (int64_t)((double)s->usual_us / (double)s->usual_bytes * (double)bytes *
-                     STRAGGLER_TIMES);
+    return DI_MAX(STRAGGLER_US, STRAGGLER_FACTOR * l->holder->path.rtt_us) +
+           queueing_allowance_us(s) +
+           (int64_t)((double)s->recent_us / (double)s->recent_bytes * (double)bytes *
+                     STRAGGLER_FACTOR);
 }
 
 /* Returns the time at which the request becomes late, or INT64_MAX if it has no deadline. */
-static int64_t due_us(const struct sched *s, const struct sched_link *l, const struct request *r)
+static int64_t due_us(const struct sched *s, const struct sched_conn *l, const struct request *r)
 {
     int64_t us = allowed_us(s, l, r->edition->size_bytes - r->offset);
 
     if (us < INT64_MAX)
-        return link_begun_us(l, r) + us;
-    if (r->have > r->offset)
+        return connection_request_start_us(l, r) + us;
+    if (r->stored_bytes > r->offset)
         return INT64_MAX;
-    return link_begun_us(l, r) + SILENT_US;
+    return connection_request_start_us(l, r) + SILENT_US;
 }
 
-static bool is_pausing(const struct holder *h, int64_t now_us)
+static bool is_paused(const struct holder *h, int64_t now_us)
 {
     return h->not_before_us > now_us || h->busy_until_us > now_us;
 }
 
 /*
- * Could a holder other than `than` deliver the requested document at once? A holder that is known
- * to be much slower does not count.
+ * Could a holder other than `current` deliver the requested document at once? A holder that is
+ * known to be much slower does not count.
  */
-static bool has_other(const struct sched *s, const struct request *r, const struct holder *than,
-                      int64_t now_us)
+static bool has_other_holder(const struct sched *s, const struct request *r,
+                             const struct holder *current, int64_t now_us)
 {
     const struct offer *o;
 
     DL_FOREACH2 (r->doc->offers, o, doc_next) {
-        const bool is_alternative = o->is_live && o->edition == r->edition && o->holder != than;
+        const bool is_alternative = o->is_live && o->edition == r->edition && o->holder != current;
 
-        if (is_alternative && !is_pausing(o->holder, now_us) && !fastest_outpaces(s, o))
+        if (is_alternative && !is_paused(o->holder, now_us) && !fastest_outpaces(s, o))
             return true;
     }
     return false;
 }
 
 /*
- * Has this link received nothing for long, while another holder waits for a link? Without this
- * check, a holder that offers rare documents and denies them all could keep every thread busy.
+ * Has this connection received nothing for a long time, while another holder is waiting for one?
+ * Without this check, a holder that offers rare documents and refuses them all could keep every
+ * thread busy.
  */
-static bool is_needed_elsewhere(const struct sched *s, const struct sched_link *l, int64_t now_us)
+static bool is_needed_elsewhere(const struct sched *s, const struct sched_conn *l, int64_t now_us)
 {
-    if (s->cfg.serial || now_us - l->useful_us < USELESS_US + queued_us(s))
+    if (s->cfg.is_serial || now_us - l->last_active_us < IDLE_CONN_US + queueing_allowance_us(s))
         return false;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next) {
-        const bool needs_link = h->links == 0 && rarity_queue_count(&h->ready) > 0;
-        const bool is_no_slower = h->slow_links <= l->holder->slow_links;
+        const bool needs_conn = h->conn_count == 0 && rarity_queue_count(&h->ready) > 0;
+        const bool is_no_slower = h->slow_conns <= l->holder->slow_conns;
 
-        if (needs_link && is_no_slower && !is_pausing(h, now_us) && !fastest_spares(s, h))
+        if (needs_conn && is_no_slower && !is_paused(h, now_us) && !fastest_should_skip(s, h))
             return true;
     }
     return false;
@@ -124,9 +126,9 @@ static bool is_needed_elsewhere(const struct sched *s, const struct sched_link *
 static int64_t next_check_us(const struct sched *s, const struct request *r, int64_t late_us,
                              int64_t now_us)
 {
-    const struct help_map *help = &r->edition->help;
-    const bool is_helped = (help->asked | help->here) != 0;
-    int64_t check_us = now_us + (is_helped ? AGAIN_HELPED_US : AGAIN_US);
+    const struct piece_map *pieces = &r->edition->pieces;
+    const bool has_ranges = (pieces->requested | pieces->received) != 0;
+    int64_t check_us = now_us + (has_ranges ? RECHECK_SPLIT_US : RECHECK_US);
 
     if (late_us > now_us)
         check_us = DI_MIN(check_us, late_us);
@@ -135,17 +137,17 @@ static int64_t next_check_us(const struct sched *s, const struct request *r, int
     return check_us;
 }
 
-bool sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool sched_is_late(struct sched *s, uint32_t conn_id, int64_t now_us, int64_t *recheck_us)
 {
-    const struct sched_link *l = link_find(s, link);
+    const struct sched_conn *l = connection_find(s, conn_id);
 
-    *again_us = INT64_MAX;
+    *recheck_us = INT64_MAX;
     if (l == NULL)
         return false;
-    if (l->help.is_in_flight) {
-        *again_us = now_us + AGAIN_US;
-        return endgame_is_needless(s, l) ||
-               now_us - l->help.asked_us > allowed_us(s, l, l->help.len);
+    if (l->range.is_in_flight) {
+        *recheck_us = now_us + RECHECK_US;
+        return endgame_is_redundant(s, l) ||
+               now_us - l->range.sent_us > allowed_us(s, l, l->range.len);
     }
     if (l->requests == NULL)
         return false;
@@ -154,9 +156,9 @@ bool sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *agai
     const int64_t late_us = due_us(s, l, r);
 
     (void)fastest_update(s, now_us);
-    *again_us = next_check_us(s, r, late_us, now_us);
-    if (is_needed_elsewhere(s, l, now_us) || fastest_takes_over(s, r))
+    *recheck_us = next_check_us(s, r, late_us, now_us);
+    if (is_needed_elsewhere(s, l, now_us) || fastest_should_take_over(s, r))
         return true;
-    return late_us <= now_us && !endgame_is_at_work(r->edition, now_us) &&
-           has_other(s, r, l->holder, now_us);
+    return late_us <= now_us && !endgame_is_active(r->edition, now_us) &&
+           has_other_holder(s, r, l->holder, now_us);
 }

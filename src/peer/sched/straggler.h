@@ -4,8 +4,8 @@
 
 #include "link.h"
 
-/* Adds a request that has just been answered to the average of how long documents take. */
-void straggler_learn(struct sched *s, const struct sched_link *l, const struct request *r,
-                     int64_t now_us);
+/* Adds a request that has just completed to the average of how long documents take. */
+void straggler_add_sample(struct sched *s, const struct sched_conn *l, const struct request *r,
+                          int64_t now_us);
 
 #endif

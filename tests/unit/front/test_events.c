@@ -106,9 +106,9 @@ TEST(events_have_their_fields_and_a_sentence)
 
 TEST(a_failure_names_the_peers_with_each_reason)
 {
-    struct sched_tried tried[3] = {{addr_ipv4(10, 0, 0, 1, 1), SCHED_NOT_FOUND},
-                                   {addr_ipv4(10, 0, 0, 2, 2), SCHED_REFUSED},
-                                   {addr_ipv4(10, 0, 0, 3, 3), SCHED_NOT_FOUND}};
+    struct sched_attempt tried[3] = {{addr_ipv4(10, 0, 0, 1, 1), SCHED_NOT_FOUND},
+                                     {addr_ipv4(10, 0, 0, 2, 2), SCHED_REFUSED},
+                                     {addr_ipv4(10, 0, 0, 3, 3), SCHED_NOT_FOUND}};
     struct peer_event ev = {.kind = PEER_EV_FAILED, .rfc = 5, .tried = tried};
 
     assert_event(ev, "failed", ",\"rfc\":5,\"tried\":[]", "RFC 5 failed: no peer has it\n");
@@ -230,7 +230,7 @@ TEST(an_unchanged_number_of_peers_is_printed_once)
 /* Lets the RFCs from 1 to count fail, one each step_us. */
 static void fail_many(uint32_t count, enum sched_why why, int64_t at_us, int64_t step_us)
 {
-    struct sched_tried tried = {addr_ipv4(10, 0, 0, 1, 1), why};
+    struct sched_attempt tried = {addr_ipv4(10, 0, 0, 1, 1), why};
 
     for (uint32_t rfc = 1; rfc <= count; rfc++)
         events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_FAILED,

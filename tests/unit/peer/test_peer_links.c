@@ -2,7 +2,7 @@
  * A fast holder gets a second connection. Time stands still for the scheduler, so that a busy
  * machine is no slow holder.
  */
-/* ld: -Wl,--wrap=sched_next,--wrap=sched_on_done,--wrap=sched_link_up,--wrap=library_part_verify */
+/* ld: -Wl,--wrap=sched_next,--wrap=sched_on_done,--wrap=sched_conn_up,--wrap=library_part_verify */
 #include "../../support/test.h"
 
 #include "../peer_world.h"
@@ -25,8 +25,8 @@ bool __real_sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sc
 bool __wrap_sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out);
 bool __real_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us);
 bool __wrap_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us);
-void __real_sched_link_up(struct sched *s, uint32_t link);
-void __wrap_sched_link_up(struct sched *s, uint32_t link);
+void __real_sched_conn_up(struct sched *s, uint32_t link);
+void __wrap_sched_conn_up(struct sched *s, uint32_t link);
 enum di_err __real_library_part_verify(struct library_part *p);
 enum di_err __wrap_library_part_verify(struct library_part *p);
 
@@ -43,9 +43,9 @@ bool __wrap_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t n
     return __real_sched_on_done(s, link, id, 1);
 }
 
-void __wrap_sched_link_up(struct sched *s, uint32_t link)
+void __wrap_sched_conn_up(struct sched *s, uint32_t link)
 {
-    __real_sched_link_up(s, link);
+    __real_sched_conn_up(s, link);
     lock_acquire(&lock);
     links++;
     cond_broadcast(&linked);

@@ -30,7 +30,7 @@ void __wrap_downloads_set_neighbours(struct downloads *d,
 
 void __wrap_downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *neighbours)
 {
-    told_id = neighbours->self;
+    told_id = neighbours->self_id;
     __real_downloads_set_neighbours(d, neighbours);
 }
 

@@ -34,7 +34,7 @@ TEST(serial_means_one_at_a_time_in_the_order_asked)
         assert_false(has_next(s, o, 0));
         assert_int_equal(open_at(s, S).holder, 0);
         sched_on_done(s, o.link, q.id, 0);
-        sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     }
     assert_int_equal(pop_one(s, 3, NULL, 0), 0);
     sched_free(s);
@@ -54,14 +54,14 @@ TEST(serial_goes_on_on_the_same_link_while_it_can)
     struct opened o = open_at(s, 0);
 
     while (o.holder != 2) {
-        sched_link_closed(s, o.link, SCHED_CLOSED, -S); /* earlier, so there is no pause now */
+        sched_conn_closed(s, o.link, SCHED_CLOSED, -S); /* earlier, so there is no pause now */
         o = open_at(s, 0);
     }
-    sched_link_up(s, o.link);
+    sched_conn_up(s, o.link);
     sched_on_done(s, o.link, next_at(s, o, 0).id, 0);
     /* This holder does not have 2, and 3 has to wait for it. */
     assert_false(has_next(s, o, 0));
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     o = up_at(s, 0);
     assert_int_equal(o.holder, 1);
     sched_on_done(s, o.link, next_at(s, o, 0).id, 0);
@@ -76,7 +76,7 @@ TEST(a_holder_that_left_is_asked_for_nothing)
 {
     struct sched *s = make();
     struct addr gone = addr_of(1);
-    struct sched_tried tried[2];
+    struct sched_attempt tried[2];
 
     for (uint32_t rfc = 1; rfc <= 4; rfc++) {
         want(s, rfc);
@@ -95,7 +95,7 @@ TEST(a_holder_that_left_is_asked_for_nothing)
     assert_false(has_next(s, o, 0));
     assert_int_equal(sched_pending(s), 3);
     failed(s, o, b, SCHED_CLOSED, 10, 0);
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     /* It comes back and offers one of them. */
     offer(s, b.rfc, 1);
     o = up_at(s, 60 * S);
@@ -126,11 +126,11 @@ TEST(forgiven_holders_are_tried_again)
     struct sched_request q = next_at(s, o, 0);
 
     failed(s, o, q, SCHED_NOT_FOUND, 0, 0);
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     for (int i = 1; i <= 4; i++)
-        sched_link_closed(s, open_at(s, i * 60 * S).link, SCHED_REFUSED, i * 60 * S);
+        sched_conn_closed(s, open_at(s, i * 60 * S).link, SCHED_REFUSED, i * 60 * S);
     assert_int_equal(open_at(s, 3600 * S).holder, 0);
-    sched_forgive(s, &a);
+    sched_reset_holder(s, &a);
     o = up_at(s, 241 * S);
     assert_int_equal(o.holder, 1);
     uint32_t missing = q.rfc;
@@ -142,24 +142,24 @@ TEST(forgiven_holders_are_tried_again)
     /* Its failures are forgotten: it gets four tries each time. */
     now_us = 241 * S;
     for (int i = 0; i < 11; i++) {
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         now_us += 60 * S;
         if (i % 4 == 3) {
             assert_int_equal(open_at(s, now_us).holder, 0);
-            sched_forgive(s, &a);
+            sched_reset_holder(s, &a);
         }
         o = up_at(s, now_us);
         q = next_at(s, o, now_us);
     }
     /* It is not busy either. */
     sched_on_failed(s, o.link, q.id, SCHED_BUSY, 0, 5 * S, now_us);
-    sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
     assert_int_equal(open_at(s, now_us).holder, 0);
-    sched_forgive(s, &a);
+    sched_reset_holder(s, &a);
     o = up_at(s, now_us);
     assert_true(has_next(s, o, now_us));
     a = addr_of(99);
-    sched_forgive(s, &a);
+    sched_reset_holder(s, &a);
     sched_on_holder_gone(s, &a);
     sched_free(s);
 }
@@ -187,7 +187,7 @@ TEST(a_document_dropped_in_flight_is_not_asked_for_again)
     failed(s, o, q, SCHED_TIMEOUT, 10, 0);
     assert_false(has_next(s, o, 0));
     assert_false(is_exhausted(s));
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
 
     /* Wanted again in the meantime: the request in flight brings it. */
     want(s, 1);
@@ -213,7 +213,7 @@ TEST(no_holder_is_blamed_for_an_unwanted_document)
     sched_drop(s, 1);
     sched_on_unwanted(s, o.link, q.id, 10, 0);
     sched_on_unwanted(s, o.link, q.id, 10, 0); /* has ended */
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     assert_false(sched_is_busy(s));
     assert_false(is_exhausted(s));
 
@@ -256,9 +256,9 @@ TEST(wanting_and_offering_twice_is_fine)
     failed(s, o, q, SCHED_MISMATCH, 0, 0);
     sched_on_progress(s, o.link, q.id, 5, 0);
     assert_int_equal(sched_pending(s), 0);
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
-    sched_link_up(s, o.link);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_up(s, o.link);
     sched_on_done(s, o.link, q.id, 0);
     assert_false(has_next(s, o, 0));
     assert_false(sched_is_busy(s));
@@ -271,7 +271,7 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
 {
     static const enum sched_why whys[] = {SCHED_NOT_FOUND, SCHED_PROTOCOL, SCHED_CHANGED};
     struct sched *s = make();
-    struct sched_tried tried[3];
+    struct sched_attempt tried[3];
 
     want(s, 5);
     assert_int_equal(pop_one(s, 5, tried, 3), 0); /* nobody has it */
@@ -284,7 +284,7 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
 
         assert_false(is_exhausted(s));
         failed(s, o, next_at(s, o, i * 60 * S), whys[o.holder - 1], 0, i * 60 * S);
-        sched_link_closed(s, o.link, SCHED_CLOSED, i * 60 * S);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, i * 60 * S);
     }
     assert_int_equal(pop_one(s, 5, tried, 2), 3); /* two copied, three there are */
     for (int i = 0; i < 2; i++)
@@ -302,7 +302,7 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
 TEST(a_local_failure_ends_the_document)
 {
     struct sched *s = make();
-    struct sched_tried tried[3];
+    struct sched_attempt tried[3];
 
     want(s, 1);
     want(s, 2);
@@ -330,7 +330,7 @@ TEST(a_local_failure_ends_the_document)
 TEST(offers_of_very_many_holders_are_not_kept)
 {
     struct sched *s = make();
-    struct sched_tried tried[1];
+    struct sched_attempt tried[1];
     size_t failed_count = 0;
 
     want(s, 1);
@@ -341,9 +341,9 @@ TEST(offers_of_very_many_holders_are_not_kept)
 
         if (o.holder == 0)
             break;
-        sched_link_up(s, o.link);
+        sched_conn_up(s, o.link);
         failed(s, o, next_at(s, o, 0), SCHED_NOT_FOUND, 0, 0);
-        sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
         failed_count++;
     }
     assert_in_range(failed_count, 32, 128);
@@ -359,7 +359,7 @@ TEST(offers_of_very_many_holders_are_not_kept)
 TEST(without_memory_nothing_breaks)
 {
     struct sched *s = NULL;
-    struct sched_config cfg = {.window_max = 4, .links_per_holder_max = 2};
+    struct sched_config cfg = {.window_max = 4, .conns_per_holder_max = 2};
     struct sha256 sha = {{1}};
     struct addr a;
     uint32_t link = 0;
@@ -374,7 +374,7 @@ TEST(without_memory_nothing_breaks)
 
         for (int k = 1; err != DI_OK; k++) {
             failing_alloc_at(k);
-            err = sched_want_on(s, rfc, &(struct sched_options){0});
+            err = sched_want_with(s, rfc, &(struct sched_options){0});
             assert_true(failing_alloc_off() == (err == DI_NOMEM));
             assert_int_equal(sched_is_wanted(s, rfc), err == DI_OK);
         }
@@ -394,14 +394,14 @@ TEST(without_memory_nothing_breaks)
 
     for (int k = 1; err != DI_OK; k++) {
         failing_alloc_at(k);
-        err = sched_link_open(s, 0, &a, &link, &retry_us);
+        err = sched_conn_open(s, 0, &a, &link, &retry_us);
         assert_true(failing_alloc_off() == (err == DI_NOMEM));
         assert_int_equal(sched_is_busy(s), err == DI_OK);
         /* No event tells that there is memory again, so ask soon. */
         if (err == DI_NOMEM)
             assert_in_range(retry_us, 1, S);
     }
-    sched_link_up(s, link);
+    sched_conn_up(s, link);
 
     struct sched_request q;
 
@@ -434,7 +434,7 @@ TEST(a_holder_that_left_and_offers_again_starts_afresh)
 
     want(s, 1);
     offer(s, 1, 1);
-    sched_link_closed(s, open_at(s, 0).link, SCHED_REFUSED, 0);
+    sched_conn_closed(s, open_at(s, 0).link, SCHED_REFUSED, 0);
     assert_int_equal(open_at(s, 0).holder, 0); /* it has to wait */
     sched_on_holder_gone(s, &a);
     offer(s, 1, 1);
@@ -447,7 +447,7 @@ TEST(other_editions_do_not_matter_if_one_holder_was_chosen)
     struct sched *s = make();
     struct addr a = addr_of(1);
 
-    assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = a}), DI_OK);
+    assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = a}), DI_OK);
     want(s, 2);
     offer(s, 1, 1);
     offer(s, 2, 1);
@@ -457,7 +457,7 @@ TEST(other_editions_do_not_matter_if_one_holder_was_chosen)
     for (int i = 0; i < 2; i++) {
         struct sched_request q = next_at(s, o, 0);
 
-        assert_int_equal(sched_takes_any_holder(s, o.link, q.id), q.rfc == 2);
+        assert_int_equal(sched_allows_any_holder(s, o.link, q.id), q.rfc == 2);
     }
     sched_free(s);
 }

@@ -19,7 +19,7 @@ TEST(the_rarest_document_comes_first)
     do {
         o = open_at(s, 0);
     } while (o.holder != 1);
-    sched_link_up(s, o.link);
+    sched_conn_up(s, o.link);
     for (uint32_t rfc = 5; rfc >= 1; rfc--) {
         struct sched_request q = next_at(s, o, 0);
 
@@ -55,7 +55,7 @@ TEST(a_document_that_becomes_rarer_comes_earlier)
 
     while (o.holder > 3)
         o = open_at(s, 0);
-    sched_link_up(s, o.link);
+    sched_conn_up(s, o.link);
     assert_int_equal(next_at(s, o, 0).rfc, 2);
     sched_free(s);
 }
@@ -107,7 +107,7 @@ TEST(links_go_to_the_least_loaded_holder)
         links[up_at(s, 0).holder]++;
     for (unsigned h = 1; h <= 3; h++)
         assert_int_equal(links[h], 2);
-    assert_int_equal(open_at(s, 0).holder, 0); /* links_per_holder_max */
+    assert_int_equal(open_at(s, 0).holder, 0); /* conns_per_holder_max */
     assert_true(sched_is_busy(s));
     sched_free(s);
 }
@@ -148,7 +148,7 @@ TEST(only_fast_holders_get_a_second_link)
     assert_int_equal(o.holder, 1);
     assert_int_equal(open_at(s, 0).holder, 0);
     assert_false(has_next(s, o, 0)); /* nor requests */
-    sched_link_up(s, o.link);
+    sched_conn_up(s, o.link);
     assert_int_equal(open_at(s, 0).holder, 0); /* it is not known yet */
     for (int i = 0; i < 10; i++, now_us += 100000)
         assert_false(sched_on_done(s, o.link, next_at(s, o, now_us).id, now_us + 100000));
@@ -308,7 +308,7 @@ static unsigned window_in_class(bool has_other_holder)
     int64_t now_us = 0;
     unsigned window = 0;
 
-    sched_set_neighbours(s, &(struct sched_neighbours){.count = SCHED_CLASS_MIN});
+    sched_set_neighbours(s, &(struct sched_neighbours){.count = SCHED_LARGE_SWARM_MIN});
     for (uint32_t rfc = 1; rfc <= 100; rfc++) {
         want(s, rfc);
         offer(s, rfc, 1);
@@ -380,11 +380,11 @@ TEST(peers_that_begin_together_begin_with_different_documents)
 
     for (uint32_t self = 1; self <= 5; self++) {
         struct sched *s = make_with(1, 1, false, 1);
-        struct sched_neighbours neighbours = {.self = self};
+        struct sched_neighbours neighbours = {.self_id = self};
 
         for (uint32_t other = 1; other <= 5; other++)
             if (other != self)
-                neighbours.others[neighbours.count++] = other;
+                neighbours.ids[neighbours.count++] = other;
         for (uint32_t rfc = 1; rfc <= 100; rfc++) {
             want(s, rfc);
             offer(s, rfc, 1);
@@ -411,9 +411,9 @@ TEST(the_holder_has_no_share_of_the_first_documents)
 
     for (uint32_t self = 2; self <= 3; self++) {
         struct sched *s = make_with(1, 1, false, 1);
-        struct sched_neighbours neighbours = {.self = self,
-                                              .others = {1, 5 - self},
-                                              .at = {addr_of(1), addr_of(5 - self)},
+        struct sched_neighbours neighbours = {.self_id = self,
+                                              .ids = {1, 5 - self},
+                                              .addrs = {addr_of(1), addr_of(5 - self)},
                                               .count = 2};
 
         sched_set_neighbours(s, &neighbours);
@@ -439,7 +439,7 @@ TEST(the_holder_has_no_share_of_the_first_documents)
 TEST(rarity_counts_more_than_which_neighbour_takes_a_document_first)
 {
     struct sched *s = make_with(1, 1, false, 1);
-    struct sched_neighbours neighbours = {.self = 1, .others = {2, 3, 4, 5}, .count = 4};
+    struct sched_neighbours neighbours = {.self_id = 1, .ids = {2, 3, 4, 5}, .count = 4};
 
     sched_set_neighbours(s, &neighbours);
     for (uint32_t rfc = 1; rfc <= 40; rfc++) {
@@ -478,7 +478,7 @@ TEST(limits_of_zero_count_as_one)
     assert_true(has_next(s, o, 0));
     assert_false(has_next(s, o, 0));
     assert_int_equal(open_at(s, 0).holder, 0);
-    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     assert_int_equal(open_at(s, 60 * S).holder, 1);
     sched_free(s);
 }
@@ -514,18 +514,19 @@ TEST(a_serial_request_hides_its_port_only_from_a_holder_that_ignores_the_pin)
 {
     const struct addr only = addr_of(1);
 
-    for (size_t others = 0; others <= SCHED_CLASS_MIN; others++) {
+    for (size_t others = 0; others <= SCHED_LARGE_SWARM_MIN; others++) {
         struct sched *s = make_with(1, 1, true, 1);
 
         sched_set_neighbours(s, &(struct sched_neighbours){.count = others});
-        assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = only}), DI_OK);
+        assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = only}),
+                         DI_OK);
         offer(s, 1, 1);
         struct opened o = up_at(s, 0);
         struct sched_request q = next_at(s, o, 0);
-        assert_true(q.is_pinned && !q.hides_port);
-        sched_on_redirect(s, o.link, q.id, SCHED_REDIRECT_TARGET_ANSWERS, 0);
+        assert_true(q.forbids_redirect && !q.should_omit_port);
+        sched_on_redirect(s, o.link, q.id, SCHED_REDIRECT_TARGET_RESPONDS, 0);
         failed(s, o, q, SCHED_ELSEWHERE, 0, 0);
-        assert_true(next_at(s, o, S).hides_port);
+        assert_true(next_at(s, o, S).should_omit_port);
         sched_free(s);
     }
 }

@@ -28,16 +28,16 @@ static void tick(struct sched *s, struct holder *h, int64_t now_us)
     if (h->link == 0)
         return;
     if (h->request.rfc == 0 && !sched_next(s, h->link, now_us, &h->request)) {
-        sched_link_closed(s, h->link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, h->link, SCHED_CLOSED, now_us);
         h->link = 0;
         return;
     }
     if (h->bytes_a_tick == REDIRECTS) {
-        sched_on_redirect(s, h->link, h->request.id, SCHED_REDIRECT_TARGET_ANSWERS, now_us);
+        sched_on_redirect(s, h->link, h->request.id, SCHED_REDIRECT_TARGET_RESPONDS, now_us);
         sched_on_failed(s, h->link, h->request.id, SCHED_ELSEWHERE, 0, SCHED_REDIRECT_US, now_us);
     } else {
         h->have += (uint64_t)h->bytes_a_tick;
-        (void)sched_on_wire(s, h->link, (size_t)h->bytes_a_tick, now_us);
+        (void)sched_on_wire_bytes(s, h->link, (size_t)h->bytes_a_tick, now_us);
         sched_on_progress(s, h->link, h->request.id, h->have, now_us);
         if (h->have < BYTES)
             return;
@@ -57,16 +57,16 @@ static int count_tunnelled(enum sched_route way, int bytes_a_tick)
     uint32_t link = 0;
 
     first_way = way;
-    assert_int_equal(sched_new(&(struct sched_config){.way_to = way_to}, 1, &s), DI_OK);
+    assert_int_equal(sched_new(&(struct sched_config){.get_route = way_to}, 1, &s), DI_OK);
     for (uint32_t rfc = 1; rfc <= DOCS; rfc++) {
-        assert_int_equal(sched_want_on(s, rfc, &(struct sched_options){0}), DI_OK);
+        assert_int_equal(sched_want_with(s, rfc, &(struct sched_options){0}), DI_OK);
         for (at.port = 2; at.port > 0; at.port--)
             assert_int_equal(sched_on_offer(s, rfc, &at, BYTES, &(struct sha256){{1}}), DI_OK);
     }
     for (int64_t now_us = 1000000; now_us < 21000000; now_us += TICK_US) {
-        while (sched_link_open(s, now_us, &at, &link, &(int64_t){0}) == DI_OK) {
+        while (sched_conn_open(s, now_us, &at, &link, &(int64_t){0}) == DI_OK) {
             holders[at.port - 1].link = link;
-            sched_link_up(s, link);
+            sched_conn_up(s, link);
         }
         tick(s, &holders[0], now_us);
         tick(s, &holders[1], now_us);

@@ -35,7 +35,7 @@ struct team {
 
 static void offer(struct team *t, int holder, uint32_t rfc)
 {
-    assert_int_equal(sched_want_on(t->sched, rfc, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_want_with(t->sched, rfc, &(struct sched_options){0}), DI_OK);
     assert_int_equal(
         sched_on_offer(t->sched, rfc, &t->holder[holder].at, BYTES, &(struct sha256){{1}}), DI_OK);
     if (holder == NEIGHBOUR && !t->has_complete_neighbour)
@@ -67,7 +67,7 @@ static struct team begin(int neighbour_bytes_a_tick)
 
 static void end_link(struct team *t, struct holder *h, enum sched_why why)
 {
-    sched_link_closed(t->sched, h->link, why, t->now_us);
+    sched_conn_closed(t->sched, h->link, why, t->now_us);
     h->link = h->request.rfc = 0;
     t->threads++;
 }
@@ -81,7 +81,7 @@ static void send_bytes(struct team *t, struct holder *h)
         }
         h->have = h->request.offset;
         h->asked++;
-        if (h->request.is_pinned)
+        if (h->request.forbids_redirect)
             h->pinned++;
     }
     if (sched_is_late(t->sched, h->link, t->now_us, &(int64_t){0})) {
@@ -89,7 +89,7 @@ static void send_bytes(struct team *t, struct holder *h)
         return;
     }
     if (h->bytes_a_tick == REDIRECTS) {
-        sched_on_redirect(t->sched, h->link, h->request.id, SCHED_REDIRECT_TARGET_ANSWERS,
+        sched_on_redirect(t->sched, h->link, h->request.id, SCHED_REDIRECT_TARGET_RESPONDS,
                           t->now_us);
         sched_on_failed(t->sched, h->link, h->request.id, SCHED_ELSEWHERE, 0, SCHED_REDIRECT_US,
                         t->now_us);
@@ -99,7 +99,7 @@ static void send_bytes(struct team *t, struct holder *h)
         return;
     sched_on_throttled(t->sched, h->link, h->has_limit, h->is_throttled);
     h->have += (uint64_t)h->bytes_a_tick;
-    (void)sched_on_wire(t->sched, h->link, (size_t)h->bytes_a_tick, t->now_us);
+    (void)sched_on_wire_bytes(t->sched, h->link, (size_t)h->bytes_a_tick, t->now_us);
     sched_on_progress(t->sched, h->link, h->request.id, h->have, t->now_us);
     if (h->have < BYTES)
         return;
@@ -117,12 +117,12 @@ static void run(struct team *t, double seconds)
 
     while (t->now_us < until_us && sched_pending(t->sched) > 0) {
         while (t->threads > 0 &&
-               sched_link_open(t->sched, t->now_us, &at, &link, &(int64_t){0}) == DI_OK) {
+               sched_conn_open(t->sched, t->now_us, &at, &link, &(int64_t){0}) == DI_OK) {
             struct holder *h = &t->holder[addr_equal(&at, &t->holder[LEAD].at) ? LEAD : NEIGHBOUR];
 
             h->link = link;
             t->threads--;
-            sched_link_up(t->sched, link);
+            sched_conn_up(t->sched, link);
         }
         t->now_us += TICK_US;
         for (int i = LEAD; i <= NEIGHBOUR; i++)
@@ -136,7 +136,7 @@ TEST(a_much_slower_neighbour_is_tried_now_and_then_and_never_waited_for)
     struct team t = begin(FAST / 20);
 
     run(&t, 1);
-    assert_false(sched_needs_news(t.sched));
+    assert_false(sched_should_poll(t.sched));
     run(&t, 3.05);
     assert_int_equal(sched_pending(t.sched), 0);
     assert_int_equal(t.holder[NEIGHBOUR].asked, 2);
@@ -149,7 +149,7 @@ TEST(a_neighbour_that_is_somewhat_faster_shares_the_work)
     struct team t = begin(2 * FAST);
 
     run(&t, 1);
-    assert_true(sched_needs_news(t.sched));
+    assert_true(sched_should_poll(t.sched));
     assert_in_range(t.holder[NEIGHBOUR].done, 95, 100);
     assert_int_equal(t.holder[LEAD].pinned, 0);
     sched_free(t.sched);
@@ -173,7 +173,7 @@ static struct team begin_with_useless_neighbour(void)
     struct team t = begin(FAST / 10);
 
     run(&t, 0.3);
-    assert_false(sched_needs_news(t.sched));
+    assert_false(sched_should_poll(t.sched));
     assert_int_equal(t.holder[NEIGHBOUR].done, 0);
     return t;
 }
@@ -187,7 +187,7 @@ TEST(a_slow_neighbour_takes_over_if_the_lead_slows_down_stalls_or_only_redirects
 
         t.holder[LEAD].bytes_a_tick = rates[i];
         run(&t, 1.5);
-        assert_true(sched_needs_news(t.sched));
+        assert_true(sched_should_poll(t.sched));
         assert_in_range(t.holder[NEIGHBOUR].done, 3, 8);
         sched_free(t.sched);
     }
@@ -232,7 +232,7 @@ TEST(a_much_slower_neighbour_is_found_out_beside_a_slow_lead_too)
 
     t.holder[LEAD].bytes_a_tick = FAST / 50;
     run(&t, 2);
-    assert_false(sched_needs_news(t.sched));
+    assert_false(sched_should_poll(t.sched));
     sched_free(t.sched);
 }
 
@@ -286,13 +286,13 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const struct sched_config cfg = {.way_to = cases[i].has_tunnel ? way_by_server : NULL};
+        const struct sched_config cfg = {.get_route = cases[i].has_tunnel ? way_by_server : NULL};
         struct team t =
             begin_with(&cfg, cases[i].is_faster ? FAST / 2 : FAST / 5, cases[i].is_complete);
         const struct sched_neighbours neighbours = {
-            .self = 3,
-            .others = {1, 2},
-            .at = {t.holder[LEAD].at, t.holder[NEIGHBOUR].at},
+            .self_id = 3,
+            .ids = {1, 2},
+            .addrs = {t.holder[LEAD].at, t.holder[NEIGHBOUR].at},
             .is_wireless = {cases[i].is_wireless[LEAD], cases[i].is_wireless[NEIGHBOUR]},
             .has_stated_wifi = {cases[i].has_stated[LEAD], cases[i].has_stated[NEIGHBOUR]},
             .has_far_server = cases[i].has_far_server,

@@ -8,7 +8,7 @@
 
 static struct sched *make_helping(void)
 {
-    struct sched_config cfg = {.window_max = 4, .links_per_holder_max = 1, .help = true};
+    struct sched_config cfg = {.window_max = 4, .conns_per_holder_max = 1, .allows_ranges = true};
     struct sched *s = NULL;
 
     assert_int_equal(sched_new(&cfg, 1, &s), DI_OK);
@@ -44,7 +44,7 @@ static struct sched_request help_at(struct sched *s, struct opened o, int64_t no
     struct sched_request q;
 
     assert_false(has_next(s, o, now_us));
-    assert_true(sched_help(s, o.link, now_us, &q));
+    assert_true(sched_next_range(s, o.link, now_us, &q));
     return q;
 }
 
@@ -52,12 +52,12 @@ static bool has_help(struct sched *s, struct opened o, int64_t now_us)
 {
     struct sched_request q;
 
-    return sched_help(s, o.link, now_us, &q);
+    return sched_next_range(s, o.link, now_us, &q);
 }
 
 static void came(struct sched *s, struct opened o, struct sched_request q, int64_t now_us)
 {
-    sched_help_ended(s, o.link, q.id, true, now_us);
+    sched_on_range_end(s, o.link, q.id, true, now_us);
 }
 
 static bool is_late(struct sched *s, struct opened o, int64_t now_us)
@@ -80,7 +80,7 @@ TEST(idle_links_bring_pieces_from_the_end)
     assert_int_not_equal(two.holder, front.holder);
     assert_int_not_equal(two.holder, one.holder);
     assert_int_equal(open_at(s, S).holder, 0);
-    assert_true(sched_rest_from(s, front.link, q.id) == UINT64_MAX);
+    assert_true(sched_tail_offset(s, front.link, q.id) == UINT64_MAX);
     for (unsigned i = 0; i < 6; i++) {
         struct opened o = i % 2 == 0 ? one : two;
         struct sched_request piece = help_at(s, o, S);
@@ -92,7 +92,7 @@ TEST(idle_links_bring_pieces_from_the_end)
         assert_false(has_help(s, o, S)); /* one at a time */
         from = piece.offset;
         came(s, o, piece, S);
-        assert_true(sched_rest_from(s, front.link, q.id) == from);
+        assert_true(sched_tail_offset(s, front.link, q.id) == from);
     }
     sched_on_progress(s, front.link, q.id, from, S);
     sched_on_progress(s, front.link, q.id, LARGE, S);
@@ -111,9 +111,9 @@ TEST(a_holder_that_fails_to_bring_a_piece_is_asked_again_later)
     struct opened one = up_at(s, S);
     struct sched_request piece = help_at(s, one, S);
 
-    sched_help_ended(s, one.link, piece.id, false, S);
+    sched_on_range_end(s, one.link, piece.id, false, S);
     assert_false(has_help(s, one, S));
-    sched_link_closed(s, one.link, SCHED_CLOSED, S);
+    sched_conn_closed(s, one.link, SCHED_CLOSED, S);
 
     struct opened none = open_at(s, S);
 
@@ -128,7 +128,7 @@ TEST(small_documents_and_last_bytes_come_from_one_holder)
 {
     struct sched *s = make_helping();
     struct opened front;
-    begin_of(s, 2, SCHED_HELP_MIN - 1, &front);
+    begin_of(s, 2, SCHED_SPLIT_MIN_BYTES - 1, &front);
     assert_int_equal(open_at(s, 9 * S).holder, 0);
     assert_true(open_at(s, 9 * S).retry_us == INT64_MAX);
     sched_free(s);
@@ -170,7 +170,7 @@ TEST(a_late_document_stays_with_its_holder_while_others_help)
     offer(s, 7, 3);
     one = up_at(s, 0);
     sched_on_done(s, one.link, next_at(s, one, 0).id, S / 10); /* which becomes the usual time */
-    sched_link_closed(s, one.link, SCHED_CLOSED, S / 10);
+    sched_conn_closed(s, one.link, SCHED_CLOSED, S / 10);
 
     begin_of(s, 2, LARGE, &front);
     one = up_at(s, S);
@@ -194,7 +194,7 @@ TEST(a_link_with_a_useless_piece_is_closed)
     sched_on_done(s, front.link, q.id, S);
     assert_true(is_late(s, one, S));
     /* Its end is no failure. */
-    sched_link_closed(s, one.link, SCHED_SLOW, S);
+    sched_conn_closed(s, one.link, SCHED_SLOW, S);
     assert_false(is_exhausted(s));
     sched_free(s);
 }
@@ -210,10 +210,10 @@ TEST(the_next_holder_uses_the_pieces_that_came)
     came(s, one, piece, S);
     rest = next_at(s, one, S);
     assert_int_equal(rest.offset, LARGE / 4);
-    assert_true(sched_rest_from(s, one.link, rest.id) == piece.offset);
+    assert_true(sched_tail_offset(s, one.link, rest.id) == piece.offset);
     /* Its bytes are lost, so the pieces are forgotten, too. */
     failed(s, one, rest, SCHED_CLOSED, 0, S);
-    assert_true(sched_rest_from(s, one.link, next_at(s, one, S).id) == UINT64_MAX);
+    assert_true(sched_tail_offset(s, one.link, next_at(s, one, S).id) == UINT64_MAX);
     sched_free(s);
 }
 
@@ -224,26 +224,26 @@ TEST(lost_pieces_are_asked_for_again)
     struct sched_request q = begin_of(s, 3, LARGE, &front);
     struct opened one = up_at(s, S), two = up_at(s, S);
     struct sha256 sha = {{1}}, other = {{2}};
-    assert_false(sched_is_helped(s, 1, LARGE, &sha));
+    assert_false(sched_has_ranges(s, 1, LARGE, &sha));
 
     struct sched_request last = help_at(s, one, S);
 
-    assert_true(sched_is_helped(s, 1, LARGE, &sha)); /* it is on its way */
+    assert_true(sched_has_ranges(s, 1, LARGE, &sha)); /* it is on its way */
     came(s, one, last, S);
-    assert_true(sched_is_helped(s, 1, LARGE, &sha));
-    assert_false(sched_is_helped(s, 1, LARGE, &other));
-    assert_false(sched_is_helped(s, 1, LARGE - 1, &sha));
-    assert_false(sched_is_helped(s, 2, LARGE, &sha));
-    assert_true(sched_rest_from(s, front.link, q.id) == last.offset);
+    assert_true(sched_has_ranges(s, 1, LARGE, &sha));
+    assert_false(sched_has_ranges(s, 1, LARGE, &other));
+    assert_false(sched_has_ranges(s, 1, LARGE - 1, &sha));
+    assert_false(sched_has_ranges(s, 2, LARGE, &sha));
+    assert_true(sched_tail_offset(s, front.link, q.id) == last.offset);
 
     struct sched_request before = help_at(s, two, S);
 
-    sched_on_help_lost(s, 1, LARGE, &other);
-    sched_on_help_lost(s, 2, LARGE, &sha);
-    assert_true(sched_rest_from(s, front.link, q.id) == last.offset);
-    sched_on_help_lost(s, 1, LARGE, &sha);
-    assert_false(sched_is_helped(s, 1, LARGE, &sha));
-    assert_true(sched_rest_from(s, front.link, q.id) == UINT64_MAX);
+    sched_on_ranges_lost(s, 1, LARGE, &other);
+    sched_on_ranges_lost(s, 2, LARGE, &sha);
+    assert_true(sched_tail_offset(s, front.link, q.id) == last.offset);
+    sched_on_ranges_lost(s, 1, LARGE, &sha);
+    assert_false(sched_has_ranges(s, 1, LARGE, &sha));
+    assert_true(sched_tail_offset(s, front.link, q.id) == UINT64_MAX);
     assert_int_equal(help_at(s, one, S).offset, last.offset);
     /* It was stored in the lost place. */
     came(s, two, before, S);
@@ -260,12 +260,12 @@ TEST(after_a_mismatch_of_several_holders_one_brings_the_whole_document)
     came(s, one, help_at(s, one, S), S);
     sched_on_progress(s, front.link, q.id, LARGE, S);
     sched_on_progress(s, front.link, q.id, 0, S);
-    assert_true(sched_rest_from(s, front.link, q.id) == UINT64_MAX);
+    assert_true(sched_tail_offset(s, front.link, q.id) == UINT64_MAX);
     sched_on_progress(s, front.link, q.id, 1, 9 * S);
     assert_false(has_help(s, one, 20 * S));
     /* The next mismatch has one author. */
     failed(s, front, q, SCHED_MISMATCH, 0, 20 * S);
-    sched_link_closed(s, front.link, SCHED_MISMATCH, 20 * S);
+    sched_conn_closed(s, front.link, SCHED_MISMATCH, 20 * S);
 
     struct sched_request whole = next_at(s, one, 20 * S);
 
@@ -278,7 +278,7 @@ TEST(a_document_of_one_named_holder_comes_from_it_alone)
 {
     struct sched *s = make_helping();
     struct addr only = addr_of(1);
-    assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = only}), DI_OK);
+    assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = only}), DI_OK);
     offer_large(s, 1, 1, LARGE);
     offer_large(s, 1, 2, LARGE);
     next_at(s, up_at(s, 0), 0);
@@ -289,8 +289,8 @@ TEST(a_document_of_one_named_holder_comes_from_it_alone)
 /* Every document has at most as many pieces as fit, and they cover it. */
 TEST(pieces_cover_documents_of_any_size)
 {
-    static const uint64_t sizes[] = {SCHED_HELP_MIN, SCHED_HELP_MIN + 1, 5 * LARGE - 1,
-                                     UINT64_C(256) * LARGE};
+    static const uint64_t sizes[] = {SCHED_SPLIT_MIN_BYTES, SCHED_SPLIT_MIN_BYTES + 1,
+                                     5 * LARGE - 1, UINT64_C(256) * LARGE};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         struct sched *s = make_helping();
         struct opened front, one;
@@ -427,7 +427,7 @@ TEST(a_piece_may_take_half_a_second_and_three_times_as_long_as_usual)
     offer(s, 7, 3);
     one = up_at(s, 0);
     sched_on_done(s, one.link, next_at(s, one, 0).id, SIZE / 2); /* two bytes a microsecond */
-    sched_link_closed(s, one.link, SCHED_CLOSED, SIZE / 2);
+    sched_conn_closed(s, one.link, SCHED_CLOSED, SIZE / 2);
     begin_of(s, 2, LARGE, &front);
     one = up_at(s, S);
     help_at(s, one, S);

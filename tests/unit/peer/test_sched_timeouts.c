@@ -7,7 +7,7 @@ static struct sched *wanting(enum sched_timeout timeout)
 {
     struct sched *s = make();
 
-    assert_int_equal(sched_want_on(s, 5, &(struct sched_options){.timeout = timeout}), DI_OK);
+    assert_int_equal(sched_want_with(s, 5, &(struct sched_options){.timeout = timeout}), DI_OK);
     return s;
 }
 
@@ -28,13 +28,13 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
         int after_s;
     } cases[] = {
         {SCHED_NO_WAIT, true, SCHED_LEFT, 0},
-        {SCHED_SHORT, true, SCHED_LEFT, 10},
-        {SCHED_ENDLESS, true, SCHED_LEFT, NEVER},
-        {SCHED_ENDLESS, true, SCHED_MISMATCH, 0},
-        {SCHED_ENDLESS, true, SCHED_LOCAL, 0},
-        {SCHED_ENDLESS, false, SCHED_LEFT, 0},
-        {SCHED_EVEN_UNKNOWN, false, SCHED_LEFT, NEVER},
-        {SCHED_EVEN_UNKNOWN, true, SCHED_MISMATCH, 0},
+        {SCHED_SHORT_WAIT, true, SCHED_LEFT, 10},
+        {SCHED_FOREVER, true, SCHED_LEFT, NEVER},
+        {SCHED_FOREVER, true, SCHED_MISMATCH, 0},
+        {SCHED_FOREVER, true, SCHED_LOCAL, 0},
+        {SCHED_FOREVER, false, SCHED_LEFT, 0},
+        {SCHED_FOREVER_EVEN_UNKNOWN, false, SCHED_LEFT, NEVER},
+        {SCHED_FOREVER_EVEN_UNKNOWN, true, SCHED_MISMATCH, 0},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -45,7 +45,7 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
             offer(s, 5, 1);
             const struct opened o = up_at(s, S);
             failed(s, o, next_at(s, o, S), cases[i].why, 0, S);
-            sched_link_closed(s, o.link, SCHED_CLOSED, S);
+            sched_conn_closed(s, o.link, SCHED_CLOSED, S);
         }
         while (after_s < NEVER && !fails_at(s, S + after_s * S))
             after_s++;
@@ -72,7 +72,7 @@ static int64_t fails_when_locked(enum sched_timeout timeout)
         sched_on_blocked(s, o.link, next_at(s, o, at_s * S).id, (uint64_t)(at_s < 60 ? at_s : 60),
                          at_s * S);
         assert_false(has_next(s, o, at_s * S));
-        sched_link_closed(s, o.link, SCHED_CLOSED, at_s * S);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, at_s * S);
         if (fails_at(s, at_s * S))
             break;
     }
@@ -82,6 +82,6 @@ static int64_t fails_when_locked(enum sched_timeout timeout)
 
 TEST(a_script_waits_for_a_locked_file_while_that_grows)
 {
-    assert_int_equal(fails_when_locked(SCHED_SHORT), 100);
-    assert_int_equal(fails_when_locked(SCHED_ENDLESS), 200);
+    assert_int_equal(fails_when_locked(SCHED_SHORT_WAIT), 100);
+    assert_int_equal(fails_when_locked(SCHED_FOREVER), 200);
 }

@@ -9,10 +9,10 @@
 static void fail_once(struct sched *s, struct opened o, enum sched_why why, int64_t now_us)
 {
     if (why != SCHED_REFUSED) {
-        sched_link_up(s, o.link);
+        sched_conn_up(s, o.link);
         sched_on_failed(s, o.link, next_at(s, o, now_us).id, why, 0, INT64_MAX / 2, now_us);
     }
-    sched_link_closed(s, o.link, why, now_us);
+    sched_conn_closed(s, o.link, why, now_us);
 }
 
 TEST(a_holder_that_never_delivers_is_given_up)
@@ -21,7 +21,7 @@ TEST(a_holder_that_never_delivers_is_given_up)
 
     for (size_t i = 0; i < sizeof(whys) / sizeof(whys[0]); i++) {
         struct sched *s = make();
-        struct sched_tried tried;
+        struct sched_attempt tried;
         int64_t now_us = 0;
         int tries = 0;
 
@@ -69,7 +69,7 @@ TEST(a_network_that_is_gone_for_half_a_minute_ends_no_download)
         sched_on_progress(s, o.link, r.id, 1000, now_us);
         now_us += 10 * S;
         sched_on_failed(s, o.link, r.id, SCHED_TIMEOUT, 1000, 0, now_us);
-        sched_link_closed(s, o.link, SCHED_TIMEOUT, now_us);
+        sched_conn_closed(s, o.link, SCHED_TIMEOUT, now_us);
         while (now_us < back_us) {
             assert_false(sched_has_exhausted(s));
             o = open_at(s, now_us);
@@ -79,7 +79,7 @@ TEST(a_network_that_is_gone_for_half_a_minute_ends_no_download)
                 continue;
             }
             now_us += whys[i] == SCHED_TIMEOUT ? 5 * S : 1;
-            sched_link_closed(s, o.link, whys[i], now_us);
+            sched_conn_closed(s, o.link, whys[i], now_us);
         }
         now_us += 3 * S;
         assert_int_equal(next_at(s, up_at(s, now_us), now_us).offset, 1000);
@@ -100,19 +100,19 @@ TEST(a_holder_that_serves_others_first_is_asked_ever_less_often_and_then_given_u
         struct opened o = up_at(s, now_us);
 
         sched_on_failed(s, o.link, next_at(s, o, now_us).id, SCHED_ELSEWHERE, 0, S / 2, now_us);
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         o = open_at(s, now_us);
         if (o.holder != 0) { /* only the first answer brings no pause */
             assert_int_equal(now_us, 0);
-            sched_link_up(s, o.link);
-            sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+            sched_conn_up(s, o.link);
+            sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         } else if (!sched_has_exhausted(s)) {
             assert_in_range(o.retry_us - now_us, pause_us, S / 2);
             pause_us = o.retry_us - now_us;
         }
     }
     assert_int_equal(pause_us, S / 2);
-    assert_in_range(now_us, SLOTS_SPREAD_US + SLOTS_LONG_US, 59 * S);
+    assert_in_range(now_us, SLOTS_WITHHOLD_MAX_US + SLOTS_HOLD_MAX_US, 59 * S);
     sched_free(s);
 }
 
@@ -151,7 +151,7 @@ TEST(pauses_grow_and_differ_between_peers)
         want(s, 1);
         offer(s, 1, 1);
         for (int k = 0; k < 3; k++) {
-            sched_link_closed(s, open_at(s, now_us).link, SCHED_REFUSED, now_us);
+            sched_conn_closed(s, open_at(s, now_us).link, SCHED_REFUSED, now_us);
 
             int64_t pause_us = open_at(s, now_us).retry_us - now_us;
 
@@ -175,7 +175,7 @@ TEST(success_makes_up_for_every_failure)
         for (int i = 0; i < 3; i++, now_us += 60 * S) {
             want(s, 1);
             offer(s, 1, 1);
-            sched_link_closed(s, open_at(s, now_us).link, SCHED_REFUSED, now_us);
+            sched_conn_closed(s, open_at(s, now_us).link, SCHED_REFUSED, now_us);
             sched_drop(s, 1);
             want(s, 1);
             offer(s, 1, 1);
@@ -186,7 +186,7 @@ TEST(success_makes_up_for_every_failure)
         struct opened o = up_at(s, now_us);
 
         sched_on_done(s, o.link, next_at(s, o, now_us).id, now_us);
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
     }
     sched_free(s);
 }
@@ -198,7 +198,7 @@ TEST(of_two_idle_holders_the_one_without_failures_is_asked)
 
         want(s, 1);
         offer(s, 1, 1);
-        sched_link_closed(s, open_at(s, 0).link, SCHED_REFUSED, 0);
+        sched_conn_closed(s, open_at(s, 0).link, SCHED_REFUSED, 0);
         offer(s, 1, 2);
         assert_int_equal(open_at(s, 60 * S).holder, 2);
         sched_free(s);
@@ -221,7 +221,7 @@ TEST(links_that_break_together_count_as_one_failure)
         (void)next_at(s, o[i], 0);
     }
     for (int i = 0; i < 8; i++)
-        sched_link_closed(s, o[i].link, SCHED_CLOSED, (int64_t)i * 1000);
+        sched_conn_closed(s, o[i].link, SCHED_CLOSED, (int64_t)i * 1000);
     assert_false(is_exhausted(s));
     assert_int_equal(open_at(s, 60 * S).holder, 1);
     sched_free(s);
@@ -244,7 +244,7 @@ TEST(progress_keeps_a_bad_line_going)
         assert_int_equal(q.offset, have);
         have += i < 20 ? 70000 : 1; /* a byte at a time is no progress */
         sched_on_progress(s, o.link, q.id, have, now_us);
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         assert_true(i < 40);
     }
     assert_true(have > 1400000);
@@ -281,7 +281,7 @@ TEST(the_first_of_several_requests_is_to_blame)
             sched_on_progress(s, o.link, first.id, first.offset + 70000, now_us);
         else
             failed(s, o, first, SCHED_TIMEOUT, first.offset + 70000, now_us);
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         now_us += 60 * S;
         assert_false(is_exhausted(s));
     }
@@ -304,7 +304,7 @@ TEST(a_server_may_close_after_each_answer)
         while (has_next(s, o, i))
             continue;
         sched_on_done(s, o.link, q.id, i);
-        sched_link_closed(s, o.link, SCHED_CLOSED, i);
+        sched_conn_closed(s, o.link, SCHED_CLOSED, i);
     }
     assert_int_equal(sched_pending(s), 0);
     sched_free(s);
@@ -328,7 +328,7 @@ TEST(a_document_that_failed_at_a_holder_comes_last_there)
     uint32_t bad = q.rfc;
 
     failed(s, a, q, SCHED_TIMEOUT, 0, 0);
-    sched_link_closed(s, a.link, SCHED_TIMEOUT, 0);
+    sched_conn_closed(s, a.link, SCHED_TIMEOUT, 0);
     for (int i = 0; i < 9; i++) {
         q = next_at(s, b, 0);
         assert_int_not_equal(q.rfc, bad);
@@ -359,14 +359,14 @@ TEST(an_answer_ends_a_row_of_refusals_or_redirects)
                 struct opened o = up_at(s, now_us);
 
                 sched_on_failed(s, o.link, next_at(s, o, now_us).id, rows[i].why, 0, S, now_us);
-                sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+                sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
                 assert_false(sched_has_exhausted(s));
             }
 
             struct opened o = up_at(s, now_us);
 
             answered_at(s, o, now_us);
-            sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+            sched_conn_closed(s, o.link, SCHED_CLOSED, now_us);
         }
         sched_free(s);
     }
@@ -379,7 +379,7 @@ TEST(a_slow_holder_is_remembered_while_nothing_is_wanted_of_it)
     struct sched_request q = ask_one(s, &o);
 
     failed(s, o, q, SCHED_SLOW, 0, 0);
-    sched_link_closed(s, o.link, SCHED_SLOW, 0);
+    sched_conn_closed(s, o.link, SCHED_SLOW, 0);
     sched_drop(s, 1);
     want(s, 1);
     offer(s, 1, 1);

@@ -22,8 +22,8 @@ static unsigned ask_for(struct slots *t, unsigned host, uint16_t port, uint32_t 
 {
     struct addr a = addr_ipv4(10, 2, (uint8_t)(host >> 8), (uint8_t)host, port), other;
 
-    return slots_take(t, &(struct slots_client){.addr = a}, rfc,
-                      is_whole ? SLOTS_PASSED_ON : SLOTS_RANGE, now_us, &other)
+    return slots_admit(t, &(struct slots_client){.addr = a}, rfc,
+                       is_whole ? SLOTS_FORWARDED : SLOTS_RANGE, now_us, &other)
                ? 0
                : (unsigned)other.ip[14] << 8 | other.ip[15];
 }
@@ -73,10 +73,10 @@ TEST(a_slot_ends_when_its_peer_stops_asking)
     for (unsigned peer = 1; peer <= SLOTS_MAX; peer++)
         assert_int_equal(ask(t, peer, 7, S), 0);
     for (unsigned peer = 2; peer <= SLOTS_MAX; peer++)
-        assert_int_equal(ask(t, peer, 7, S + SLOTS_REST_US - 1), 0);
-    assert_int_not_equal(ask(t, 50, 7, S + SLOTS_REST_US - 1), 0);
-    assert_int_equal(ask(t, 50, 7, S + SLOTS_REST_US), 0);
-    assert_int_equal(ask(t, 1, 7, S + SLOTS_REST_US), 50);
+        assert_int_equal(ask(t, peer, 7, S + SLOTS_IDLE_US - 1), 0);
+    assert_int_not_equal(ask(t, 50, 7, S + SLOTS_IDLE_US - 1), 0);
+    assert_int_equal(ask(t, 50, 7, S + SLOTS_IDLE_US), 0);
+    assert_int_equal(ask(t, 1, 7, S + SLOTS_IDLE_US), 50);
     slots_free(t);
 }
 
@@ -92,7 +92,7 @@ TEST(every_peer_gets_a_slot_again_and_again)
                 if (now_us < back_us[i])
                     continue;
                 if (ask_for(t, 1 + i % addresses, (uint16_t)(40000 + i), 7, true, now_us) != 0) {
-                    back_us[i] = now_us + SLOTS_REST_US;
+                    back_us[i] = now_us + SLOTS_IDLE_US;
                     continue;
                 }
                 if (now_us - served_us[i] > longest_us)
@@ -163,12 +163,12 @@ TEST(without_memory_peers_are_served_all_the_same)
     }
 }
 
-static bool is_served(struct slots *t, unsigned host, uint32_t rfc, enum slots_ask what,
+static bool is_served(struct slots *t, unsigned host, uint32_t rfc, enum slots_request_kind what,
                       int64_t now_us)
 {
     struct addr a = addr_ipv4(10, 2, 0, (uint8_t)host, 40000), other;
 
-    return slots_take(t, &(struct slots_client){.addr = a}, rfc, what, now_us, &other);
+    return slots_admit(t, &(struct slots_client){.addr = a}, rfc, what, now_us, &other);
 }
 
 TEST(a_first_holder_sends_nothing_twice_while_a_class_takes_new_documents)
@@ -176,18 +176,19 @@ TEST(a_first_holder_sends_nothing_twice_while_a_class_takes_new_documents)
     /* Documents 1 to 200 leave in turn. Then peer 1 asks for one that has gone to another peer. */
     static const struct {
         unsigned takers;
-        enum slots_ask what;
+        enum slots_request_kind what;
         int64_t every_us, then_us;
         uint32_t rfc;
         bool is_served;
     } rows[] = {
-        {SCHED_CLASS_MIN, SLOTS_OWN, S / 50, 0, 200, false},
-        {SCHED_CLASS_MIN, SLOTS_OWN, S / 2, 2 * S, 200, false}, /* a slow link */
-        {SCHED_CLASS_MIN, SLOTS_OWN, S / 50, 2 * S, 200, true}, /* no peer asks for a new one */
-        {SCHED_CLASS_MIN, SLOTS_OWN, S / 2, 0, 2, true},        /* its taker passed nothing on */
-        {SCHED_CLASS_MIN, SLOTS_OWN, 60 * S, 0, 200, true},     /* a team's daily use */
-        {SCHED_CLASS_MIN, SLOTS_PASSED_ON, S / 50, 0, 200, true},
-        {SCHED_CLASS_MIN - 1, SLOTS_OWN, S / 50, 0, 200, true},
+        {SCHED_LARGE_SWARM_MIN, SLOTS_OWN, S / 50, 0, 200, false},
+        {SCHED_LARGE_SWARM_MIN, SLOTS_OWN, S / 2, 2 * S, 200, false}, /* a slow link */
+        {SCHED_LARGE_SWARM_MIN, SLOTS_OWN, S / 50, 2 * S, 200,
+         true},                                                   /* no peer asks for a new one */
+        {SCHED_LARGE_SWARM_MIN, SLOTS_OWN, S / 2, 0, 2, true},    /* its taker passed nothing on */
+        {SCHED_LARGE_SWARM_MIN, SLOTS_OWN, 60 * S, 0, 200, true}, /* a team's daily use */
+        {SCHED_LARGE_SWARM_MIN, SLOTS_FORWARDED, S / 50, 0, 200, true},
+        {SCHED_LARGE_SWARM_MIN - 1, SLOTS_OWN, S / 50, 0, 200, true},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -213,9 +214,9 @@ TEST(among_few_peers_only_a_client_that_allows_it_is_redirected)
 
     for (uint32_t rfc = 1; rfc <= 15; rfc++)
         assert_true(is_served(t, 1, rfc, SLOTS_OWN, S));
-    assert_true(slots_take(t, &second, 1, SLOTS_OWN, S, &other));
+    assert_true(slots_admit(t, &second, 1, SLOTS_OWN, S, &other));
     assert_true(is_served(t, 1, 16, SLOTS_OWN, S));
-    assert_false(slots_take(t, &second, 2, SLOTS_OWN, S, &other));
+    assert_false(slots_admit(t, &second, 2, SLOTS_OWN, S, &other));
     assert_int_equal(other.ip[15], 1);
     assert_true(is_served(t, 2, 2, SLOTS_OWN, S));
 
@@ -223,6 +224,6 @@ TEST(among_few_peers_only_a_client_that_allows_it_is_redirected)
         assert_true(is_served(t, rfc, rfc, SLOTS_OWN, S));
     assert_false(is_served(t, 2, 3, SLOTS_OWN, S));
     second = (struct slots_client){.addr = second.addr, .forbids_redirect = true};
-    assert_true(slots_take(t, &second, 3, SLOTS_OWN, S, &other));
+    assert_true(slots_admit(t, &second, 3, SLOTS_OWN, S, &other));
     slots_free(t);
 }

@@ -111,7 +111,7 @@ struct peer_event {
      */
     bool uses_tunnel;
     const struct wire_peer_row *rows;
-    const struct sched_tried *tried;
+    const struct sched_attempt *tried;
     const struct candidate *candidates;
     size_t count;
     enum flaw flaw;

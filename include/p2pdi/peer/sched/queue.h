@@ -1,28 +1,31 @@
-/* Tells a screen what each wanted document waits for. Pure, under the caller's lock. */
+/*
+ * Reports what each wanted document is waiting for, for the dashboard. Pure, under the caller's
+ * lock.
+ */
 #ifndef P2PDI_SCHED_QUEUE_H
 #define P2PDI_SCHED_QUEUE_H
 
 #include "p2pdi/peer/sched/sched.h"
 
-/* What a wanted document waits for. The values go from the most hopeful to the least hopeful. */
+/* What a wanted document is waiting for, ordered from most to least promising. */
 enum sched_wait {
-    SCHED_WAIT_TURN,   /* a connection to a holder is at work; the document's turn will come */
-    SCHED_WAIT_LINK,   /* no connection to a holder is open */
-    SCHED_WAIT_BUSY,   /* the holder serves other peers first */
-    SCHED_WAIT_SILENT, /* the holder sends nothing */
-    SCHED_WAIT_HOLDER, /* no holder is known, or all holders have failed */
-    SCHED_WAIT_RETURN, /* a search has found no holder; the document waits until one appears */
-    SCHED_WAIT_LOCK,   /* another process has locked the document's partial file */
-    SCHED_WAIT_LIBRARY /* the library's directory is missing; set by the caller */
+    SCHED_WAIT_TURN,       /* queued behind other documents on an active connection */
+    SCHED_WAIT_CONNECTION, /* no connection to a holder is open */
+    SCHED_WAIT_BUSY,       /* the holder serves other peers first */
+    SCHED_WAIT_SILENT,     /* the holder sends nothing */
+    SCHED_WAIT_HOLDER,     /* no holder is known, or all holders have failed */
+    SCHED_WAIT_RETURN,     /* a search has found no holder; the document waits until one appears */
+    SCHED_WAIT_LOCK,       /* another process has locked the document's partial file */
+    SCHED_WAIT_LIBRARY     /* the library's directory is missing; set by the caller */
 };
 
 struct sched_queued {
     uint32_t rfc;
     enum sched_wait wait;
-    uint32_t holders;    /* number of holders that may be asked for the document */
-    struct addr holder;  /* the holder that was asked, or else the best holder; port 0: none */
-    uint64_t kept_bytes; /* bytes of the document that earlier requests have stored */
-    int64_t silent_us;   /* when the holder fell silent; 0: unknown, or not silent */
+    uint32_t holder_count;   /* number of holders that may be asked for the document */
+    struct addr holder;      /* the holder that was asked, or else the best holder; port 0: none */
+    uint64_t stored_bytes;   /* bytes of the document that earlier requests have stored */
+    int64_t silent_since_us; /* when the holder fell silent; 0: unknown, or not silent */
 };
 
 /*
