@@ -9,45 +9,45 @@
 #include <string.h>
 
 /*
- * Returns the client's entry. A new client replaces the one that asked longest ago. from_port,
- * unless it is 0, tells clients with the same address apart.
+ * Returns the client's entry. A new client replaces the least recently used one. A non-zero
+ * from_port distinguishes clients with the same address.
  */
-static struct client_place *find_place_locked(struct serve_clients *c, const struct addr *client,
+static struct client_entry *find_entry_locked(struct serve_clients *c, const struct addr *client,
                                               uint16_t from_port)
 {
-    struct client_place *oldest = &c->at[0];
+    struct client_entry *oldest = &c->entries[0];
 
     lock_assert_held(&c->lock);
-    for (struct client_place *p = c->at; p < c->at + SERVE_CLIENTS_MAX; p++) {
+    for (struct client_entry *p = c->entries; p < c->entries + SERVE_CLIENTS_MAX; p++) {
         const bool is_same_port = from_port == 0 || p->port == from_port;
 
-        if (p->asked > 0 && addr_equal(&p->addr, client) && is_same_port)
+        if (p->request_seq > 0 && addr_equal(&p->addr, client) && is_same_port)
             return p;
-        if (p->asked < oldest->asked)
+        if (p->request_seq < oldest->request_seq)
             oldest = p;
-        if (p->asked == 0) /* this entry is unused, and so are all later ones */
+        if (p->request_seq == 0) /* this entry is unused, and so are all later ones */
             break;
     }
     oldest->addr = *client;
     oldest->port = from_port;
     oldest->documents = 0;
-    memset(oldest->answers, 0, sizeof(oldest->answers));
-    atomic_store_explicit(&oldest->sent, 0, memory_order_relaxed);
+    memset(oldest->responses, 0, sizeof(oldest->responses));
+    atomic_store_explicit(&oldest->sent_bytes, 0, memory_order_relaxed);
     return oldest;
 }
 
 /* Returns the entry of q's client, and counts the bytes that q's connection sends from now on. */
-static struct client_place *begin_request_locked(struct serve_clients *c, struct service_request *q)
+static struct client_entry *begin_request_locked(struct serve_clients *c, struct service_request *q)
 {
     struct addr client = *server_conn_remote(q->conn);
     const uint16_t from_port = client.port;
-    /* A peer may leave out its listening port, so that we do not redirect it. */
+    /* A peer may omit its listening port, so that we do not redirect it. */
     const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
 
     client.port = q->wire->has_port ? q->wire->port : 0;
-    struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
-    p->asked = ++c->asked;
-    server_conn_count_sent(q->conn, &p->sent);
+    struct client_entry *p = find_entry_locked(c, &client, is_unnamed ? from_port : 0);
+    p->request_seq = ++c->request_seq;
+    server_conn_count_sent(q->conn, &p->sent_bytes);
     return p;
 }
 
@@ -55,7 +55,7 @@ void clients_on_companion(struct service_request *q, const char *name)
 {
     struct serve_clients *c = &serve_of(q)->clients;
 
-    c->companions++;
+    c->companion_requests++;
     lock_acquire(&c->lock);
     begin_request_locked(c, q)->companion = name;
     lock_release(&c->lock);
@@ -63,31 +63,31 @@ void clients_on_companion(struct service_request *q, const char *name)
                              q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
-void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes)
+void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t response_bytes)
 {
     struct serve_clients *c = &serve_of(q)->clients;
     const uint16_t from_port = server_conn_remote(q->conn)->port;
 
     lock_acquire(&c->lock);
-    struct client_place *p = begin_request_locked(c, q);
+    struct client_entry *p = begin_request_locked(c, q);
     p->companion = NULL;
     if (p->port != from_port)
-        memset(p->answers, 0, sizeof(p->answers));
-    if (p->documents == 0 || p->rfc != rfc) /* a further range is not a further document */
+        memset(p->responses, 0, sizeof(p->responses));
+    if (p->documents == 0 || p->rfc != rfc) /* another range of the same document does not count */
         p->documents++;
     p->rfc = rfc;
     p->port = from_port;
-    memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
-    p->answers[0].rfc = rfc;
-    p->answers[0].end = DI_MAX(p->answers[1].end, atomic_load(&p->sent)) + answer_bytes;
+    memmove(p->responses + 1, p->responses, sizeof(p->responses) - sizeof(p->responses[0]));
+    p->responses[0].rfc = rfc;
+    p->responses[0].end = DI_MAX(p->responses[1].end, atomic_load(&p->sent_bytes)) + response_bytes;
     lock_release(&c->lock);
     server_conn_begin_upload(q->conn,
                              q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
-uint64_t serve_files_asked(struct serve *s)
+uint64_t serve_files_requested(struct serve *s)
 {
-    return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companions;
+    return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companion_requests;
 }
 
 struct server_uploads serve_uploads(struct serve *s)
@@ -101,20 +101,20 @@ void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_M
 
     lock_acquire(&c->lock);
     for (size_t i = 0; i < SERVE_CLIENTS_MAX; i++) {
-        const struct client_place *p = &c->at[i];
+        const struct client_entry *p = &c->entries[i];
 
-        out[i] = (struct serve_client){.addr = p->addr,
-                                       .rfc = p->rfc,
-                                       .documents = p->documents,
-                                       .sent_bytes =
-                                           atomic_load_explicit(&p->sent, memory_order_relaxed)};
-        for (size_t k = 0; k < CLIENT_ANSWERS && p->answers[k].end > out[i].sent_bytes; k++) {
-            if (out[i].rfc != p->answers[k].rfc) /* the later document is still waiting */
+        out[i] = (struct serve_client){
+            .addr = p->addr,
+            .rfc = p->rfc,
+            .documents = p->documents,
+            .sent_bytes = atomic_load_explicit(&p->sent_bytes, memory_order_relaxed)};
+        for (size_t k = 0; k < CLIENT_RESPONSES && p->responses[k].end > out[i].sent_bytes; k++) {
+            if (out[i].rfc != p->responses[k].rfc) /* the later document is still waiting */
                 out[i].documents--;
-            out[i].rfc = p->answers[k].rfc;
-            out[i].is_under_way = true;
+            out[i].rfc = p->responses[k].rfc;
+            out[i].is_sending = true;
         }
-        if (!out[i].is_under_way)
+        if (!out[i].is_sending)
             out[i].companion = p->companion;
     }
     lock_release(&c->lock);

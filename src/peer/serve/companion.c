@@ -16,7 +16,7 @@
 #define HEAD_MAX ((size_t)2048)
 
 /* A file that is being sent. */
-struct sending {
+struct outgoing_file {
     int fd;
     struct file_id id; /* the file's size and times when its content was checked */
 };
@@ -27,7 +27,7 @@ struct sending {
  */
 static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
 {
-    const struct sending *s = arg;
+    const struct outgoing_file *s = arg;
     struct stat st;
     struct file_id now;
     size_t got = 0;
@@ -39,16 +39,16 @@ static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
 
 static void close_file(void *arg)
 {
-    struct sending *s = arg;
+    struct outgoing_file *s = arg;
     (void)close(s->fd);
     free(s);
 }
 
-/* Opens the file f for sending. On failure, answers q with 503 and returns NULL. */
-static struct sending *open_file(struct service_request *q, const struct companion_file *f)
+/* Opens the file f for sending. On failure, responds with 503 and returns NULL. */
+static struct outgoing_file *open_file(struct service_request *q, const struct companion_file *f)
 {
     struct library *lib = serve_of(q)->env->library;
-    struct sending *s = calloc(1, sizeof *s);
+    struct outgoing_file *s = calloc(1, sizeof *s);
     if (s != NULL && companions_open(library_companions(lib), f, &s->fd) == DI_OK) {
         s->id = f->id;
         return s;
@@ -59,8 +59,8 @@ static struct sending *open_file(struct service_request *q, const struct compani
     return NULL;
 }
 
-/* Compresses the whole file. That is rare, so the result is not kept. */
-static bool encode(struct sending *s, enum coding c, struct buf *out)
+/* Compresses the whole file. This is rare, so the result is not cached. */
+static bool compress_file(struct outgoing_file *s, enum coding c, struct buf *out)
 {
     const size_t len = (size_t)s->id.size_bytes;
     char *bytes = malloc(len);
@@ -71,8 +71,9 @@ static bool encode(struct sending *s, enum coding c, struct buf *out)
 }
 
 /*
- * Sends the head of a 200 answer. Returns whether the caller must send the body; if not, the client
- * fetches the body from a chain of peers. body.p is NULL for a body that must not be relayed.
+ * Sends the head of a 200 response. Returns whether the caller must send the body; if not, the
+ * client fetches the body from a chain of peers. body.p is NULL for a body that must not be
+ * relayed.
  */
 static bool send_head(struct service_request *q, const struct sha256 *sha256, struct slice body,
                       enum coding coding)
@@ -103,8 +104,8 @@ static void send_coded(struct service_request *q, const struct sha256 *sha256, s
         server_conn_send_buf(q->conn, coded);
 }
 
-/* Answers q with the signed list of checksums. Takes the caller's reference to list. */
-static void send_list(struct service_request *q, struct sums *list)
+/* Responds with the signed list of checksums. Takes the caller's reference to list. */
+static void send_signed_list(struct service_request *q, struct sums *list)
 {
     if (send_head(q, &list->sha256, list->body, CODING_IDENTITY))
         server_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
@@ -140,7 +141,7 @@ static bool send_dictionary(struct service_request *q)
         return false;
     const struct slice bytes = compressed_bytes(d);
     buf_init(&coded, bytes.n);
-    if (content_coding_list(q) == CODING_ZSTD &&
+    if (content_coding_for_list(q) == CODING_ZSTD &&
         coding_encode(CODING_ZSTD, COMPRESSED_LEVEL, bytes.p, bytes.n, &coded) == DI_OK) {
         send_coded(q, &name, &coded, CODING_ZSTD);
         compressed_unref(d);
@@ -164,12 +165,12 @@ static void send_companion_file(struct service_request *q)
         service_send_error(q, 404, "this peer does not have that companion file");
         return;
     }
-    struct sending *s = open_file(q, &f);
+    struct outgoing_file *s = open_file(q, &f);
     if (s == NULL)
         return;
     buf_init(&coded, (size_t)f.id.size_bytes);
-    enum coding coding = content_coding_list(q);
-    if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
+    enum coding coding = content_coding_for_list(q);
+    if (coding != CODING_IDENTITY && !compress_file(s, coding, &coded))
         coding = CODING_IDENTITY;
     if (coding == CODING_IDENTITY) {
         (void)send_head(q, &f.sha256, (struct slice){NULL, (size_t)f.id.size_bytes}, coding);
@@ -195,7 +196,7 @@ void serve_companion(struct service_request *q)
     if (slice_equal(q->wire->target, SLICE(SUMS_FILE))) {
         struct sums *list = trust_list();
         if (list != NULL) {
-            send_list(q, list);
+            send_signed_list(q, list);
             return;
         }
     }
@@ -245,7 +246,7 @@ void serve_public_companion(struct service_request *q, const char *name)
                            "the file does not match the edition specified in the request");
         return;
     }
-    struct sending *s = open_file(q, &f);
+    struct outgoing_file *s = open_file(q, &f);
     if (s == NULL)
         return;
     sha256_format(&f.sha256, hex);
@@ -272,7 +273,7 @@ void serve_public_companion(struct service_request *q, const char *name)
     service_close_if_requested(q->conn, q->wire);
 }
 
-void serve_tell_companions(const struct serve *s, struct buf *head)
+void serve_append_companions_field(const struct serve *s, struct buf *head)
 {
     struct library *lib = s->env->library;
     struct sums *list = trust_list();

@@ -1,8 +1,8 @@
 /*
- * Negotiates the content coding: decides which answers are sent compressed. Worker threads.
+ * Negotiates the content coding, which decides whether a response is compressed. Worker threads.
  *
- * An HTTP client gets the coding that it asks for. For another peer, only time counts. A cached
- * compressed copy is sent as it is. Without one, the document is compressed first, unless that
+ * An HTTP client gets the coding that it asks for. For another peer, only transfer time matters. A
+ * cached compressed copy is sent as is. Without one, the document is compressed first, unless that
  * slows the transfer (compress_choice.h). A peer on this machine gets plain bytes, because sending
  * them costs less than decoding.
  */
@@ -19,8 +19,7 @@ _Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WI
                "one is cast to the other");
 
 /*
- * Must the answer to q be compressed whatever the link's speed, provided that the client accepts
- * it?
+ * Must the response be compressed regardless of network speed, if the client accepts compression?
  */
 static bool always_compresses(const struct service_request *q)
 {
@@ -36,7 +35,7 @@ static bool is_local(const struct service_request *q)
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-enum coding content_coding_list(const struct service_request *q)
+enum coding content_coding_for_list(const struct service_request *q)
 {
     if (!always_compresses(q) && is_local(q))
         return CODING_IDENTITY;
@@ -50,17 +49,17 @@ bool content_coding_may_vary(enum library_format f)
     return f != LIBRARY_PDF;
 }
 
-bool content_coding_may_be(const struct service_request *q, enum library_format f)
+bool content_coding_is_allowed(const struct service_request *q, enum library_format f)
 {
     return service_choose_coding(q->wire) != CODING_IDENTITY && content_coding_may_vary(f) &&
            (always_compresses(q) || !is_local(q));
 }
 
-enum coding content_coding_kept(const struct service_request *q, const struct library_doc *doc,
-                                struct compressed **out)
+enum coding content_coding_find_cached(const struct service_request *q,
+                                       const struct library_doc *doc, struct compressed **out)
 {
     *out = NULL;
-    if (!content_coding_may_be(q, doc->format) || doc->size_bytes == 0 ||
+    if (!content_coding_is_allowed(q, doc->format) || doc->size_bytes == 0 ||
         doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return CODING_IDENTITY;
     const struct serve *s = serve_of(q);
@@ -89,8 +88,8 @@ static struct compressed *get_named_dictionary(const struct service_request *q)
 }
 
 /*
- * Returns the compression measurements for the client's machine. A new machine replaces the one
- * that asked longest ago.
+ * Returns the compression measurements for the client's machine. A new machine replaces the least
+ * recently used one.
  */
 static struct compress_choice *find_compress_choice_locked(struct serve *s,
                                                            const struct addr *client)
@@ -101,7 +100,7 @@ static struct compress_choice *find_compress_choice_locked(struct serve *s,
          r < s->compress_choices + COMPRESS_CHOICES; r++) {
         if (addr_same_host(&r->host, client))
             return &r->compress_choice;
-        if (r->compress_choice.last_us < oldest->compress_choice.last_us)
+        if (r->compress_choice.last_request_us < oldest->compress_choice.last_request_us)
             oldest = r;
     }
     *oldest = (struct serve_compress_choice){.host = *client};
@@ -119,7 +118,7 @@ static bool saves_time(const struct service_request *q, const struct library_doc
     return saves;
 }
 
-static void count_busy(const struct service_request *q, int64_t us)
+static void add_busy_time(const struct service_request *q, int64_t us)
 {
     struct serve *s = serve_of(q);
     lock_acquire(&s->compress_choices_lock);
@@ -142,8 +141,9 @@ static enum di_err compress_document(const struct service_request *q, const stru
     return err;
 }
 
-enum coding content_coding_make(const struct service_request *q, const struct library_doc *doc,
-                                struct library_file *file, enum coding c, struct compressed **out)
+enum coding content_coding_compress(const struct service_request *q, const struct library_doc *doc,
+                                    struct library_file *file, enum coding c,
+                                    struct compressed **out)
 {
     if (c == CODING_IDENTITY)
         return CODING_IDENTITY;
@@ -159,14 +159,14 @@ enum coding content_coding_make(const struct service_request *q, const struct li
      */
     const bool took_spare_time = is_made && compressed_used_spare_time(*out);
     if (is_optional && !took_spare_time)
-        count_busy(q, clock_thread_us() - ran_us);
+        add_busy_time(q, clock_thread_us() - ran_us);
     if (!is_made)
         return CODING_IDENTITY;
     return compressed_coding(*out);
 }
 
-static bool is_kept_against(const struct serve *s, const struct library_doc *doc,
-                            const struct sha256 *dictionary)
+static bool is_cached_with_dictionary(const struct serve *s, const struct library_doc *doc,
+                                      const struct sha256 *dictionary)
 {
     struct compressed *frame = compressed_get_against(s->compressed, &doc->sha256, dictionary);
     compressed_unref(frame);
@@ -178,13 +178,14 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
 {
     char name[SHA256_HEX_SIZE] = "";
     const bool accepts_dictionary = (q->wire->accepted_encodings & WIRE_DICTIONARY) != 0;
-    if (!accepts_dictionary || c == CODING_DICTIONARY || !content_coding_may_be(q, doc->format))
+    if (!accepts_dictionary || c == CODING_DICTIONARY || !content_coding_is_allowed(q, doc->format))
         return;
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {
         struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
         if (d == NULL)
             continue;
-        if (from == DICTIONARY_OWN || is_kept_against(serve_of(q), doc, compressed_digest(d)))
+        if (from == DICTIONARY_OWN ||
+            is_cached_with_dictionary(serve_of(q), doc, compressed_digest(d)))
             sha256_format(compressed_digest(d), name);
         compressed_unref(d);
     }
@@ -192,7 +193,7 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
         wire_head_field(head, "Shared-Dictionary", name);
 }
 
-void content_coding_tell_dictionary(const struct serve *s, struct buf *head)
+void content_coding_append_dictionary_field(const struct serve *s, struct buf *head)
 {
     char name[SHA256_HEX_SIZE];
     struct compressed *d = compressed_dictionary(s->compressed, DICTIONARY_OWN);

@@ -15,7 +15,7 @@ static bool add_number(void *numbers, const struct rfc_entry *e)
     return true;
 }
 
-static void put_files(struct buf *out, struct library *lib, uint32_t rfc)
+static void write_file_rows(struct buf *out, struct library *lib, uint32_t rfc)
 {
     for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
         const struct library_doc *doc = library_get(lib, rfc, f);
@@ -30,7 +30,7 @@ static void put_files(struct buf *out, struct library *lib, uint32_t rfc)
     }
 }
 
-static void put_companions(struct buf *out, struct library *lib)
+static void write_companion_rows(struct buf *out, struct library *lib)
 {
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         struct companion_file f;
@@ -43,26 +43,25 @@ static void put_companions(struct buf *out, struct library *lib)
     }
 }
 
-enum di_err dir_listing_write(const struct serve *s, struct buf *out,
-                              struct shared_body_meta *about)
+enum di_err dir_listing_write(const struct serve *s, struct buf *out, struct shared_body_meta *meta)
 {
     const struct site_page page = {.title = "All files", .root = "../", .can_be_crawled = true};
     struct library *lib = s->env->library;
     struct numbers own = {0};
     if (lib == NULL)
         return DI_BUSY;
-    catalog_walk(s->catalog, RFC_SCOPE_OWN, about->version, add_number, &own);
+    catalog_walk(s->catalog, RFC_SCOPE_OWN, meta->version, add_number, &own);
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>All files</h1>\n<p class=\"faint\">This peer holds ");
     site_count(out, own.count, "RFC");
     html_put(out, ".</p>\n<table class=\"files\">\n"
                   "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
-    put_companions(out, lib);
+    write_companion_rows(out, lib);
     for (size_t i = 0; i < own.count; i++)
-        put_files(out, lib, own.n[i]);
+        write_file_rows(out, lib, own.n[i]);
     html_put(out, "</table></main>\n");
     site_end(out, &page);
-    shared_body_set_headers(about, out, HTML_POLICY);
+    shared_body_set_headers(meta, out, HTML_POLICY);
     enum di_err err = own.err;
     if (err == DI_OK)
         err = buf_status(out);

@@ -29,10 +29,9 @@ static bool parse_format(struct slice suffix, enum library_format *out)
  */
 static bool parse_document(struct slice path, uint32_t *rfc, enum library_format *format)
 {
-    static const struct slice folder = {"/rfc/", 5};
-    const bool has_folder =
-        path.n >= folder.n && slice_equal_nocase((struct slice){path.p, folder.n}, folder);
-    const size_t from = has_folder ? folder.n : 1;
+    static const struct slice dir = {"/rfc/", 5};
+    const bool has_dir = path.n >= dir.n && slice_equal_nocase((struct slice){path.p, dir.n}, dir);
+    const size_t from = has_dir ? dir.n : 1;
     const char *dot = text_find_last(path.p, '.', path.n);
     struct rfc_range range;
     struct slice word;
@@ -55,7 +54,7 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     return parse_format(suffix, format);
 }
 
-static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format format)
+static bool is_file_missing(const struct serve *s, uint32_t rfc, enum library_format format)
 {
     struct library *lib = s->env->library;
     if (lib == NULL || !catalog_is_scanned(s->catalog))
@@ -68,10 +67,10 @@ static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format 
 /*
  * Should q be redirected to the web page for the address a? A browser is, unless it names a file
  * that the library has. Scripts rely on getting the document itself, so only a few paths redirect
- * them. format counts only if is_document says that the path names a document.
+ * them. `format` is valid only if is_document.
  */
-static bool leads_to_page(struct service_request *q, const struct rfc_address *a, bool is_document,
-                          enum library_format format)
+static bool should_redirect_to_page(struct service_request *q, const struct rfc_address *a,
+                                    bool is_document, enum library_format format)
 {
     const struct slice path = q->wire->target;
     if (!is_document) {
@@ -79,15 +78,15 @@ static bool leads_to_page(struct service_request *q, const struct rfc_address *a
             a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"));
         return is_series_info || service_is_browser(q);
     }
-    const bool is_lacking = lacks_file(serve_of(q), a->number, format);
+    const bool is_missing = is_file_missing(serve_of(q), a->number, format);
     const bool is_official_path = slice_starts_with(path, SLICE("/rfc/rfc")) ||
                                   slice_starts_with(path, SLICE("/doc/html/rfc"));
-    if (is_lacking && format == LIBRARY_HTML && is_official_path)
+    if (is_missing && format == LIBRARY_HTML && is_official_path)
         return true;
-    return (a->format == NULL || is_lacking) && service_is_browser(q);
+    return (a->format == NULL || is_missing) && service_is_browser(q);
 }
 
-static void lead_to_page(struct service_request *q, const struct rfc_address *a)
+static void redirect_to_page(struct service_request *q, const struct rfc_address *a)
 {
     struct buf location;
     buf_init(&location, LOCATION_MAX);
@@ -104,7 +103,7 @@ static void lead_to_page(struct service_request *q, const struct rfc_address *a)
 static bool serve_page(struct service_request *q)
 {
     const struct serve_events *events = &serve_of(q)->events;
-    return events->page != NULL && events->page(events->arg, q);
+    return events->serve_page != NULL && events->serve_page(events->arg, q);
 }
 
 void serve_http(struct service_request *q)
@@ -133,8 +132,8 @@ void serve_http(struct service_request *q)
         return;
     const char *companion = rfc_address_list(q->wire->target);
     if (rfc_address_parse(q->wire->target, q->wire->query, &address) &&
-        leads_to_page(q, &address, is_document, format)) {
-        lead_to_page(q, &address);
+        should_redirect_to_page(q, &address, is_document, format)) {
+        redirect_to_page(q, &address);
     } else if (is_document) {
         serve_document(q, rfc, format);
     } else if (companion != NULL) {

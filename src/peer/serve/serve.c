@@ -1,6 +1,6 @@
 /*
  * Starts and stops the peer's server, and dispatches each method to its handler. The listener and
- * the workers of common/server run the handlers; no handler waits.
+ * the workers of common/server run the handlers; no handler blocks.
  */
 #include "internal.h"
 
@@ -11,14 +11,17 @@
 
 #define HEAD_MAX ((size_t)2048)
 #define IDLE_US (60 * CLOCK_US_PER_S)
-#define LEVEL_LISTS 3
+#define LIST_COMPRESSION_LEVEL 3
 
 static void serve_rfc(struct service_request *q)
 {
     serve_document(q, q->wire->rfc, LIBRARY_TXT);
 }
 
-/* Answers PROBE, by which a registration server or a client checks who listens at this port. */
+/*
+ * Handles PROBE, with which a registration server or a client checks what is listening on this
+ * port.
+ */
 static void serve_probe(struct service_request *q)
 {
     char nonce[128]; /* longer than any nonce that wire_request_parse accepts */
@@ -34,13 +37,13 @@ static void serve_probe(struct service_request *q)
     service_send(q, &head, NULL);
 }
 
-static bool answer_waiting(struct service *s, struct server_token token, const void *request,
-                           bool expired, int64_t round_us)
+static bool resume_parked(struct service *s, struct server_token token, const void *request,
+                          bool expired, int64_t round_us)
 {
-    const enum serve_wait *what = request;
-    if (*what == SERVE_WAIT_INDEX)
-        return serve_answer_index(s, token, request, expired, round_us);
-    return serve_answer_postponed(s, token, request, expired);
+    const enum serve_wait *wait_kind = request;
+    if (*wait_kind == SERVE_WAIT_INDEX)
+        return serve_resume_index(s, token, request, expired, round_us);
+    return serve_resume_postponed(s, token, request, expired);
 }
 
 static const struct service_role role = {
@@ -52,8 +55,8 @@ static const struct service_role role = {
                 [WIRE_HTTP_GET] = serve_http,
                 [WIRE_HTTP_HEAD] = serve_http},
     .wrong_role_text = "this is a peer; send this request to a registration server",
-    .complete_poll = answer_waiting,
-    .list_level = LEVEL_LISTS,
+    .complete_poll = resume_parked,
+    .list_level = LIST_COMPRESSION_LEVEL,
 };
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -102,19 +105,19 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
     };
     enum di_err err = service_start(&s->service, cfg, why);
     if (err == DI_OK)
-        s->listening = true;
+        s->is_listening = true;
     s->env->server = s->service.server;
     return err;
 }
 
-void serve_limit(struct serve *s, uint64_t rate)
+void serve_set_rate_limit(struct serve *s, uint64_t rate)
 {
     server_set_rate_limit(s->service.server, rate);
 }
 
 void serve_stop(struct serve *s, int64_t grace_us)
 {
-    s->listening = false;
+    s->is_listening = false;
     service_stop(&s->service, grace_us);
 }
 

@@ -61,7 +61,7 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     struct snap_peer_status *s = &v->board.content.peer;
     const uint64_t down = peer_stats(p)->downloaded.total;
     const uint64_t up = peer_stats(p)->sent.total;
-    const uint64_t served = serve_files_asked(peer_modules(p).serve);
+    const uint64_t served = serve_files_requested(peer_modules(p).serve);
     const bool is_asked = served > v->served_before;
     const uint64_t ms = (uint64_t)((now_us - v->second_us) / CLOCK_US_PER_MS);
     measure_locked(v, down - v->down_before, up - v->up_before, ms);
