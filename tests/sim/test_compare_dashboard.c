@@ -53,7 +53,7 @@ static void forget_rows(struct peer_view *v)
             t->holder_count = UINT32_MAX; /* so the row is written again */
     }
     v->transfers_are_stale = true;
-    peer_view_choose(v, chosen);
+    peer_view_select_peer(v, chosen);
 }
 
 static void compare_table(const char *name, const struct rows *shown, const struct rows *plain)
@@ -139,7 +139,7 @@ static void outdate_each_field(struct rows *rows)
         }
         /* Only the queue can correct the state of an RFC. */
         updated->was_pending = rebuilt->was_pending = true;
-        peer_view_choose(updated, chosen);
+        peer_view_select_peer(updated, chosen);
         compare_frozen(compare_views);
     }
 }
@@ -248,7 +248,7 @@ static void choose_peer(void)
 {
     chosen = (uint32_t)seeded_between(0, WEEK_HOSTS);
     seeded_step("the user selects peer %u", chosen);
-    peer_view_choose(updated, chosen);
+    peer_view_select_peer(updated, chosen);
 }
 
 /* ---- the lists ------------------------------------------------------------------------------- */

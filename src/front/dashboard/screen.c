@@ -170,7 +170,7 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
 
 static void on_choose(void *ctx, uint32_t peer)
 {
-    peer_view_choose(((struct screen *)ctx)->view, peer);
+    peer_view_select_peer(((struct screen *)ctx)->view, peer);
 }
 
 static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)

@@ -1,4 +1,4 @@
-/* Rewrites addresses in the screen's log as "peer N", as in the peer index. The screen's thread. */
+/* Rewrites addresses in the dashboard's log as "peer N", as in the peer index. Dashboard thread. */
 #include "view_impl.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -7,8 +7,8 @@
 #include <string.h>
 
 /*
- * Strips trailing punctuation from *word, and returns the peer whose address the word is. Returns
- * NULL if the word is no address, or if the peer's id is unknown.
+ * Strips trailing punctuation from *word, and returns the peer with that address. Returns NULL if
+ * the word is not an address, or if the peer's id is unknown.
  */
 static const struct holder_row *find_peer(const struct peer_view *v, struct slice *word)
 {
@@ -26,7 +26,7 @@ static const struct holder_row *find_peer(const struct peer_view *v, struct slic
  * Writes "peer N" for the first known address in the log line. Only routine lines lose the address,
  * because after a problem the user may not find that peer in the peer index any more.
  */
-static void name_line_locked(struct peer_view *v, size_t line)
+static void label_peer_in_line_locked(struct peer_view *v, size_t line)
 {
     struct rows *log = &v->board.content.log;
     const char *text = shared_text_str(((const struct snap_line *)rows_at(log, line))->text);
@@ -50,13 +50,13 @@ static void name_line_locked(struct peer_view *v, size_t line)
     }
 }
 
-void view_name_log_locked(struct peer_view *v)
+void view_label_log_locked(struct peer_view *v)
 {
     const struct rows *log = &v->board.content.log;
     uint64_t end = log->first + log->count;
-    uint64_t from = DI_MAX(v->log_named, log->first);
+    uint64_t from = DI_MAX(v->log_lines_labelled, log->first);
     lock_assert_held(&v->lock);
     for (; from < end; from++)
-        name_line_locked(v, (size_t)(from - log->first));
-    v->log_named = end;
+        label_peer_in_line_locked(v, (size_t)(from - log->first));
+    v->log_lines_labelled = end;
 }

@@ -6,31 +6,31 @@
 
 #include "p2pdi/common/base/minmax.h"
 
-void view_count_locked(struct peer_view *v, const struct snap_transfer *t, int by)
+void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *t, int sign)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
     bool failed = t->state == SNAP_TRANSFER_FAILED && !t->is_cancelled;
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
-    v->count[t->state] += by;
-    v->ended_us = DI_MAX(v->ended_us, t->end_us);
+    v->state_counts[t->state] += sign;
+    v->last_ended_us = DI_MAX(v->last_ended_us, t->end_us);
     if (snap_transfer_is_receiving(t))
-        v->coming += by;
+        v->receiving_count += sign;
     if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
-        v->begun_bytes += (uint64_t)by * t->received_bytes;
+        v->begun_bytes += (uint64_t)sign * t->received_bytes;
     if (failed)
-        v->failed += by;
+        v->failed += sign;
     if (failed && in_run)
-        v->run_failed += by;
+        v->run_failed += sign;
     if (t->is_cancelled && in_run)
-        v->run_cancelled += by;
+        v->run_cancelled += sign;
     if (t->state != SNAP_TRANSFER_DONE || !in_run)
         return;
-    v->run_done += by;
-    v->saved_us = DI_MAX(v->saved_us, t->end_us);
-    s->individual_sum_us += by * t->elapsed_us;
-    s->bytes += (uint64_t)by * t->received_bytes;
-    s->wire_bytes += (uint64_t)by * t->wire_bytes;
+    v->run_done += sign;
+    v->last_saved_us = DI_MAX(v->last_saved_us, t->end_us);
+    s->individual_sum_us += sign * t->elapsed_us;
+    s->bytes += (uint64_t)sign * t->received_bytes;
+    s->wire_bytes += (uint64_t)sign * t->wire_bytes;
 }
 
 /* Moves the start of the run, and totals the rows that have ended since then. */
@@ -38,10 +38,10 @@ static void set_start_locked(struct peer_view *v, int64_t start_us)
 {
     struct snap_content *c = &v->board.content;
     for (size_t i = 0; i < c->transfers.count; i++)
-        view_count_locked(v, rows_at(&c->transfers, i), -1);
+        view_adjust_totals_locked(v, rows_at(&c->transfers, i), -1);
     c->peer.run_start_us = start_us;
     for (size_t i = 0; i < c->transfers.count; i++)
-        view_count_locked(v, rows_at(&c->transfers, i), 1);
+        view_adjust_totals_locked(v, rows_at(&c->transfers, i), 1);
 }
 
 void view_begin_run_locked(struct peer_view *v, int64_t start_us)
@@ -56,7 +56,7 @@ void view_begin_run_locked(struct peer_view *v, int64_t start_us)
 
 int64_t view_run_end_us(const struct peer_view *v)
 {
-    return DI_MAX(v->saved_us, v->board.content.peer.run_start_us);
+    return DI_MAX(v->last_saved_us, v->board.content.peer.run_start_us);
 }
 
 size_t view_run_cancelled(const struct peer_view *v)
@@ -66,29 +66,31 @@ size_t view_run_cancelled(const struct peer_view *v)
 
 static bool has_unfinished(const struct peer_view *v)
 {
-    const int64_t ended = v->count[SNAP_TRANSFER_DONE] + v->count[SNAP_TRANSFER_FAILED];
+    const int64_t ended =
+        v->state_counts[SNAP_TRANSFER_DONE] + v->state_counts[SNAP_TRANSFER_FAILED];
     return (size_t)ended < v->board.content.transfers.count;
 }
 
-/* Has a download been saved, given up or cancelled since the command of this event began? */
+/* Has any download completed, failed or been cancelled since this event's command began? */
 static bool has_results(const struct peer_view *v, const struct peer_event *complete)
 {
-    return v->ended_us >= complete->at_us - complete->elapsed_us;
+    return v->last_ended_us >= complete->at_us - complete->elapsed_us;
 }
 
 void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
 {
     struct snap_content *c = &v->board.content;
-    const int64_t asked_us = ev->at_us - ev->elapsed_us;
+    const int64_t command_start_us = ev->at_us - ev->elapsed_us;
     if (!has_results(v, ev))
         return;
     const bool was_running = view_is_running(v) && !v->is_summarised;
-    if (!was_running && view_run_end_us(v) < asked_us) /* no download of the command has begun */
+    if (!was_running &&
+        view_run_end_us(v) < command_start_us) /* no download of the command has begun */
         view_begin_run_locked(v, ev->at_us);
     int64_t start_us = c->peer.run_start_us;
     for (size_t i = 0; i < c->transfers.count; i++) {
         const struct snap_transfer *t = rows_at(&c->transfers, i);
-        if (t->end_us >= asked_us)
+        if (t->end_us >= command_start_us)
             start_us = DI_MIN(start_us, t->start_us);
     }
     set_start_locked(v, start_us);
@@ -102,7 +104,7 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
     bool is_due = !has_unfinished(v);
-    /* A view that had no screen for a long time has missed some downloads. */
+    /* A view that had no dashboard for a long time has missed some downloads. */
     if (is_due && has_results(v, complete) && (size_t)v->run_done >= complete->files) {
         /* The command may count a download as cancelled that a later command has restored. */
         const bool is_part = (size_t)v->run_done > complete->files;

@@ -1,6 +1,6 @@
 /*
  * Shows what is still to be downloaded: marks those documents in the index, adds up their bytes,
- * and puts them into the table of transfers. The screen's thread.
+ * and adds them to the table of transfers. Dashboard thread.
  */
 #include "view_impl.h"
 
@@ -10,11 +10,11 @@
 #include <stdlib.h>
 
 /* Marks row i of the index as wanted or not, unless this peer holds that document. */
-static void mark(struct rows *rows, size_t i, bool wanted)
+static void mark_wanted(struct rows *rows, size_t i, bool wanted)
 {
     enum snap_rfc_state state = wanted ? SNAP_RFC_WANTED : SNAP_RFC_KNOWN;
-    const struct snap_rfc *is = rows_at(rows, i);
-    if (is->state == SNAP_RFC_HELD || is->state == state)
+    const struct snap_rfc *old = rows_at(rows, i);
+    if (old->state == SNAP_RFC_HELD || old->state == state)
         return;
     struct snap_rfc *row = rows_edit(rows, i);
     if (row != NULL)
@@ -31,7 +31,7 @@ static void add_size_locked(struct peer_view *v, uint32_t rfc, uint64_t index_by
 }
 
 /* Adds up the sizes of the wanted documents, and marks them in the index. wanted must be sorted. */
-static void add_up(struct peer_view *v, const struct numbers *wanted)
+static void sum_wanted(struct peer_view *v, const struct numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
     size_t at = 0;
@@ -45,7 +45,7 @@ static void add_up(struct peer_view *v, const struct numbers *wanted)
         bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
         if (is_wanted)
             add_size_locked(v, wanted->n[at++], r->size_bytes);
-        mark(rows, i, is_wanted);
+        mark_wanted(rows, i, is_wanted);
     }
     while (at < wanted->count)
         add_size_locked(v, wanted->n[at++], 0);
@@ -53,13 +53,13 @@ static void add_up(struct peer_view *v, const struct numbers *wanted)
 }
 
 /* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */
-static void queue(struct peer_view *v, const struct numbers *wanted,
-                  const struct sched_queued *list, size_t count, int64_t listed_us)
+static void sync_queue(struct peer_view *v, const struct numbers *wanted,
+                       const struct sched_queued *list, size_t count, int64_t listed_us)
 {
-    uint32_t place = 0;
+    uint32_t position = 0;
     const struct rows *rows = &v->board.content.transfers;
     lock_acquire(&v->lock);
-    for (size_t i = rows->count; i > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0; i--) {
+    for (size_t i = rows->count; i > 0 && v->state_counts[SNAP_TRANSFER_QUEUED] > 0; i--) {
         const struct snap_transfer *t = rows_at(rows, i - 1);
         if (t->state == SNAP_TRANSFER_QUEUED && !numbers_contains(wanted, t->rfc))
             view_unqueue_locked(v, t->rfc);
@@ -71,7 +71,7 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
         if (list[i].wait == SCHED_WAIT_RETURN || list[i].wait == SCHED_WAIT_LIBRARY)
             v->is_stalled = true;
         view_queue_locked(v, list[i].rfc, listed_us);
-        view_explain_locked(v, &list[i], &place);
+        view_set_wait_reason_locked(v, &list[i], &position);
     }
     lock_release(&v->lock);
 }
@@ -89,8 +89,8 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
     for (size_t i = 0; i < count; i++)
         numbers_add(&wanted, list[i].rfc);
     if (list != NULL && numbers_sort(&wanted) == DI_OK) {
-        add_up(v, &wanted);
-        queue(v, &wanted, list, count, begin_us);
+        sum_wanted(v, &wanted);
+        sync_queue(v, &wanted, list, count, begin_us);
         v->was_pending = pending + count > 0;
     }
     free(list);

@@ -222,7 +222,7 @@ VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)
     tell(PEER_EV_START, 1, 1000);
     lock_acquire(&v->lock);
     v->updates++; /* finds no download */
-    view_wait_again_locked(v);
+    view_requeue_stalled_locked(v);
     lock_release(&v->lock);
     count(1, false);
     assert_int_equal(row(1)->state, SNAP_TRANSFER_QUEUED);
@@ -322,12 +322,12 @@ VIEW_TEST(the_log_names_peers_as_the_peer_index_does)
         {"at 12:30: peers, and : nothing", "at 12:30: peers, and : nothing"},
     };
     struct addr a = addr_ipv4(127, 0, 0, 1, 40000);
-    view_holder(v, &a)->peer = 7;
+    view_get_holder(v, &a)->peer = 7;
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         peer_view_log(v, SNAP_INFO, slice_of(lines[i][0]));
     for (int again = 0; again < 2; again++) {
         lock_acquire(&v->lock);
-        view_name_log_locked(v);
+        view_label_log_locked(v);
         lock_release(&v->lock);
         for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
             const struct snap_line *line = rows_at(&v->board.content.log, i);

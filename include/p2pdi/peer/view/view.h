@@ -1,5 +1,6 @@
 /*
- * Builds the snapshots that a peer's screen shows: peers, index and downloads (stats/snapshot.h).
+ * Builds the snapshots that a peer's dashboard shows: peers, index and downloads
+ * (stats/snapshot.h).
  */
 #ifndef P2PDI_VIEW_VIEW_H
 #define P2PDI_VIEW_VIEW_H
@@ -15,34 +16,35 @@ struct peer_view;
 struct snapshot;
 
 /*
- * Creates a view. Do that before the peer starts, so that the view gets all events. Any thread
- * calls news(arg) when a snapshot would show something new, at most once between two snapshots.
- * news must be quick, and must not call the view.
+ * Creates a view. Do that before the peer starts, so that the view gets all events. on_change(arg)
+ * is called from any thread when a snapshot would show something new, at most once between two
+ * snapshots. It must be quick, and must not call the view.
  */
-enum di_err peer_view_new(void (*news)(void *arg), void *arg, struct peer_view **out) DI_MUST_CHECK;
+enum di_err peer_view_new(void (*on_change)(void *arg), void *arg, struct peer_view **out)
+    DI_MUST_CHECK;
 void peer_view_free(struct peer_view *v);
 /* Updates the view. The receiver of the peer's events must pass each event to this function. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 /*
  * Rewrites a PEER_EV_COMPLETE, which the view has already received, so that it describes the same
- * downloads as the summary line on the screen. Returns false if the event must not be logged, because some of
- * those have yet to end, or because the log has their summary already.
+ * downloads as the dashboard's summary line. Returns false if the event must not be logged, because
+ * some of those are unfinished, or because their summary has already been logged.
  */
 bool peer_view_summarise(struct peer_view *v, struct peer_event *complete);
 void peer_view_on_queue(struct peer_view *v);
-/* Adds a line to the screen's log. level is an enum snap_level. Any thread. */
+/* Adds a line to the dashboard's log. level is an enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
 /* Turns the logging of each request on or off. It is off at the start, and then costs nothing. */
 void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on);
 /*
- * Returns a new snapshot, to which the caller owns one reference, or NULL if memory is short. Only
+ * Returns a new snapshot, to which the caller owns one reference, or NULL if out of memory. Only
  * one thread may call this, and it should do so at least once a second.
  */
 struct snapshot *peer_view_snapshot(struct peer_view *v, struct peer *p);
 /*
- * Makes each document that `peer` holds list that peer, even if the list of holders is cut short.
- * Only the thread that takes snapshots may call this.
+ * Ensures that `peer` is listed for each document it holds, even if the list of holders is
+ * truncated. Only the thread that takes snapshots may call this.
  */
-void peer_view_choose(struct peer_view *v, uint32_t peer);
+void peer_view_select_peer(struct peer_view *v, uint32_t peer);
 
 #endif
