@@ -48,7 +48,7 @@ static void read_request(struct slice head)
     if (route_find(request.target, request.query, &visit, &fault))
         CHECK(fault.status == 0 || strpbrk(fault.text, "\r\n") == NULL);
     read_address(&request);
-    route_read_origin((struct slice){head.p, frame.head_len}, &visit);
+    route_parse_origin((struct slice){head.p, frame.head_len}, &visit);
     number_set_fini(&visit.rfcs);
 }
 

@@ -14,21 +14,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP 3             /* columns of one step of indentation */
-#define STEPS_MAX 6        /* steps of indentation; style.css has a class for each */
-#define SHEET_LINES 60     /* the most lines of a <pre> that fit on a printed sheet */
+#define INDENT_STEP 3      /* columns per indentation step */
+#define INDENT_STEPS_MAX 6 /* steps of indentation; style.css has a class for each */
+#define SHEET_LINES 60     /* maximum lines of a <pre> that fit on a printed page */
 #define LABEL_MAX 40       /* the longest line that counts as a label, in bytes */
 #define CONTENTS_DEPTH 3   /* deeper sections are not in the table of contents */
-#define FOLDED_HEAD_MAX 40 /* lines; a longer RFC header says more than ours, and stays open */
+#define FOLDED_HEAD_MAX 40 /* lines; a longer header has more detail than ours, so it stays open */
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
-/* Writes a block as running text, from the byte `from` of its first line on. */
-static void put_flowing(struct article *a, const struct rfc_block *b, size_t from)
+/* Writes a block as reflowed text, starting at byte `from` of its first line. */
+static void put_reflowed(struct article *a, const struct rfc_block *b, size_t from)
 {
     for (size_t i = b->line; i < b->end; i++) {
         if (i > b->line || b->kind != RFC_BLOCK_HEADING)
-            article_put_target(a, i);
+            article_put_anchors(a, i);
         article_put_words(a, i, i == b->line ? from : a->text->lines[i].indent,
                           a->text->lines[i].len);
         if (i + 1 < b->end)
@@ -61,7 +61,7 @@ static void put_heading(struct article *a, const struct rfc_block *b)
         html_put(a->out, " id=\"%s\"", id);
     html_put(a->out, ">");
     for (size_t i = s->line; i < s->line + s->heading_lines; i++)
-        article_put_target(a, i);
+        article_put_anchors(a, i);
     html_put(a->out, "<a");
     article_put_href(a, b->line);
     put_title(a, s);
@@ -69,12 +69,12 @@ static void put_heading(struct article *a, const struct rfc_block *b)
     remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
     if (s->text_at > 0) {
         html_put(a->out, "<p class=\"i0\">");
-        put_flowing(a, b, s->text_at);
+        put_reflowed(a, b, s->text_at);
         html_put(a->out, "</p>\n");
     }
 }
 
-/* Is it a short line above the paragraph that explains it, as "Version:  4 bits"? */
+/* Is the block a short line above the paragraph that explains it, such as "Version:  4 bits"? */
 static bool is_label(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_line *l = &a->text->lines[b->line];
@@ -87,7 +87,7 @@ static bool is_label(const struct article *a, const struct rfc_block *b)
            next->indent > b->indent;
 }
 
-static const char *class_of(const struct article *a, const struct rfc_block *b)
+static const char *paragraph_class(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_line *first = &a->text->lines[b->line];
 
@@ -100,11 +100,11 @@ static const char *class_of(const struct article *a, const struct rfc_block *b)
     return " item";
 }
 
-static unsigned steps_of(const struct article *a, const struct rfc_block *b)
+static unsigned indent_steps(const struct article *a, const struct rfc_block *b)
 {
-    const unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / STEP : 0;
+    const unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / INDENT_STEP : 0;
 
-    return DI_MIN(steps, STEPS_MAX);
+    return DI_MIN(steps, INDENT_STEPS_MAX);
 }
 
 static void put_paragraph(struct article *a, const struct rfc_block *b)
@@ -112,7 +112,7 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
     const struct rfc_line *lines = a->text->lines, *first = &lines[b->line];
     const size_t from = first->indent + (size_t)b->marker;
 
-    html_put(a->out, "<p class=\"i%u%s%s\">", steps_of(a, b), class_of(a, b),
+    html_put(a->out, "<p class=\"i%u%s%s\">", indent_steps(a, b), paragraph_class(a, b),
              b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
     if (b->marker > 0) {
         html_put(a->out, "<span>");
@@ -121,7 +121,7 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
     }
     if (article_id_at(a, b->line)[0] == '\0')
         a->is_target[b->line] = true;
-    put_flowing(a, b, from);
+    put_reflowed(a, b, from);
     html_put(a->out, "<a class=\"here\" title=\"Link\"");
     article_put_href(a, b->line);
     html_put(a->out, "</a>");
@@ -131,12 +131,12 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
 /* Writes an aside without the "|" before its lines. The style sheet draws that bar. */
 static void put_aside(struct article *a, const struct rfc_block *b)
 {
-    html_put(a->out, "<blockquote class=\"i%u\"><p>", steps_of(a, b));
+    html_put(a->out, "<blockquote class=\"i%u\"><p>", indent_steps(a, b));
     for (size_t i = b->line; i < b->end; i++) {
         const struct rfc_line *l = &a->text->lines[i];
         const size_t from = l->indent + strspn(l->text + l->indent, "| ");
 
-        article_put_target(a, i);
+        article_put_anchors(a, i);
         article_put_words(a, i, from, l->len);
         if (from == l->len)
             html_put(a->out, "</p>\n<p>");
@@ -146,8 +146,8 @@ static void put_aside(struct article *a, const struct rfc_block *b)
     html_put(a->out, "</p></blockquote>\n");
 }
 
-/* May a printed sheet end before this line? Not within a drawing, or before its caption. */
-static bool begins_part(const struct rfc_line *l, const struct rfc_line *first)
+/* May a printed page break before this line? Not within a drawing or before its caption. */
+static bool can_break_page_before(const struct rfc_line *l, const struct rfc_line *first)
 {
     const char *words = l->text + l->indent;
 
@@ -159,7 +159,7 @@ static bool begins_part(const struct rfc_line *l, const struct rfc_line *first)
     return !continues_drawing;
 }
 
-static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
+static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
 {
     const struct rfc_line *lines = a->text->lines;
     size_t width = indent;
@@ -178,9 +178,9 @@ static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
     markup_begin_pre(a->out, width - indent, is_tall ? " tall" : "");
     html_put(a->out, is_tall ? "<span>" : "");
     for (size_t i = line; i < end; i++) {
-        if (is_tall && begins_part(&lines[i], &lines[line]))
+        if (is_tall && can_break_page_before(&lines[i], &lines[line]))
             html_put(a->out, "</span><span>");
-        article_put_target(a, i);
+        article_put_anchors(a, i);
         article_put_words(a, i, indent, lines[i].len);
         html_put(a->out, i + 1 < end ? "\n" : "");
     }
@@ -189,7 +189,7 @@ static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
-/* A line of a cell flows into the next one, unless its author has ended it early. */
+/* Writes a table cell. Its lines are joined, except where the author broke a line early. */
 static void put_cell(struct article *a, size_t line, size_t end, size_t column)
 {
     bool has_words = false, is_joined = false;
@@ -200,7 +200,7 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
         const size_t from = (size_t)(cell.p - l->text);
 
         if (column == 0)
-            article_put_target(a, line);
+            article_put_anchors(a, line);
         if (cell.n == 0)
             continue;
         if (has_words && !rfc_table_wraps(l, column))
@@ -214,14 +214,14 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
     }
 }
 
-/* Writes a table. It can take the focus, so that the keyboard can scroll it. */
+/* Writes a table. It is focusable, so that it can be scrolled with the keyboard. */
 static void put_table(struct article *a, const struct rfc_table *t)
 {
     const struct rfc_line *lines = a->text->lines;
     size_t line = (size_t)(t->top - lines), bottom = (size_t)(t->bottom - lines);
 
     html_put(a->out, "<figure tabindex=\"0\">");
-    article_put_target(a, line);
+    article_put_anchors(a, line);
     html_put(a->out, "<table>\n");
     while (line < bottom) {
         const bool is_head = &lines[line] < t->middle;
@@ -241,49 +241,52 @@ static void put_table(struct article *a, const struct rfc_table *t)
         line += n;
     }
     html_put(a->out, "</table>");
-    article_put_target(a, line++);
+    article_put_anchors(a, line++);
     if (t->end > &lines[line]) {
         html_put(a->out, "<figcaption>");
-        put_flowing(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
-                    lines[line + 1].indent);
+        put_reflowed(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
+                     lines[line + 1].indent);
         html_put(a->out, "</figcaption>");
     }
     html_put(a->out, "</figure>\n");
 }
 
 /* Writes preformatted lines: ASCII tables as <table>, and the rest as <pre>. */
-static void put_drawn(struct article *a, size_t line, size_t end, size_t indent)
+static void put_preformatted(struct article *a, size_t line, size_t end, size_t indent)
 {
     const struct rfc_line *lines = a->text->lines;
     struct rfc_table table;
 
     for (size_t i = line; i < end; i++)
         if ((i == 0 || lines[i - 1].len == 0) && rfc_table_read(&lines[i], &lines[end], &table)) {
-            put_shape(a, line, i, indent);
+            put_pre(a, line, i, indent);
             put_table(a, &table);
             line = (size_t)(table.end - lines);
         }
-    put_shape(a, line, end, indent);
+    put_pre(a, line, end, indent);
 }
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
-/* Returns the line before which the next erratum stands. */
-static size_t next_erratum(const struct article *a)
+/* Returns the line that the next erratum precedes, or SIZE_MAX if none is left. */
+static size_t next_erratum_line(const struct article *a)
 {
     return a->errata_written < a->errata_count ? a->errata[a->errata_written].before : SIZE_MAX;
 }
 
 static void put_errata_before(struct article *a, size_t line)
 {
-    while (next_erratum(a) <= line)
+    while (next_erratum_line(a) <= line)
         remarks_put_erratum(a->out, a->errata[a->errata_written++].erratum);
 }
 
 /* ---- the whole article ----------------------------------------------------------------------- */
 
-/* Returns the caption under which the RFC's header or contents are collapsed: the page has its own. */
-static const char *fold_of(const struct rfc_text *t, const struct rfc_block *b)
+/*
+ * Returns the caption for collapsing the RFC's own header or table of contents, which the page
+ * replaces. Returns NULL for other blocks.
+ */
+static const char *collapsed_caption(const struct rfc_text *t, const struct rfc_block *b)
 {
     enum rfc_part part = t->lines[b->line].part;
 
@@ -296,7 +299,7 @@ static const char *fold_of(const struct rfc_text *t, const struct rfc_block *b)
 
 static void put_block(struct article *a, const struct rfc_block *b)
 {
-    const char *fold = fold_of(a->text, b);
+    const char *fold = collapsed_caption(a->text, b);
     size_t line = b->line;
 
     put_errata_before(a, line);
@@ -309,14 +312,14 @@ static void put_block(struct article *a, const struct rfc_block *b)
         put_aside(a, b);
     } else if (fold != NULL) {
         html_put(a->out, "<details class=\"printed\"><summary>%s</summary>", fold);
-        put_shape(a, line, b->end, b->indent);
+        put_pre(a, line, b->end, b->indent);
         html_put(a->out, "</details>\n");
     } else {
-        for (size_t end; (end = next_erratum(a)) < b->end; line = end) {
-            put_drawn(a, line, end, b->indent);
+        for (size_t end; (end = next_erratum_line(a)) < b->end; line = end) {
+            put_preformatted(a, line, end, b->indent);
             put_errata_before(a, end);
         }
-        put_drawn(a, line, b->end, b->indent);
+        put_preformatted(a, line, b->end, b->indent);
     }
 }
 
@@ -338,11 +341,11 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
 static void put_contents(const struct article *a)
 {
     const struct rfc_text *t = a->text;
-    const struct rfc_section *of_hit = NULL;
+    const struct rfc_section *hit_section = NULL;
 
     for (size_t i = 0; i < t->section_count && a->extras->hit != NULL; i++)
         if (t->sections[i].line <= a->hit.line && t->sections[i].depth < CONTENTS_DEPTH)
-            of_hit = &t->sections[i];
+            hit_section = &t->sections[i];
     html_put(a->out,
              "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
              "<a class=\"close\" href=\"#stay\">Close</a>"
@@ -352,7 +355,7 @@ static void put_contents(const struct article *a)
          s++) {
         if (s->depth >= CONTENTS_DEPTH)
             continue;
-        html_put(a->out, "<li class=\"i%d%s\"><a", s->depth, s == of_hit ? " of-hit" : "");
+        html_put(a->out, "<li class=\"i%d%s\"><a", s->depth, s == hit_section ? " of-hit" : "");
         article_put_href(a, s->line);
         html_put(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
                  s->title);

@@ -6,25 +6,25 @@
 
 #include "p2pdi/rfc/text/phrase.h"
 
-/* What the page shows at a section of an obsolete RFC if no successor of that section is known. */
-enum article_lack {
-    ARTICLE_SILENT,
-    ARTICLE_NOT_COMPARED, /* a link to the page that compares the texts */
-    ARTICLE_NOT_FOUND,    /* a note that the comparison has found no successor */
-    ARTICLE_NOT_AT_HAND,  /* a note that a later RFC was missing for the comparison */
+/* What to show for a section of an obsolete RFC that has no known successor. */
+enum article_no_successor {
+    ARTICLE_NO_REMARK,
+    ARTICLE_NOT_COMPARED,          /* a link to the page that compares the texts */
+    ARTICLE_NOT_FOUND,             /* a note that the comparison has found no successor */
+    ARTICLE_SUCCESSOR_UNAVAILABLE, /* a note that a later RFC was missing for the comparison */
 };
 
-/* Optional additions to the text. All zero: none. */
+/* Optional additions to the text. Zero-initialise for none. */
 struct article_extras {
     struct tooltips cited;
-    enum article_lack lack;
+    enum article_no_successor no_successor;
     const struct rfc_phrase *hit; /* the search hit to highlight; it gets the anchor "hit" */
 };
 
 /*
- * Writes the text with the errata and findings at their places, and ends the <article> that the
- * caller has begun. Then writes the table of contents. The page must be in read/. Adds the links to
- * figures to t. DI_NOMEM, DI_CANCELLED.
+ * Writes the text with its errata and findings inline, closes the <article> that the caller opened,
+ * and writes the table of contents. The page must be under read/. Adds figure links to t. Errors:
+ * DI_NOMEM, DI_CANCELLED.
  */
 enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
                           const struct article_extras *extras) DI_MUST_CHECK;

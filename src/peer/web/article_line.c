@@ -45,7 +45,7 @@ void article_put_href(const struct article *a, size_t line)
     html_put(a->out, "\">");
 }
 
-void article_put_target(struct article *a, size_t line)
+void article_put_anchors(struct article *a, size_t line)
 {
     const struct rfc_anchors *all = &a->anchors;
 
@@ -82,7 +82,9 @@ static bool is_capital(char c)
     return c >= 'A' && c <= 'Z';
 }
 
-/* Are there two capitals in a row? Most lines have none, and so no key word like MUST. */
+/*
+ * Are there two consecutive capitals? Most lines have none, so cannot contain a key word like MUST.
+ */
 static bool has_capitals(const char *s, size_t n)
 {
     for (size_t i = 2; i < n; i += 2)
@@ -168,7 +170,7 @@ void article_put_linked(const struct article *a, size_t line, size_t from, size_
 void article_put_words(struct article *a, size_t line, size_t from, size_t end)
 {
     const struct rfc_line *l = &a->text->lines[line];
-    struct rfc_url *w = &a->address;
+    struct rfc_url *w = &a->last_url;
 
     while (from < end) {
         const bool is_continued = w->line < line && line <= w->last_line && from <= l->indent;
@@ -191,9 +193,9 @@ void article_put_words(struct article *a, size_t line, size_t from, size_t end)
 void article_put_line_end(const struct article *a, size_t line)
 {
     const struct rfc_line *l = &a->text->lines[line];
-    const struct rfc_url *w = &a->address;
+    const struct rfc_url *w = &a->last_url;
 
-    if (w->last_line > line) /* a URL goes on in the next line */
+    if (w->last_line > line) /* a URL continues on the next line */
         return;
     const bool ends_with_url = w->last_line == line && w->to == l->len;
     if (rfc_line_joins_next(l) && !ends_with_url)

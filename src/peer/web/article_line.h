@@ -15,34 +15,34 @@ struct article {
     const struct rfc_notes *notes;
     const struct article_extras *extras;
     const struct rfc_block *blocks_end;
-    struct rfc_url address; /* the last URL that was written */
-    struct rfc_phrase hit;  /* the search hit; its line is SIZE_MAX if there is none */
+    struct rfc_url last_url; /* the last URL that was written */
+    struct rfc_phrase hit;   /* the search hit; its line is SIZE_MAX if there is none */
     struct rfc_anchors anchors;
     size_t anchors_written;
     const char *heading_id;           /* id of the last heading; points into anchors */
-    bool *is_target;                  /* for each line: it needs the anchor "line-N" */
+    bool *is_target;                  /* per line: does it need the anchor "line-N"? */
     struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
     bool is_prose;   /* the current block is not preformatted */
     unsigned margin; /* the indentation of ordinary paragraphs */
 };
 
-/* Returns the id of the section, figure or paragraph that begins at that line; "": there is none. */
+/* Returns the id of the section, figure or paragraph that begins at `line`, or "" if none does. */
 const char *article_id_at(const struct article *a, size_t line);
 /* Fills in is_target: the lines that links and the table of contents reach as "line-N". */
 void article_find_targets(struct article *a);
 /* Writes the href for a link to a line, and closes the opening <a> tag. */
 void article_put_href(const struct article *a, size_t line);
 /*
- * Writes the anchors of a line. The lines must come in their order. The first anchor of a heading is
+ * Writes the anchors of a line. Lines must be written in order. A heading's first anchor becomes
  * the id of its element.
  */
-void article_put_target(struct article *a, size_t line);
+void article_put_anchors(struct article *a, size_t line);
 /* Writes the bytes from..to of a line, with marked key words and links to RFCs and sections. */
 void article_put_linked(const struct article *a, size_t line, size_t from, size_t to);
 /* As article_put_linked, and also links URLs. Each line of a wrapped URL links to the whole URL. */
 void article_put_words(struct article *a, size_t line, size_t from, size_t end);
-/* Writes what stands between a line of prose and the next one. */
+/* Writes the separator between a line of prose and the next. */
 void article_put_line_end(const struct article *a, size_t line);
 
 #endif

@@ -7,28 +7,28 @@
 #include <stdio.h>
 #include <string.h>
 
-static void put_place(struct buf *out, const struct rfc_finding *place, bool has_title)
+static void put_location(struct buf *out, const struct rfc_finding *location, bool has_title)
 {
-    html_put(out, "<a href=\"%u", place->rfc);
-    markup_fragment(out, place->section);
-    html_put(out, "\">%u#%s</a>", place->rfc, place->section);
-    if (place->title[0] != '\0' && (has_title || place->section[0] == '\0'))
-        html_put(out, " %s", place->title);
+    html_put(out, "<a href=\"%u", location->rfc);
+    markup_fragment(out, location->section);
+    html_put(out, "\">%u#%s</a>", location->rfc, location->section);
+    if (location->title[0] != '\0' && (has_title || location->section[0] == '\0'))
+        html_put(out, " %s", location->title);
 }
 
-static void put_places(struct buf *out, const struct rfc_diff_item *item)
+static void put_locations(struct buf *out, const struct rfc_diff_item *item)
 {
     if (item->old.rfc != 0)
-        put_place(out, &item->old, true);
+        put_location(out, &item->old, true);
     for (size_t i = 0; i < item->later_count; i++) {
         if (i > 0 || item->old.rfc != 0)
             html_put(out, i > 0 ? ", " : " → ");
-        put_place(out, &item->later[i], strcmp(item->later[i].title, item->old.title) != 0);
+        put_location(out, &item->later[i], strcmp(item->later[i].title, item->old.title) != 0);
     }
 }
 
 /* Writes a marked diff. Each line is a <p>, so that a long line wraps at its own indentation. */
-static void put_text(struct buf *out, const char *s)
+static void put_marked_diff(struct buf *out, const char *s)
 {
     bool is_deletion = false;
     html_put(out, "<div class=\"words\">");
@@ -58,8 +58,8 @@ static void put_text(struct buf *out, const char *s)
 }
 
 /* Writes the tag for the kind of change. In the overview it links to the section's comparison. */
-static void put_change(struct buf *out, const struct page_request *v,
-                       const struct rfc_diff_item *item)
+static void put_change_tag(struct buf *out, const struct page_request *v,
+                           const struct rfc_diff_item *item)
 {
     const struct rfc_finding *old = &item->old;
 
@@ -84,30 +84,31 @@ static void put_item(struct buf *out, const struct page_request *v,
         html_put(out, "<p class=\"remark\">%s</p>\n", item->summary);
     } else if (is_listed) {
         html_put(out, "<p class=\"row\">");
-        put_change(out, v, item);
+        put_change_tag(out, v, item);
         html_put(out, "<span>");
-        put_places(out, item);
+        put_locations(out, item);
         html_put(out, " <small>%s</small></span></p>\n", item->summary);
     } else {
         html_put(out, "<%s>", tag);
-        put_places(out, item);
+        put_locations(out, item);
         html_put(out, "</%s>\n<p class=\"faint\">", tag);
         if (item->change[0] != '\0')
-            put_change(out, v, item);
+            put_change_tag(out, v, item);
         html_put(out, "%s</p>\n", item->summary);
     }
     if (item->text != NULL)
-        put_text(out, item->text);
+        put_marked_diff(out, item->text);
 }
 
-enum di_err diff_page(const struct page_request *v, const struct page_source *from, struct buf *out)
+enum di_err diff_page(const struct page_request *v, const struct page_source *source,
+                      struct buf *out)
 {
-    struct lookup_rfc *doc = from->doc;
+    struct lookup_rfc *doc = source->doc;
     char title[64];
 
     doc->question = (struct rfc_diff_question){v->section, v->against.rfc, v->against.anchor};
 
-    const enum di_err err = lookup_open(from->consult, LOOKUP_DIFF, doc);
+    const enum di_err err = lookup_open(source->lookup, LOOKUP_DIFF, doc);
 
     (void)snprintf(title, sizeof title, "What changed since RFC %u", v->rfc);
 

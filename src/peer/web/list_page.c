@@ -10,68 +10,69 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NEWEST 12
+#define NEWEST_COUNT 12
 #define PAGE_ROWS 100
 #define NUMBERS_STEP 1000
 #define CHOICES_MAX 40 /* links under "By number" on the front page */
 #define YEAR_FIRST 1968
-#define YEARS 200
+#define YEAR_COUNT 200
 
 /* The RFCs that this peer or another one holds, in ascending order. */
-struct shelf {
-    struct book {
+struct rfc_listing {
+    struct listing_entry {
         uint32_t rfc;
         unsigned year;
         enum rfc_status status;
         enum pattern_grade grade;
         enum rfc_standing standing;
-        bool is_here;
-    } * books;
-    size_t count, here;
-    size_t dropped; /* RFCs left out because other titles match the filter better */
+        bool is_local;
+    } * entries;
+    size_t count, local_count;
+    size_t dropped; /* RFCs omitted because other titles match the filter better */
     struct lookup_gaps gaps;
 };
 
-static bool add_own(void *here, const struct rfc_entry *e)
+static bool add_own(void *local, const struct rfc_entry *e)
 {
-    (void)number_set_add(here, e->rfc);
+    (void)number_set_add(local, e->rfc);
     return true;
 }
 
-static bool add_card(void *here, const struct card_brief *card)
+static bool add_card(void *local, const struct card_brief *card)
 {
-    (void)number_set_add(here, card->rfc);
+    (void)number_set_add(local, card->rfc);
     return true;
 }
 
-/* The caller frees s->books, also after a failure. */
-static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
+/* The caller frees s->entries, even on failure. */
+static enum di_err listing_fill(struct rfc_listing *s, const struct page_source *source)
 {
-    struct number_set here = {0}, all = {0};
+    struct number_set local = {0}, all = {0};
     struct numbers elsewhere = {0};
     struct briefs briefs = {0};
-    catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &here);
-    enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
-    if (err == DI_OK && from->has_second)
-        err = lookup_cards(from->consult, NULL, add_card, &here);
-    number_set_add_all(&all, &here);
+    catalog_walk(source->catalog, RFC_SCOPE_OWN, NULL, add_own, &local);
+    enum di_err err = select_known(source->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
+    if (err == DI_OK && source->has_second_library)
+        err = lookup_cards(source->lookup, NULL, add_card, &local);
+    number_set_add_all(&all, &local);
     for (size_t i = 0; i < elsewhere.count; i++)
         (void)number_set_add(&all, elsewhere.n[i]);
-    *s = (struct shelf){.here = here.count};
+    *s = (struct rfc_listing){.local_count = local.count};
     if (err == DI_OK &&
-        (all.failed || (s->books = calloc(all.count + 1, sizeof *s->books)) == NULL))
+        (all.failed || (s->entries = calloc(all.count + 1, sizeof *s->entries)) == NULL))
         err = DI_NOMEM;
     for (; err == DI_OK && s->count < all.count; s->count++)
-        s->books[s->count] = (struct book){.rfc = all.numbers[s->count],
-                                           .is_here = number_set_has(&here, all.numbers[s->count])};
+        s->entries[s->count] =
+            (struct listing_entry){.rfc = all.numbers[s->count],
+                                   .is_local = number_set_has(&local, all.numbers[s->count])};
     numbers_fini(&elsewhere);
-    number_set_fini(&here);
+    number_set_fini(&local);
     number_set_fini(&all);
     if (err != DI_OK)
         return err;
-    err = lookup_briefs(from->consult, &(struct briefs_query){.first = 1, .last = RFC_NUMBER_MAX},
+    err = lookup_briefs(source->lookup, &(struct briefs_query){.first = 1, .last = RFC_NUMBER_MAX},
                         &briefs, &s->gaps);
-    for (struct book *b = s->books; b < s->books + s->count; b++) {
+    for (struct listing_entry *b = s->entries; b < s->entries + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
         b->status = brief.status;
@@ -107,10 +108,10 @@ void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
         html_put(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
 
-void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE_SIZE])
+void find_title(const struct page_source *source, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
-    if (!lookup_title(from->consult, rfc, false, out))
-        catalog_title(from->catalog, rfc, out);
+    if (!lookup_title(source->lookup, rfc, false, out))
+        catalog_title(source->catalog, rfc, out);
 }
 
 enum library_format held_format(struct library *library, uint32_t rfc)
@@ -126,24 +127,25 @@ enum library_format held_format(struct library *library, uint32_t rfc)
     return LIBRARY_FORMATS;
 }
 
-static void put_book(struct buf *out, const struct page_source *from, const struct book *b)
+static void put_entry(struct buf *out, const struct page_source *source,
+                      const struct listing_entry *b)
 {
     char title[RFC_TITLE_SIZE];
-    const enum library_format format = held_format(from->library, b->rfc);
-    const bool lacks_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
-    find_title(from, b->rfc, title);
+    const enum library_format format = held_format(source->library, b->rfc);
+    const bool has_no_plain_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
+    find_title(source, b->rfc, title);
     html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
-    /* Link to the file, since the RFC's page would have nothing but this link. */
-    if (lacks_text && title[0] == '\0')
+    /* Link straight to the file, since the RFC's page would contain only this link. */
+    if (has_no_plain_text && title[0] == '\0')
         html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
                  library_format_suffix(format), b->rfc, library_format_suffix(format));
     else
-        html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_here ? "" : " rel=nofollow",
+        html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_local ? "" : " rel=nofollow",
                  title[0] != '\0' ? title : "Untitled");
     html_put(out, " <span class=\"about\">");
-    if (!b->is_here)
+    if (!b->is_local)
         html_put(out, "on another peer ");
-    else if (lacks_text)
+    else if (has_no_plain_text)
         html_put(out, "no local plain-text copy ");
     put_tags(out, b->status, b->standing, b->year);
     html_put(out, "</span></li>\n");
@@ -157,14 +159,14 @@ static void put_parameter(struct buf *out, const char *name, const char *value)
     html_url_part(out, slice_of(value));
 }
 
-/* Writes the start of a link to a list, without the end of its href. */
+/* Begins a link to a list, leaving the href attribute open. */
 static void begin_list_link(struct buf *out, const struct page_request *list)
 {
     html_put(out, "<a href=\"list?from=%u", list->first);
     if (list->year != 0)
         html_put(out, "&amp;year=%u", list->year);
-    if (list->since != 0)
-        html_put(out, "&amp;since=%u", list->since);
+    if (list->since_year != 0)
+        html_put(out, "&amp;since=%u", list->since_year);
     put_parameter(out, "status", list->has_status ? rfc_status_text(list->status) : "");
     put_parameter(out, "title", list->title);
     put_parameter(out, "author", list->author);
@@ -173,7 +175,7 @@ static void begin_list_link(struct buf *out, const struct page_request *list)
 static void put_filter(struct buf *out, const struct page_request *v)
 {
     char since[16];
-    (void)snprintf(since, sizeof since, "%.0u", v->since);
+    (void)snprintf(since, sizeof since, "%.0u", v->since_year);
     html_put(out,
              "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
              "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
@@ -192,12 +194,12 @@ static void put_filter(struct buf *out, const struct page_request *v)
 
 /* ---- the front page -------------------------------------------------------------------------- */
 
-static void put_numbers(struct buf *out, const struct shelf *s)
+static void put_number_links(struct buf *out, const struct rfc_listing *s)
 {
     html_put(out, "<h2>By number</h2>\n<ul class=\"choices\">\n");
     for (size_t i = 0, shown = 0; i < s->count && shown < CHOICES_MAX; i++) {
-        uint32_t step = s->books[i].rfc / NUMBERS_STEP;
-        if (i > 0 && step == s->books[i - 1].rfc / NUMBERS_STEP)
+        uint32_t step = s->entries[i].rfc / NUMBERS_STEP;
+        if (i > 0 && step == s->entries[i - 1].rfc / NUMBERS_STEP)
             continue;
         uint32_t first = step == 0 ? 1 : step * NUMBERS_STEP;
         html_put(out, "<li><a href=\"list?from=%u\">from %u</a></li>\n", first, first);
@@ -206,13 +208,13 @@ static void put_numbers(struct buf *out, const struct shelf *s)
     html_put(out, "</ul>\n");
 }
 
-static void put_choices(struct buf *out, const struct shelf *s)
+static void put_status_and_year_links(struct buf *out, const struct rfc_listing *s)
 {
     size_t by_status[RFC_STATUS_COUNT] = {0}, dated = 0;
-    bool has_year[YEARS] = {0};
-    for (const struct book *b = s->books; b != NULL && b < s->books + s->count; b++) {
+    bool has_year[YEAR_COUNT] = {0};
+    for (const struct listing_entry *b = s->entries; b != NULL && b < s->entries + s->count; b++) {
         by_status[b->status % RFC_STATUS_COUNT]++;
-        if (b->year - YEAR_FIRST < YEARS) {
+        if (b->year - YEAR_FIRST < YEAR_COUNT) {
             has_year[b->year - YEAR_FIRST] = true;
             dated++;
         }
@@ -233,14 +235,15 @@ static void put_choices(struct buf *out, const struct shelf *s)
     }
     if (dated > 0) {
         html_put(out, "<h2>By year</h2>\n<ul class=\"choices\">\n");
-        for (unsigned year = YEAR_FIRST + YEARS; year-- > YEAR_FIRST;)
+        for (unsigned year = YEAR_FIRST + YEAR_COUNT; year-- > YEAR_FIRST;)
             if (has_year[year - YEAR_FIRST])
                 html_put(out, "<li><a href=\"list?year=%u\">%u</a></li>\n", year, year);
         html_put(out, "</ul>\n");
     }
 }
 
-static void put_front(struct buf *out, const struct page_source *from, const struct shelf *s)
+static void put_front_page(struct buf *out, const struct page_source *source,
+                           const struct rfc_listing *s)
 {
     const struct site_page page = {
         .title = "RFC library", .root = "./", .is_front_page = true, .can_be_crawled = true};
@@ -251,9 +254,9 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     site_search_box(out, &page);
     html_put(out, "<p class=\"faint\">Enter an RFC number, keywords, a <code>\"whole "
                   "phrase\"</code> or a <code>prefix*</code>.");
-    if (s->here < s->count) {
+    if (s->local_count < s->count) {
         html_put(out, " The total includes ");
-        site_count(out, s->count - s->here, "RFC");
+        site_count(out, s->count - s->local_count, "RFC");
         html_put(out, " held by other peers.");
     }
     html_put(out, "</p>\n");
@@ -265,27 +268,27 @@ static void put_front(struct buf *out, const struct page_source *from, const str
                  "update</code> with the same <code>--share</code> directory as this peer.</p>\n");
     } else {
         html_put(out, "<h2>Latest RFCs</h2>\n<ol class=\"rfcs\">\n");
-        for (size_t i = 1; i <= s->count && i <= NEWEST; i++)
-            put_book(out, from, &s->books[s->count - i]);
+        for (size_t i = 1; i <= s->count && i <= NEWEST_COUNT; i++)
+            put_entry(out, source, &s->entries[s->count - i]);
         html_put(out, "</ol>\n");
         html_put(out, "<h2>By title or author</h2>\n");
         put_filter(out, &(struct page_request){0});
-        put_numbers(out, s);
-        put_choices(out, s);
+        put_number_links(out, s);
+        put_status_and_year_links(out, s);
     }
     html_put(out, "</main>\n");
     site_end(out, &page);
 }
 
-enum di_err front_page(const struct page_request *v, const struct page_source *from,
+enum di_err front_page(const struct page_request *v, const struct page_source *source,
                        struct buf *out)
 {
-    struct shelf s;
-    enum di_err err = shelf_fill(&s, from);
+    struct rfc_listing s;
+    enum di_err err = listing_fill(&s, source);
     (void)v;
     if (err == DI_OK)
-        put_front(out, from, &s);
-    free(s.books);
+        put_front_page(out, source, &s);
+    free(s.entries);
     return err;
 }
 
@@ -300,12 +303,12 @@ static void put_page_link(struct buf *out, const struct page_request *v, uint32_
     html_put(out, "\" rel=\"%s\">%s</a>\n", rel, text);
 }
 
-static void put_list(struct buf *out, const struct page_request *v, const struct page_source *from,
-                     const struct shelf *s)
+static void put_list(struct buf *out, const struct page_request *v,
+                     const struct page_source *source, const struct rfc_listing *s)
 {
     char title[64], year[24] = "";
     size_t first = 0;
-    while (first < s->count && s->books[first].rfc < v->first)
+    while (first < s->count && s->entries[first].rfc < v->first)
         first++;
     size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
     if (v->year != 0)
@@ -324,7 +327,7 @@ static void put_list(struct buf *out, const struct page_request *v, const struct
         site_count(out, s->count, "RFC");
         html_put(out, ", sorted by number.</p>\n<ol class=\"rfcs\">\n");
         for (size_t i = first; i < end; i++)
-            put_book(out, from, &s->books[i]);
+            put_entry(out, source, &s->entries[i]);
         html_put(out, "</ol>\n");
     } else {
         html_put(out, "No matching RFCs.</p>\n");
@@ -337,23 +340,24 @@ static void put_list(struct buf *out, const struct page_request *v, const struct
     put_gaps(out, &s->gaps);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
-        put_page_link(out, v, s->books[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
+        put_page_link(out, v, s->entries[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
                       "Previous page");
     if (end < s->count)
-        put_page_link(out, v, s->books[end].rfc, "next", "Next page");
+        put_page_link(out, v, s->entries[end].rfc, "next", "Next page");
     html_put(out, "</nav></main>\n");
     site_end(out, &page);
 }
 
 /* Keeps the RFCs whose titles match the words best, as `p2pdi ls` does on a terminal. */
-static void keep_titles(struct shelf *s, const struct page_source *from, struct slice words)
+static void filter_by_title(struct rfc_listing *s, const struct page_source *source,
+                            struct slice words)
 {
     size_t by_grade[PATTERN_GRADES + 1] = {0}, kept = 0;
     enum pattern_grade best = PATTERN_GRADES;
     for (size_t i = 0; i < s->count; i++) {
-        struct book *b = &s->books[i];
+        struct listing_entry *b = &s->entries[i];
         char title[RFC_TITLE_SIZE];
-        find_title(from, b->rfc, title);
+        find_title(source, b->rfc, title);
         b->grade = pattern_fits(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
                                                       : PATTERN_GRADES;
         by_grade[b->grade]++;
@@ -361,50 +365,51 @@ static void keep_titles(struct shelf *s, const struct page_source *from, struct 
             best = b->grade;
     }
     for (size_t i = 0; i < s->count && best < PATTERN_GRADES; i++)
-        if (s->books[i].grade == best)
-            s->books[kept++] = s->books[i];
+        if (s->entries[i].grade == best)
+            s->entries[kept++] = s->entries[i];
     s->dropped = s->count - by_grade[PATTERN_GRADES] - kept;
     s->count = kept;
 }
 
-static bool passes_filters(const struct book *b, const struct page_request *v,
-                           const struct number_set *of_author)
+static bool passes_filters(const struct listing_entry *b, const struct page_request *v,
+                           const struct number_set *author_rfcs)
 {
-    if ((v->year != 0 && b->year != v->year) || b->year < v->since)
+    if ((v->year != 0 && b->year != v->year) || b->year < v->since_year)
         return false;
     if (v->has_status && b->status != v->status)
         return false;
-    return v->author[0] == '\0' || number_set_has(of_author, b->rfc);
+    return v->author[0] == '\0' || number_set_has(author_rfcs, b->rfc);
 }
 
-enum di_err list_page(const struct page_request *v, const struct page_source *from, struct buf *out)
+enum di_err list_page(const struct page_request *v, const struct page_source *source,
+                      struct buf *out)
 {
-    struct shelf s;
-    struct number_set of_author = {0};
+    struct rfc_listing s;
+    struct number_set author_rfcs = {0};
     size_t kept = 0;
-    enum di_err err = shelf_fill(&s, from);
+    enum di_err err = listing_fill(&s, source);
     if (err == DI_OK && v->author[0] != '\0')
-        err = lookup_author(from->consult, v->author, &of_author, &s.gaps);
+        err = lookup_author(source->lookup, v->author, &author_rfcs, &s.gaps);
     for (size_t i = 0; i < s.count; i++)
-        if (passes_filters(&s.books[i], v, &of_author))
-            s.books[kept++] = s.books[i];
+        if (passes_filters(&s.entries[i], v, &author_rfcs))
+            s.entries[kept++] = s.entries[i];
     s.count = kept;
     if (v->title[0] != '\0')
-        keep_titles(&s, from, slice_of(v->title));
+        filter_by_title(&s, source, slice_of(v->title));
     if (err == DI_OK)
-        put_list(out, v, from, &s);
-    number_set_fini(&of_author);
-    free(s.books);
+        put_list(out, v, source, &s);
+    number_set_fini(&author_rfcs);
+    free(s.entries);
     return err;
 }
 
 /* ---- a series -------------------------------------------------------------------------------- */
 
 static void put_series(struct buf *out, const struct page_request *v,
-                       const struct page_source *from, const struct briefs *parts,
+                       const struct page_source *source, const struct briefs *parts,
                        const struct lookup_gaps *gaps)
 {
-    const struct search_query *q = &v->request.query;
+    const struct search_query *q = &v->search.query;
     char name[32], title[RFC_TITLE_SIZE];
     (void)snprintf(name, sizeof name, "%s %u", rfc_series_text(q->series), q->series_number);
     const struct site_page page = {.title = name, .root = "./"};
@@ -416,13 +421,13 @@ static void put_series(struct buf *out, const struct page_request *v,
     for (const struct brief *b = parts->items;
          b < parts->items + parts->count && b < parts->items + PAGE_ROWS; b++) {
         const enum rfc_standing standing = briefs_standing(parts, b->rfc);
-        if (standing == RFC_STANDING_OBSOLETE && v->request.only_current)
+        if (standing == RFC_STANDING_OBSOLETE && v->search.only_current)
             continue;
         html_put(out,
                  "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
                  "<span class=\"about\">",
                  b->rfc, b->rfc,
-                 lookup_title(from->consult, b->rfc, true, title) ? title : "Untitled");
+                 lookup_title(source->lookup, b->rfc, true, title) ? title : "Untitled");
         put_tags(out, b->status, standing, b->year);
         html_put(out, "</span></li>\n");
     }
@@ -432,24 +437,27 @@ static void put_series(struct buf *out, const struct page_request *v,
     site_end(out, &page);
 }
 
-/* The answer about a series lacks the successors of its RFCs, so they are asked for by number, too. */
-enum di_err series_page(const struct page_request *v, const struct page_source *from,
+/*
+ * The result for a series does not include the successors of its RFCs, so a second query fetches
+ * them by number.
+ */
+enum di_err series_page(const struct page_request *v, const struct page_source *source,
                         struct buf *out)
 {
-    const struct briefs_query series = {.series = v->request.query.series,
-                                        .series_number = v->request.query.series_number};
+    const struct briefs_query series = {.series = v->search.query.series,
+                                        .series_number = v->search.query.series_number};
     struct number_set rfcs = {0};
     struct briefs parts = {0};
     struct lookup_gaps gaps;
-    enum di_err err = lookup_briefs(from->consult, &series, &parts, &gaps);
+    enum di_err err = lookup_briefs(source->lookup, &series, &parts, &gaps);
     for (size_t i = 0; i < parts.count; i++)
         (void)number_set_add(&rfcs, parts.items[i].rfc);
     if (err == DI_OK && rfcs.count == 0)
         err = DI_NOT_FOUND;
     if (err == DI_OK)
-        err = lookup_briefs(from->consult, &(struct briefs_query){.rfcs = &rfcs}, &parts, &gaps);
+        err = lookup_briefs(source->lookup, &(struct briefs_query){.rfcs = &rfcs}, &parts, &gaps);
     if (err == DI_OK)
-        put_series(out, v, from, &parts, &gaps);
+        put_series(out, v, source, &parts, &gaps);
     number_set_fini(&rfcs);
     briefs_fini(&parts);
     return err;

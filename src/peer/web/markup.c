@@ -2,10 +2,10 @@
 #include "markup.h"
 
 #define COLUMNS_MIN 36 /* a <pre> of this width fits every screen */
-#define COLUMNS_MAX 72 /* a wider <pre> scrolls, and its font gets no smaller */
+#define COLUMNS_MAX 72 /* a wider <pre> scrolls instead of shrinking its font further */
 #define COLUMNS_STEP 6 /* style.css has a class for each step */
 
-/* The number alone decides, because a link from another RFC knows no more. */
+/* Uses only the number, because that is all that a link from another RFC provides. */
 const char *markup_section_word(const char *number)
 {
     return text_is_digit(number[0]) ? "Section" : "Appendix";
@@ -22,7 +22,7 @@ void markup_fragment(struct buf *out, const char *number)
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
                        const struct tooltips *cited)
 {
-    const char *tip = tooltips_tip(cited, rfc);
+    const char *tip = tooltips_get(cited, rfc);
 
     html_put(out, "<a href=\"%u", rfc);
     markup_fragment(out, section);
@@ -32,7 +32,7 @@ void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
     html_put(out, "\">");
 }
 
-/* A wide <pre> can take the focus, so that the keyboard can scroll it. */
+/* A wide <pre> is focusable, so that it can be scrolled with the keyboard. */
 void markup_begin_pre(struct buf *out, size_t columns, const char *classes)
 {
     const size_t rounded = (columns + COLUMNS_STEP - 1) / COLUMNS_STEP * COLUMNS_STEP;

@@ -1,4 +1,4 @@
-/* Keeps the last few pages of RFCs for a short time. Any thread. */
+/* A small, short-lived cache of RFC pages. Any thread. */
 #include "page_cache.h"
 
 void page_cache_init(struct page_cache *k)
@@ -13,30 +13,32 @@ void page_cache_fini(struct page_cache *k)
     lock_fini(&k->lock);
 }
 
-static void replace_oldest(struct page_cache *k, struct kept_page with)
+static void replace_oldest(struct page_cache *k, struct cached_page entry)
 {
     lock_acquire(&k->lock);
-    struct service_page *old = k->at[k->next].page;
-    k->at[k->next] = with;
-    k->next = (k->next + 1) % KEPT_PAGES;
+    struct service_page *old = k->entries[k->oldest].page;
+    k->entries[k->oldest] = entry;
+    k->oldest = (k->oldest + 1) % PAGE_CACHE_ENTRIES;
     lock_release(&k->lock);
     shared_body_unref(old);
 }
 
-void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text,
+void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text_digest,
                     struct service_page *page)
 {
-    replace_oldest(
-        k, (struct kept_page){rfc, *text, clock_mono_us() + KEPT_US, shared_body_ref(page)});
+    replace_oldest(k, (struct cached_page){rfc, *text_digest, clock_mono_us() + PAGE_CACHE_TTL_US,
+                                           shared_body_ref(page)});
 }
 
-struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc, const struct sha256 *text)
+struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc,
+                                    const struct sha256 *text_digest)
 {
     struct service_page *page = NULL;
     int64_t now_us = clock_mono_us();
     lock_acquire(&k->lock);
-    for (const struct kept_page *p = k->at; p < k->at + KEPT_PAGES && page == NULL; p++)
-        if (now_us < p->until_us && p->rfc == rfc && sha256_equal(&p->text, text))
+    for (const struct cached_page *p = k->entries;
+         p < k->entries + PAGE_CACHE_ENTRIES && page == NULL; p++)
+        if (now_us < p->expires_us && p->rfc == rfc && sha256_equal(&p->text_digest, text_digest))
             page = shared_body_ref(p->page);
     lock_release(&k->lock);
     return page;
@@ -44,6 +46,6 @@ struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc, const st
 
 void page_cache_clear(struct page_cache *k)
 {
-    for (size_t i = 0; i < KEPT_PAGES; i++)
-        replace_oldest(k, (struct kept_page){0});
+    for (size_t i = 0; i < PAGE_CACHE_ENTRIES; i++)
+        replace_oldest(k, (struct cached_page){0});
 }

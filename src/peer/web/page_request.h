@@ -6,26 +6,26 @@
 #include "p2pdi/rfc/cite/location.h"
 
 #define ORIGIN_SIZE 512
-#define VISIT_HIT_SIZE 81
+#define PAGE_HIT_SIZE 81
 
-/* A request whose path is a page. */
+/* A parsed request for a page. */
 struct page_request {
     const struct route *route;
     uint32_t rfc; /* from the path */
     /* From the query: */
-    struct search_request request;
-    struct number_set rfcs; /* the parameter rfcs; the visit owns the set */
-    bool is_of_peer;        /* the client is a peer, which asks the other peers itself */
-    bool takes_proposals;   /* the client wants spelling suggestions */
-    uint32_t within;        /* search only in this RFC; 0: in all */
+    struct search_request search;
+    struct number_set rfcs; /* the "rfcs" parameter; owned by this struct */
+    bool is_from_peer;      /* the client is a peer, which queries other peers itself */
+    bool accepts_proposals; /* the client accepts proposed spellings */
+    uint32_t within_rfc;    /* search only in this RFC; 0: in all */
     char section[RFC_ANCHOR_SIZE];
-    char hit[VISIT_HIT_SIZE];    /* start of the sentence to highlight; "": none */
+    char hit[PAGE_HIT_SIZE];     /* start of the sentence to highlight; "": none */
     struct rfc_location against; /* the RFC or section to compare with; its rfc is 0 if not given */
     uint32_t first, year;        /* a list's lowest RFC number, and its year; 0: any */
     uint32_t last;               /* the highest RFC number for cards.json; 0: any */
     enum rfc_series series;
     uint32_t series_number;
-    uint32_t since; /* the earliest year of a list; 0: any */
+    uint32_t since_year; /* the earliest year of a list; 0: any */
     /* Filters of a list, after text_clean; "": any. */
     char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE];
     bool has_status;
@@ -35,12 +35,12 @@ struct page_request {
 };
 
 struct page_source {
-    struct lookup *consult;
-    struct rfc_cancel cancel; /* fires when the peer stops, or at the page's deadline */
+    struct lookup *lookup;
+    struct rfc_cancel cancel; /* fires when the peer stops or the page's deadline passes */
     struct library *library;
     struct catalog *catalog;
-    bool has_second; /* there is a second library, whose texts only `consult` knows */
-    /* The requested RFC. With NEEDS_TEXT it has the text, if this peer or another one holds it. */
+    bool has_second_library; /* only `lookup` can access the second library's texts */
+    /* The requested RFC. With NEEDS_TEXT, it includes the text if any peer holds it. */
     struct lookup_rfc *doc;
 };
 

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILLED_MIN 48 /* an inner line with fewer bytes shows that a quotation is no prose */
+#define PROSE_LINE_MIN 48 /* a shorter inner line means that a quotation is not prose */
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
-/* Leaves out empty lines at both ends. */
-static struct slice trimmed(const char *text)
+/* Strips leading and trailing empty lines. */
+static struct slice trim_empty_lines(const char *text)
 {
     const char *first = text + strspn(text, " \r\n"), *end = first + strlen(first);
 
@@ -42,13 +42,16 @@ static void begin_quote(struct buf *out, struct slice quote)
 
         const bool is_inner = !is_first && quote.p != NULL;
         width = DI_MAX(width, line.n);
-        if (is_prose && ((is_inner && words.n < FILLED_MIN) || looks_preformatted(words)))
+        if (is_prose && ((is_inner && words.n < PROSE_LINE_MIN) || looks_preformatted(words)))
             is_prose = false;
     }
     markup_begin_pre(out, width, is_prose ? " prose" : "");
 }
 
-/* Writes a quotation, with its changes in the element `tag`. marks: from rfc_changes_mark, or NULL. */
+/*
+ * Writes a quotation, wrapping its changes in the element `tag`. `marks` is from rfc_changes_mark,
+ * or NULL.
+ */
 static void put_quote(struct buf *out, const char *caption, struct slice quote, const char *marks,
                       const char *tag)
 {
@@ -71,8 +74,9 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
 
 void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
 {
-    const struct slice before = trimmed(e->original), after = trimmed(e->corrected);
-    const struct slice notes = trimmed(e->notes);
+    const struct slice before = trim_empty_lines(e->original),
+                       after = trim_empty_lines(e->corrected);
+    const struct slice notes = trim_empty_lines(e->notes);
     char *marks = malloc(before.n + after.n + 1);
     char *after_marks = marks != NULL ? marks + before.n : NULL;
 
@@ -94,7 +98,8 @@ void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
 
 /* ---- findings -------------------------------------------------------------------------------- */
 
-static void put_place(struct buf *out, const struct rfc_finding *f, const struct tooltips *cited)
+static void put_finding_link(struct buf *out, const struct rfc_finding *f,
+                             const struct tooltips *cited)
 {
     markup_begin_link(out, f->rfc, f->section, cited);
     html_put(out, "RFC %u", f->rfc);
@@ -105,15 +110,16 @@ static void put_place(struct buf *out, const struct rfc_finding *f, const struct
     html_put(out, "</a>");
 }
 
-static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum article_lack lack)
+static void put_no_successor(struct buf *out, uint32_t rfc, const char *section,
+                             enum article_no_successor reason)
 {
-    if (lack == ARTICLE_NOT_COMPARED) {
+    if (reason == ARTICLE_NOT_COMPARED) {
         html_put(out, "<p class=\"finding successor\"><a href=\"%u-compared", rfc);
         markup_fragment(out, section);
         html_put(out, "\">Find the section that replaces this one</a></p>\n");
-    } else if (lack != ARTICLE_SILENT) {
+    } else if (reason != ARTICLE_NO_REMARK) {
         html_put(out, "<p class=\"finding faint\">%s</p>\n",
-                 lack == ARTICLE_NOT_FOUND
+                 reason == ARTICLE_NOT_FOUND
                      ? "No replacement for this section was found."
                      : "The replacement for this section cannot be determined because "
                        "one of the newer RFCs is not available.");
@@ -129,7 +135,7 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
 
     for (; i < count && all[i].kind == RFC_FINDING_SUCCESSOR; i++) {
         html_put(out, i > 0 ? "; " : "<p class=\"finding successor\">Replaced by: ");
-        put_place(out, &all[i], cited);
+        put_finding_link(out, &all[i], cited);
     }
     if (i > 0) {
         html_put(out, " <small>based on an automatic text comparison</small> ");
@@ -137,12 +143,12 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
         html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
         html_put(out, "\">What changed?</a></p>\n");
     } else if (s->number[0] != '\0' && t->lines[s->line].part == RFC_PART_HEADING) {
-        put_lack(out, t->rfc, s->number, extras->lack);
+        put_no_successor(out, t->rfc, s->number, extras->no_successor);
     }
     for (const size_t first = i; i < count; i++) {
         html_put(out, i > first ? "; "
                                 : "<p class=\"finding\">Mentioned in RFCs that update this one: ");
-        put_place(out, &all[i], cited);
+        put_finding_link(out, &all[i], cited);
         if (i + 1 == count)
             html_put(out, " <small>detected automatically; there may be more</small></p>\n");
     }

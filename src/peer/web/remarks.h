@@ -4,7 +4,7 @@
 
 #include "article.h"
 
-/* Writes an erratum. If memory is short, the changed words are not marked. */
+/* Writes an erratum. If out of memory, the changed words are not highlighted. */
 void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e);
 /* Writes links to the sections that replace or update s, or why no successor is known. */
 void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,

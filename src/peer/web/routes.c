@@ -32,12 +32,12 @@ static void write_gaps(struct buf *out, const struct lookup_gaps *gaps)
     json_array_end(out);
 }
 
-static enum di_err write_holdings(const struct page_request *v, const struct page_source *from,
+static enum di_err write_holdings(const struct page_request *v, const struct page_source *source,
                                   struct buf *out)
 {
     struct holdings held = {0};
     (void)v;
-    const enum di_err err = lookup_holdings(from->consult, &held);
+    const enum di_err err = lookup_holdings(source->lookup, &held);
     json_object_begin(out, NULL);
     search_json_holdings(out, &held);
     end_object(out);
@@ -45,12 +45,12 @@ static enum di_err write_holdings(const struct page_request *v, const struct pag
     return err;
 }
 
-static enum di_err write_scores(const struct page_request *v, const struct page_source *from,
+static enum di_err write_scores(const struct page_request *v, const struct page_source *source,
                                 struct buf *out)
 {
     struct scores scores = {0};
     const enum di_err err =
-        lookup_scores(from->consult, &v->request.query, v->takes_proposals, &scores);
+        lookup_scores(source->lookup, &v->search.query, v->accepts_proposals, &scores);
     json_object_begin(out, NULL);
     search_json_scores(out, &scores);
     end_object(out);
@@ -58,41 +58,41 @@ static enum di_err write_scores(const struct page_request *v, const struct page_
     return err;
 }
 
-static enum di_err write_search(const struct page_request *v, const struct page_source *from,
+static enum di_err write_search(const struct page_request *v, const struct page_source *source,
                                 struct buf *out)
 {
     struct search_results results;
     struct lookup_gaps gaps;
     enum di_err err =
         v->rfcs.count > 0
-            ? lookup_describe(from->consult, &v->request.query, &v->rfcs, &results, &gaps)
-            : lookup_search(from->consult, &v->request, &results, &gaps);
+            ? lookup_describe(source->lookup, &v->search.query, &v->rfcs, &results, &gaps)
+            : lookup_search(source->lookup, &v->search, &results, &gaps);
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);
-    search_json_results(out, &v->request.query, &results);
+    search_json_results(out, &v->search.query, &results);
     write_gaps(out, &gaps);
     end_object(out);
     free(results.hits);
     return err;
 }
 
-static enum di_err write_info(const struct page_request *v, const struct page_source *from,
+static enum di_err write_info(const struct page_request *v, const struct page_source *source,
                               struct buf *out)
 {
-    const struct lookup_rfc *doc = from->doc;
-    const enum di_err err = lookup_open(from->consult, LOOKUP_CONTENTS, from->doc);
+    const struct lookup_rfc *doc = source->doc;
+    const enum di_err err = lookup_open(source->lookup, LOOKUP_CONTENTS, source->doc);
     json_object_begin(out, NULL);
     search_json_info(out, &doc->info);
     write_gaps(out, &doc->gaps);
     end_object(out);
     if (err != DI_OK)
         return err;
-    if (doc->info.absence == RFC_NOT_ISSUED && v->is_of_peer)
+    if (doc->info.absence == RFC_NOT_ISSUED && v->is_from_peer)
         return DI_OK;
     return doc->info_err;
 }
 
-static enum di_err write_cards(const struct page_request *v, const struct page_source *from,
+static enum di_err write_cards(const struct page_request *v, const struct page_source *source,
                                struct buf *out)
 {
     const struct briefs_query q = {.series = v->series,
@@ -102,7 +102,7 @@ static enum di_err write_cards(const struct page_request *v, const struct page_s
                                    .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
     struct lookup_gaps gaps;
-    const enum di_err err = lookup_briefs(from->consult, &q, &briefs, &gaps);
+    const enum di_err err = lookup_briefs(source->lookup, &q, &briefs, &gaps);
     json_object_begin(out, NULL);
     search_json_briefs(out, &briefs);
     end_object(out);
@@ -110,86 +110,86 @@ static enum di_err write_cards(const struct page_request *v, const struct page_s
     return err;
 }
 
-static enum di_err write_notes(const struct page_request *v, const struct page_source *from,
+static enum di_err write_notes(const struct page_request *v, const struct page_source *source,
                                struct buf *out)
 {
-    const enum di_err err = lookup_open(from->consult, LOOKUP_NOTES, from->doc);
+    const enum di_err err = lookup_open(source->lookup, LOOKUP_NOTES, source->doc);
     (void)v;
     json_object_begin(out, NULL);
-    search_json_notes(out, &from->doc->notes);
+    search_json_notes(out, &source->doc->notes);
     end_object(out);
     return err;
 }
 
-/* Crawlers may get the files in /rfc/, but not the pages that are costly to write. */
-static enum di_err write_robots(const struct page_request *v, const struct page_source *from,
+/* Crawlers may fetch the files in /rfc/, but not the pages that are expensive to render. */
+static enum di_err write_robots(const struct page_request *v, const struct page_source *source,
                                 struct buf *out)
 {
     (void)v;
-    (void)from;
+    (void)source;
     buf_append_str(out, "User-agent: *\nDisallow: /read/\nDisallow: /info/\nDisallow: /list\n"
                         "Disallow: /search\n");
     return DI_OK;
 }
 
-/* lftp asks for the folder of each link, and fails if there is none. */
-static enum di_err write_read_hint(const struct page_request *v, const struct page_source *from,
+/* lftp requests the parent directory of each link, and fails if it does not exist. */
+static enum di_err write_read_hint(const struct page_request *v, const struct page_source *source,
                                    struct buf *out)
 {
     (void)v;
-    (void)from;
+    (void)source;
     buf_append_str(out, "Append an RFC number to this URL, as in read/9110.\n");
     return DI_OK;
 }
 
 /*
- * Writes search results, or the page of a series if the query is only its name. Links to a series
- * use such a search, since all versions of a peer answer it.
+ * Writes search results, or the page of a series if the query is just its name. Links to a series
+ * use such a search, since peers of every version support it.
  */
-static enum di_err write_results(const struct page_request *v, const struct page_source *from,
+static enum di_err write_results(const struct page_request *v, const struct page_source *source,
                                  struct buf *out)
 {
-    const struct search_query *q = &v->request.query;
+    const struct search_query *q = &v->search.query;
     const bool is_series = q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0';
-    const enum di_err err = is_series ? series_page(v, from, out) : DI_NOT_FOUND;
-    return err == DI_NOT_FOUND ? search_page(v, from, out) : err;
+    const enum di_err err = is_series ? series_page(v, source, out) : DI_NOT_FOUND;
+    return err == DI_NOT_FOUND ? search_page(v, source, out) : err;
 }
 
 static const struct route routes[] = {
-    {"/", NULL, SITE_CONTENT_TYPE, NEEDS_OTHERS, front_page},
-    {"/list", NULL, SITE_CONTENT_TYPE, NEEDS_OTHERS, list_page},
-    {"/search", NULL, SITE_CONTENT_TYPE, NEEDS_WORDS | NEEDS_OTHERS, write_results},
-    {"/read/", "", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
-    {"/read/", "-compared", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER,
-     read_compared},
-    {"/read/", "-diff", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, diff_page},
-    {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
+    {"/", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, front_page},
+    {"/list", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, list_page},
+    {"/search", NULL, SITE_CONTENT_TYPE, NEEDS_SEARCH_TERMS | NEEDS_PEERS, write_results},
+    {"/read/", "", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS, read_page},
+    {"/read/", "-compared", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS | NEEDS_LATER_RFCS,
+     read_page_compared},
+    {"/read/", "-diff", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS | NEEDS_LATER_RFCS, diff_page},
+    {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_PEERS, read_as_text},
     {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
-    {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},
-    {"/info/", ".json", JSON, NEEDS_OTHERS, write_info},
+    {"/search.json", NULL, JSON, NEEDS_SEARCH_TERMS | NEEDS_PEERS, write_search},
+    {"/info/", ".json", JSON, NEEDS_PEERS, write_info},
     {"/holdings.json", NULL, JSON, NEEDS_INDEX, write_holdings},
-    {"/scores.json", NULL, JSON, NEEDS_INDEX | NEEDS_WORDS, write_scores},
+    {"/scores.json", NULL, JSON, NEEDS_INDEX | NEEDS_SEARCH_TERMS, write_scores},
     {"/cards.json", NULL, JSON, NEEDS_ONLY_CARDS, write_cards},
     {"/notes/", ".json", JSON, NEEDS_ONLY_CARDS, write_notes},
     {"/robots.txt", NULL, TEXT, 0, write_robots},
     {"/opensearch.xml", NULL, "application/opensearchdescription+xml", NEEDS_ORIGIN,
-     search_description},
+     opensearch_description},
 };
 
-static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
+static bool route_matches(const struct route *r, struct slice path, uint32_t *rfc)
 {
-    if (r->after == NULL)
-        return slice_equal(path, slice_of(r->before));
-    size_t before = strlen(r->before), after = strlen(r->after);
-    return path.n > before + after && memcmp(path.p, r->before, before) == 0 &&
-           memcmp(path.p + path.n - after, r->after, after) == 0 &&
+    if (r->suffix == NULL)
+        return slice_equal(path, slice_of(r->prefix));
+    size_t before = strlen(r->prefix), after = strlen(r->suffix);
+    return path.n > before + after && memcmp(path.p, r->prefix, before) == 0 &&
+           memcmp(path.p + path.n - after, r->suffix, after) == 0 &&
            text_parse_u32((struct slice){path.p + before, path.n - before - after}, RFC_NUMBER_MAX,
                           rfc) &&
            *rfc != 0;
 }
 
-static const char *read_list_parameter(struct slice name, struct slice value,
-                                       struct page_request *v)
+static const char *parse_list_parameter(struct slice name, struct slice value,
+                                        struct page_request *v)
 {
     if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
         return "'from' must be an RFC number";
@@ -200,7 +200,8 @@ static const char *read_list_parameter(struct slice name, struct slice value,
         return "'series' must be a name such as BCP14";
     if (slice_equal(name, SLICE("year")) && !text_parse_u32(value, 9999, &v->year))
         return "'year' must be a year, such as 1999";
-    if (slice_equal(name, SLICE("since")) && value.n > 0 && !text_parse_u32(value, 9999, &v->since))
+    if (slice_equal(name, SLICE("since")) && value.n > 0 &&
+        !text_parse_u32(value, 9999, &v->since_year))
         return "'since' must be a year, such as 1999";
     if (slice_equal(name, SLICE("title")))
         (void)text_clean(v->title, sizeof v->title, slice_trim(value));
@@ -215,23 +216,23 @@ static const char *read_list_parameter(struct slice name, struct slice value,
                : "'status' must be an RFC status, such as Internet+Standard";
 }
 
-/* Returns what is wrong; NULL: nothing. Unknown parameters are ignored. */
-static const char *read_parameter(struct slice name, struct slice value, struct page_request *v)
+/* Returns an error message, or NULL on success. Unknown parameters are ignored. */
+static const char *parse_parameter(struct slice name, struct slice value, struct page_request *v)
 {
     uint32_t limit = 0;
-    if (slice_equal(name, SLICE("q")) && query_parse(value, &v->request.query) != DI_OK)
+    if (slice_equal(name, SLICE("q")) && query_parse(value, &v->search.query) != DI_OK)
         return "'q' must not be longer than 256 bytes";
     if (slice_equal(name, SLICE("current")))
-        v->request.only_current = !slice_equal(value, SLICE("0"));
+        v->search.only_current = !slice_equal(value, SLICE("0"));
     if (slice_equal(name, SLICE("rfcs")) &&
         (v->rfcs.count > 0 || !number_set_parse(&v->rfcs, value) ||
          v->rfcs.count > SEARCH_LIMIT_MAX))
         return "'rfcs' must list at most 100 numbers, in ascending order";
     if (slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own")))
-        v->is_of_peer = true;
+        v->is_from_peer = true;
     if (slice_equal(name, SLICE("propose")))
-        v->takes_proposals = true;
-    if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within))
+        v->accepts_proposals = true;
+    if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within_rfc))
         return "'in' must be an RFC number";
     if (slice_equal(name, SLICE("section")))
         (void)text_clean(v->section, sizeof v->section, value);
@@ -241,15 +242,15 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
         (rfc_location_parse(value, &v->against) == RFC_LOCATION_NONE || v->against.rfc == 0))
         return "'against' must be an RFC or a section, such as 9110%238.3";
     if (!slice_equal(name, SLICE("limit")))
-        return read_list_parameter(name, value, v);
+        return parse_list_parameter(name, value, v);
     if (!text_parse_u32(value, SEARCH_LIMIT_MAX, &limit) || limit == 0)
         return "'limit' must be a number between 1 and 100";
-    v->request.limit = limit;
+    v->search.limit = limit;
     return NULL;
 }
 
 /* Redirects a search that names only an RFC or a section to that RFC's page. */
-static void lead_to_place(const struct search_query *q, struct wire_fault *fault)
+static void redirect_to_location(const struct search_query *q, struct wire_fault *fault)
 {
     char number[RFC_SECTION_SIZE];
     struct buf fragment;
@@ -275,10 +276,10 @@ static bool search_within(uint32_t rfc, struct search_query *q)
 bool route_find(struct slice path, struct slice query, struct page_request *v,
                 struct wire_fault *fault)
 {
-    *v = (struct page_request){.request.limit = SEARCH_LIMIT_DEFAULT};
+    *v = (struct page_request){.search.limit = SEARCH_LIMIT_DEFAULT};
     fault->status = 0;
     for (size_t i = 0; i < sizeof routes / sizeof routes[0] && v->route == NULL; i++)
-        if (matches(&routes[i], path, &v->rfc))
+        if (route_matches(&routes[i], path, &v->rfc))
             v->route = &routes[i];
     if (v->route == NULL)
         return false;
@@ -291,25 +292,25 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
             wire_fault_set(fault, 414, "a parameter is too long");
             break;
         }
-        const char *wrong = read_parameter(name, value, v);
-        if (wrong != NULL)
-            wire_fault_set(fault, slice_equal(name, SLICE("q")) ? 414 : 400, "%s", wrong);
+        const char *error = parse_parameter(name, value, v);
+        if (error != NULL)
+            wire_fault_set(fault, slice_equal(name, SLICE("q")) ? 414 : 400, "%s", error);
     }
-    const struct search_query *q = &v->request.query;
-    if (fault->status != 0 || !(v->route->needs & NEEDS_WORDS))
+    const struct search_query *q = &v->search.query;
+    if (fault->status != 0 || !(v->route->needs & NEEDS_SEARCH_TERMS))
         return true;
-    if (v->within != 0 && !search_within(v->within, &v->request.query))
+    if (v->within_rfc != 0 && !search_within(v->within_rfc, &v->search.query))
         wire_fault_set(fault, 414, "'q' is too long");
     else if (v->route->write == write_results && q->typed[0] == '\0')
         wire_fault_set(fault, 302, "./");
     else if (v->route->write == write_results && query_is_location(q) && q->rfc_count == 1)
-        lead_to_place(q, fault);
+        redirect_to_location(q, fault);
     else if (q->typed[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");
     return true;
 }
 
-static struct slice field_of(struct slice head, const char *name)
+static struct slice find_header(struct slice head, const char *name)
 {
     while (head.p != NULL) {
         struct slice value, line = slice_split(slice_split(head, '\n', &head), '\r', &value);
@@ -319,10 +320,10 @@ static struct slice field_of(struct slice head, const char *name)
     return SLICE("");
 }
 
-void route_read_origin(struct slice head, struct page_request *v)
+void route_parse_origin(struct slice head, struct page_request *v)
 {
-    struct slice host = field_of(head, "Host"), prefix = field_of(head, "X-Forwarded-Prefix");
-    bool is_secure = slice_equal_nocase(field_of(head, "X-Forwarded-Proto"), SLICE("https"));
+    struct slice host = find_header(head, "Host"), prefix = find_header(head, "X-Forwarded-Prefix");
+    bool is_secure = slice_equal_nocase(find_header(head, "X-Forwarded-Proto"), SLICE("https"));
     if (host.n == 0)
         host = SLICE("localhost");
     if (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void put_marked(struct buf *out, const struct search_query *q, const char *text)
+static void put_highlighted(struct buf *out, const struct search_query *q, const char *text)
 {
     struct slice rest = slice_of(text), found;
     while (query_find(q, &rest, &found) != 0) {
@@ -46,7 +46,7 @@ static void put_updates(struct buf *out, const struct hit_section *s, bool is_ch
 
 static void begin_link_to_hit(struct buf *out, uint32_t rfc, const char *section, const char *text)
 {
-    char start[VISIT_HIT_SIZE];
+    char start[PAGE_HIT_SIZE];
     (void)text_clean(start, sizeof start, slice_of(text[0] != '\0' ? text : "..."));
     html_put(out, "<a href=\"read/%u?section=", rfc);
     html_url_part(out, slice_of(section));
@@ -69,7 +69,7 @@ static void put_section(struct buf *out, const struct search_query *q, const str
         begin_link_to_hit(out, hit->rfc, name, s->text + s->best.offset);
         html_put(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
-    put_marked(out, q, s->text);
+    put_highlighted(out, q, s->text);
     html_put(out, "</p>\n");
     put_updates(out, s, true);
     put_updates(out, s, false);
@@ -98,9 +98,9 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
     html_put(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
 }
 
-/* Says why the results may be fewer than the visitor expects. */
-static void put_doubts(struct buf *out, const struct lookup_gaps *gaps,
-                       const struct search_results *r)
+/* Explains why there may be fewer results than the visitor expects. */
+static void put_caveats(struct buf *out, const struct lookup_gaps *gaps,
+                        const struct search_results *r)
 {
     put_gaps(out, gaps);
     if (!gaps->has_index)
@@ -113,15 +113,15 @@ static void put_doubts(struct buf *out, const struct lookup_gaps *gaps,
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-enum di_err search_page(const struct page_request *v, const struct page_source *from,
+enum di_err search_page(const struct page_request *v, const struct page_source *source,
                         struct buf *out)
 {
-    const struct search_query *q = &v->request.query;
-    struct search_request other = v->request;
+    const struct search_query *q = &v->search.query;
+    struct search_request other = v->search;
     struct search_results results;
     struct lookup_gaps gaps;
     char title[QUERY_BYTES_MAX + 32];
-    enum di_err err = lookup_search(from->consult, &v->request, &results, &gaps);
+    enum di_err err = lookup_search(source->lookup, &v->search, &results, &gaps);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
         .title = title, .root = "./", .query = q->typed, .is_front_page = true};
@@ -133,13 +133,13 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
     put_search_link(out, &other,
                     other.only_current ? "Exclude obsolete RFCs" : "Include obsolete RFCs");
     html_put(out, "</p>\n");
-    put_doubts(out, &gaps, &results);
+    put_caveats(out, &gaps, &results);
     html_put(out, "<ol class=\"hits\">\n");
     for (size_t i = 0; i < results.count; i++)
         put_hit(out, &results.query, &results.hits[i]);
     html_put(out, "</ol>\n");
-    if (results.count == v->request.limit && results.count < SEARCH_LIMIT_MAX) {
-        other = v->request;
+    if (results.count == v->search.limit && results.count < SEARCH_LIMIT_MAX) {
+        other = v->search;
         other.limit = DI_MIN(other.limit * 3, SEARCH_LIMIT_MAX);
         html_put(out, "<p class=\"pages\">");
         put_search_link(out, &other, "More results");
@@ -151,11 +151,11 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
     return err;
 }
 
-/* OpenSearch 1.1. Browsers take only an absolute template. */
-enum di_err search_description(const struct page_request *v, const struct page_source *from,
-                               struct buf *out)
+/* OpenSearch 1.1. Browsers accept only an absolute URL as the template. */
+enum di_err opensearch_description(const struct page_request *v, const struct page_source *source,
+                                   struct buf *out)
 {
-    (void)from;
+    (void)source;
     html_put(out,
              "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
              "<OpenSearchDescription xmlns=\"http://a9.com/-/spec/opensearch/1.1/\">\n"

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TOOLTIPS_MAX 256 /* tooltips on a page; only RFCs that are lists of RFCs cite more */
+#define TOOLTIPS_MAX 256 /* per page; only RFCs that are lists of RFCs cite more */
 
-static void add(struct tooltips *c, uint32_t rfc)
+static void add_rfc(struct tooltips *c, uint32_t rfc)
 {
     if (rfc != 0 && c->rfcs.count < TOOLTIPS_MAX)
         (void)number_set_add(&c->rfcs, rfc);
@@ -30,27 +30,27 @@ static bool set_tip(void *arg, const struct card_brief *card)
     return true;
 }
 
-void tooltips_init(struct tooltips *c, const struct page_source *from, const struct rfc_info *info,
-                   const struct rfc_text *t)
+void tooltips_init(struct tooltips *c, const struct page_source *source,
+                   const struct rfc_info *info, const struct rfc_text *t)
 {
     static const int lists[] = {INFO_OBSOLETED_BY, INFO_UPDATED_BY, INFO_OBSOLETES, INFO_UPDATES};
 
     *c = (struct tooltips){0};
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
         for (size_t i = 0; i < info->lists[lists[k]].count; i++)
-            add(c, info->lists[lists[k]].numbers[i]);
+            add_rfc(c, info->lists[lists[k]].numbers[i]);
     for (size_t i = 0; t != NULL && i < t->link_count; i++)
-        add(c, t->links[i].rfc);
+        add_rfc(c, t->links[i].rfc);
     if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
         return;
-    (void)!lookup_cards(from->consult, &c->rfcs, set_tip, c);
+    (void)!lookup_cards(source->lookup, &c->rfcs, set_tip, c);
     /* Without a card, another peer's list or the text's own references may have the title. */
     for (size_t i = 0; i < c->rfcs.count; i++) {
         char title[RFC_TITLE_SIZE] = "";
 
         if (c->tips[i] != NULL)
             continue;
-        catalog_title(from->catalog, c->rfcs.numbers[i], title);
+        catalog_title(source->catalog, c->rfcs.numbers[i], title);
         if (title[0] != '\0' ||
             (t != NULL && rfc_text_reference_title(t, c->rfcs.numbers[i], title)))
             set_tip(c, &(struct card_brief){.rfc = c->rfcs.numbers[i], .title = title});
@@ -65,7 +65,7 @@ void tooltips_fini(struct tooltips *c)
     number_set_fini(&c->rfcs);
 }
 
-const char *tooltips_tip(const struct tooltips *c, uint32_t rfc)
+const char *tooltips_get(const struct tooltips *c, uint32_t rfc)
 {
     if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
         return NULL;

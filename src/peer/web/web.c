@@ -1,4 +1,7 @@
-/* Queues the requests for pages, limits them, and answers them. Workers, and its two threads. */
+/*
+ * Queues, rate-limits and responds to page requests. Runs on the workers and on its own two
+ * threads.
+ */
 #include "p2pdi/peer/web/web.h"
 
 #include "page_cache.h"
@@ -21,25 +24,26 @@
 
 #define QUEUE_MAX 16
 #define PAGE_MAX ((size_t)16 << 20)
-#define UNSENT_MAX ((uint64_t)64 << 20) /* bytes of pages that wait for slow clients */
-#define TRIM_US (2 * CLOCK_US_PER_S)    /* after so long without a request, memory is given back */
+#define UNSENT_MAX ((uint64_t)64 << 20)   /* bytes of pages buffered for slow clients */
+#define TRIM_IDLE_US (2 * CLOCK_US_PER_S) /* idle time before memory is released */
 
 /*
- * Each address has an allowance of time, which grows back as time passes. A request takes from it the
- * time that its answer needed, and COST_US besides. Addresses with the same hash share one.
+ * Rate limiting: each address has a time allowance that refills as time passes. Each request is
+ * charged its processing time plus REQUEST_COST_US. Addresses with the same hash share an
+ * allowance.
  */
-#define ALLOWANCES 256
+#define ALLOWANCE_BUCKETS 256
 #define ALLOWANCE_US (3 * CLOCK_US_PER_S)
-#define COST_US (20 * CLOCK_US_PER_MS)
-/* Limit on the charge for one answer, so that a slow one does not lock out its client. */
+#define REQUEST_COST_US (20 * CLOCK_US_PER_MS)
+/* Maximum charge for one request, so that a slow page does not lock out its client. */
 #define CHARGE_MAX_US (2 * CLOCK_US_PER_S)
 
 struct job {
     struct service *service;
     struct server_token token;
     struct addr remote;
-    struct page_request visit;
-    int64_t asked_us;
+    struct page_request request;
+    int64_t received_us;
     struct wire_request wire; /* its slices point into the message */
     char message[];
 };
@@ -55,25 +59,25 @@ struct lane {
     size_t first, count;
 };
 
-/* Only the thread of LANE_OTHERS asks other peers. */
+/* Only the LANE_OTHERS thread queries other peers. */
 enum { LANE_LOCAL, LANE_OTHERS, LANES };
 
 struct web {
-    struct web_parts with;
-    struct page_cache kept;
+    struct web_deps deps;
+    struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
     struct lane lanes[LANES];
 
-    struct lock lock; /* guards what follows */
-    bool stop;
-    int64_t full_us[ALLOWANCES]; /* when each allowance is full again */
+    struct lock lock; /* guards the fields below */
+    bool is_stopping;
+    int64_t allowance_full_us[ALLOWANCE_BUCKETS]; /* when each allowance is full again */
 };
 
 static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64_t now_us)
 {
-    /* A host may have all the addresses of an IPv6 network. */
+    /* A single host may own all the addresses of an IPv6 network. */
     size_t len = addr_is_ipv4(remote) ? sizeof remote->ip : sizeof remote->ip / 2;
-    int64_t *full_us = &w->full_us[hash_bytes(remote->ip, len) % ALLOWANCES];
+    int64_t *full_us = &w->allowance_full_us[hash_bytes(remote->ip, len) % ALLOWANCE_BUCKETS];
     *full_us = DI_MAX(*full_us, now_us);
     return full_us;
 }
@@ -85,16 +89,16 @@ static bool is_cacheable(const struct page_request *v)
 
 static void free_job(struct job *job)
 {
-    number_set_fini(&job->visit.rfcs);
+    number_set_fini(&job->request.rfcs);
     free(job);
 }
 
 /* ---- the threads ----------------------------------------------------------------------------- */
 
-static void answer_failure(const struct job *job, enum di_err err)
+static void respond_with_error(const struct job *job, enum di_err err)
 {
     struct wire_fault fault;
-    struct buf answer;
+    struct buf reply;
     if (err == DI_NOT_FOUND)
         wire_fault_set(&fault, 404, "this peer has no information about that RFC");
     else if (err == DI_CANCELLED)
@@ -106,66 +110,67 @@ static void answer_failure(const struct job *job, enum di_err err)
     else
         wire_fault_set(&fault, 500, "cannot read the library or its search index: %s",
                        di_err_text(err));
-    buf_init(&answer, WIRE_HEAD_MAX);
-    service_error_format(&answer, &job->wire, &fault);
-    service_respond(job->service, job->token, &job->remote, &answer, NULL);
+    buf_init(&reply, WIRE_HEAD_MAX);
+    service_error_format(&reply, &job->wire, &fault);
+    service_respond(job->service, job->token, &job->remote, &reply, NULL);
 }
 
-static void answer(struct lane *l, const struct job *job)
+static void reply(struct lane *l, const struct job *job)
 {
-    const struct route *route = job->visit.route;
+    const struct route *route = job->request.route;
     struct service_page *page = NULL;
-    struct written made = {0};
-    int64_t time_us = timeout_scaled(l->writer.asks_others ? WAIT_CALL : WAIT_PAGE);
-    buf_init(&made.page, PAGE_MAX);
-    enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
+    struct rendered_page result = {0};
+    int64_t time_us = timeout_scaled(l->writer.queries_peers ? WAIT_CALL : WAIT_PAGE);
+    buf_init(&result.page, PAGE_MAX);
+    enum di_err err = writer_write(&l->writer, &job->request, job->received_us + time_us, &result);
     /* Only the pages that show a text write their own body for a 404. */
     const bool has_own_404 =
-        err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0;
+        err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && result.page.len > 0;
     if (err == DI_OK || has_own_404) {
-        page = shared_body_new(&made.page, &l->web->unsent_bytes);
+        page = shared_body_new(&result.page, &l->web->unsent_bytes);
         if (page == NULL)
             err = DI_NOMEM;
     }
     if (page != NULL) {
-        struct shared_body_meta *about = shared_body_get_meta(page);
-        shared_body_set_headers(about, shared_body_text(page), HTML_POLICY);
-        about->is_not_found = err == DI_NOT_FOUND;
-        if (is_cacheable(&job->visit) && made.is_of_own_text)
-            page_cache_put(&l->web->kept, job->visit.rfc, &made.text, page);
-        service_respond_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
+        struct shared_body_meta *meta = shared_body_get_meta(page);
+        shared_body_set_headers(meta, shared_body_text(page), HTML_POLICY);
+        meta->is_not_found = err == DI_NOT_FOUND;
+        if (is_cacheable(&job->request) && result.has_local_text)
+            page_cache_put(&l->web->cache, job->request.rfc, &result.text_digest, page);
+        service_respond_page(job->service, job->token, &job->remote, &job->wire,
+                             route->content_type, page);
     } else {
-        answer_failure(job, err);
+        respond_with_error(job, err);
     }
     shared_body_unref(page);
-    buf_fini(&made.page);
+    buf_fini(&result.page);
 }
 
-static void run(void *arg)
+static void lane_main(void *arg)
 {
     struct lane *l = arg;
     struct web *w = l->web;
     int64_t trim_us = 0;
     lock_acquire(&w->lock);
-    while (!w->stop || l->count > 0) {
+    while (!w->is_stopping || l->count > 0) {
         if (l->count > 0) {
             struct job *job = l->queue[l->first];
             l->first = (l->first + 1) % QUEUE_MAX;
             l->count--;
             lock_release(&w->lock);
             int64_t began_us = clock_mono_us();
-            answer(l, job);
+            reply(l, job);
             int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
             lock_acquire(&w->lock);
             *allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
             free_job(job);
-            trim_us = now_us + TRIM_US;
+            trim_us = now_us + TRIM_IDLE_US;
         } else if (trim_us == 0) {
             cond_wait(&l->wake, &w->lock);
         } else if (!cond_wait_until(&l->wake, &w->lock, trim_us)) {
             trim_us = 0;
             lock_release(&w->lock);
-            page_cache_clear(&w->kept);
+            page_cache_clear(&w->cache);
             heap_trim();
             lock_acquire(&w->lock);
         }
@@ -175,7 +180,7 @@ static void run(void *arg)
 
 /* ---- workers --------------------------------------------------------------------------------- */
 
-/* Copies the request. Returns NULL if there is no memory. Takes v->rfcs in any case. */
+/* Copies the request. Returns NULL if out of memory. Always takes ownership of v->rfcs. */
 static struct job *new_job(const struct service_request *q, struct page_request *v)
 {
     struct wire_fault fault;
@@ -186,33 +191,33 @@ static struct job *new_job(const struct service_request *q, struct page_request 
     }
     *job = (struct job){.service = q->service,
                         .remote = *server_conn_remote(q->conn),
-                        .visit = *v,
-                        .asked_us = q->now_us};
+                        .request = *v,
+                        .received_us = q->now_us};
     memcpy(job->message, q->message.p, q->message.n);
     if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
         assert(false); /* the same bytes were parsed before */
     job->wire.accepted_encodings = q->wire->accepted_encodings;
     if (v->route->needs & NEEDS_ORIGIN)
-        route_read_origin(q->message, &job->visit);
+        route_parse_origin(q->message, &job->request);
     return job;
 }
 
-/* Queues the request and parks its connection, or says in fault why not. Takes v->rfcs. */
+/* Queues the request and parks its connection, or sets `fault`. Takes ownership of v->rfcs. */
 static void queue_job(struct lane *l, struct service_request *q, struct page_request *v,
                       struct wire_fault *fault)
 {
     struct web *w = l->web;
     struct job *job = new_job(q, v);
-    const char *name = l->writer.asks_others ? "web-others" : "web";
+    const char *name = l->writer.queries_peers ? "web-others" : "web";
     lock_acquire(&w->lock);
     int64_t *full_us = allowance_locked(w, server_conn_remote(q->conn), q->now_us);
     if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many requests; try again in a second");
-    } else if (job == NULL || w->stop || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
-               (!l->thread.started && thread_start(&l->thread, name, run, l) != DI_OK)) {
+    } else if (job == NULL || w->is_stopping || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
+               (!l->thread.started && thread_start(&l->thread, name, lane_main, l) != DI_OK)) {
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
-        *full_us += COST_US;
+        *full_us += REQUEST_COST_US;
         service_close_if_requested(q->conn, q->wire);
         job->token = server_conn_park(q->conn);
         l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
@@ -226,39 +231,39 @@ static void queue_job(struct lane *l, struct service_request *q, struct page_req
 
 static struct lane *choose_lane(struct web *w, const struct page_request *v, bool has_text)
 {
-    const struct peer_config *cfg = &w->with.env->cfg;
+    const struct peer_config *cfg = &w->deps.env->cfg;
     const unsigned needs = v->route->needs;
-    const bool needs_others = (needs & NEEDS_OTHERS) && (!has_text || (needs & NEEDS_LATER));
-    if (!needs_others || v->is_of_peer)
+    const bool needs_others = (needs & NEEDS_PEERS) && (!has_text || (needs & NEEDS_LATER_RFCS));
+    if (!needs_others || v->is_from_peer)
         return &w->lanes[LANE_LOCAL];
     const bool has_server = cfg->rs_count > 0 || cfg->rs_names != NULL;
     return &w->lanes[has_server ? LANE_OTHERS : LANE_LOCAL];
 }
 
-/* Sends a cached page, or queues the request. Takes v->rfcs. */
-static void serve_visit(struct web *w, struct service_request *q, struct page_request *v,
-                        struct wire_fault *fault)
+/* Sends a cached page, or queues the request. Takes ownership of v->rfcs. */
+static void serve_page(struct web *w, struct service_request *q, struct page_request *v,
+                       struct wire_fault *fault)
 {
-    struct library *lib = w->with.env->library;
+    struct library *lib = w->deps.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
     struct service_page *page = NULL;
     if (doc != NULL && is_cacheable(v))
-        page = page_cache_get(&w->kept, v->rfc, &doc->sha256);
+        page = page_cache_get(&w->cache, v->rfc, &doc->sha256);
     struct lane *lane = choose_lane(w, v, doc != NULL);
     library_doc_unref(doc);
     if (page == NULL) {
         queue_job(lane, q, v, fault);
         return;
     }
-    service_send_page(q, v->route->type, page);
+    service_send_page(q, v->route->content_type, page);
     shared_body_unref(page);
     number_set_fini(&v->rfcs);
 }
 
-/* Has this peer a search index, or does the request need none? */
-static bool can_answer(const struct web *w, const struct page_request *v)
+/* Does this peer have a search index, or can the request be served without one? */
+static bool can_serve(const struct web *w, const struct page_request *v)
 {
-    if (w->with.indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
+    if (w->deps.indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
         return true;
     return !(v->route->needs & NEEDS_INDEX) && v->rfcs.count == 0;
 }
@@ -267,14 +272,14 @@ bool web_serve(struct web *w, struct service_request *q)
 {
     struct wire_fault fault;
     struct page_request v;
-    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) && can_answer(w, &v);
+    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) && can_serve(w, &v);
     /* A tunnel serves only the JSON pages, for other peers. */
     if (is_page && server_conn_is_tunnel(q->conn)) {
-        is_page = strcmp(v.route->type, "application/json") == 0;
-        v.is_of_peer = true;
+        is_page = strcmp(v.route->content_type, "application/json") == 0;
+        v.is_from_peer = true;
     }
     if (is_page && fault.status == 0)
-        serve_visit(w, q, &v, &fault);
+        serve_page(w, q, &v, &fault);
     else
         number_set_fini(&v.rfcs);
     if (!is_page)
@@ -288,17 +293,17 @@ bool web_serve(struct web *w, struct service_request *q)
 
 /* ---- start and stop -------------------------------------------------------------------------- */
 
-enum di_err web_new(const struct web_parts *parts, struct web **out)
+enum di_err web_new(const struct web_deps *deps, struct web **out)
 {
     struct web *w = calloc(1, sizeof *w);
     if (w == NULL)
         return DI_NOMEM;
-    w->with = *parts;
-    page_cache_init(&w->kept);
+    w->deps = *deps;
+    page_cache_init(&w->cache);
     lock_init(&w->lock);
     for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
         l->web = w;
-        l->writer = (struct writer){.with = &w->with, .asks_others = l == &w->lanes[LANE_OTHERS]};
+        l->writer = (struct writer){.deps = &w->deps, .queries_peers = l == &w->lanes[LANE_OTHERS]};
         cond_init(&l->wake);
     }
     *out = w;
@@ -310,9 +315,9 @@ void web_stop(struct web *w)
     if (w == NULL)
         return;
     for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
-        atomic_store(&l->writer.stop, true);
+        atomic_store(&l->writer.is_stopping, true);
         lock_acquire(&w->lock);
-        w->stop = true;
+        w->is_stopping = true;
         cond_signal(&l->wake);
         lock_release(&w->lock);
         thread_join(&l->thread);
@@ -325,7 +330,7 @@ void web_free(struct web *w)
         return;
     for (struct lane *l = w->lanes; l < w->lanes + LANES; l++)
         cond_fini(&l->wake);
-    page_cache_fini(&w->kept);
+    page_cache_fini(&w->cache);
     lock_fini(&w->lock);
     free(w);
 }

@@ -10,43 +10,43 @@
 
 #include <stdlib.h>
 
-#define FEW_TEXTS 1000 /* a page may list a library of this size itself: that takes only a moment */
+#define SMALL_LIBRARY_MAX 1000 /* a library up to this size is quick enough to list per page */
 /*
- * After asking the other peers what they hold, the writer waits REFRESH_PAUSE_FACTOR times as
- * long as that took before it asks again, within these limits.
+ * After refreshing the other peers' holdings, the writer waits REFRESH_PAUSE_FACTOR times the
+ * duration of that refresh before the next one, clamped to these limits.
  */
 #define REFRESH_PAUSE_FACTOR 40
 #define REFRESH_PAUSE_MIN_US (2 * CLOCK_US_PER_S)
 #define REFRESH_PAUSE_MAX_US (30 * CLOCK_US_PER_S)
 
-static bool is_over(void *arg)
+static bool is_cancelled(void *arg)
 {
     struct writer *w = arg;
-    return atomic_load(&w->stop) || clock_mono_us() > w->deadline_us;
+    return atomic_load(&w->is_stopping) || clock_mono_us() > w->deadline_us;
 }
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
-/* Do other peers hold documents that this one lacks? */
+/* Do other peers hold documents that are missing locally? */
 static bool others_have_more(struct writer *w)
 {
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
     if (began_us >= w->refresh_due_us) {
-        w->with->refresh_catalog(w->with->arg);
+        w->deps->refresh_catalog(w->deps->arg);
         const int64_t now_us = clock_mono_us();
-        const int64_t rest_us =
+        const int64_t pause_us =
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
-        w->refresh_due_us = now_us + DI_MAX(rest_us, REFRESH_PAUSE_MIN_US);
+        w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
-    catalog_count(w->with->catalog, &n);
+    catalog_count(w->deps->catalog, &n);
     return n.documents > n.owned;
 }
 
-static void trace(void *sink, bool received, const struct addr *remote, const char *bytes,
+static void trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                   size_t len)
 {
-    client_env_trace(sink, received, remote, bytes, len, NULL, 0);
+    client_env_trace(arg, received, remote, bytes, len, NULL, 0);
 }
 
 static bool is_worth_asking(const struct writer *w, const struct lookup_walk *walk)
@@ -58,7 +58,7 @@ static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     const struct writer *w = arg;
     if (is_worth_asking(w, walk))
-        w->with->walk_peers(w->with->arg, walk->visit, walk->arg);
+        w->deps->walk_peers(w->deps->arg, walk->visit, walk->arg);
     return true;
 }
 
@@ -66,7 +66,7 @@ static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
 {
     const struct writer *w = arg;
     return !is_worth_asking(w, walk) ||
-           w->with->walk_search_peers(w->with->arg, walk->visit, walk->arg);
+           w->deps->walk_search_peers(w->deps->arg, walk->visit, walk->arg);
 }
 
 /* Lists the holders of an RFC from the catalog. The caller frees *rows. */
@@ -75,7 +75,7 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
     const struct writer *w = arg;
     struct holding *all = NULL;
     enum di_err err =
-        select_offers(w->with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &all, count);
+        select_offers(w->deps->catalog, &(struct numbers){.n = &rfc, .count = 1}, &all, count);
     if (err == DI_OK && (*rows = calloc(*count + 1, sizeof **rows)) == NULL)
         err = DI_NOMEM;
     for (size_t i = 0; err == DI_OK && i < *count; i++)
@@ -89,7 +89,10 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
-/* Does the disk fail to deliver the document? library_file_text cannot tell that from a change. */
+/*
+ * Does reading the document fail with an I/O error? library_file_text cannot distinguish that from
+ * a modified file.
+ */
 static bool is_unreadable(struct library *library, const struct library_doc *doc)
 {
     char *bytes = NULL;
@@ -98,105 +101,105 @@ static bool is_unreadable(struct library *library, const struct library_doc *doc
     return err == DI_IO;
 }
 
-/* Parses the text of the peer's own library. It leaves *text NULL if there is none. */
-static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct rfc_text **text,
-                            struct written *out)
+/* Parses the text from the local library. Leaves *text NULL if the library does not have it. */
+static enum di_err read_local_text(const struct page_source *source, uint32_t rfc,
+                                   struct rfc_text **text, struct rendered_page *out)
 {
     /* Read this before library_get: the scan may end in between. */
-    bool is_scanned = catalog_is_scanned(from->catalog);
-    const struct library_doc *doc = library_get(from->library, rfc, LIBRARY_TXT);
+    bool is_scanned = catalog_is_scanned(source->catalog);
+    const struct library_doc *doc = library_get(source->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;
     const void *bytes = NULL;
     void *owned = NULL;
     if (doc == NULL)
         return is_scanned ? DI_OK : DI_BUSY;
-    enum di_err err = library_file_open(from->library, doc, &file);
+    enum di_err err = library_file_open(source->library, doc, &file);
     if (err == DI_OK)
         err = library_file_text(file, &bytes, &owned);
     if (err == DI_OK)
         err = rfc_text_new_cancellable(rfc, (struct slice){bytes, (size_t)doc->size_bytes},
-                                       from->cancel, text);
-    if (err == DI_IN_USE && is_unreadable(from->library, doc))
+                                       source->cancel, text);
+    if (err == DI_IN_USE && is_unreadable(source->library, doc))
         err = DI_IO;
-    out->is_of_own_text = true;
-    out->text = doc->sha256;
+    out->has_local_text = true;
+    out->text_digest = doc->sha256;
     library_file_release(file);
     free(owned);
     library_doc_unref(doc);
     return err == DI_IN_USE ? DI_BUSY : err;
 }
 
-/* Leaves from->doc without a text if nobody has one. */
-static enum di_err find_text(const struct page_source *from, struct written *out)
+/* Leaves source->doc without a text if no peer holds one. */
+static enum di_err find_text(const struct page_source *source, struct rendered_page *out)
 {
-    struct lookup_rfc *doc = from->doc;
-    const enum di_err err = read_own(from, doc->rfc, &doc->text, out);
+    struct lookup_rfc *doc = source->doc;
+    const enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
     doc->shown = doc->text;
-    return err != DI_OK || doc->text != NULL ? err : lookup_open(from->consult, LOOKUP_TEXT, doc);
+    return err != DI_OK || doc->text != NULL ? err : lookup_open(source->lookup, LOOKUP_TEXT, doc);
 }
 
 /* ---- the page -------------------------------------------------------------------------------- */
 
 /*
- * Should this page look for new texts itself? Usually the indexer does that, but a small library
+ * Should this page scan for new texts itself? Usually the indexer does that, but a small library
  * need not wait for it.
  */
-static bool lists_texts(const struct writer *w, const struct page_request *v)
+static bool should_list_texts(const struct writer *w, const struct page_request *v)
 {
-    const bool is_listed = w->with->indexer != NULL && !indexer_is_behind(w->with->indexer);
-    return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->with->env->library != NULL &&
-           library_count(w->with->env->library) <= FEW_TEXTS;
+    const bool is_listed = w->deps->indexer != NULL && !indexer_is_behind(w->deps->indexer);
+    return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->deps->env->library != NULL &&
+           library_count(w->deps->env->library) <= SMALL_LIBRARY_MAX;
 }
 
-/* Each page has a struct lookup of its own: another process may have replaced the files. */
+/* Each page gets its own struct lookup, because another process may have replaced the files. */
 static enum di_err begin_page(struct writer *w, const struct page_request *v, struct lookup **out)
 {
-    struct peer_env *env = w->with->env;
+    struct peer_env *env = w->deps->env;
     struct lookup_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
                                 .second_library = env->cfg.second_library,
                                 .state = env->cfg.search_state,
                                 .arg = w,
-                                .may_index = w->with->indexer != NULL,
-                                .indexer = w->with->indexer,
-                                .skips_listing = !lists_texts(w, v),
-                                /* Peers ask for cards only once, so old ones will not do. */
+                                .may_index = w->deps->indexer != NULL,
+                                .indexer = w->deps->indexer,
+                                .skips_listing = !should_list_texts(w, v),
+                                /* Peers request cards only once, so they must not be stale. */
                                 .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
                                 .trace = env->cfg.trace != NULL ? trace : NULL,
                                 .trace_arg = &env->client_env,
                                 .is_for_web_page = true,
                                 .list_offers = list_offers,
-                                .is_cancelled = is_over};
-    if (is_over(w))
+                                .is_cancelled = is_cancelled};
+    if (is_cancelled(w))
         return DI_CANCELLED;
     if (env->library == NULL)
         return DI_BUSY;
-    if (w->asks_others) {
+    if (w->queries_peers) {
         w->others_have_more = others_have_more(w);
         cfg.walk_peers = walk_peers;
         cfg.walk_search_peers = walk_search_peers;
         cfg.may_borrow = true;
-        /* A peer that shares gets the signed companions into its library instead. */
+        /* A sharing peer downloads the signed companions into its library instead. */
         cfg.may_cache_signed = env->cfg.is_download_only;
     }
     return lookup_new(&cfg, out);
 }
 
 enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
-                         struct written *out)
+                         struct rendered_page *out)
 {
     struct lookup_rfc doc = {.rfc = v->rfc};
-    struct page_source from = {.doc = &doc,
-                               .has_second = w->with->env->cfg.second_library != NULL,
-                               .cancel = {is_over, w},
-                               .library = w->with->env->library,
-                               .catalog = w->with->catalog};
+    struct page_source source = {.doc = &doc,
+                                 .has_second_library = w->deps->env->cfg.second_library != NULL,
+                                 .cancel = {is_cancelled, w},
+                                 .library = w->deps->env->library,
+                                 .catalog = w->deps->catalog};
     w->deadline_us = deadline_us;
-    enum di_err err = begin_page(w, v, &from.consult);
+    enum di_err err = begin_page(w, v, &source.lookup);
     if (err == DI_OK && (v->route->needs & NEEDS_TEXT))
-        err = find_text(&from, out);
+        err = find_text(&source, out);
     if (err == DI_OK)
-        err = v->route->write(v, &from, &out->page);
-    lookup_free(from.consult);
+        err = v->route->write(v, &source, &out->page);
+    lookup_free(source.lookup);
     lookup_close(&doc);
     return buf_status(&out->page) != DI_OK ? buf_status(&out->page) : err;
 }

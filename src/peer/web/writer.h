@@ -1,4 +1,4 @@
-/* Gathers what a page needs, from this library and from other peers, and has it written. */
+/* Gathers the data for a page from the library and from other peers, and renders the page. */
 #ifndef P2PDI_WEB_WRITER_H
 #define P2PDI_WEB_WRITER_H
 
@@ -8,24 +8,28 @@
 
 #include <stdatomic.h>
 
-/* The state of one thread that writes pages. All but the first two members begin as zero. */
+/* The state of one rendering thread. All but the first two members start as zero. */
 struct writer {
-    const struct web_parts *with;
-    bool asks_others;
+    const struct web_deps *deps;
+    bool queries_peers;
     int64_t deadline_us;    /* deadline of the current page */
-    int64_t refresh_due_us; /* when to ask the other peers again what they hold */
-    bool others_have_more;  /* other peers hold RFCs that this one lacks; set for each page */
-    _Atomic(bool) stop;     /* any thread: ends this page and all later ones with DI_CANCELLED */
+    int64_t refresh_due_us; /* when to refresh the other peers' holdings */
+    bool others_have_more;  /* other peers hold RFCs that are missing locally; set per page */
+    _Atomic(bool)
+        is_stopping; /* set by any thread; cancels this and all later pages (DI_CANCELLED) */
 };
 
-struct written {
+struct rendered_page {
     struct buf page;
-    bool is_of_own_text; /* the page shows a text of our library, whose digest is `text` */
-    struct sha256 text;
+    bool has_local_text; /* the page shows a text from our library, with digest `text_digest` */
+    struct sha256 text_digest;
 };
 
-/* Appends the page to out->page. DI_BUSY: the library is not ready. DI_CANCELLED: it took too long. */
+/*
+ * Appends the page to out->page. Returns DI_BUSY if the library is not ready, or DI_CANCELLED on
+ * timeout.
+ */
 enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
-                         struct written *out) DI_MUST_CHECK;
+                         struct rendered_page *out) DI_MUST_CHECK;
 
 #endif
