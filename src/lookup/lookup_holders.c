@@ -83,7 +83,7 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
         const bool is_known = c->is_trusting && lookup_find_title(c, e.rfc, title);
         if (is_known)
             e.title = title;
-        if (h->pattern.n > 0 && !pattern_fits(h->pattern, e.rfc, e.title))
+        if (h->pattern.n > 0 && !pattern_matches(h->pattern, e.rfc, e.title))
             continue;
         if (!e.own)
             e.holder = o->holders[0];

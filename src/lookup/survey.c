@@ -76,7 +76,7 @@ bool survey_add(struct survey *s, struct offer_group *to, const struct rfc_entry
     const struct slice pattern = s->request->pattern;
     if (!number_set_add(&s->offered, e->rfc) && s->offered.failed)
         s->is_out_of_memory = true;
-    if (!s->lookup->is_trusting && pattern.n > 0 && !pattern_fits(pattern, e->rfc, e->title))
+    if (!s->lookup->is_trusting && pattern.n > 0 && !pattern_matches(pattern, e->rfc, e->title))
         return true;
     char *title = strdup(e->title);
     if (title == NULL || !ARRAY_ROOM(to->items, to->count, to->cap))

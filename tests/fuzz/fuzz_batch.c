@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                   c.ranges[i].last <= WIRE_RFC_MAX);
         check(err != DI_OK || c.verb != BATCH_GET || c.is_all != (c.count > 0));
         batch_command_fini(&c);
-        (void)pattern_fits(text, 8609, "CCNx Messages in TLV Format");
+        (void)pattern_matches(text, 8609, "CCNx Messages in TLV Format");
     }
     return 0;
 }

@@ -25,7 +25,7 @@ static void read_address(const struct wire_request *request)
     buf_append_char(&page, '/');
     if (rfc_address_parse(request->target, request->query, &asked) &&
         asked.series == RFC_SERIES_NONE) {
-        rfc_address_page(&page, &asked);
+        rfc_address_append_page_path(&page, &asked);
         CHECK(buf_status(&page) != DI_OK ||
               (rfc_address_parse((struct slice){buf_bytes(&page), page.len}, SLICE(""), &led) &&
                led.number == asked.number));

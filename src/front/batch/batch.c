@@ -357,7 +357,7 @@ static enum di_err parse_arguments(struct batch_parser *p)
     case BATCH_LIMIT:
         return parse_limit(p);
     case BATCH_INDEX:
-        c->pattern = pattern_of_command(p->rest);
+        c->pattern = pattern_from_argument(p->rest);
         return DI_OK;
     default:
         break;

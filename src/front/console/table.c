@@ -212,7 +212,7 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
 {
     struct index_table *t = arg;
 
-    if (e->withdrawn || (t->pattern.n > 0 && !pattern_fits(t->pattern, e->rfc, e->title)))
+    if (e->withdrawn || (t->pattern.n > 0 && !pattern_matches(t->pattern, e->rfc, e->title)))
         return true;
     struct index_row row = {.entry = *e, .title = strdup(e->title)};
     row.entry.title = row.title;

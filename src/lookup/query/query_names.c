@@ -102,7 +102,8 @@ static size_t parse_section_name(const struct query_piece *p, size_t left, bool 
                                  char anchor[RFC_ANCHOR_SIZE])
 {
     for (size_t used = 1; used <= 2 && used <= left; used++)
-        if (!p[used - 1].is_quoted && rfc_location_section(pieces_text(p, used), is_bare, anchor))
+        if (!p[used - 1].is_quoted &&
+            rfc_location_parse_section(pieces_text(p, used), is_bare, anchor))
             return used;
     return 0;
 }

@@ -91,7 +91,7 @@ static void redirect_to_page(struct service_request *q, const struct rfc_address
     struct buf location;
     buf_init(&location, LOCATION_MAX);
     site_root(&location, q->wire->target);
-    rfc_address_page(&location, a);
+    rfc_address_append_page_path(&location, a);
     buf_append_char(&location, '\0');
     if (buf_status(&location) == DI_OK)
         service_send_redirect(q, buf_bytes(&location));
@@ -130,7 +130,7 @@ void serve_http(struct service_request *q)
         parse_document(path, &rfc, &format);
     if (!is_document && serve_page(q))
         return;
-    const char *companion = rfc_address_list(q->wire->target);
+    const char *companion = rfc_address_metadata_file(q->wire->target);
     if (rfc_address_parse(q->wire->target, q->wire->query, &address) &&
         should_redirect_to_page(q, &address, is_document, format)) {
         redirect_to_page(q, &address);

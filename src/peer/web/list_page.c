@@ -358,8 +358,8 @@ static void filter_by_title(struct rfc_listing *s, const struct page_source *sou
         struct listing_entry *b = &s->entries[i];
         char title[RFC_TITLE_SIZE];
         find_title(source, b->rfc, title);
-        b->grade = pattern_fits(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
-                                                      : PATTERN_GRADES;
+        b->grade = pattern_matches(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
+                                                         : PATTERN_GRADES;
         by_grade[b->grade]++;
         if (b->grade < best)
             best = b->grade;

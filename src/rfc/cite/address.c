@@ -9,17 +9,17 @@
 #define PATH_SIZE 128 /* a longer path cannot name an RFC */
 
 /* The first match wins, so "/doc/html/" must come before its prefix "/doc/". */
-#define PAGE_FOLDERS                                                                               \
+#define PAGE_DIRS                                                                                  \
     "/doc/html/|/doc/pdf/|/doc/|/html/|/info/|/read/|/errata/|/pdf/|/pdfrfc/|/rfc/pdfrfc/|"        \
     "/rfc/inline-errata/"
-#define SERIES_FOLDERS "/bcp/|/std/|/fyi/|/rfc/bcp/|/rfc/std/|/rfc/fyi/"
-#define FILE_FOLDERS "/rfc/|/in-notes/|/"
+#define SERIES_DIRS "/bcp/|/std/|/fyi/|/rfc/bcp/|/rfc/std/|/rfc/fyi/"
+#define FILE_DIRS "/rfc/|/in-notes/|/"
 #define SUFFIXES ".txt.pdf|.txt.html|.txt|.html|.pdf|.xml"
 #define DATATRACKER_TABS "/history|/references|/referencedby|/bibtex|/email|/ballot|/writeup"
 
 static const char *const formats[] = {"txt", "pdf", "xml", "html"};
 
-/* Reads "rfc9110", "9110" or "bcp14". Returns its length; 0: it is none of these. */
+/* Parses "rfc9110", "9110" or "bcp14". Returns its length, or 0 if it is none of these. */
 static size_t scan_name(const char *s, struct rfc_address *out)
 {
     const size_t word = scan_word(s, "rfc-|rfc%20|rfc|bcp|std|fyi");
@@ -54,17 +54,17 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
         return false;
     (void)snprintf(copy, sizeof(copy), "%.*s", (int)path.n, path.p);
 
-    const size_t folder = scan_word(copy, PAGE_FOLDERS "|" SERIES_FOLDERS "|" FILE_FOLDERS);
-    const size_t name = scan_name(copy + folder, out);
-    const char *rest = copy + folder + name;
+    const size_t dir_len = scan_word(copy, PAGE_DIRS "|" SERIES_DIRS "|" FILE_DIRS);
+    const size_t name = scan_name(copy + dir_len, out);
+    const char *rest = copy + dir_len + name;
     const bool is_rfc = out->series == RFC_SERIES_NONE;
 
-    /* "/read/" has a peer's own pages, so "/read/9110.txt" names no file. */
-    if (name == 0 || (is_rfc && scan_word(copy, SERIES_FOLDERS) > 0) ||
+    /* "/read/" holds a peer's own pages, so "/read/9110.txt" does not name a file. */
+    if (name == 0 || (is_rfc && scan_word(copy, SERIES_DIRS) > 0) ||
         (*rest == '.' && scan_word(copy, "/read/") > 0))
         return false;
     for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++)
-        if (is_rfc && folder == scan_word(copy, FILE_FOLDERS) && *rest == '.' &&
+        if (is_rfc && dir_len == scan_word(copy, FILE_DIRS) && *rest == '.' &&
             strcasecmp(rest + 1, formats[i]) == 0)
             out->format = formats[i];
     rest += scan_word(rest, SUFFIXES "|" DATATRACKER_TABS);
@@ -73,7 +73,7 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
     return *rest == '\0';
 }
 
-void rfc_address_page(struct buf *out, const struct rfc_address *a)
+void rfc_address_append_page_path(struct buf *out, const struct rfc_address *a)
 {
     if (a->series == RFC_SERIES_NONE) {
         buf_append_str(out, "read/");
@@ -86,7 +86,7 @@ void rfc_address_page(struct buf *out, const struct rfc_address *a)
     buf_append_u64(out, a->number);
 }
 
-const char *rfc_address_list(struct slice path)
+const char *rfc_address_metadata_file(struct slice path)
 {
     /* Only peers serve "/rfc/errata.json", so that a mirror of "/rfc/" is a complete library. */
     static const char *const paths[] = {"/rfc-index.txt",          "/rfc/rfc-index.txt",

@@ -1,4 +1,4 @@
-/* Writes an RFC's metadata as a BibTeX entry, and escapes the characters of TeX. Pure. */
+/* Formats an RFC's metadata as a BibTeX entry, escaping TeX's special characters. Pure. */
 #include "p2pdi/rfc/cite/bibtex.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -8,7 +8,7 @@
 #define SUFFIXES "Jr.|Sr.|III|II|IV|3rd|2nd"
 
 /* Characters written as \text... commands. Braces are among them, as BibTeX counts even "\{". */
-static const char *const sign_names[128] = {
+static const char *const tex_char_names[128] = {
     ['\\'] = "backslash",  ['{'] = "braceleft", ['}'] = "braceright", ['~'] = "asciitilde",
     ['^'] = "asciicircum", ['<'] = "less",      ['>'] = "greater",    ['|'] = "bar"};
 
@@ -19,9 +19,9 @@ static void append_text(struct buf *out, struct slice text)
         uint32_t c;
 
         n = text_utf8_next((struct slice){s, text.n - i}, &c);
-        if (c < 128 && sign_names[c] != NULL)
-            buf_printf(out, "{\\text%s}", sign_names[c]);
-        else if (c >= 128 && i == 0) /* BibTeX must not cut an initial to its first byte */
+        if (c < 128 && tex_char_names[c] != NULL)
+            buf_printf(out, "{\\text%s}", tex_char_names[c]);
+        else if (c >= 128 && i == 0) /* stops BibTeX truncating an initial to its first byte */
             buf_printf(out, "{\\relax %.*s}", (int)n, s);
         else
             buf_printf(out, "%s%.*s", strchr("#$%&_", *s) != NULL ? "\\" : "", (int)n, s);
@@ -42,7 +42,10 @@ static bool are_initials(struct slice word)
     return word.n > 0 && (word.n <= 2 || word.p[word.n - 1] == '.');
 }
 
-/* Writes "Eastlake, 3rd, D." for a person. A group stands in braces, so that it stays whole. */
+/*
+ * Writes "Eastlake, 3rd, D." for a person. A group's name is put in braces so that BibTeX does not
+ * split it.
+ */
 static void append_name(struct buf *out, struct slice name, struct slice suffix)
 {
     struct slice family = name, rest;
@@ -56,10 +59,10 @@ static void append_name(struct buf *out, struct slice name, struct slice suffix)
         return;
     }
 
-    const char *blank = text_find_last(family.p, ' ', family.n), *end = family.p + family.n;
+    const char *space = text_find_last(family.p, ' ', family.n), *end = family.p + family.n;
 
-    if (blank != NULL && is_suffix((struct slice){blank + 1, (size_t)(end - blank - 1)})) {
-        suffix = (struct slice){blank + 1, (size_t)(end - blank - 1)};
+    if (space != NULL && is_suffix((struct slice){space + 1, (size_t)(end - space - 1)})) {
+        suffix = (struct slice){space + 1, (size_t)(end - space - 1)};
         family.n -= suffix.n + 1;
     }
     append_text(out, family);

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NEAR 160 /* the most bytes searched for a citation's section, title or start of URL */
+#define CONTEXT_BYTES 160 /* bytes searched for a citation's section, title or start of URL */
 #define SECTIONS_MAX 8
 #define SECTION_WORDS                                                                              \
     "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
@@ -20,23 +20,23 @@
 struct sections {
     char numbers[SECTIONS_MAX][RFC_ANCHOR_SIZE];
     size_t count;
-    bool is_sure;
+    bool is_certain;
 };
 
-struct finder {
+struct citation_scanner {
     const char *text;
-    const char *done;    /* the end of the last citation */
-    const char *counted; /* the lines are counted up to here */
+    const char *last_end;   /* the end of the last citation */
+    const char *counted_to; /* lines have been counted up to this point */
     size_t line;
     /* The next "p2pdi: ignore" (NULL if there is none), and the end of the text that it covers. */
     const char *mark, *mark_end;
     const char *mark_line; /* the beginning of the line that has `mark` */
     struct code_names names;
-    rfc_citation_fn *each;
+    rfc_citation_fn *callback;
     void *arg;
 };
 
-/* Skips blanks, and the end of one line with the signs that begin the next line of a comment. */
+/* Skips white space, including one line break and the comment leader on the next line. */
 static const char *skip_gap(const char *s)
 {
     for (size_t n; (n = scan_word(s, " |\t|\r|\xc2\xa0|&nbsp;")) > 0;)
@@ -48,18 +48,18 @@ static const char *skip_gap(const char *s)
     return *end == '\n' ? end + 1 + strspn(end + 1, " \t*/#;%!>-") : s;
 }
 
-/* Returns the next item of "4, 5 and 6"; NULL: no separator follows. */
+/* Returns the next item of a list such as "4, 5 and 6", or NULL if no separator follows. */
 static const char *next_item(const char *s)
 {
-    const bool has_sign = *s == ',' || *s == '/';
-    const char *next = skip_gap(has_sign ? s + 1 : s);
+    const bool has_separator = *s == ',' || *s == '/';
+    const char *next = skip_gap(has_separator ? s + 1 : s);
     const size_t n = scan_word(next, "and|or|&");
 
-    return n > 0 || has_sign ? skip_gap(next + n) : NULL;
+    return n > 0 || has_separator ? skip_gap(next + n) : NULL;
 }
 
-/* Reads "section 4.2" or "Appendices A and B". Returns what follows; NULL: it is something else. */
-static const char *read_sections(const char *s, struct sections *out)
+/* Parses "section 4.2" or "Appendices A and B". Returns the end of the match, or NULL. */
+static const char *parse_sections(const char *s, struct sections *out)
 {
     const size_t word = scan_word(s, SECTION_WORDS);
     const char *end = NULL, *first = skip_gap(s + word);
@@ -71,7 +71,7 @@ static const char *read_sections(const char *s, struct sections *out)
 
     const bool is_plural = text_lower(s[word - 1]) == 's' || scan_word(s, "\xc2\xa7\xc2\xa7") > 0;
 
-    out->is_sure = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
+    out->is_certain = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
     for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_item(end)) {
         char *number = out->numbers[out->count];
         /* Skips a repeated word, as in "section 4 and section 5". */
@@ -91,19 +91,22 @@ static const char *read_sections(const char *s, struct sections *out)
     return end;
 }
 
-/* Skips a title in brackets or quotes, and the gap behind it. */
+/* Skips a title in brackets or quotes, and the white space after it. */
 static const char *skip_title(const char *s)
 {
     const char *close = NULL;
 
     if (*s == '(' || *s == '"')
-        close = memchr(s + 1, *s == '(' ? ')' : '"', strnlen(s + 1, NEAR));
+        close = memchr(s + 1, *s == '(' ? ')' : '"', strnlen(s + 1, CONTEXT_BYTES));
     if (close == NULL)
         return s;
     return skip_gap(close[1] == ',' ? close + 2 : close + 1);
 }
 
-/* Returns what follows the " of " in "section 4 (Framing) of RFC 9112"; NULL: there is none. */
+/*
+ * Returns the text after the " of " in "section 4 (Framing) of RFC 9112", or NULL if there is no
+ * such word.
+ */
 static const char *skip_of(const char *s, const char *words)
 {
     if (*s == '.' || *s == ',')
@@ -120,16 +123,18 @@ static const char *skip_of(const char *s, const char *words)
 }
 
 /* Finds "section 4 of" directly before a citation. Returns where these words begin, or NULL. */
-static const char *find_sections_before(const struct finder *f, const char *citation,
+static const char *find_sections_before(const struct citation_scanner *f, const char *citation,
                                         struct sections *out)
 {
-    for (const char *s = citation - f->done > NEAR ? citation - NEAR : f->done; s < citation; s++) {
-        const char *end = s > f->text && is_alnum(s[-1]) ? NULL : read_sections(s, out);
+    for (const char *s = citation - f->last_end > CONTEXT_BYTES ? citation - CONTEXT_BYTES
+                                                                : f->last_end;
+         s < citation; s++) {
+        const char *end = s > f->text && is_alnum(s[-1]) ? NULL : parse_sections(s, out);
 
         if (end != NULL && skip_of(end, "of|in|from") == citation)
             return s;
         if (end != NULL && end + scan_word(end, ", | ") == citation) {
-            out->is_sure = false;
+            out->is_certain = false;
             return s;
         }
     }
@@ -137,8 +142,8 @@ static const char *find_sections_before(const struct finder *f, const char *cita
     return NULL;
 }
 
-/* Reads the ", section 4.2" or " 4.2" behind a citation. Returns what follows. */
-static const char *read_sections_behind(const char *s, struct sections *out)
+/* Parses the ", section 4.2" or " 4.2" after a citation. Returns the end of the match. */
+static const char *parse_sections_after(const char *s, struct sections *out)
 {
     const char *gap = s + strspn(s, "])>`*_"), *end;
 
@@ -152,7 +157,7 @@ static const char *read_sections_behind(const char *s, struct sections *out)
     out->count = 0;
     if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* two line breaks */
         return s;
-    if ((end = read_sections(gap, out)) != NULL) {
+    if ((end = parse_sections(gap, out)) != NULL) {
         const char *other = skip_of(end, "of|in");
 
         /* In "RFC 793, section 4 of RFC 1122" the section belongs to the second RFC. */
@@ -164,13 +169,13 @@ static const char *read_sections_behind(const char *s, struct sections *out)
     const bool is_bare_section =
         end == NULL && n > 0 && strchr(out->numbers[0], '.') != NULL && line_end == NULL;
 
-    out->is_sure = false;
+    out->is_certain = false;
     out->count = is_bare_section ? 1 : 0;
     return is_bare_section ? gap + n : s;
 }
 
-/* Reads the ".html#section-4.2" that ends a link. Returns what follows. */
-static const char *read_anchor(const char *s, struct sections *out)
+/* Parses the ".html#section-4.2" that ends a URL. Returns the end of the match. */
+static const char *parse_anchor(const char *s, struct sections *out)
 {
     char number[RFC_SECTION_SIZE];
     const char *hash = s + strcspn(s, "#," LINK_ENDS);
@@ -181,17 +186,17 @@ static const char *read_anchor(const char *s, struct sections *out)
     while (is_alnum(hash[n + 1]) || (hash[n + 1] != '\0' && strchr("-_.", hash[n + 1]) != NULL))
         n++;
     snprintf(out->numbers[0], RFC_ANCHOR_SIZE, "%.*s", n < RFC_ANCHOR_SIZE ? (int)n : 0, hash + 1);
-    out->is_sure = rfc_anchor_number(out->numbers[0], number);
+    out->is_certain = rfc_anchor_number(out->numbers[0], number);
     out->count = 1;
     return hash + 1 + n;
 }
 
-/* Returns the beginning of the link that has this "rfc" in its path; NULL: it is in none. */
-static const char *link_around(const struct finder *f, const char *rfc)
+/* Returns the start of the URL whose path contains this "rfc", or NULL if it is not in a URL. */
+static const char *find_url_start(const struct citation_scanner *f, const char *rfc)
 {
     const char *s = rfc;
 
-    while (s > f->done && rfc - s < NEAR && strchr(LINK_ENDS, s[-1]) == NULL)
+    while (s > f->last_end && rfc - s < CONTEXT_BYTES && strchr(LINK_ENDS, s[-1]) == NULL)
         s--;
 
     const size_t n = (size_t)(rfc - s);
@@ -202,7 +207,7 @@ static const char *link_around(const struct finder *f, const char *rfc)
 }
 
 /* Is "rfc822" a part of a name, as in time.RFC822, RFC822-MIB and message/rfc822? */
-static bool is_in_name(const struct finder *f, const char *s, const char *end)
+static bool is_in_name(const struct citation_scanner *f, const char *s, const char *end)
 {
     const bool is_joined = s - f->text >= 2 && is_lower(s[-2]);
 
@@ -224,7 +229,7 @@ static const char *find_mark(const char *s)
 }
 
 /* Finds the next "p2pdi: ignore". It covers its line, and also the next unless it follows an RFC. */
-static void next_mark(struct finder *f, const char *line)
+static void next_mark(struct citation_scanner *f, const char *line)
 {
     f->mark = find_mark(line);
     if (f->mark == NULL)
@@ -241,36 +246,39 @@ static void next_mark(struct finder *f, const char *line)
         f->mark_end = f->mark_end + 1 + strcspn(f->mark_end + 1, "\n");
 }
 
-static bool is_marked(struct finder *f, const char *begin, const char *end)
+static bool is_marked(struct citation_scanner *f, const char *begin, const char *end)
 {
     while (f->mark != NULL && f->mark_end < begin)
         next_mark(f, f->mark + strcspn(f->mark, "\n"));
     return f->mark != NULL && f->mark_line < end;
 }
 
-static void report(struct finder *f, const char *begin, const char *end, uint32_t rfc,
-                   const struct sections *found)
+static void report_citation(struct citation_scanner *f, const char *begin, const char *end,
+                            uint32_t rfc, const struct sections *found)
 {
-    for (const char *s; (s = memchr(f->counted, '\n', (size_t)(begin - f->counted))) != NULL;
-         f->counted = s + 1)
+    for (const char *s; (s = memchr(f->counted_to, '\n', (size_t)(begin - f->counted_to))) != NULL;
+         f->counted_to = s + 1)
         f->line++;
-    f->counted = begin;
+    f->counted_to = begin;
     for (size_t i = 0; i == 0 || i < found->count; i++) {
         struct rfc_citation c = {.line = f->line,
                                  .offset = (size_t)(begin - f->text),
                                  .rfc = rfc,
-                                 .is_meant = is_marked(f, begin, end)};
+                                 .is_suppressed = is_marked(f, begin, end)};
 
         if (i < found->count) {
             memcpy(c.anchor, found->numbers[i], sizeof(c.anchor));
-            c.is_sure = found->is_sure;
+            c.is_anchor_certain = found->is_certain;
         }
-        f->each(f->arg, &c);
+        f->callback(f->arg, &c);
     }
 }
 
-/* Reports the further numbers of "RFCs 793 and 1122" or "RFC 1034/1035". Returns what follows. */
-static const char *report_further_rfcs(struct finder *f, const char *end, bool is_plural)
+/*
+ * Reports the remaining numbers of "RFCs 793 and 1122" or "RFC 1034/1035". Returns the end of the
+ * list.
+ */
+static const char *report_further_rfcs(struct citation_scanner *f, const char *end, bool is_plural)
 {
     static const struct sections none = {0};
 
@@ -286,12 +294,12 @@ static const char *report_further_rfcs(struct finder *f, const char *end, bool i
         if (digits < 3 || is_alnum(next[digits]))
             break;
         end = next + digits;
-        report(f, next, end, rfc, &none);
+        report_citation(f, next, end, rfc, &none);
     }
     return end;
 }
 
-static void read_citation(struct finder *f, const char *s)
+static void parse_citation(struct citation_scanner *f, const char *s)
 {
     const bool is_plural = s[3] == 's';
     const char *digits = is_plural ? s + 4 : s + 3 + scan_word(s + 3, "-|:`|:|#| #|.|~");
@@ -301,7 +309,7 @@ static void read_citation(struct finder *f, const char *s)
     if (is_plural || digits == s + 3 || s[3] == ':')
         digits = skip_gap(digits);
 
-    const char *end = digits + scan_number(digits, &rfc), *link = link_around(f, s);
+    const char *end = digits + scan_number(digits, &rfc), *link = find_url_start(f, s);
 
     if (end == digits || is_alnum(*end) || (link == NULL && is_in_name(f, s, end)))
         return;
@@ -310,19 +318,19 @@ static void read_citation(struct finder *f, const char *s)
     const char *begin = find_sections_before(f, link != NULL ? link : s, &found);
 
     if (link != NULL || *end == '#' || scan_word(end, ".txt|.html") > 0)
-        end = read_anchor(end, &found);
+        end = parse_anchor(end, &found);
     if (found.count == 0)
-        end = read_sections_behind(end, &found);
+        end = parse_sections_after(end, &found);
 
     const bool stands_alone = link == NULL && found.count == 0 && end == word.p + word.n;
     const bool is_one_word = digits - s <= 4 && strchr("cC-", digits[-1]) != NULL;
 
-    if (stands_alone && is_one_word && code_names_has(&f->names, word))
+    if (stands_alone && is_one_word && code_names_is_identifier(&f->names, word))
         return;
-    report(f, begin != NULL ? begin : s, end, rfc, &found);
+    report_citation(f, begin != NULL ? begin : s, end, rfc, &found);
     if (found.count == 0)
         end = report_further_rfcs(f, end, is_plural);
-    f->done = end;
+    f->last_end = end;
 }
 
 /* Does a word begin at s? It does in "_rfc822_", but not in "parse_rfc822". */
@@ -335,18 +343,18 @@ static bool begins_word(const char *text, const char *s)
 
 void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
 {
-    struct finder f = {.text = text,
-                       .done = text,
-                       .counted = text,
-                       .line = 1,
-                       .names = {.text = text},
-                       .each = each,
-                       .arg = arg};
+    struct citation_scanner f = {.text = text,
+                                 .last_end = text,
+                                 .counted_to = text,
+                                 .line = 1,
+                                 .names = {.text = text},
+                                 .callback = each,
+                                 .arg = arg};
 
     next_mark(&f, text);
     for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL;) {
         if (begins_word(text, s))
-            read_citation(&f, s);
-        s = s < f.done ? f.done : s + 3;
+            parse_citation(&f, s);
+        s = s < f.last_end ? f.last_end : s + 3;
     }
 }

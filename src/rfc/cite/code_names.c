@@ -1,7 +1,7 @@
 /*
- * Tells whether a word such as "RFC850" is an identifier, by its context and in any programming
- * language. In doubt it is a citation: users can dismiss a false alarm, but do not notice a missed
- * one. Pure.
+ * Determines from its context whether a word such as "RFC850" is an identifier, in any programming
+ * language. Doubtful cases count as citations: users can dismiss a false positive, but would not
+ * notice a missed citation. Pure.
  */
 #include "code_names.h"
 
@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define NEAR 160 /* bytes of context that are read on each side of a word */
+#define CONTEXT_BYTES 160 /* bytes examined on each side of a word */
 
 static const struct {
     const char *begin, *end;
@@ -17,12 +17,14 @@ static const struct {
                 {"//", "\n"}, {"#", "\n"},     {"-- ", "\n"},        {";", "\n"},
                 {"%", "\n"},  {"! ", "\n"},    {"(* ", "*)"}};
 
-static bool is_one_of(char c, const char *signs)
+static bool is_one_of(char c, const char *chars)
 {
-    return c != '\0' && strchr(signs, c) != NULL;
+    return c != '\0' && strchr(chars, c) != NULL;
 }
 
-/* Returns the length of the sign that begins a comment at s, or 0. Such signs follow a blank. */
+/*
+ * Returns the length of the comment delimiter at s, or 0. Most delimiters must follow white space.
+ */
 static size_t begin_comment(struct code_names *n, const char *s)
 {
     const bool is_apart = s == n->text || is_one_of(s[-1], *s == '/' ? " \t\n;,(){}" : " \t\n");
@@ -38,45 +40,45 @@ static size_t begin_comment(struct code_names *n, const char *s)
     return 0;
 }
 
-static void read_up_to(struct code_names *n, const char *word)
+static void scan_up_to(struct code_names *n, const char *word)
 {
-    for (const char *s; (s = n->text + n->read) < word;) {
-        size_t sign = 0;
+    for (const char *s; (s = n->text + n->scanned) < word;) {
+        size_t delimiter = 0;
 
         if (n->comment_end == NULL)
-            sign = begin_comment(n, s);
-        else if ((sign = scan_word(s, n->comment_end)) > 0)
+            delimiter = begin_comment(n, s);
+        else if ((delimiter = scan_word(s, n->comment_end)) > 0)
             n->comment_end = NULL;
-        if (*s == '\n' || sign > 0)
+        if (*s == '\n' || delimiter > 0)
             n->is_in_string = false;
         else if (*s == '"')
             n->is_in_string = !n->is_in_string;
-        n->read += sign > 0 ? sign : 1;
+        n->scanned += delimiter > 0 ? delimiter : 1;
     }
 }
 
-/* A word with its context: the nearby part of its line, trimmed of blanks. */
-struct place {
+/* A word and the nearby part of its line, with white space trimmed. */
+struct word_context {
     const char *line, *word, *end, *line_end;
 };
 
-static bool follows(const struct place *p, const char *sign)
+static bool is_preceded_by(const struct word_context *p, const char *delimiter)
 {
-    const size_t n = strlen(sign);
+    const size_t n = strlen(delimiter);
 
-    return (size_t)(p->word - p->line) >= n && memcmp(p->word - n, sign, n) == 0;
+    return (size_t)(p->word - p->line) >= n && memcmp(p->word - n, delimiter, n) == 0;
 }
 
 /* Is the word that ends at s a command-line option, such as "-o" or "--date"? */
-static bool is_option(const struct place *p, const char *s)
+static bool is_option(const struct word_context *p, const char *s)
 {
     while (s > p->line && !is_one_of(s[-1], " \t\"'`"))
         s--;
     return *s == '-' && is_lower(s[s[1] == '-' ? 2 : 1]);
 }
 
-/* Counts the words in lower case that stand in a row beside the word. step: 1 or -1. */
-static size_t count_words(const struct place *p, ptrdiff_t step)
+/* Counts the consecutive lower-case words after (step 1) or before (step -1) the word. */
+static size_t count_words(const struct word_context *p, ptrdiff_t step)
 {
     const char *s = step > 0 ? p->end : p->word - 1;
     size_t count = 0;
@@ -90,13 +92,13 @@ static size_t count_words(const struct place *p, ptrdiff_t step)
     return count;
 }
 
-static bool is_assigned(const struct place *p)
+static bool is_assigned(const struct word_context *p)
 {
     return scan_word(p->end, "=| =| :=") > 0;
 }
 
-/* Does the line assign, call, or end as a statement does? */
-static bool is_statement(const struct place *p)
+/* Does the line contain an assignment or a call, or end like a statement? */
+static bool is_statement(const struct word_context *p)
 {
     for (const char *s = p->line + 1; s < p->line_end; s++)
         if (*s == '=' || (*s == '(' && (is_one_of(s[1], "\"'") || is_alnum(s[-1]))))
@@ -110,43 +112,44 @@ static bool is_statement(const struct place *p)
  * Is the word an identifier even within a comment? Examples: DateTime::RFC850, $rfc822, x->rfc822,
  * --rfc-2822, --date=rfc2822, `Rfc2822`.
  */
-static bool is_name_anywhere(const struct place *p, bool is_mixed_case)
+static bool is_name_anywhere(const struct word_context *p, bool is_mixed_case)
 {
-    return follows(p, "::") || follows(p, "$") ||
-           (follows(p, "->") && !follows(p, " ->") && !follows(p, "-->")) ||
-           (is_lower(*p->word) && (follows(p, "--") || follows(p, "=")) && is_option(p, p->word)) ||
-           (is_mixed_case && follows(p, "`"));
+    return is_preceded_by(p, "::") || is_preceded_by(p, "$") ||
+           (is_preceded_by(p, "->") && !is_preceded_by(p, " ->") && !is_preceded_by(p, "-->")) ||
+           (is_lower(*p->word) && (is_preceded_by(p, "--") || is_preceded_by(p, "=")) &&
+            is_option(p, p->word)) ||
+           (is_mixed_case && is_preceded_by(p, "`"));
 }
 
-static bool is_name_in_code(const struct place *p, bool is_in_string)
+static bool is_name_in_code(const struct word_context *p, bool is_in_string)
 {
-    const size_t brackets = follows(p, "(") && *p->end == ')' ? 1 : 0;
+    const size_t brackets = is_preceded_by(p, "(") && *p->end == ')' ? 1 : 0;
     const char *before = p->word - brackets;
     const size_t words = count_words(p, -1) + count_words(p, 1);
 
-    if (follows(p, "[") && *p->end == ']') /* "[RFC822]" is a citation */
+    if (is_preceded_by(p, "[") && *p->end == ']') /* "[RFC822]" is a citation */
         return false;
     if (before > p->line && is_one_of(before[-1], "\"'") && p->end[brackets] == before[-1])
         return true; /* the word is a whole string: "rfc822", '(RFC822)' */
     if (is_assigned(p) || scan_word(p->end, " {") > 0 ||
-        (follows(p, " ") && is_option(p, p->word - 1)))
+        (is_preceded_by(p, " ") && is_option(p, p->word - 1)))
         return true; /* a variable or an option's value: String RFC1123 = ..., -nameopt RFC2253 */
     return words < (is_in_string ? 1U : 2U) && is_statement(p);
 }
 
-bool code_names_has(struct code_names *n, struct slice word)
+bool code_names_is_identifier(struct code_names *n, struct slice word)
 {
-    struct place p = {word.p, word.p, word.p + word.n, word.p + word.n};
+    struct word_context p = {word.p, word.p, word.p + word.n, word.p + word.n};
     const bool is_mixed_case = strncmp(word.p, "Rfc", 3) == 0 && word.p[3] != '-';
 
-    while (p.line > n->text && p.word - p.line < NEAR && p.line[-1] != '\n')
+    while (p.line > n->text && p.word - p.line < CONTEXT_BYTES && p.line[-1] != '\n')
         p.line--;
-    while (*p.line_end != '\0' && p.line_end - p.end < NEAR && *p.line_end != '\n')
+    while (*p.line_end != '\0' && p.line_end - p.end < CONTEXT_BYTES && *p.line_end != '\n')
         p.line_end++;
     p.line += strspn(p.line, " \t");
     while (is_one_of(p.line_end[-1], " \t\r"))
         p.line_end--;
-    read_up_to(n, word.p);
+    scan_up_to(n, word.p);
     if (is_name_anywhere(&p, is_mixed_case))
         return true;
     if (n->comment_end != NULL)

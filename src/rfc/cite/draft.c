@@ -1,4 +1,7 @@
-/* Keeps the draft files that the command line names. The main thread adds them; any thread reads. */
+/*
+ * Stores the draft files named on the command line. The main thread adds them; any thread may read
+ * them.
+ */
 #include "p2pdi/rfc/cite/draft.h"
 
 #include "p2pdi/common/base/json.h"
@@ -7,30 +10,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST (RFC_NUMBER_MAX + 1U)
+#define FIRST_DRAFT_NUMBER (RFC_NUMBER_MAX + 1U)
 
 static struct draft {
     char *path, *text;
 } drafts[DRAFTS_MAX];
-static uint32_t count;
+static uint32_t draft_count;
 
 uint32_t draft_add(char *path, char *text)
 {
-    if (count == DRAFTS_MAX) {
+    if (draft_count == DRAFTS_MAX) {
         free(path);
         free(text);
         return 0;
     }
-    drafts[count] = (struct draft){path, text};
-    return FIRST + count++;
+    drafts[draft_count] = (struct draft){path, text};
+    return FIRST_DRAFT_NUMBER + draft_count++;
 }
 
 const char *draft_text(uint32_t number)
 {
-    return number >= FIRST && number - FIRST < count ? drafts[number - FIRST].text : NULL;
+    return number >= FIRST_DRAFT_NUMBER && number - FIRST_DRAFT_NUMBER < draft_count
+               ? drafts[number - FIRST_DRAFT_NUMBER].text
+               : NULL;
 }
 
-static const char *last_part(const char *path)
+static const char *base_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
@@ -38,22 +43,22 @@ static const char *last_part(const char *path)
 }
 
 /*
- * Names an RFC or draft. Includes a draft's folder only if two file names are equal. Cuts at the
- * front.
+ * Formats the name of an RFC or draft. Includes a draft's directory only if two file names are
+ * equal. A long name is truncated at the front.
  */
-static struct rfc_name name_of(uint32_t number, const char *before)
+static struct rfc_name format_name(uint32_t number, const char *prefix)
 {
     struct rfc_name name = {""};
 
     if (draft_text(number) == NULL) {
-        (void)snprintf(name.text, sizeof(name.text), "%s%u", before, number);
+        (void)snprintf(name.text, sizeof(name.text), "%s%u", prefix, number);
         return name;
     }
 
-    const char *path = drafts[number - FIRST].path;
+    const char *path = drafts[number - FIRST_DRAFT_NUMBER].path;
 
-    if (count == 1 || strcmp(last_part(drafts[0].path), last_part(drafts[1].path)) != 0)
-        path = last_part(path);
+    if (draft_count == 1 || strcmp(base_name(drafts[0].path), base_name(drafts[1].path)) != 0)
+        path = base_name(path);
     if (strlen(path) >= sizeof(name.text))
         path += strlen(path) - sizeof(name.text) + 1;
     (void)text_clean(name.text, sizeof(name.text), slice_of(path));
@@ -62,17 +67,17 @@ static struct rfc_name name_of(uint32_t number, const char *before)
 
 struct rfc_name rfc_name(uint32_t number)
 {
-    return name_of(number, "RFC ");
+    return format_name(number, "RFC ");
 }
 
 struct rfc_name rfc_label(uint32_t number)
 {
-    return name_of(number, "");
+    return format_name(number, "");
 }
 
 void rfc_name_json(struct buf *out, uint32_t number)
 {
     json_u64(out, "rfc", draft_text(number) == NULL ? number : 0);
     if (draft_text(number) != NULL)
-        json_text(out, "file", drafts[number - FIRST].path);
+        json_text(out, "file", drafts[number - FIRST_DRAFT_NUMBER].path);
 }

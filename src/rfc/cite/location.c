@@ -1,4 +1,4 @@
-/* Splits what was typed into an RFC and a section, in either order. Pure. */
+/* Splits user input into an RFC and a section, in either order. Pure. */
 #include "p2pdi/rfc/cite/location.h"
 
 #include "p2pdi/common/base/user_text.h"
@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#define OPENING USER_TEXT_SPACES "([<"
-#define CLOSING "?!.,;:)]> "
-#define SECTION_MAX 99       /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
+#define OPENING_CHARS USER_TEXT_SPACES "([<"
+#define CLOSING_CHARS "?!.,;:)]> "
+#define SECTION_MAX 99       /* a higher number after an RFC is a word, as in "rfc 9110 404" */
 #define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
 
 static bool ends_with(struct slice text, struct slice end)
@@ -19,15 +19,15 @@ static bool ends_with(struct slice text, struct slice end)
 struct slice rfc_location_trim(struct slice text)
 {
     text = user_text_trim(text);
-    while (text.n > 0 && strchr(CLOSING, text.p[text.n - 1]) != NULL)
+    while (text.n > 0 && strchr(CLOSING_CHARS, text.p[text.n - 1]) != NULL)
         text.n--;
     if (ends_with(text, SLICE("'s")))
         text.n -= 2;
-    (void)user_text_skip(&text, OPENING);
+    (void)user_text_skip(&text, OPENING_CHARS);
     return text;
 }
 
-static bool take_section_word(struct slice *text)
+static bool skip_section_word(struct slice *text)
 {
     static const char *const words[] = {"section", "sect", "sec", "s", "appendix", "app"};
     const struct slice sign = SLICE("§");
@@ -52,12 +52,12 @@ static bool is_bare_section(struct slice text)
            text_parse_u32(slice_split(text, '.', &rest), SECTION_MAX, &first);
 }
 
-bool rfc_location_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_SIZE])
+bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor[RFC_ANCHOR_SIZE])
 {
     char typed[RFC_ANCHOR_SIZE], number[RFC_SECTION_SIZE];
 
     text = rfc_location_trim(text);
-    if (!take_section_word(&text) && !(is_bare && is_bare_section(text)))
+    if (!skip_section_word(&text) && !(allows_bare && is_bare_section(text)))
         return false;
     (void)user_text_skip(&text, USER_TEXT_SPACES);
     (void)text_clean(typed, sizeof(typed), text);
@@ -68,7 +68,7 @@ bool rfc_location_section(struct slice text, bool is_bare, char anchor[RFC_ANCHO
 }
 
 /* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
-static bool read_series(struct slice text, struct rfc_location *out)
+static bool parse_series(struct slice text, struct rfc_location *out)
 {
     if (ends_with(text, SLICE("/")))
         text.n--;
@@ -81,8 +81,11 @@ static bool read_series(struct slice text, struct rfc_location *out)
     return out->series != RFC_SERIES_NONE;
 }
 
-/* Takes one RFC from the front of text. *is_bare: it is a number below RFC_BARE_MIN without "RFC". */
-static bool take_rfc(struct slice *text, struct rfc_location *out, bool *is_bare)
+/*
+ * Consumes one RFC from the start of `text`. Sets *allows_bare if it is a number below RFC_BARE_MIN
+ * without "RFC".
+ */
+static bool consume_rfc(struct slice *text, struct rfc_location *out, bool *is_bare)
 {
     struct rfc_range range = {0};
     struct slice word, rest = *text;
@@ -101,16 +104,16 @@ static bool take_rfc(struct slice *text, struct rfc_location *out, bool *is_bare
     return true;
 }
 
-static bool read_rfc(struct slice text, struct rfc_location *out)
+static bool parse_rfc(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
     text = rfc_location_trim(text);
-    return read_series(text, out) || (take_rfc(&text, out, &is_bare) && text.n == 0);
+    return parse_series(text, out) || (consume_rfc(&text, out, &is_bare) && text.n == 0);
 }
 
-/* Reads "9110#8.3". The "#" in "RFC #9110" begins no anchor. */
-static bool read_with_anchor(struct slice text, struct rfc_location *out)
+/* Parses "9110#8.3". The "#" in "RFC #9110" does not start an anchor. */
+static bool parse_with_anchor(struct slice text, struct rfc_location *out)
 {
     size_t digit = 0;
     struct slice anchor;
@@ -118,45 +121,45 @@ static bool read_with_anchor(struct slice text, struct rfc_location *out)
     while (digit < text.n && !text_is_digit(text.p[digit]))
         digit++;
     text.n = digit + slice_split((struct slice){text.p + digit, text.n - digit}, '#', &anchor).n;
-    if (anchor.p == NULL || !read_rfc(text, out))
+    if (anchor.p == NULL || !parse_rfc(text, out))
         return false;
     (void)text_clean(out->anchor, sizeof(out->anchor), user_text_trim(anchor));
     return true;
 }
 
 /* Reads "Section 8.3 of RFC 9110". */
-static bool read_section_first(struct slice text, struct rfc_location *out)
+static bool parse_section_first(struct slice text, struct rfc_location *out)
 {
     for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
         struct slice rest = {text.p + i, text.n - i};
 
         if (user_text_skip(&rest, USER_TEXT_SPACES) == 0 ||
-            !rfc_location_section((struct slice){text.p, i}, false, out->anchor))
+            !rfc_location_parse_section((struct slice){text.p, i}, false, out->anchor))
             continue;
         (void)(user_text_consume(&rest, "of") || user_text_consume(&rest, "in"));
-        return read_rfc(rest, out);
+        return parse_rfc(rest, out);
     }
     return false;
 }
 
 /* Reads "RFC 9110, Section 8.3", or an RFC with the title of a section. */
-static enum rfc_location_fit read_rfc_first(struct slice text, struct rfc_location *out)
+static enum rfc_location_match parse_rfc_first(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
-    if (!take_rfc(&text, out, &is_bare))
+    if (!consume_rfc(&text, out, &is_bare))
         return RFC_LOCATION_NONE;
-    (void)user_text_skip(&text, OPENING CLOSING);
-    if (rfc_location_section(text, !is_bare, out->anchor))
+    (void)user_text_skip(&text, OPENING_CHARS CLOSING_CHARS);
+    if (rfc_location_parse_section(text, !is_bare, out->anchor))
         return RFC_LOCATION_SURE;
     (void)text_clean(out->anchor, sizeof(out->anchor), text);
     return RFC_LOCATION_MAYBE;
 }
 
-enum rfc_location_fit rfc_location_parse(struct slice text, struct rfc_location *out)
+enum rfc_location_match rfc_location_parse(struct slice text, struct rfc_location *out)
 {
-    static bool (*const forms[])(struct slice, struct rfc_location *) = {read_with_anchor, read_rfc,
-                                                                         read_section_first};
+    static bool (*const forms[])(struct slice, struct rfc_location *) = {
+        parse_with_anchor, parse_rfc, parse_section_first};
 
     text = rfc_location_trim(text);
     if (user_text_consume(&text, "see"))
@@ -167,7 +170,7 @@ enum rfc_location_fit rfc_location_parse(struct slice text, struct rfc_location 
             return RFC_LOCATION_SURE;
     }
     *out = (struct rfc_location){0};
-    return text.n > 0 ? read_rfc_first(text, out) : RFC_LOCATION_NONE;
+    return text.n > 0 ? parse_rfc_first(text, out) : RFC_LOCATION_NONE;
 }
 
 uint32_t rfc_location_in_list(struct slice text)
@@ -175,13 +178,13 @@ uint32_t rfc_location_in_list(struct slice text)
     enum rfc_set_part part = RFC_SET_RANGE;
     struct slice rest = text, word;
     struct rfc_range range;
-    struct rfc_location place;
+    struct rfc_location location;
 
     while (part == RFC_SET_RANGE || part == RFC_SET_ALL)
         part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word);
-    /* In "8609#8610" the second number is hardly a section. */
+    /* In "8609#8610" the second number is unlikely to be a section. */
     if (part == RFC_SET_END || memchr(text.p, '#', text.n) != NULL ||
-        rfc_location_parse(text, &place) != RFC_LOCATION_SURE)
+        rfc_location_parse(text, &location) != RFC_LOCATION_SURE)
         return 0;
-    return place.rfc;
+    return location.rfc;
 }

@@ -25,7 +25,10 @@ static bool has_word(const char *title, struct slice word)
     return true;
 }
 
-/* Reads a pattern such as ">8645" or "<= 100". */
+/*
+ * Is the pattern a bound such as ">8645" or "<= 100"? If so, sets *holds to whether `rfc` satisfies
+ * it.
+ */
 static bool is_comparison(struct slice pattern, uint32_t rfc, bool *holds)
 {
     uint32_t bound = 0;
@@ -41,8 +44,8 @@ static bool is_comparison(struct slice pattern, uint32_t rfc, bool *holds)
     return true;
 }
 
-/* Does the pattern have only numbers and ranges? *inside: rfc is one of them. */
-static bool is_of_numbers(struct slice pattern, uint32_t rfc, bool *inside)
+/* Does the pattern consist only of numbers and ranges? Sets *inside if they include `rfc`. */
+static bool is_number_list(struct slice pattern, uint32_t rfc, bool *inside)
 {
     struct rfc_range r;
     struct slice word;
@@ -57,7 +60,7 @@ static bool is_of_numbers(struct slice pattern, uint32_t rfc, bool *inside)
     }
 }
 
-/* Takes the word "title", if others follow it. */
+/* Skips the word "title" if other words follow it. */
 static bool skip_title(struct slice *pattern)
 {
     struct slice rest = *pattern;
@@ -76,10 +79,10 @@ static bool skip_title(struct slice *pattern)
 static bool selects_numbers(struct slice *pattern, uint32_t rfc, bool *inside)
 {
     return !skip_title(pattern) &&
-           (is_comparison(*pattern, rfc, inside) || is_of_numbers(*pattern, rfc, inside));
+           (is_comparison(*pattern, rfc, inside) || is_number_list(*pattern, rfc, inside));
 }
 
-bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
+bool pattern_matches(struct slice pattern, uint32_t rfc, const char *title)
 {
     char plain_pattern[USER_TEXT_PLAIN_SIZE], plain_title[USER_TEXT_PLAIN_SIZE];
     bool inside = false;
@@ -101,24 +104,24 @@ static bool is_letter(char c)
 }
 
 /* A word ends where letters meet digits, or either meets another character. */
-static bool are_joined(char a, char b)
+static bool are_in_same_word(char a, char b)
 {
     return is_letter(a) ? is_letter(b) : text_is_digit(a) && text_is_digit(b);
 }
 
 static enum pattern_grade grade_word(const char *title, struct slice word)
 {
-    enum pattern_grade best = PATTERN_WITHIN;
+    enum pattern_grade best = PATTERN_SUBSTRING;
 
     for (const char *at = title; *at != '\0'; at++) {
-        if (strncasecmp(at, word.p, word.n) != 0 || (at > title && are_joined(at[-1], *at)))
+        if (strncasecmp(at, word.p, word.n) != 0 || (at > title && are_in_same_word(at[-1], *at)))
             continue;
         const char *last = at + word.n - 1;
         if (last[1] == 's')
             last++;
-        if (!are_joined(*last, last[1]))
+        if (!are_in_same_word(*last, last[1]))
             return PATTERN_WHOLE;
-        best = PATTERN_BEGINS;
+        best = PATTERN_PREFIX;
     }
     return best;
 }
@@ -144,7 +147,7 @@ enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char 
     return worst;
 }
 
-/* Takes the next run of letters; it is empty at the end. */
+/* Consumes the next run of letters. Returns an empty slice at the end. */
 static struct slice next_letters(struct slice *rest)
 {
     while (rest->n > 0 && !is_letter(*rest->p))
@@ -161,7 +164,7 @@ static struct slice next_letters(struct slice *rest)
  * Does each typed word match a word or an initial of the author's name? One must match a whole
  * word.
  */
-static bool is_called(struct slice typed, struct slice author)
+static bool matches_author(struct slice typed, struct slice author)
 {
     bool has_surname = false;
 
@@ -190,13 +193,13 @@ bool pattern_is_author(struct slice name, const char *authors)
         const struct slice author =
             user_text_unaccent(slice_trim(slice_split(rest, ',', &rest)), plain_author);
 
-        if (!slice_equal(author, SLICE("Ed.")) && is_called(name, author))
+        if (!slice_equal(author, SLICE("Ed.")) && matches_author(name, author))
             return true;
     }
     return false;
 }
 
-struct slice pattern_of_command(struct slice typed)
+struct slice pattern_from_argument(struct slice typed)
 {
     struct slice rest = typed, word = user_text_next_word(&rest);
 

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BEFORE USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/#()[]{}"
-#define AFTER USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/)]}"
-#define STOPS ".~:" /* punctuation that may trail an item of a list */
+#define LEADING_CHARS USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/#()[]{}"
+#define TRAILING_CHARS USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/)]}"
+#define TRAILING_PUNCTUATION ".~:" /* punctuation that may trail an item of a list */
 #define DIGITS "0123456789"
 #define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
 /* These also end a short list number, but after a longer number they separate two RFCs. */
 #define SEPARATORS ";/&"
-#define WORD_SHOWN 60
+#define WORD_SHOWN_MAX 60
 #define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
 
 static char peek(struct slice s)
@@ -37,7 +37,7 @@ static bool skip_rfc(struct slice *s)
     return true;
 }
 
-static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
+static bool consume_number(struct slice *s, uint32_t max, uint32_t *out)
 {
     struct slice at = *s;
     uint64_t value = 0;
@@ -59,18 +59,19 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
 }
 
 /*
- * Takes the "-", "..", "~" or "to" of a range. After "-" and ".." the second number may be missing.
+ * Consumes the "-", "..", "~" or "to" of a range. After "-" and "..", the second number is
+ * optional.
  */
-static bool take_dash(struct slice *s)
+static bool consume_dash(struct slice *s)
 {
     struct slice at = *s;
-    bool blank = user_text_skip(&at, USER_TEXT_SPACES) > 0;
+    bool has_space = user_text_skip(&at, USER_TEXT_SPACES) > 0;
     bool dash = user_text_skip(&at, "-") > 0;
     size_t dots = dash ? 0 : user_text_skip(&at, ".");
 
-    /* "to" needs a blank before it, since "6to4" is a word and not a range. */
+    /* "to" needs a space before it, since "6to4" is a word and not a range. */
     bool joins = dash || dots > 0 || user_text_skip(&at, "~") > 0 ||
-                 (blank && (user_text_consume(&at, "to") || user_text_consume(&at, "through")));
+                 (has_space && (user_text_consume(&at, "to") || user_text_consume(&at, "through")));
     if (!joins || dots == 1)
         return false;
     struct slice number = at;
@@ -83,43 +84,43 @@ static bool take_dash(struct slice *s)
 }
 
 /* Does an item of the list end here? Not if another dash follows. */
-static bool is_end(struct slice s)
+static bool is_item_end(struct slice s)
 {
     struct slice after = s;
 
-    user_text_skip(&after, STOPS);
-    return strchr(AFTER, peek(after)) != NULL && !take_dash(&s);
+    user_text_skip(&after, TRAILING_PUNCTUATION);
+    return strchr(TRAILING_CHARS, peek(after)) != NULL && !consume_dash(&s);
 }
 
-/* Takes a number or a range, which may run backwards. */
-static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
+/* Consumes a number or a range, which may be descending. */
+static bool consume_range(struct slice *s, uint32_t max, struct rfc_range *out)
 {
     *out = (struct rfc_range){1, max};
-    bool has_first = take_number(s, max, &out->first);
+    bool has_first = consume_number(s, max, &out->first);
 
     struct slice after = *s;
-    if (has_first && user_text_skip(&after, "+") == 1 && is_end(after)) { /* "9000+" */
+    if (has_first && user_text_skip(&after, "+") == 1 && is_item_end(after)) { /* "9000+" */
         *s = after;
         return true;
     }
-    if (!take_dash(s)) {
+    if (!consume_dash(s)) {
         out->last = out->first;
-        return has_first && is_end(*s);
+        return has_first && is_item_end(*s);
     }
     struct slice end = *s;
     user_text_skip(&end, USER_TEXT_SPACES);
-    if (take_number(&end, max, &out->last))
+    if (consume_number(&end, max, &out->last))
         *s = end;
     else if (!has_first)
         return false;
-    return is_end(*s);
+    return is_item_end(*s);
 }
 
 /*
- * "8600-10" may mean 8600-8610, as in the numbers of pages. Returns that end, or 0 if the range is
- * clear, like "5-1" and "10000-9000".
+ * "8600-10" may mean 8600-8610, as with page numbers. Returns the expanded end, or 0 if the range
+ * is unambiguous, like "5-1" and "10000-9000".
  */
-static uint64_t long_end(const struct rfc_range *r)
+static uint64_t expand_short_end(const struct rfc_range *r)
 {
     uint64_t scale = 10;
     while (scale <= r->last)
@@ -129,7 +130,10 @@ static uint64_t long_end(const struct rfc_range *r)
     return r->first - r->first % scale + r->last + (r->first % scale > r->last ? scale : 0);
 }
 
-/* Returns the last part of a path or URL, if it begins with "rfc" or lies in rfc/. Else empty. */
+/*
+ * Returns the last component of a path or URL if it begins with "rfc" or is in rfc/; otherwise an
+ * empty slice.
+ */
 static struct slice file_name(struct slice path)
 {
     while (path.n > 0 && path.p[path.n - 1] == '/')
@@ -142,10 +146,10 @@ static struct slice file_name(struct slice path)
 }
 
 /*
- * Reads a word that is a file's name, or a link as a browser shows it. A "#..." at its end may have
- * commas, so it is taken from rest up to the next blank.
+ * Parses a word that is a file name or a URL. A trailing "#..." may contain commas, so it is
+ * consumed from `rest` up to the next space.
  */
-static bool take_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
+static bool consume_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
 {
     struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
     const bool is_number_with_anchor =
@@ -155,8 +159,8 @@ static bool take_link(struct slice word, struct slice *rest, uint32_t max, struc
 
     if (name.n > 5 && user_text_equals((struct slice){name.p + name.n - 5, 5}, ".html"))
         name.n -= 5;
-    /* In "8609#8610" the second number is hardly a section. */
-    if (name.n == 0 || !take_range(&name, max, out) || name.n > 0 ||
+    /* In "8609#8610" the second number is unlikely to be a section. */
+    if (name.n == 0 || !consume_range(&name, max, out) || name.n > 0 ||
         (anchor.p != NULL && text_parse_u32(anchor, UINT32_MAX, &other) && other > 99))
         return false;
     while (anchor.p != NULL && rest->n > 0 && *rest->p != ' ')
@@ -168,36 +172,37 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
                                struct slice *word)
 {
     for (;;) {
-        user_text_skip(rest, BEFORE);
+        user_text_skip(rest, LEADING_CHARS);
         struct slice s = *rest;
         bool digit = text_is_digit(peek(s));
         *word = s;
         if (s.n == 0)
             return RFC_SET_END;
         if (!digit &&
-            (user_text_consume(&s, "and") || skip_rfc(&s) || user_text_skip(&s, STOPS) > 0) &&
-            is_end(s)) {
+            (user_text_consume(&s, "and") || skip_rfc(&s) ||
+             user_text_skip(&s, TRAILING_PUNCTUATION) > 0) &&
+            is_item_end(s)) {
             *rest = s;
             continue;
         }
         s = *rest;
         if (!digit && (user_text_consume(&s, "all") || user_text_consume(&s, "missing")) &&
-            is_end(s)) {
+            is_item_end(s)) {
             word->n = (size_t)(s.p - word->p);
             *rest = s;
             return RFC_SET_ALL;
         }
         s = *rest;
-        bool found = take_range(&s, max, out);
+        bool found = consume_range(&s, max, out);
         if (found) {
             word->n = (size_t)(s.p - word->p);
         } else {
             s = *rest;
             *word = user_text_next_word(&s);
-            found = take_link(*word, &s, max, out);
+            found = consume_link(*word, &s, max, out);
         }
         *rest = s;
-        if (!found || out->last == 0 || long_end(out) > 0)
+        if (!found || out->last == 0 || expand_short_end(out) > 0)
             return RFC_SET_WORD;
         if (out->first > out->last)
             *out = (struct rfc_range){out->last, out->first};
@@ -213,7 +218,7 @@ struct slice rfc_set_after_marker(struct slice line)
     const size_t digits = user_text_skip(&line, DIGITS);
     const char *ends = digits <= 2 ? MARKER_ENDS SEPARATORS : MARKER_ENDS;
     struct slice range = line;
-    if (digits > 0 && !take_dash(&range) && user_text_skip(&line, ends) > 0 &&
+    if (digits > 0 && !consume_dash(&range) && user_text_skip(&line, ends) > 0 &&
         user_text_skip(&line, USER_TEXT_SPACES) > 0)
         return line;
     return (struct slice){0};
@@ -240,7 +245,7 @@ bool rfc_set_has_grouped_number(struct slice line)
 }
 
 /* Is the word a valid set by itself? Then the error is in what follows it, as in "all -8609". */
-static bool is_good_alone(struct slice word)
+static bool is_valid_alone(struct slice word)
 {
     struct rfc_range r;
     struct slice part;
@@ -258,17 +263,18 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
     if (user_text_consume(&s, "bcp") || user_text_consume(&s, "std") ||
         user_text_consume(&s, "fyi"))
         snprintf(more, sizeof(more), "a series number; specify the RFC number instead");
-    else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
+    else if (consume_range(&s, UINT32_MAX, &r) && r.last > 0 && expand_short_end(&r) > 0)
         snprintf(more, sizeof(more), "ambiguous; write %u-%ju or %u-%u", r.first,
-                 (uintmax_t)long_end(&r), r.last, r.first);
-    else if (is_good_alone(word))
+                 (uintmax_t)expand_short_end(&r), r.last, r.first);
+    else if (is_valid_alone(word))
         snprintf(more, sizeof(more), "followed by a dash; list the RFCs you want, as in 1-4,6-9");
-    else if (name.n > 0 && take_number(&name, UINT32_MAX, &number) && peek(name) == '.')
+    else if (name.n > 0 && consume_number(&name, UINT32_MAX, &number) && peek(name) == '.')
         snprintf(more, sizeof(more), "not an RFC number; write %u", number);
     else if (user_text_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
         snprintf(more, sizeof(more), "not an RFC number or range, such as 8609 or 8600-8610");
     else
         return false;
-    snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s", (int)DI_MIN(word.n, WORD_SHOWN), word.p, more);
+    snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s", (int)DI_MIN(word.n, WORD_SHOWN_MAX), word.p,
+             more);
     return true;
 }

@@ -12,7 +12,7 @@ static void add(void *out, const struct rfc_citation *c)
     const bool has_anchor = c->anchor[0] != '\0';
 
     buf_printf(out, "%zu:%u%s%s%s%s ", c->line, c->rfc, has_anchor ? "#" : "", c->anchor,
-               has_anchor && !c->is_sure ? "?" : "", c->is_meant ? "!" : "");
+               has_anchor && !c->is_anchor_certain ? "?" : "", c->is_suppressed ? "!" : "");
 }
 
 static void expect_all(const char *const (*cases)[2], size_t count)

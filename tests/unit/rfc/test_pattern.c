@@ -8,28 +8,28 @@
 
 TEST(patterns_are_numbers_ranges_or_words)
 {
-    assert_true(pattern_fits(slice_of("8609"), 8609, "CCNx Messages in TLV Format"));
-    assert_false(pattern_fits(slice_of("860"), 8609, "CCNx Messages in TLV Format"));
-    assert_true(pattern_fits(slice_of("8600-8650"), 8609, "x"));
-    assert_false(pattern_fits(slice_of("8610-8650"), 8609, "x"));
-    assert_true(pattern_fits(slice_of("rfc8609"), 8609, "x"));
-    assert_true(pattern_fits(slice_of("RFC8609.txt"), 8609, "x"));
-    assert_false(pattern_fits(slice_of("rfc8609"), 8610, "Updates RFC8609"));
-    assert_true(pattern_fits(slice_of(" 1, 8600-8609 "), 8609, "x"));
-    assert_true(pattern_fits(slice_of("1 8609"), 8609, "x"));
-    assert_false(pattern_fits(slice_of("1,8608"), 8609, "x"));
-    assert_true(pattern_fits(slice_of("802 lan"), 8609, "802 LAN"));
-    assert_true(pattern_fits(slice_of("6to4"), 3056, "The 6to4 Prefix"));
-    assert_false(pattern_fits(slice_of("and"), 8609, "802 LAN"));
-    assert_true(pattern_fits(slice_of("tlv ccnx"), 8609, "CCNx Messages in TLV Format"));
-    assert_false(pattern_fits(slice_of("tlv ipv6"), 8609, "CCNx Messages in TLV Format"));
-    assert_true(pattern_fits(slice_of("title 802"), 8609, "802 LAN"));
-    assert_true(pattern_fits(slice_of(" Title: 802"), 8609, "802 LAN"));
-    assert_false(pattern_fits(slice_of("title 8609"), 8609, "802 LAN"));
-    assert_true(pattern_fits(slice_of("title"), 8609, "A Title"));
-    assert_true(pattern_fits(slice_of("\u201cLAN\u201d"), 8609, "802 LAN"));
-    assert_true(pattern_fits(slice_of(""), 1, ""));
-    assert_false(pattern_fits(slice_of("x"), 1, ""));
+    assert_true(pattern_matches(slice_of("8609"), 8609, "CCNx Messages in TLV Format"));
+    assert_false(pattern_matches(slice_of("860"), 8609, "CCNx Messages in TLV Format"));
+    assert_true(pattern_matches(slice_of("8600-8650"), 8609, "x"));
+    assert_false(pattern_matches(slice_of("8610-8650"), 8609, "x"));
+    assert_true(pattern_matches(slice_of("rfc8609"), 8609, "x"));
+    assert_true(pattern_matches(slice_of("RFC8609.txt"), 8609, "x"));
+    assert_false(pattern_matches(slice_of("rfc8609"), 8610, "Updates RFC8609"));
+    assert_true(pattern_matches(slice_of(" 1, 8600-8609 "), 8609, "x"));
+    assert_true(pattern_matches(slice_of("1 8609"), 8609, "x"));
+    assert_false(pattern_matches(slice_of("1,8608"), 8609, "x"));
+    assert_true(pattern_matches(slice_of("802 lan"), 8609, "802 LAN"));
+    assert_true(pattern_matches(slice_of("6to4"), 3056, "The 6to4 Prefix"));
+    assert_false(pattern_matches(slice_of("and"), 8609, "802 LAN"));
+    assert_true(pattern_matches(slice_of("tlv ccnx"), 8609, "CCNx Messages in TLV Format"));
+    assert_false(pattern_matches(slice_of("tlv ipv6"), 8609, "CCNx Messages in TLV Format"));
+    assert_true(pattern_matches(slice_of("title 802"), 8609, "802 LAN"));
+    assert_true(pattern_matches(slice_of(" Title: 802"), 8609, "802 LAN"));
+    assert_false(pattern_matches(slice_of("title 8609"), 8609, "802 LAN"));
+    assert_true(pattern_matches(slice_of("title"), 8609, "A Title"));
+    assert_true(pattern_matches(slice_of("\u201cLAN\u201d"), 8609, "802 LAN"));
+    assert_true(pattern_matches(slice_of(""), 1, ""));
+    assert_false(pattern_matches(slice_of("x"), 1, ""));
 }
 
 TEST(stars_and_bounds_are_understood)
@@ -42,22 +42,22 @@ TEST(stars_and_bounds_are_understood)
                  {">= 1149", true}, {"<1149", false}, {"<=1149", true},    {"<2000", true}};
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-        if (pattern_fits(slice_of(cases[i].pattern), 1149, "Datagrams on 86 Avian Carriers") !=
+        if (pattern_matches(slice_of(cases[i].pattern), 1149, "Datagrams on 86 Avian Carriers") !=
             cases[i].fits)
             fail_msg("%s", cases[i].pattern);
 }
 
 TEST(all_is_no_word_in_a_command)
 {
-    assert_int_equal(pattern_of_command(slice_of(" ALL ")).n, 0);
-    assert_int_equal(pattern_of_command(slice_of("all RFCs")).n, 0);
-    assert_int_equal(pattern_of_command(slice_of(" \u00a0")).n, 0);
-    assert_true(slice_equal(pattern_of_command(slice_of("and")), slice_of("and")));
-    assert_true(slice_equal(pattern_of_command(slice_of("RFC")), slice_of("RFC")));
-    assert_true(slice_equal(pattern_of_command(slice_of("missing")), slice_of("missing")));
+    assert_int_equal(pattern_from_argument(slice_of(" ALL ")).n, 0);
+    assert_int_equal(pattern_from_argument(slice_of("all RFCs")).n, 0);
+    assert_int_equal(pattern_from_argument(slice_of(" \u00a0")).n, 0);
+    assert_true(slice_equal(pattern_from_argument(slice_of("and")), slice_of("and")));
+    assert_true(slice_equal(pattern_from_argument(slice_of("RFC")), slice_of("RFC")));
+    assert_true(slice_equal(pattern_from_argument(slice_of("missing")), slice_of("missing")));
     assert_true(pattern_is_missing(slice_of("Missing ")));
     assert_false(pattern_is_missing(slice_of("missing words")));
-    assert_true(slice_equal(pattern_of_command(slice_of(" for all")), slice_of("for all")));
+    assert_true(slice_equal(pattern_from_argument(slice_of(" for all")), slice_of("for all")));
 }
 
 TEST(a_pattern_that_looks_like_numbers_is_explained)
@@ -86,8 +86,8 @@ TEST(whole_words_fit_best)
         enum pattern_grade grade;
     } rows[] = {
         {"nat", "Native (NAT64)", PATTERN_WHOLE}, {"NAT", "Two NATs", PATTERN_WHOLE},
-        {"NAT", "Native", PATTERN_BEGINS},        {"nat of", "Coordination of", PATTERN_WITHIN},
-        {"nat*", "Coordination", PATTERN_WHOLE},  {"title 80", "IEEE 802", PATTERN_BEGINS},
+        {"NAT", "Native", PATTERN_PREFIX},        {"nat of", "Coordination of", PATTERN_SUBSTRING},
+        {"nat*", "Coordination", PATTERN_WHOLE},  {"title 80", "IEEE 802", PATTERN_PREFIX},
         {"1-9", "Jars", PATTERN_WHOLE},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
@@ -123,11 +123,11 @@ TEST(accents_do_not_matter)
             const char *written = spellings[i][1 - k];
 
             assert_true(pattern_is_author(typed, written));
-            assert_true(pattern_fits(typed, 1, written));
+            assert_true(pattern_matches(typed, 1, written));
             assert_int_equal(pattern_grade(typed, 1, written), PATTERN_WHOLE);
         }
     }
     assert_true(pattern_is_author(slice_of("Eric Example"), "A. Other, \u00c9. Example"));
     assert_false(pattern_is_author(slice_of("Bj\u00f6rk"), "K. Bjorkstrom"));
-    assert_false(pattern_fits(slice_of("\u4e2d"), 1, "\u6587"));
+    assert_false(pattern_matches(slice_of("\u4e2d"), 1, "\u6587"));
 }

@@ -1,4 +1,4 @@
-/* Writes an RFC's card as an entry for BibTeX. Pure. */
+/* Formats an RFC's card as a BibTeX entry. Pure. */
 #ifndef P2PDI_RFC_BIBTEX_H
 #define P2PDI_RFC_BIBTEX_H
 

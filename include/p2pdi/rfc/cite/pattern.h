@@ -1,4 +1,4 @@
-/* Selects RFCs by their numbers, or by words of their titles. Accents do not matter. Pure. */
+/* Selects RFCs by number or by words in their titles. Accents are ignored. Pure. */
 #ifndef P2PDI_RFC_PATTERN_H
 #define P2PDI_RFC_PATTERN_H
 
@@ -6,28 +6,28 @@
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 /*
- * Does an RFC fit? The pattern is a set of RFCs (rfc_set.h), a bound such as ">8645", or words that
- * the title has, in any order. A "*" in a word stands for any text.
- * After "title" there are only words: "title 802" does not mean RFC 802.
+ * Does an RFC match the pattern? A pattern is a set of RFCs (rfc_set.h), a bound such as ">8645",
+ * or words that the title must contain, in any order. A "*" in a word matches any text. Everything
+ * after "title" is treated as words: "title 802" does not mean RFC 802.
  */
-bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title);
+bool pattern_matches(struct slice pattern, uint32_t rfc, const char *title);
 /*
- * How a word matches: "NAT" is whole in "NAT44" and "NATs", begins "National", is within
- * "Coordination".
+ * How well a word matches: "NAT" is a whole word in "NAT44" and "NATs", a prefix of "National", and
+ * a substring of "Coordination".
  */
-enum pattern_grade { PATTERN_WHOLE, PATTERN_BEGINS, PATTERN_WITHIN, PATTERN_GRADES };
-/* Grades a title that fits, by its worst word. Numbers and words with "*" count as whole. */
+enum pattern_grade { PATTERN_WHOLE, PATTERN_PREFIX, PATTERN_SUBSTRING, PATTERN_GRADES };
+/* Grades a matching title by its worst word. Numbers and words with "*" count as whole words. */
 enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title);
 /* Is "Nottingham", "Mark Nottingham" or "Nottingham, M." one of these authors (card.h)? */
 bool pattern_is_author(struct slice name, const char *authors);
 /*
- * Returns a command's argument as a pattern. Blank, "all" and "all RFCs" give "", which matches
- * all.
+ * Converts a command's argument to a pattern. White space, "all" and "all RFCs" give "", which
+ * matches everything.
  */
-struct slice pattern_of_command(struct slice typed);
+struct slice pattern_from_argument(struct slice typed);
 /*
- * Is the pattern "missing", for the RFCs that this peer lacks? pattern_fits treats that as a title
- * word.
+ * Is the pattern "missing", which selects the RFCs that are not in the library? pattern_matches
+ * treats it as a title word.
  */
 bool pattern_is_missing(struct slice pattern);
 /*

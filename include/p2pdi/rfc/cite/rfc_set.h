@@ -1,7 +1,7 @@
 /*
- * Reads which RFCs a user means. All commands, and the filter of a screen, take the same: "8609",
- * "RFC 8609", "rfc8609.txt", "8600-8610", "8600 .. 8610", "9000-", "-100", "all", links with any
- * "#...", and lists of these. Pure.
+ * Parses a user's selection of RFCs. All commands and the dashboard filter accept the same syntax:
+ * "8609", "RFC 8609", "rfc8609.txt", "8600-8610", "8600 .. 8610", "9000-", "-100", "all", URLs with
+ * any "#...", and lists of these. Pure.
  */
 #ifndef P2PDI_RFC_RFC_SET_H
 #define P2PDI_RFC_RFC_SET_H
@@ -20,8 +20,8 @@ enum rfc_set_part {
 };
 
 /*
- * Takes the next part of a list. max: the highest number, with which "9000-" ends. word gets the
- * part as it was typed; it points into the text.
+ * Parses the next item of a list. `max` is the highest number, and ends an open range such as
+ * "9000-". *word is set to the item as typed, and points into the text.
  */
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
                                struct slice *word);
@@ -36,8 +36,8 @@ bool rfc_set_has_grouped_number(struct slice line);
 
 #define RFC_SET_WHY_SIZE 160
 /*
- * Explains why an RFC_SET_WORD is no valid number or range, and suggests what to write. Returns
- * false if the word has nothing to do with numbers.
+ * Explains why an RFC_SET_WORD is not a valid number or range, and suggests a correction. Returns
+ * false if the word does not resemble a number.
  */
 bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE]);
 

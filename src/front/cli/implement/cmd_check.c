@@ -81,7 +81,7 @@ static void add_citation(void *arg, const struct rfc_citation *citation)
 {
     struct check_state *c = arg;
 
-    if (citation->is_meant) {
+    if (citation->is_suppressed) {
         c->ignored_count++;
         return;
     }
@@ -190,7 +190,7 @@ static void classify_citation(struct cited_rfc *k, const struct rfc_citation *ci
     } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
-    } else if (!citation->is_sure || !rfc_anchor_number(citation->anchor, v->section)) {
+    } else if (!citation->is_anchor_certain || !rfc_anchor_number(citation->anchor, v->section)) {
         v->section[0] = '\0';
     } else if (t != NULL && !begins_paragraph(t, v->section)) {
         v->kind = FINDING_NO_SECTION;

@@ -78,7 +78,7 @@ static enum di_err run_diff(struct lookup_session *session, void *arg)
     return err;
 }
 
-static bool parse_location(struct slice text, enum rfc_location_fit min_fit,
+static bool parse_location(struct slice text, enum rfc_location_match min_fit,
                            struct rfc_location *out)
 {
     return rfc_location_parse(text, out) >= min_fit && out->rfc != 0;
