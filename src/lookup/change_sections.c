@@ -33,7 +33,7 @@ enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, 
     const bool is_direct = number_set_has(&info.lists[INFO_OBSOLETES], old) ||
                            number_set_has(&to->lists[INFO_OBSOLETED_BY], later);
     const size_t count = to->changes.count;
-    add_change_section(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS,
+    add_change_section(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_POSSIBLE,
                        &to->changes);
     to->is_unchecked |= info.is_unchecked && to->changes.count > count;
     rfc_info_fini(&info);

@@ -51,7 +51,7 @@ static void check_diff(const struct rfc_diff *d)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct rfc_diff_question questions[] = {
+    static const struct rfc_diff_request questions[] = {
         {"", 0, ""}, {"1", 0, ""}, {"1", 7002, "1"}, {"1", 7001, "2"}};
     struct rfc_notes notes = {.current = {{7002}, 1}, .updated_by = {{7002}, 1}};
     struct slice later, old = slice_split((struct slice){(const char *)data, size}, '@', &later);

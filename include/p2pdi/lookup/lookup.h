@@ -136,7 +136,7 @@ struct lookup_rfc {
     uint32_t rfc; /* or the number of a draft (rfc/cite/draft.h) */
     /* The caller's own text, if any; else lookup_open sets it to `text`. */
     const struct rfc_text *shown;
-    struct rfc_diff_question question;
+    struct rfc_diff_request question;
     struct rfc_grammar grammar; /* the caller selects the rules; stays empty without a text */
 
     /*

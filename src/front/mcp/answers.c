@@ -350,13 +350,13 @@ static enum di_err run_diff(struct tool_result *a)
             "the 'against' argument must be an RFC or section, such as 9110 or 9110#8.3");
         return DI_OK;
     }
-    a->doc.question = (struct rfc_diff_question){a->call->anchor, against.rfc, against.anchor};
+    a->doc.question = (struct rfc_diff_request){a->call->anchor, against.rfc, against.anchor};
     const enum di_err err = open_rfc(a, LOOKUP_DIFF | LOOKUP_PLACES);
     if (err != DI_OK)
         return err;
     if (a->doc.text == NULL)
         a->code = lookup_session_fail_no_text(a->session, &a->doc);
-    else if (diff->lacks_text)
+    else if (diff->is_text_missing)
         a->code = lookup_session_fail_not_found(a->session, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
         a->code = events_fail(a->session->events, CLI_EXIT_USAGE,

@@ -25,11 +25,11 @@ struct mention_row {
 
 struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section)
 {
-    const struct rfc_mention m = rfc_mention_of(later, cited, section);
+    const struct rfc_mention m = rfc_mention_find_best(later, cited, section);
     struct hit_update update = {.rfc = m.weight != RFC_MENTION_NONE ? later->rfc : 0,
                                 .is_change = m.is_change};
-    if (m.place != NULL)
-        memcpy(update.section, m.place->number, sizeof update.section);
+    if (m.section != NULL)
+        memcpy(update.section, m.section->number, sizeof update.section);
     return update;
 }
 

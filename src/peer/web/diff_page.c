@@ -45,7 +45,7 @@ static void put_marked_diff(struct buf *out, const char *s)
                 buf_append_str(out, is_deletion ? "</del>" : "</ins>");
                 s++;
             } else {
-                is_deletion = *s == RFC_DIFF_WENT;
+                is_deletion = *s == RFC_DIFF_REMOVED;
                 buf_append_str(out, is_deletion ? "<del>" : "<ins>");
                 s++;
             }
@@ -106,7 +106,7 @@ enum di_err diff_page(const struct page_request *v, const struct page_source *so
     struct lookup_rfc *doc = source->doc;
     char title[64];
 
-    doc->question = (struct rfc_diff_question){v->section, v->against.rfc, v->against.anchor};
+    doc->question = (struct rfc_diff_request){v->section, v->against.rfc, v->against.anchor};
 
     const enum di_err err = lookup_open(source->lookup, LOOKUP_DIFF, doc);
 

@@ -7,15 +7,15 @@
 
 #define RFC_DIGITS_MIN 3 /* a shorter number in a title is a version, not an RFC */
 
-static const char changes[] = "|changed|changelog|changes|differences|";
-static const char *const phrases[] = {"change log", "change history", "revision history",
-                                      "what's new", "what is new"};
+static const char change_words[] = "|changed|changelog|changes|differences|";
+static const char *const change_phrases[] = {"change log", "change history", "revision history",
+                                             "what's new", "what is new"};
 /* These words mean a list of changes only if the title also has an RFC number. */
-static const char relations[] =
+static const char relation_words[] =
     "|change|comparison|difference|modifications|relation|relationship|revisions|updates|";
-static const char sources[] = "|against|between|compared|from|over|relative|since|versus|vs|";
+static const char source_words[] = "|against|between|compared|from|over|relative|since|versus|vs|";
 /* Words that name no topic, as in "Summary of Changes". "Unicast Routing Changes" does name one. */
-static const char fillers[] =
+static const char filler_words[] =
     "|a|and|appendix|by|change|detailed|document|documents|earlier|has|history|important|in|"
     "informative"
     "|is|list|log|made|main|major|memo|new|notable|of|overview|previous|prior|revision|rfc|rfcs|s"
@@ -29,8 +29,8 @@ struct title_words {
     bool has_old, has_old_as_source;
 };
 
-/* Takes a run of letters, or of digits, as "|word|". Returns false at the end. */
-static bool take_word(const char **p, char out[RFC_TITLE_SIZE + 2])
+/* Consumes a run of letters or of digits, and writes it as "|word|". Returns false at the end. */
+static bool next_word(const char **p, char out[RFC_TITLE_SIZE + 2])
 {
     size_t n = 0;
 
@@ -44,48 +44,48 @@ static bool take_word(const char **p, char out[RFC_TITLE_SIZE + 2])
     return n > 1;
 }
 
-static struct title_words read_title(const char *title, uint32_t old)
+static struct title_words classify_title(const char *title, uint32_t old)
 {
     struct title_words t = {0};
     char word[RFC_TITLE_SIZE + 2];
-    bool says_rfc = false;
+    bool has_rfc_word = false;
 
-    for (size_t i = 0; i < sizeof(phrases) / sizeof(phrases[0]); i++)
-        t.has_change |= strcasestr(title, phrases[i]) != NULL;
-    while (take_word(&title, word)) {
+    for (size_t i = 0; i < sizeof(change_phrases) / sizeof(change_phrases[0]); i++)
+        t.has_change |= strcasestr(title, change_phrases[i]) != NULL;
+    while (next_word(&title, word)) {
         uint32_t rfc = 0;
 
         if (text_is_digit(word[1])) {
-            const bool is_rfc = scan_number(word + 1, &rfc) >= RFC_DIGITS_MIN && says_rfc;
+            const bool is_rfc = scan_number(word + 1, &rfc) >= RFC_DIGITS_MIN && has_rfc_word;
             const bool is_old = is_rfc && (rfc == old || old == 0);
 
             t.has_digit = true;
             t.has_rfc |= is_rfc;
             t.has_old |= is_old;
             t.has_old_as_source |= is_old && t.has_source;
-        } else if (strstr(changes, word) != NULL) {
+        } else if (strstr(change_words, word) != NULL) {
             t.has_change = true;
-        } else if (strstr(sources, word) != NULL) {
+        } else if (strstr(source_words, word) != NULL) {
             t.has_source = true;
-        } else if (strstr(fillers, word) == NULL) {
+        } else if (strstr(filler_words, word) == NULL) {
             t.has_subject = true;
-            t.has_subject_first |= !t.has_source && strstr(relations, word) == NULL;
+            t.has_subject_first |= !t.has_source && strstr(relation_words, word) == NULL;
         }
-        t.has_relation |= strstr(relations, word) != NULL;
-        says_rfc |= strncmp(word, "|rfc", 4) == 0;
+        t.has_relation |= strstr(relation_words, word) != NULL;
+        has_rfc_word |= strncmp(word, "|rfc", 4) == 0;
     }
     return t;
 }
 
 enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old)
 {
-    const struct title_words t = read_title(title, old);
+    const struct title_words t = classify_title(title, old);
     const bool is_plain = t.has_change && !t.has_subject;
 
     if (t.has_old && is_plain)
         return t.has_old_as_source ? RFC_CHANGES_FROM_RFC : RFC_CHANGES_WITH_RFC;
     if (t.has_old && (t.has_change || (t.has_relation && !t.has_subject_first)))
-        return RFC_CHANGES_PERHAPS;
+        return RFC_CHANGES_POSSIBLE;
     if (t.has_rfc)
         return RFC_CHANGES_NONE;
     if (is_plain)

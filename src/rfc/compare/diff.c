@@ -1,8 +1,8 @@
 /*
- * Chooses what is compared with what, and puts the items of a diff in order. Pure.
+ * Chooses which sections to compare, and orders the items of a diff. Pure.
  *
- * A *pair* has two sides. The old side is a section without its subsections. The later side has its
- * successors, with those of their subsections to which no other section leads.
+ * A *pair* has two sides. The old side is a section without its subsections. The later side
+ * consists of its successors, plus those of their subsections that do not succeed another section.
  */
 #include "diff_impl.h"
 
@@ -18,18 +18,18 @@
 #define WORK_MAX INT64_C(1000000000) /* word comparisons per diff: about two seconds */
 #define WORK_PER_BYTE 64 /* work charged per byte of compared text; limits the result to 16 MB */
 /*
- * Changed words are marked only if this share of the shorter text stays. Else marks are hard to
- * read.
+ * Changed words are marked only if this fraction of the shorter text is unchanged. Otherwise the
+ * marks are hard to read.
  */
-#define KEPT_MIN 0.4
+#define UNCHANGED_SHARE_MIN 0.4
 
 #define FAIL(d, ...) (void)snprintf((d)->out->failure, sizeof((d)->out->failure), __VA_ARGS__)
 
 static void add_note(struct diff *d, const char *sentence)
 {
-    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_NOTE, NULL);
+    struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_NOTE, NULL);
 
-    SAY(item, "%s", sentence);
+    SET_SUMMARY(item, "%s", sentence);
 }
 
 /* ---- the texts ------------------------------------------------------------------------------- */
@@ -48,7 +48,7 @@ static void drop_last_text(struct diff *d)
 
     if (d->text_count > 0)
         rfc_text_free(t->text);
-    free(t->flows);
+    free(t->continues_paragraph);
     free(t->parts);
 }
 
@@ -65,64 +65,67 @@ static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *ar
 }
 
 /* Returns the first part after p and its subsections. */
-static struct diff_part *end_of(struct diff_part *p)
+static struct diff_part *subtree_end(struct diff_part *p)
 {
     struct diff_part *end = p + 1;
 
-    while (end < p->in->end && end->section->line < p->section->end)
+    while (end < p->owner->parts_end && end->section->line < p->section->end)
         end++;
     return end;
 }
 
 /* ---- a pair ---------------------------------------------------------------------------------- */
 
-struct pair {
+struct section_pair {
     struct rfc_diff_item head; /* the item that names the compared sections */
     struct buf sides[2];       /* the old text and the later text */
     uint64_t headings[2], drawings[2];
 };
 
-static struct pair begin_pair(struct diff *d)
+static struct section_pair begin_pair(struct diff *d)
 {
-    struct pair p = {.head.change = ""};
+    struct section_pair p = {.head.change = ""};
 
-    d->pair++;
-    d->member_count = 0;
+    d->pair_id++;
+    d->pair_rule_count = 0;
     buf_init(&p.sides[0], SIZE_MAX / 2);
     buf_init(&p.sides[1], SIZE_MAX / 2);
     return p;
 }
 
-/* Adds a section to the pair, with its subsections before `end` that succeed no other old section. */
-static void add_side(struct diff *d, struct pair *p, struct diff_part *first,
+/*
+ * Adds a section to the pair, with those of its subsections before `end` that are not the successor
+ * of another old section.
+ */
+static void add_side(struct diff *d, struct section_pair *p, struct diff_part *first,
                      const struct diff_part *end)
 {
-    const struct rfc_finding place = rfc_finding_of(first->in->text, first->section, 0, 0);
-    const size_t side = first->in == d->texts ? 0 : 1, len = p->sides[side].len;
+    const struct rfc_finding location = rfc_finding_of(first->owner->text, first->section, 0, 0);
+    const size_t side = first->owner == d->texts ? 0 : 1, len = p->sides[side].len;
 
     if (side == 0)
-        p->head.old = place;
+        p->head.old = location;
     else
-        p->head.later[p->head.later_count++] = place;
-    p->headings[side] += first->heading;
+        p->head.later[p->head.later_count++] = location;
+    p->headings[side] += first->heading_hash;
     for (struct diff_part *at = first; at < end;) {
-        if (at->pair == d->pair) {
+        if (at->pair_id == d->pair_id) {
             at++;
-        } else if (at > first && at->predecessors > 0) {
-            at = end_of(at);
+        } else if (at > first && at->predecessor_count > 0) {
+            at = subtree_end(at);
         } else {
             diff_append_part(&p->sides[side], at, at > first);
-            p->drawings[side] += at->drawings;
-            at->pair = d->pair;
+            p->drawings[side] += at->drawings_hash;
+            at->pair_id = d->pair_id;
             for (size_t i = 0; i < at->rule_count; i++)
-                d->members[d->member_count++] = (uint16_t)(at->first_rule + i);
+                d->pair_rules[d->pair_rule_count++] = (uint16_t)(at->first_rule + i);
             at++;
         }
     }
-    d->work -= ((int64_t)(p->sides[side].len - len) + (end - first)) * WORK_PER_BYTE;
+    d->work_left -= ((int64_t)(p->sides[side].len - len) + (end - first)) * WORK_PER_BYTE;
 }
 
-static void end_pair(struct diff *d, struct pair *p)
+static void end_pair(struct diff *d, struct section_pair *p)
 {
     for (size_t i = 0; i < 2; i++) {
         if (buf_status(&p->sides[i]) != DI_OK)
@@ -132,39 +135,41 @@ static void end_pair(struct diff *d, struct pair *p)
 }
 
 /* Sets the change and the summary. Returns whether the marked words are worth reading. */
-static bool judge(struct pair *p, struct diff_words w)
+static bool classify_change(struct section_pair *p, struct diff_words w)
 {
     struct rfc_diff_item *head = &p->head;
-    const bool has_same_words = w.kept == w.before && w.kept == w.after;
+    const bool has_same_words = w.unchanged == w.before && w.unchanged == w.after;
     const size_t shorter = DI_MIN(w.before, w.after);
-    const bool is_alike = !w.is_too_long && (double)w.kept >= KEPT_MIN * (double)shorter;
+    const bool is_similar =
+        !w.is_too_long && (double)w.unchanged >= UNCHANGED_SHARE_MIN * (double)shorter;
 
     head->change = "changed";
     if (head->later_count == 0) {
         head->change = "unknown";
-        SAY(head, "no known successor");
+        SET_SUMMARY(head, "no known successor");
     } else if (w.is_too_long) {
-        SAY(head, "too long to compare: the limit is %d words on each side", DIFF_WORDS_MAX);
+        SET_SUMMARY(head, "too long to compare: the limit is %d words on each side",
+                    DIFF_WORDS_MAX);
     } else if (has_same_words && p->drawings[0] != p->drawings[1]) {
-        SAY(head, "diagram alignment only");
+        SET_SUMMARY(head, "diagram alignment only");
         return false;
     } else if (has_same_words && p->headings[0] != p->headings[1]) {
-        SAY(head, "heading only");
+        SET_SUMMARY(head, "heading only");
     } else if (has_same_words) {
         head->change = "same";
-    } else if (is_alike) {
-        SAY(head, "%zu of %zu words removed, %zu added", w.before - w.kept, w.before,
-            w.after - w.kept);
+    } else if (is_similar) {
+        SET_SUMMARY(head, "%zu of %zu words removed, %zu added", w.before - w.unchanged, w.before,
+                    w.after - w.unchanged);
     } else {
-        SAY(head, "rewritten");
+        SET_SUMMARY(head, "rewritten");
     }
-    return is_alike && head->later_count > 0;
+    return is_similar && head->later_count > 0;
 }
 
-static struct rfc_diff_item *add_head(struct diff *d, enum rfc_diff_kind kind, struct pair *p,
-                                      struct buf *text)
+static struct rfc_diff_item *add_head(struct diff *d, enum rfc_diff_kind kind,
+                                      struct section_pair *p, struct buf *text)
 {
-    struct rfc_diff_item *item = diff_add(d, kind, text);
+    struct rfc_diff_item *item = diff_add_item(d, kind, text);
 
     p->head.kind = kind;
     p->head.text = item->text;
@@ -172,25 +177,25 @@ static struct rfc_diff_item *add_head(struct diff *d, enum rfc_diff_kind kind, s
     return item;
 }
 
-static void add_row(struct diff *d, struct pair *p)
+static void add_row(struct diff *d, struct section_pair *p)
 {
     struct buf counts;
     const size_t len = strlen(p->head.summary);
 
     buf_init(&counts, sizeof(p->head.summary));
-    if (diff_rules(d, false, &counts))
+    if (diff_compare_rules(d, false, &counts))
         (void)snprintf(p->head.summary + len, sizeof(p->head.summary) - len, "%srequirements: %.*s",
                        len > 0 ? "; " : "", (int)counts.len, buf_bytes(&counts));
     (void)add_head(d, RFC_DIFF_ROW, p, NULL);
     buf_fini(&counts);
 }
 
-static void add_both(struct diff *d, struct pair *p)
+static void add_both_texts(struct diff *d, struct section_pair *p)
 {
     if (p->sides[0].len > 0)
-        diff_add(d, RFC_DIFF_TEXT, &p->sides[0])->old = p->head.old;
+        diff_add_item(d, RFC_DIFF_TEXT, &p->sides[0])->old = p->head.old;
     if (p->sides[1].len > 0) {
-        struct rfc_diff_item *item = diff_add(d, RFC_DIFF_TEXT, &p->sides[1]);
+        struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_TEXT, &p->sides[1]);
 
         memcpy(item->later, p->head.later, sizeof(item->later));
         item->later_count = p->head.later_count;
@@ -204,48 +209,50 @@ static void add_requirements(struct diff *d)
 
     add_note(d, "");
     buf_init(&counts, sizeof(d->dummy.summary));
-    (void)diff_rules(d, true, &counts);
+    (void)diff_compare_rules(d, true, &counts);
     if (d->err == DI_OK && counts.len > 0)
-        SAY(&d->out->items[note], "Requirements: %.*s.", (int)counts.len, buf_bytes(&counts));
+        SET_SUMMARY(&d->out->items[note], "Requirements: %.*s.", (int)counts.len,
+                    buf_bytes(&counts));
     else if (d->err == DI_OK)
         d->out->count--;
     buf_fini(&counts);
 }
 
-static void compare(struct diff *d, struct pair *p, bool is_row)
+static void compare_pair(struct diff *d, struct section_pair *p, bool is_row)
 {
     struct buf marked;
 
     buf_init(&marked, SIZE_MAX / 2);
 
-    const bool is_marked = judge(p, diff_words(d, buf_slice(&p->sides[0]), buf_slice(&p->sides[1]),
-                                               is_row ? NULL : &marked));
+    const bool is_marked =
+        classify_change(p, diff_words(d, buf_slice(&p->sides[0]), buf_slice(&p->sides[1]),
+                                      is_row ? NULL : &marked));
 
     if (is_row) {
         add_row(d, p);
     } else {
         (void)add_head(d, RFC_DIFF_SECTION, p, is_marked ? &marked : NULL);
         if (!is_marked)
-            add_both(d, p);
+            add_both_texts(d, p);
         add_requirements(d);
     }
     buf_fini(&marked);
     end_pair(d, p);
 }
 
-/* ---- the whole ------------------------------------------------------------------------------- */
+/* ---- the complete diff ----------------------------------------------------------------------- */
 
-static bool goes_on(struct diff *d)
+static bool can_continue(struct diff *d)
 {
     if (d->err == DI_OK && rfc_text_is_cancelled(d->texts[0].text, 0))
         d->err = DI_CANCELLED;
-    return d->err == DI_OK && d->work > 0;
+    return d->err == DI_OK && d->work_left > 0;
 }
 
 static bool is_contents(const struct diff_part *p)
 {
-    return p->section->number[0] == '\0' && p->end > p->section->line &&
-           p->in->text->lines[p->end - 1].part == RFC_PART_CONTENTS;
+    return p->section->number[0] == '\0' && p->end_line > p->section->line &&
+           p->owner->text->lines[p->end_line - 1].part == RFC_PART_CONTENTS;
 }
 
 /* Compares the old sections [first, end). A section is "same" only if its subsections are, too. */
@@ -254,21 +261,21 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
 {
     struct diff_part *old = first;
 
-    for (; old < end && goes_on(d); old++) {
+    for (; old < end && can_continue(d); old++) {
         if (are_rows && is_contents(old))
             continue;
-        struct pair p = begin_pair(d);
+        struct section_pair p = begin_pair(d);
 
         add_side(d, &p, old, old + 1);
         for (size_t i = 0; i < old->successor_count; i++) {
             struct diff_part *later = old->successors[i];
             /* If several old sections share a successor, an empty one is not compared with its text. */
-            const bool skips_text = old->words == 0 && later->succeeds_text;
+            const bool skips_text = old->body_hash == 0 && later->has_predecessor_body;
 
-            add_side(d, &p, later, skips_text ? later : end_of(later));
+            add_side(d, &p, later, skips_text ? later : subtree_end(later));
         }
         old->item = d->out->count;
-        compare(d, &p, are_rows);
+        compare_pair(d, &p, are_rows);
     }
     for (size_t differing = SIZE_MAX; d->err == DI_OK && old > first;) {
         old--;
@@ -280,12 +287,12 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
             differing = old->section->line;
         } else if (differing < old->section->end) {
             head->change = "changed";
-            SAY(head, "subsections only");
+            SET_SUMMARY(head, "subsections only");
         }
     }
 }
 
-/* Adds a row for each later section without a predecessor. Counts no requirement a second time. */
+/* Adds a row for each later section without a predecessor. Requirements are not counted twice. */
 static void add_new_sections(struct diff *d)
 {
     const size_t note = d->out->count;
@@ -293,12 +300,12 @@ static void add_new_sections(struct diff *d)
     add_note(d, "The following sections have no known predecessor. They may contain text from "
                 "other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
-        for (struct diff_part *at = t->parts; at < t->end && goes_on(d); at++)
-            if (at->predecessors == 0 && !is_contents(at)) {
-                struct pair p = begin_pair(d);
+        for (struct diff_part *at = t->parts; at < t->parts_end && can_continue(d); at++)
+            if (at->predecessor_count == 0 && !is_contents(at)) {
+                struct section_pair p = begin_pair(d);
 
                 p.head.change = "new";
-                add_side(d, &p, at, at->pair == 0 ? at + 1 : at);
+                add_side(d, &p, at, at->pair_id == 0 ? at + 1 : at);
                 add_row(d, &p);
                 end_pair(d, &p);
             }
@@ -306,9 +313,12 @@ static void add_new_sections(struct diff *d)
         d->out->count--;
 }
 
-/* Adds the authors' list of changes, if the text has one of grade `least` or better. Else false. */
-static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_change_list least,
-                            bool has_text)
+/*
+ * Adds the authors' list of changes. Returns false if the text has none of grade `min_grade` or
+ * better.
+ */
+static bool add_change_list(struct diff *d, const struct diff_text *t,
+                            enum rfc_change_list min_grade, bool has_text)
 {
     const struct rfc_text *later = t->text;
     struct rfc_change_search best = {.old = d->texts[0].text->rfc};
@@ -316,17 +326,18 @@ static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_
 
     for (size_t i = 0; i < later->section_count; i++)
         rfc_change_list_try(&best, i, later->sections[i].title);
-    if (best.grade < least)
+    if (best.grade < min_grade)
         return false;
     buf_init(&text, SIZE_MAX / 2);
-    for (struct diff_part *first = &t->parts[best.section + 1], *end = end_of(first), *p = first;
+    for (struct diff_part *first = &t->parts[best.section + 1], *end = subtree_end(first),
+                          *p = first;
          p < end && has_text; p++)
         diff_append_part(&text, p, p > first);
 
-    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_CHANGES, &text);
+    struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_CHANGES, &text);
 
     item->later[item->later_count++] = rfc_finding_of(later, &later->sections[best.section], 0, 0);
-    SAY(item, "the authors' own list of changes, which is authoritative");
+    SET_SUMMARY(item, "the authors' own list of changes, which is authoritative");
     return true;
 }
 
@@ -344,10 +355,11 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
             read_later(d, replacers->rfcs[i], read, arg)) {
             if (d->err == DI_OK &&
                 add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
-                struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+                struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
 
-                SAY(note, "RFC %u is also obsolete. Run a diff on that RFC to see later changes.",
-                    replacers->rfcs[i]);
+                SET_SUMMARY(note,
+                            "RFC %u is also obsolete. Run a diff on that RFC to see later changes.",
+                            replacers->rfcs[i]);
                 has_any = true;
             }
             drop_last_text(d);
@@ -356,7 +368,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
         const bool is_direct = rfc_relatives_has(replacers, d->texts[i].text->rfc);
 
         has_any |= add_change_list(
-            d, &d->texts[i], is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, has_text);
+            d, &d->texts[i], is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_POSSIBLE, has_text);
     }
     if (!has_any && has_text)
         add_note(d, "p2pdi did not find a list of changes written by the authors.");
@@ -364,19 +376,22 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
 
 static void add_legend(struct diff *d)
 {
-    struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+    struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
 
-    SAY(note,
+    SET_SUMMARY(
+        note,
         "%s are matched by comparing their text, so some matches may be wrong. A requirement shown "
         "as removed may "
         "still exist with different wording.",
-        d->is_named ? "Requirements" : "Sections and requirements");
+        d->has_explicit_sections ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)
         add_note(d, "The older RFC has no uppercase key words such as MUST, so every requirement "
                     "is counted as added, even if the rule is not new.");
 }
 
-/* Returns false if the text lacks the anchor. *out is NULL for the top, and for no anchor. */
+/*
+ * Returns false if the anchor is not in the text. Sets *out to NULL for "Top" or an empty anchor.
+ */
 static bool find_section(struct diff *d, const struct rfc_text *t, const char *anchor,
                          const struct rfc_section **out)
 {
@@ -396,16 +411,16 @@ static void compare_named(struct diff *d, struct diff_part *old, const char *anc
     add_legend(d);
 
     struct diff_part *later = diff_part_of(&d->texts[1], other);
-    struct pair p = begin_pair(d);
+    struct section_pair p = begin_pair(d);
 
-    add_side(d, &p, old, end_of(old));
-    add_side(d, &p, later, end_of(later));
-    compare(d, &p, false);
+    add_side(d, &p, old, subtree_end(old));
+    add_side(d, &p, later, subtree_end(later));
+    compare_pair(d, &p, false);
 }
 
 /* Checks the request. Returns false, with a failure or a note, if there is nothing to compare. */
-static bool check_question(struct diff *d, const struct rfc_diff_question *q,
-                           const struct rfc_text *old, const struct rfc_notes *notes)
+static bool check_request(struct diff *d, const struct rfc_diff_request *q,
+                          const struct rfc_text *old, const struct rfc_notes *notes)
 {
     if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
         FAIL(d, "specify a section of %s as well", rfc_name(old->rfc).text);
@@ -413,19 +428,19 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
         FAIL(d, "cannot compare RFC %u with itself; specify a different RFC or two sections",
              old->rfc);
     } else if (q->against == 0 && notes->current.count == 0) {
-        struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+        struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
         const char *hint = "";
 
         if (notes->updated_by.count > 0)
             hint = " It has been updated by other RFCs, though. View a section to find its "
                    "updates, then specify the two sections to compare.";
-        SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
-            notes->has_index ? "" : "known to be ", hint);
+        SET_SUMMARY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s",
+                    old->rfc, notes->has_index ? "" : "known to be ", hint);
     }
     return d->out->failure[0] == '\0' && d->out->count == 0;
 }
 
-enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_text *old,
+enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_text *old,
                           const struct rfc_notes *notes, const struct rfc_relatives *replacers,
                           rfc_read_fn *read, void *arg, struct rfc_diff *out)
 {
@@ -433,19 +448,20 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
     const struct rfc_relatives *later = q->against != 0 ? &named : &notes->current;
     const bool is_overview = q->anchor[0] == '\0';
     struct rfc_text own = *old;
-    struct diff d = {.out = out, .work = WORK_MAX, .is_named = q->against_anchor[0] != '\0'};
+    struct diff d = {
+        .out = out, .work_left = WORK_MAX, .has_explicit_sections = q->against_anchor[0] != '\0'};
     const struct rfc_section *section = NULL;
 
-    if (!find_section(&d, old, q->anchor, &section) || !check_question(&d, q, old, notes))
+    if (!find_section(&d, old, q->anchor, &section) || !check_request(&d, q, old, notes))
         return d.err;
     add_text(&d, &own);
     for (size_t i = 0; i < later->count; i++)
         (void)read_later(&d, later->rfcs[i], read, arg);
     diff_read_rules(&d);
-    out->lacks_text = d.text_count == 1;
-    if (out->lacks_text) {
+    out->is_text_missing = d.text_count == 1;
+    if (out->is_text_missing) {
         FAIL(&d, "the text of RFC %u is not available", later->rfcs[0]);
-    } else if (d.err == DI_OK && d.is_named) {
+    } else if (d.err == DI_OK && d.has_explicit_sections) {
         compare_named(&d, diff_part_of(d.texts, section), q->against_anchor);
     } else if (d.err == DI_OK) {
         struct diff_part *first = diff_part_of(d.texts, section);
@@ -454,11 +470,12 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
         add_change_lists(&d, replacers, is_overview, is_overview && q->against == 0 ? read : NULL,
                          arg);
         add_legend(&d);
-        compare_sections(&d, first, is_overview ? d.texts->end : end_of(first), is_overview);
+        compare_sections(&d, first, is_overview ? d.texts->parts_end : subtree_end(first),
+                         is_overview);
         if (is_overview)
             add_new_sections(&d);
     }
-    if (d.work <= 0)
+    if (d.work_left <= 0)
         add_note(&d, "The comparison stops here because the RFCs are too large to compare in full. "
                      "The limits are 16 MB of text, 8000 requirements and one billion word pairs.");
     diff_free_rules(&d);

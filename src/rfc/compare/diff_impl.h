@@ -8,32 +8,32 @@
 #define DIFF_WORDS_MAX 10000 /* words per compared text, from its first change to its last */
 #define DIFF_RULES_MAX 8000  /* requirements in all texts together; RFC 8881 has about 1,400 */
 #define DIFF_BUCKETS 4093
-#define DIFF_TOP "Top" /* the title of what stands before the first section */
+#define DIFF_TOP "Top" /* title of the text before the first section */
 
 /* A section without its subsections. */
 struct diff_part {
-    struct diff_text *in;
+    struct diff_text *owner;
     const struct rfc_section *section;
-    size_t end; /* the first line after the part */
+    size_t end_line; /* the first line after the part */
     /*
-     * Hashes of the title without its number, the body and the drawings. 0 if there is nothing to
-     * hash.
+     * Hashes of the title without its number, of the body and of the drawings; 0 if there is
+     * nothing to hash.
      */
-    uint64_t heading, words, drawings;
+    uint64_t heading_hash, body_hash, drawings_hash;
     struct diff_part *successors[RFC_SUCCESSORS_MAX]; /* in the order of their texts */
     size_t successor_count, first_rule, rule_count;
-    size_t item;           /* for an old part: the index of its item in the result */
-    unsigned predecessors; /* how many old parts have this part as a successor */
-    unsigned pair;         /* the number of the last comparison that included this part; 0: none */
-    bool succeeds_text;    /* a predecessor of this part has body text, not just a heading */
-    bool is_copy;          /* a predecessor of this part has exactly the same words */
+    size_t item;                /* for an old part: the index of its item in the result */
+    unsigned predecessor_count; /* how many old parts have this part as a successor */
+    unsigned pair_id;           /* ID of the last comparison that included this part, or 0 */
+    bool has_predecessor_body;  /* a predecessor of this part has body text, not just a heading */
+    bool is_copy;               /* a predecessor of this part has exactly the same words */
 };
 
 struct diff_text {
     struct rfc_text *text;
-    bool *flows; /* for each line: does it continue the paragraph of the line before? */
+    bool *continues_paragraph; /* per line: does it continue the previous line's paragraph? */
     struct rfc_section top;
-    struct diff_part *parts, *end; /* the text before the first section, then each section */
+    struct diff_part *parts, *parts_end; /* the text before the first section, then each section */
 };
 
 struct diff {
@@ -43,58 +43,58 @@ struct diff {
     struct diff_rule *rules; /* the requirements of all texts, the old ones first */
     size_t rule_count, rule_cap, old_rule_count;
     /* Indexes into `rules`: the requirements of the sections being compared, old ones first. */
-    uint16_t members[DIFF_RULES_MAX];
-    size_t member_count;
+    uint16_t pair_rules[DIFF_RULES_MAX];
+    size_t pair_rule_count;
     uint16_t buckets[DIFF_BUCKETS]; /* hash table of `rules` by sentence: index + 1; 0 if empty */
-    bool is_named;                  /* the user has named both sections to compare */
-    unsigned pair;                  /* the number of the current comparison of sections, from 1 */
-    int64_t work;                   /* how many pairs of words may still be compared */
+    bool has_explicit_sections;     /* the user has named both sections to compare */
+    unsigned pair_id;               /* ID of the current section comparison, starting at 1 */
+    int64_t work_left;              /* remaining budget, in word comparisons */
     enum di_err err;
-    struct rfc_diff_item dummy; /* dummy item, which diff_add returns after an error */
+    struct rfc_diff_item dummy; /* returned by diff_add_item after an error */
 };
 
-/* These are in diff_items.c. */
+/* ---- diff_items.c ---- */
 
-#define SAY(item, ...) (void)snprintf((item)->summary, sizeof((item)->summary), __VA_ARGS__)
+#define SET_SUMMARY(item, ...) (void)snprintf((item)->summary, sizeof((item)->summary), __VA_ARGS__)
 /* Appends an item; the pointer is valid until the next call. Consumes `text`, which may be NULL. */
-struct rfc_diff_item *diff_add(struct diff *d, enum rfc_diff_kind kind, struct buf *text);
+struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, struct buf *text);
 
-/* These are in diff_parts.c. */
+/* ---- diff_parts.c ---- */
 
-/* Adds a text to a hash, without its blanks and line breaks. */
+/* Adds a text to a hash, ignoring white space. */
 uint64_t diff_hash(uint64_t hash, struct slice text);
 enum di_err diff_find_parts(struct diff_text *t) DI_MUST_CHECK;
 /* Returns the part for a section. With s NULL, returns the part before the first section. */
 struct diff_part *diff_part_of(const struct diff_text *t, const struct rfc_section *s);
 /* Returns the later text with this RFC number, or NULL if it was not read. */
 struct diff_text *diff_later_text(struct diff *d, uint32_t rfc);
-/* Finds the successors of all old parts. is_whole: no later text is missing. */
-void diff_find_successors(struct diff *d, bool is_whole);
+/* Finds the successors of all old parts. `has_all_texts` is false if a later text is missing. */
+void diff_find_successors(struct diff *d, bool has_all_texts);
 
-/* These are in diff_words.c. */
+/* ---- diff_words.c ---- */
 
 enum di_err diff_find_paragraphs(struct diff_text *t) DI_MUST_CHECK;
 /* Appends the text of a part, each paragraph as one line. */
 void diff_append_part(struct buf *out, const struct diff_part *p, bool has_heading);
 
 struct diff_words {
-    size_t before, after, kept;
-    bool is_too_long; /* the texts were too long to compare, and `kept` is 0 */
+    size_t before, after, unchanged;
+    bool is_too_long; /* the texts were too long to compare, and `unchanged` is 0 */
 };
-/* Compares two texts, and appends them as one with marks, unless marked is NULL. */
+/* Compares two texts. Unless `marked` is NULL, appends a merged text with change marks to it. */
 struct diff_words diff_words(struct diff *d, struct slice before, struct slice after,
                              struct buf *marked);
 
-/* These are in diff_rules.c. */
+/* ---- diff_rules.c ---- */
 
 /* Reads the requirements of all texts. */
 void diff_read_rules(struct diff *d);
 void diff_free_rules(struct diff *d);
 /*
- * Compares the requirements of the current pair of sections, and appends "1 added, 2 removed" to
- * counts. With adds_items, adds an item for each change. Returns whether any came, went or changed
- * its level.
+ * Compares the requirements of the current pair of sections, and appends a summary such as "1
+ * added, 2 removed" to `counts`. With `adds_items`, adds an item for each change. Returns whether
+ * any requirement was added, was removed or changed its level.
  */
-bool diff_rules(struct diff *d, bool adds_items, struct buf *counts);
+bool diff_compare_rules(struct diff *d, bool adds_items, struct buf *counts);
 
 #endif

@@ -1,4 +1,4 @@
-/* Keeps the list of a diff's items. Pure. */
+/* Maintains the list of a diff's items. Pure. */
 #include "diff_impl.h"
 
 #include "p2pdi/common/base/array.h"
@@ -15,7 +15,7 @@ void rfc_diff_fini(struct rfc_diff *d)
     *d = (struct rfc_diff){0};
 }
 
-struct rfc_diff_item *diff_add(struct diff *d, enum rfc_diff_kind kind, struct buf *text)
+struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, struct buf *text)
 {
     struct rfc_diff *out = d->out;
     struct rfc_diff_item item = {.kind = kind, .change = ""};
@@ -48,10 +48,10 @@ enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct
     buf_init(&list, sizeof(adding.dummy.summary) / 2);
     rfc_notes_list(&list, later);
 
-    struct rfc_diff_item *note = diff_add(&adding, RFC_DIFF_NOTE, NULL);
+    struct rfc_diff_item *note = diff_add_item(&adding, RFC_DIFF_NOTE, NULL);
 
-    SAY(note, "RFC %u is itself %s by %.*s%s", rfc, is_obsolete ? "replaced" : "updated",
-        (int)list.len, buf_bytes(&list), buf_status(&list) == DI_OK ? "." : " ...");
+    SET_SUMMARY(note, "RFC %u is itself %s by %.*s%s", rfc, is_obsolete ? "replaced" : "updated",
+                (int)list.len, buf_bytes(&list), buf_status(&list) == DI_OK ? "." : " ...");
     buf_fini(&list);
     return adding.err;
 }

@@ -22,8 +22,8 @@ static void hash_part(struct diff_part *p)
 {
     const struct rfc_section *s = p->section;
 
-    for (size_t i = s->line; i < p->end; i++) {
-        const struct rfc_line *l = &p->in->text->lines[i];
+    for (size_t i = s->line; i < p->end_line; i++) {
+        const struct rfc_line *l = &p->owner->text->lines[i];
         const char *at = line_words(l), *body = at;
 
         if (i == s->line && s->text_at > 0)
@@ -35,11 +35,14 @@ static void hash_part(struct diff_part *p)
             at += scan_word(at, s->number);
             at += strspn(at, ".");
         }
-        p->heading = diff_hash(p->heading, (struct slice){at, body > at ? (size_t)(body - at) : 0});
-        p->words = diff_hash(p->words, slice_of(body));
-        /* In boxes and sequence diagrams the position of a "|" matters, so blanks are hashed too. */
+        p->heading_hash =
+            diff_hash(p->heading_hash, (struct slice){at, body > at ? (size_t)(body - at) : 0});
+        p->body_hash = diff_hash(p->body_hash, slice_of(body));
+        /*
+         * In boxes and sequence diagrams the position of a "|" matters, so spaces are hashed too.
+         */
         if (strchr(body, '|') != strrchr(body, '|') && (*body == '|' || l->text[l->len - 1] == '|'))
-            p->drawings += rfc_changes_key(slice_of(body));
+            p->drawings_hash += rfc_changes_key(slice_of(body));
     }
 }
 
@@ -47,7 +50,7 @@ enum di_err diff_find_parts(struct diff_text *t)
 {
     const struct rfc_text *text = t->text;
 
-    t->parts = t->end = calloc(text->section_count + 1, sizeof(*t->parts));
+    t->parts = t->parts_end = calloc(text->section_count + 1, sizeof(*t->parts));
     if (t->parts == NULL)
         return DI_NOMEM;
     t->top = (struct rfc_section){.title = DIFF_TOP};
@@ -55,8 +58,8 @@ enum di_err diff_find_parts(struct diff_text *t)
         const struct rfc_section *section = i > 0 ? &text->sections[i - 1] : &t->top;
         const size_t end = i < text->section_count ? text->sections[i].line : text->count;
 
-        *t->end = (struct diff_part){.in = t, .section = section, .end = end};
-        hash_part(t->end++);
+        *t->parts_end = (struct diff_part){.owner = t, .section = section, .end_line = end};
+        hash_part(t->parts_end++);
     }
     return diff_find_paragraphs(t);
 }
@@ -76,8 +79,8 @@ struct diff_text *diff_later_text(struct diff *d, uint32_t rfc)
 
 static bool comes_after(const struct diff_part *a, const struct diff_part *b)
 {
-    if (a->in != b->in)
-        return a->in > b->in;
+    if (a->owner != b->owner)
+        return a->owner > b->owner;
     return a > b;
 }
 
@@ -88,35 +91,39 @@ static void add_successor(struct diff_part *old, struct diff_part *later)
     for (; at > old->successors && comes_after(at[-1], later); at--)
         *at = at[-1];
     *at = later;
-    later->predecessors++;
-    later->is_copy |= old->words != 0 && old->words == later->words;
-    later->succeeds_text |= old->words != 0;
+    later->predecessor_count++;
+    later->is_copy |= old->body_hash != 0 && old->body_hash == later->body_hash;
+    later->has_predecessor_body |= old->body_hash != 0;
 }
 
-enum trait { NUMBER = 1, HEADING = 2, WORDS = 4 };
+enum trait { TRAIT_NUMBER = 1, TRAIT_HEADING = 2, TRAIT_BODY = 4 };
 
-static bool agree_in(unsigned traits, const struct diff_part *old, const struct diff_part *later)
+static bool traits_match(unsigned traits, const struct diff_part *old,
+                         const struct diff_part *later)
 {
-    if ((traits & WORDS) != 0 && later->words != old->words)
+    if ((traits & TRAIT_BODY) != 0 && later->body_hash != old->body_hash)
         return false;
-    if ((traits & HEADING) != 0 && later->heading != old->heading)
+    if ((traits & TRAIT_HEADING) != 0 && later->heading_hash != old->heading_hash)
         return false;
-    if ((traits & NUMBER) != 0)
+    if ((traits & TRAIT_NUMBER) != 0)
         return strcmp(later->section->number, old->section->number) == 0;
-    return later->words != 0;
+    return later->body_hash != 0;
 }
 
-/* Pairs unpaired old and later parts that agree in `traits`. Parts without body text need NUMBER. */
-static void pair_equals(struct diff *d, unsigned traits)
+/*
+ * Pairs the unpaired old and later parts that are equal in `traits`. Parts without body text need
+ * TRAIT_NUMBER.
+ */
+static void pair_identical(struct diff *d, unsigned traits)
 {
-    for (struct diff_part *old = d->texts->parts; old < d->texts->end; old++)
+    for (struct diff_part *old = d->texts->parts; old < d->texts->parts_end; old++)
         for (const struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
-            for (struct diff_part *p = t->parts; p < t->end && old->successor_count == 0; p++)
-                if (p->predecessors == 0 && agree_in(traits, old, p))
+            for (struct diff_part *p = t->parts; p < t->parts_end && old->successor_count == 0; p++)
+                if (p->predecessor_count == 0 && traits_match(traits, old, p))
                     add_successor(old, p);
 }
 
-static void pair_similar(struct diff *d, bool is_whole)
+static void pair_similar(struct diff *d, bool has_all_texts)
 {
     struct section_match *m = section_match_new(d->texts[0].text->rfc);
     struct rfc_notes found = {0};
@@ -126,7 +133,7 @@ static void pair_similar(struct diff *d, bool is_whole)
     for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
         err = section_match_add(m, d->texts[i].text);
     if (err == DI_OK)
-        err = section_match_find(m, is_whole, &found);
+        err = section_match_find(m, has_all_texts, &found);
     section_match_free(m);
     d->err = err == DI_LIMIT ? DI_OK : err;
     for (size_t i = 0; i < found.finding_count; i++) {
@@ -143,11 +150,11 @@ static void pair_similar(struct diff *d, bool is_whole)
     rfc_notes_fini(&found);
 }
 
-void diff_find_successors(struct diff *d, bool is_whole)
+void diff_find_successors(struct diff *d, bool has_all_texts)
 {
-    pair_equals(d, NUMBER | HEADING | WORDS);
-    pair_equals(d, HEADING | WORDS);
-    pair_similar(d, is_whole);
-    pair_equals(d, NUMBER | HEADING);
-    pair_equals(d, WORDS);
+    pair_identical(d, TRAIT_NUMBER | TRAIT_HEADING | TRAIT_BODY);
+    pair_identical(d, TRAIT_HEADING | TRAIT_BODY);
+    pair_similar(d, has_all_texts);
+    pair_identical(d, TRAIT_NUMBER | TRAIT_HEADING);
+    pair_identical(d, TRAIT_BODY);
 }

@@ -1,7 +1,7 @@
 /*
- * Pairs the requirements of two sides by the words that they share. A requirement that is not found
- * on the other side is looked for in the whole other RFC, so that a move does not look like a loss.
- * *Twins* are requirements with the very same sentence; they are paired first. Pure.
+ * Pairs the requirements of two sides by their common words. If a requirement is not found on the
+ * other side, the whole of the other RFC is searched, so that a move is not reported as a removal.
+ * *Twins* are requirements with identical sentences; they are paired first. Pure.
  */
 #include "diff_impl.h"
 
@@ -17,11 +17,11 @@
 #define SET_WORDS 8 /* uint64_t elements in the bit set of a sentence's words */
 #define WORD_MIN 3  /* shorter words are ignored, unless they are numbers */
 
-/* Thresholds for the similarity of two sentences: the share of words that they have in common. */
-#define ALIKE 0.5F       /* needed to match sentences within the compared sections */
-#define ALIKE_MOVED 0.7F /* needed to match a sentence in another section */
-#define ALIKE_SURE 0.8F  /* a match this good in the compared sections ends the search */
-#define RIVAL_LEAD 0.1F  /* a match fails if another old sentence is more similar by this much */
+/* Similarity thresholds: the fraction of words that two sentences have in common. */
+#define SIMILARITY_MIN 0.5F       /* needed to match sentences within the compared sections */
+#define SIMILARITY_MOVED_MIN 0.7F /* needed to match a sentence in another section */
+#define SIMILARITY_CERTAIN 0.8F   /* a match this good in the compared sections ends the search */
+#define RIVAL_LEAD 0.1F /* a match fails if another old sentence is more similar by this much */
 
 static const struct {
     const char *name, *words;
@@ -31,15 +31,15 @@ static const struct {
               {"SHOULD", "SHOULD|RECOMMENDED"},
               {"MAY", "MAY|OPTIONAL"}};
 
-#define BANS 3U /* the bits for MUST NOT and SHOULD NOT in diff_rule.levels */
+#define PROHIBITION_BITS 3U /* the bits for MUST NOT and SHOULD NOT in diff_rule.levels */
 
-enum change { CAME, WENT, LEVEL, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_COUNT };
+enum change { ADDED, REMOVED, LEVEL_CHANGED, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_COUNT };
 
 static const struct {
-    const char *key, *counted;
-} changes[] = {[CAME] = {"came", "added"},
-               [WENT] = {"went", "removed"},
-               [LEVEL] = {"level", "changed level"},
+    const char *key, *label;
+} changes[] = {[ADDED] = {"came", "added"},
+               [REMOVED] = {"went", "removed"},
+               [LEVEL_CHANGED] = {"level", "changed level"},
                [REWORDED] = {"reworded", "reworded"},
                [MOVED] = {"moved", "moved"},
                [SAME] = {NULL, "unchanged"},
@@ -50,16 +50,16 @@ struct diff_rule {
     char *text;
     uint64_t hash;
     bool is_old;
-    uint16_t before; /* the next entry in the hash chain: index + 1, or 0 */
+    uint16_t hash_next; /* the next entry in the hash chain: index + 1, or 0 */
     int surplus; /* copies of this sentence on its side (old or later), minus those on the other */
-    /* The last comparison (diff.pair) that matched it with an identical sentence. */
-    unsigned matched;
-    unsigned levels;         /* a bit for each row of levels[] whose key word the sentence has */
-    uint64_t set[SET_WORDS]; /* hashed bit set of the sentence's words, without key words */
-    int set_count;
+    /* The last comparison (diff.pair_id) that matched it with an identical sentence. */
+    unsigned matched_pair_id;
+    unsigned levels;              /* one bit for each key word of levels[] in the sentence */
+    uint64_t word_set[SET_WORDS]; /* hashed bit set of the sentence's words, without key words */
+    int word_count;
     /* Only for requirements of later texts: */
     const struct diff_rule *origin; /* the most similar old requirement; NULL until found */
-    unsigned paired; /* the last comparison (diff.pair) that has accounted for this requirement */
+    unsigned counted_pair_id;       /* the last comparison (diff.pair_id) that accounted for it */
 };
 
 static void read_words(struct diff_rule *r)
@@ -85,30 +85,30 @@ static void read_words(struct diff_rule *r)
             const size_t stem = word[n - 1] == 's' ? n - 1 : n;
             const uint64_t bit = rfc_changes_key((struct slice){word, stem});
 
-            r->set[bit / 64 % SET_WORDS] |= UINT64_C(1) << bit % 64;
+            r->word_set[bit / 64 % SET_WORDS] |= UINT64_C(1) << bit % 64;
         }
         if (*p != '\0')
             p++;
     }
     for (size_t i = 0; i < SET_WORDS; i++)
-        r->set_count += __builtin_popcountll(r->set[i]);
+        r->word_count += __builtin_popcountll(r->word_set[i]);
 }
 
 struct text_reader {
     struct diff *d;
-    const struct diff_text *in;
+    const struct diff_text *text;
 };
 
 static void add_rule(void *arg, const struct rfc_requirement *found)
 {
     const struct text_reader *reader = arg;
     struct diff *d = reader->d;
-    struct diff_rule r = {diff_part_of(reader->in, found->section), .surplus = 1,
-                          .is_old = reader->in == d->texts,
+    struct diff_rule r = {diff_part_of(reader->text, found->section), .surplus = 1,
+                          .is_old = reader->text == d->texts,
                           .hash = diff_hash(0, slice_of(found->text))};
 
     if (d->rule_count == DIFF_RULES_MAX) {
-        d->work = 0;
+        d->work_left = 0;
         return;
     }
     if (!ARRAY_ROOM(d->rules, d->rule_count, d->rule_cap) ||
@@ -119,8 +119,8 @@ static void add_rule(void *arg, const struct rfc_requirement *found)
     read_words(&r);
     if (r.part->rule_count++ == 0)
         r.part->first_rule = d->rule_count;
-    r.before = d->buckets[r.hash % DIFF_BUCKETS];
-    for (size_t i = r.before; i > 0; i = d->rules[i - 1].before)
+    r.hash_next = d->buckets[r.hash % DIFF_BUCKETS];
+    for (size_t i = r.hash_next; i > 0; i = d->rules[i - 1].hash_next)
         if (d->rules[i - 1].hash == r.hash) {
             d->rules[i - 1].surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
             r.surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
@@ -154,24 +154,27 @@ void diff_free_rules(struct diff *d)
 
 static bool is_in_pair(const struct diff *d, const struct diff_rule *r)
 {
-    return r->part->pair == d->pair;
+    return r->part->pair_id == d->pair_id;
 }
 
-static float likeness(const struct diff_rule *a, const struct diff_rule *b)
+static float similarity(const struct diff_rule *a, const struct diff_rule *b)
 {
     int shared = 0;
 
     for (size_t i = 0; i < SET_WORDS; i++)
-        shared += __builtin_popcountll(a->set[i] & b->set[i]);
+        shared += __builtin_popcountll(a->word_set[i] & b->word_set[i]);
     /* Dice coefficient, with a small bonus for equal key words to break ties. */
     return (2.0F * (float)shared + (a->levels == b->levels ? 0.1F : 0)) /
-           ((float)(a->set_count + b->set_count) + 0.1F);
+           ((float)(a->word_count + b->word_count) + 0.1F);
 }
 
-/* May a and b match? Within one RFC, only in the compared sections: else a sentence finds itself. */
+/*
+ * May a and b match? Within one RFC, only in the compared sections; otherwise a sentence would
+ * match itself.
+ */
 static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
 {
-    return a->part->in->text->rfc != b->part->in->text->rfc ||
+    return a->part->owner->text->rfc != b->part->owner->text->rfc ||
            (is_in_pair(d, a) && is_in_pair(d, b));
 }
 
@@ -183,12 +186,12 @@ static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule 
 {
     struct diff_rule *best = NULL;
 
-    for (size_t i = d->buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].before) {
+    for (size_t i = d->buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].hash_next) {
         struct diff_rule *t = &d->rules[i - 1];
 
         if (t->hash != r->hash || t->is_old == r->is_old || !may_pair(d, r, t))
             continue;
-        if (is_in_pair(d, t) && t->matched != d->pair)
+        if (is_in_pair(d, t) && t->matched_pair_id != d->pair_id)
             return t;
         if (best == NULL || is_in_pair(d, t))
             best = t;
@@ -198,57 +201,58 @@ static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule 
 
 static bool has_changed(const struct diff *d, const struct diff_rule *r)
 {
-    return (r->surplus > 0 || d->is_named) && r->matched != d->pair;
+    return (r->surplus > 0 || d->has_explicit_sections) && r->matched_pair_id != d->pair_id;
 }
 
 /*
- * Returns the changed requirement of the opposite section that is most like r, if above ALIKE_SURE.
+ * Returns the changed requirement on the other side that is most similar to r, or NULL if none
+ * exceeds SIMILARITY_CERTAIN.
  */
-static struct diff_rule *find_close(const struct diff *d, const struct diff_rule *r)
+static struct diff_rule *find_similar(const struct diff *d, const struct diff_rule *r)
 {
     struct diff_rule *best = NULL;
 
-    for (size_t i = 0; i < d->member_count; i++) {
-        struct diff_rule *m = &d->rules[d->members[i]];
+    for (size_t i = 0; i < d->pair_rule_count; i++) {
+        struct diff_rule *m = &d->rules[d->pair_rules[i]];
 
         if (m->is_old != r->is_old && has_changed(d, m) &&
-            likeness(r, m) > (best != NULL ? likeness(r, best) : ALIKE_SURE))
+            similarity(r, m) > (best != NULL ? similarity(r, best) : SIMILARITY_CERTAIN))
             best = m;
     }
     return best;
 }
 
-/* Returns how much the most similar old requirement is like a new one. */
-static float best_likeness(const struct diff *d, struct diff_rule *later)
+/* Returns the highest similarity between `later` and any changed old requirement. */
+static float best_similarity(const struct diff *d, struct diff_rule *later)
 {
     float best = 0;
 
     if (later->origin != NULL)
-        return likeness(later->origin, later);
+        return similarity(later->origin, later);
     for (const struct diff_rule *r = d->rules; r < d->rules + d->old_rule_count; r++)
-        if (has_changed(d, r) && may_pair(d, r, later) && likeness(r, later) > best) {
-            best = likeness(r, later);
+        if (has_changed(d, r) && may_pair(d, r, later) && similarity(r, later) > best) {
+            best = similarity(r, later);
             later->origin = r;
         }
     return best;
 }
 
-/* Returns what an old requirement has become, or NULL if it was removed. */
+/* Returns the later counterpart of an old requirement, or NULL if it was removed. */
 static struct diff_rule *find_later(const struct diff *d, const struct diff_rule *old)
 {
-    struct diff_rule *best = has_changed(d, old) ? find_close(d, old) : NULL;
+    struct diff_rule *best = has_changed(d, old) ? find_similar(d, old) : NULL;
     float most = 0; /* by how much the best match exceeds its threshold */
 
-    if (best != NULL && find_close(d, best) == old)
+    if (best != NULL && find_similar(d, best) == old)
         return best;
     best = find_twin(d, old);
     if (best != NULL)
         return best;
     for (struct diff_rule *r = d->rules + d->old_rule_count; r < d->rules + d->rule_count; r++) {
-        const float like = has_changed(d, r) ? likeness(old, r) : 0;
-        const float lead = like - (is_in_pair(d, r) ? ALIKE : ALIKE_MOVED);
+        const float like = has_changed(d, r) ? similarity(old, r) : 0;
+        const float lead = like - (is_in_pair(d, r) ? SIMILARITY_MIN : SIMILARITY_MOVED_MIN);
 
-        if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_likeness(d, r)) {
+        if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_similarity(d, r)) {
             most = lead;
             best = r;
         }
@@ -256,13 +260,13 @@ static struct diff_rule *find_later(const struct diff *d, const struct diff_rule
     return best;
 }
 
-static enum change change_of(const struct diff *d, const struct diff_rule *old,
-                             const struct diff_rule *later)
+static enum change classify_change(const struct diff *d, const struct diff_rule *old,
+                                   const struct diff_rule *later)
 {
     if (later == NULL)
-        return WENT;
+        return REMOVED;
     if (old->levels != later->levels)
-        return LEVEL;
+        return LEVEL_CHANGED;
     if (!is_in_pair(d, later))
         return MOVED;
     return old->hash == later->hash ? SAME : REWORDED;
@@ -270,7 +274,7 @@ static enum change change_of(const struct diff *d, const struct diff_rule *old,
 
 /* ---- items ----------------------------------------------------------------------------------- */
 
-static void name_levels(char *out, size_t size, const char *before, unsigned set)
+static void append_level_names(char *out, size_t size, const char *before, unsigned set)
 {
     for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
         if ((set & 1U << i) != 0) {
@@ -279,13 +283,13 @@ static void name_levels(char *out, size_t size, const char *before, unsigned set
         }
 }
 
-static struct rfc_finding place_of(const struct diff_rule *r)
+static struct rfc_finding rule_location(const struct diff_rule *r)
 {
-    struct rfc_finding place = rfc_finding_of(r->part->in->text, r->part->section, 0, 0);
+    struct rfc_finding location = rfc_finding_of(r->part->owner->text, r->part->section, 0, 0);
 
-    if (place.section[0] != '\0')
-        place.title[0] = '\0';
-    return place;
+    if (location.section[0] != '\0')
+        location.title[0] = '\0';
+    return location;
 }
 
 static void add_item(struct diff *d, enum change change, const struct diff_rule *old,
@@ -293,70 +297,72 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
 {
     const unsigned both = old != NULL && later != NULL ? old->levels | later->levels : 0;
     /*
-     * A MUST and a MUST NOT with similar words mostly have opposite conditions, so do not conflict.
+     * A MUST and a MUST NOT with similar words usually have opposite conditions, so they do not
+     * conflict.
      */
-    const bool is_opposed = change == LEVEL && (both & BANS) != 0 && (both & ~BANS) != 0;
+    const bool is_opposed = change == LEVEL_CHANGED && (both & PROHIBITION_BITS) != 0 &&
+                            (both & ~PROHIBITION_BITS) != 0;
     struct buf text;
 
     buf_init(&text, SIZE_MAX / 2);
     if (is_opposed)
-        buf_printf(&text, "%c%s%c\n%c%s%c", RFC_DIFF_WENT, old->text, RFC_DIFF_END, RFC_DIFF_CAME,
-                   later->text, RFC_DIFF_END);
+        buf_printf(&text, "%c%s%c\n%c%s%c", RFC_DIFF_REMOVED, old->text, RFC_DIFF_END,
+                   RFC_DIFF_ADDED, later->text, RFC_DIFF_END);
     else
         (void)diff_words(d, slice_of(old != NULL ? old->text : ""),
                          slice_of(later != NULL ? later->text : ""), &text);
 
-    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_REQUIREMENT, &text);
+    struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_REQUIREMENT, &text);
 
     item->change = changes[change].key;
     if (old != NULL)
-        item->old = place_of(old);
+        item->old = rule_location(old);
     if (later != NULL)
-        item->later[item->later_count++] = place_of(later);
+        item->later[item->later_count++] = rule_location(later);
     if (is_opposed) {
-        SAY(item, "the key words differ; these may be two different rules");
-    } else if (change == LEVEL && both != 0) {
-        name_levels(item->summary, sizeof(item->summary), "", old->levels);
-        name_levels(item->summary, sizeof(item->summary), " became ", later->levels);
+        SET_SUMMARY(item, "the key words differ; these may be two different rules");
+    } else if (change == LEVEL_CHANGED && both != 0) {
+        append_level_names(item->summary, sizeof(item->summary), "", old->levels);
+        append_level_names(item->summary, sizeof(item->summary), " became ", later->levels);
     }
 }
 
-bool diff_rules(struct diff *d, bool adds_items, struct buf *counts)
+bool diff_compare_rules(struct diff *d, bool adds_items, struct buf *counts)
 {
     size_t count[CHANGE_COUNT] = {0};
 
-    for (size_t i = 0; i < d->member_count && d->members[i] < d->old_rule_count; i++) {
-        struct diff_rule *old = &d->rules[d->members[i]], *twin = find_twin(d, old);
+    for (size_t i = 0; i < d->pair_rule_count && d->pair_rules[i] < d->old_rule_count; i++) {
+        struct diff_rule *old = &d->rules[d->pair_rules[i]], *twin = find_twin(d, old);
 
-        if (twin != NULL && is_in_pair(d, twin) && twin->matched != d->pair)
-            old->matched = twin->matched = twin->paired = d->pair;
+        if (twin != NULL && is_in_pair(d, twin) && twin->matched_pair_id != d->pair_id)
+            old->matched_pair_id = twin->matched_pair_id = twin->counted_pair_id = d->pair_id;
     }
-    for (size_t i = 0; i < d->member_count && d->err == DI_OK; i++) {
-        struct diff_rule *later = &d->rules[d->members[i]];
+    for (size_t i = 0; i < d->pair_rule_count && d->err == DI_OK; i++) {
+        struct diff_rule *later = &d->rules[d->pair_rules[i]];
         const struct diff_rule *old = later->is_old ? later : NULL;
-        enum change change = CAME;
+        enum change change = ADDED;
 
-        if (later->paired == d->pair)
+        if (later->counted_pair_id == d->pair_id)
             continue;
-        d->work -= (int64_t)d->rule_count * SET_WORDS;
+        d->work_left -= (int64_t)d->rule_count * SET_WORDS;
         if (old != NULL) {
             later = find_later(d, old);
-            change = change_of(d, old, later);
+            change = classify_change(d, old, later);
         } else if (find_twin(d, later) != NULL) {
             change = is_in_pair(d, find_twin(d, later)) ? SAME : FROM_ELSEWHERE;
-        } else if (best_likeness(d, later) > ALIKE_MOVED && !is_in_pair(d, later->origin)) {
+        } else if (best_similarity(d, later) > SIMILARITY_MOVED_MIN &&
+                   !is_in_pair(d, later->origin)) {
             old = later->origin;
-            change = old->levels == later->levels ? FROM_ELSEWHERE : LEVEL;
+            change = old->levels == later->levels ? FROM_ELSEWHERE : LEVEL_CHANGED;
         }
         if (later != NULL)
-            later->paired = d->pair;
+            later->counted_pair_id = d->pair_id;
         count[change]++;
         if (adds_items && changes[change].key != NULL)
             add_item(d, change, old, later);
     }
     for (enum change c = 0; c < (adds_items ? CHANGE_COUNT : REWORDED); c++)
         if (count[c] > 0)
-            buf_printf(counts, "%s%zu %s", counts->len > 0 ? ", " : "", count[c],
-                       changes[c].counted);
-    return count[CAME] + count[WENT] + count[LEVEL] > 0;
+            buf_printf(counts, "%s%zu %s", counts->len > 0 ? ", " : "", count[c], changes[c].label);
+    return count[ADDED] + count[REMOVED] + count[LEVEL_CHANGED] > 0;
 }

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-#define LABEL_COLUMNS 9 /* fits the longest label, "reworded", and a blank */
+#define LABEL_COLUMNS 9 /* fits the longest label, "reworded", and a space */
 
-struct lines {
+struct line_writer {
     struct buf *out;
     rfc_diff_put_fn *put;
     size_t columns;
@@ -20,7 +20,7 @@ struct lines {
  * Returns the printed width of a word. A change mark, printed as "[-" or the like, takes two
  * columns.
  */
-static size_t columns_of(const char *word, size_t n)
+static size_t word_width(const char *word, size_t n)
 {
     size_t count = 0;
 
@@ -30,7 +30,7 @@ static size_t columns_of(const char *word, size_t n)
     return count;
 }
 
-static void put_piece(const struct lines *l, struct slice piece)
+static void put_piece(const struct line_writer *l, struct slice piece)
 {
     if (l->put != NULL)
         l->put(l->out, l->mark, piece);
@@ -38,7 +38,7 @@ static void put_piece(const struct lines *l, struct slice piece)
         buf_append(l->out, piece.p, piece.n);
 }
 
-static void put_word(struct lines *l, const char *word, const char *end)
+static void put_word(struct line_writer *l, const char *word, const char *end)
 {
     while (word < end) {
         size_t n = 0;
@@ -48,39 +48,39 @@ static void put_word(struct lines *l, const char *word, const char *end)
         if (n > 0) {
             put_piece(l, (struct slice){word, n});
         } else if (*word == RFC_DIFF_END) {
-            put_piece(l, l->mark == RFC_DIFF_WENT ? SLICE("-]") : SLICE("+}"));
+            put_piece(l, l->mark == RFC_DIFF_REMOVED ? SLICE("-]") : SLICE("+}"));
             l->mark = RFC_DIFF_PLAIN;
         } else {
             l->mark = (enum rfc_diff_mark) * word;
-            put_piece(l, l->mark == RFC_DIFF_WENT ? SLICE("[-") : SLICE("{+"));
+            put_piece(l, l->mark == RFC_DIFF_REMOVED ? SLICE("[-") : SLICE("{+"));
         }
         word += n > 0 ? n : 1;
     }
 }
 
 /* Wraps and appends the first line of s, starting at column `used`. Returns the next line of s. */
-static const char *put_line(struct lines *l, const char *s, size_t used, size_t hanging)
+static const char *put_line(struct line_writer *l, const char *s, size_t used, size_t hanging)
 {
     for (bool is_first = true; *s != '\0' && *s != '\n'; is_first = false) {
-        size_t blanks = strspn(s, " ");
-        const char *word = s + blanks;
-        const size_t n = strcspn(word, " \n"), columns = columns_of(word, n);
+        size_t spaces = strspn(s, " ");
+        const char *word = s + spaces;
+        const size_t n = strcspn(word, " \n"), columns = word_width(word, n);
 
-        if (!is_first && used + blanks + columns > l->columns) {
+        if (!is_first && used + spaces + columns > l->columns) {
             buf_append_char(l->out, '\n');
             used = 0;
-            blanks = hanging;
+            spaces = hanging;
         }
-        buf_printf(l->out, "%*s", (int)blanks, "");
+        buf_printf(l->out, "%*s", (int)spaces, "");
         put_word(l, word, word + n);
-        used += blanks + columns;
+        used += spaces + columns;
         s = word + n;
     }
     buf_append_char(l->out, '\n');
     return *s == '\n' ? s + 1 : s;
 }
 
-static void put_text(struct lines *l, const char *s, size_t margin)
+static void put_text(struct line_writer *l, const char *s, size_t margin)
 {
     while (*s != '\0') {
         const size_t indent = strspn(s, " "), marker = strcspn(s + indent, " \n");
@@ -92,28 +92,28 @@ static void put_text(struct lines *l, const char *s, size_t margin)
     }
 }
 
-static void append_place(struct buf *out, const char *before, const struct rfc_finding *place,
-                         bool has_title)
+static void append_location(struct buf *out, const char *before, const struct rfc_finding *location,
+                            bool has_title)
 {
-    buf_printf(out, "%s%s#%s", before, rfc_label(place->rfc).text, place->section);
-    if (place->title[0] != '\0' && (has_title || place->section[0] == '\0'))
-        buf_printf(out, "%s%s", place->section[0] != '\0' ? " " : "", place->title);
+    buf_printf(out, "%s%s#%s", before, rfc_label(location->rfc).text, location->section);
+    if (location->title[0] != '\0' && (has_title || location->section[0] == '\0'))
+        buf_printf(out, "%s%s", location->section[0] != '\0' ? " " : "", location->title);
 }
 
 static void append_head(struct buf *out, const struct rfc_diff_item *item)
 {
     if (item->old.rfc != 0)
-        append_place(out, "", &item->old, true);
+        append_location(out, "", &item->old, true);
     for (size_t i = 0; i < item->later_count; i++) {
         const char *before = item->old.rfc != 0 ? " -> " : "";
 
-        append_place(out, i > 0 ? ", " : before, &item->later[i],
-                     strcmp(item->later[i].title, item->old.title) != 0);
+        append_location(out, i > 0 ? ", " : before, &item->later[i],
+                        strcmp(item->later[i].title, item->old.title) != 0);
     }
 }
 
-/* Returns the indentation for the further lines of an item's heading. */
-static size_t hanging_of(enum rfc_diff_kind kind)
+/* Returns the indentation for the continuation lines of an item's heading. */
+static size_t hanging_indent(enum rfc_diff_kind kind)
 {
     if (kind == RFC_DIFF_ROW || kind == RFC_DIFF_REQUIREMENT)
         return LABEL_COLUMNS;
@@ -125,7 +125,7 @@ void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size
 {
     const struct rfc_diff_item *it = &d->items[item];
     const bool is_listed = it->kind == RFC_DIFF_ROW || it->kind == RFC_DIFF_REQUIREMENT;
-    struct lines l = {out, put, columns, RFC_DIFF_PLAIN};
+    struct line_writer l = {out, put, columns, RFC_DIFF_PLAIN};
     struct buf head;
 
     if (item > 0 && (it->kind != RFC_DIFF_ROW || it[-1].kind != RFC_DIFF_ROW))
@@ -139,11 +139,11 @@ void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size
     if (it->kind == RFC_DIFF_SECTION)
         buf_printf(&head, "\n   %s%s", it->change, it->summary[0] != '\0' ? ": " : "");
     else if (it->kind != RFC_DIFF_NOTE && it->summary[0] != '\0')
-        buf_printf(&head, "\n%*s", (int)hanging_of(it->kind), "");
+        buf_printf(&head, "\n%*s", (int)hanging_indent(it->kind), "");
     buf_printf(&head, "%s%c", it->summary, '\0');
     if (buf_status(&head) == DI_OK)
         for (const char *s = buf_bytes(&head); *s != '\0';)
-            s = put_line(&l, s, 0, hanging_of(it->kind));
+            s = put_line(&l, s, 0, hanging_indent(it->kind));
     buf_fini(&head);
     if (it->text == NULL)
         return;

@@ -10,7 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Up to this many equal words between longer changes match by chance, and count as changed. */
+/*
+ * Up to this many equal words between longer changes are treated as a chance match, and count as
+ * changed.
+ */
 #define ISLAND_MAX 3
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
@@ -26,25 +29,27 @@ enum di_err diff_find_paragraphs(struct diff_text *t)
     struct rfc_block *blocks = NULL;
     size_t count = 0;
 
-    t->flows = calloc(t->text->count + 1, sizeof(*t->flows));
+    t->continues_paragraph = calloc(t->text->count + 1, sizeof(*t->continues_paragraph));
 
-    const enum di_err err = t->flows == NULL ? DI_NOMEM : rfc_blocks_find(t->text, &blocks, &count);
+    const enum di_err err =
+        t->continues_paragraph == NULL ? DI_NOMEM : rfc_blocks_find(t->text, &blocks, &count);
 
     for (size_t i = 0; i < count; i++)
         for (size_t line = blocks[i].line + 1; line < blocks[i].end; line++)
-            t->flows[line] = blocks[i].kind != RFC_BLOCK_SHAPE && !is_bare_bar(&lines[line]) &&
-                             !is_bare_bar(&lines[line - 1]);
+            t->continues_paragraph[line] = blocks[i].kind != RFC_BLOCK_SHAPE &&
+                                           !is_bare_bar(&lines[line]) &&
+                                           !is_bare_bar(&lines[line - 1]);
     free(blocks);
     return err;
 }
 
 void diff_append_part(struct buf *out, const struct diff_part *p, bool has_heading)
 {
-    const struct diff_text *t = p->in;
+    const struct diff_text *t = p->owner;
     const struct rfc_section *s = p->section;
     const struct rfc_line *lines = t->text->lines;
     const size_t first = s->line + (has_heading || s->text_at > 0 ? 0 : s->heading_lines);
-    size_t end = p->end;
+    size_t end = p->end_line;
 
     while (end > first && lines[end - 1].len == 0)
         end--;
@@ -55,7 +60,7 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
             (lines[i].len == 0 || lines[i].text[lines[i].len - 1] != '.' ||
              is_contents_row(&lines[i]) || text_is_digit(*line_words(&lines[i]))))
             continue;
-        if (i > first && t->flows[i]) {
+        if (i > first && t->continues_paragraph[i]) {
             buf_append_str(out, rfc_line_joins_next(&lines[i - 1]) ? "" : " ");
             text += strspn(text, " |");
         } else if (out->len > 0) {
@@ -67,23 +72,23 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
 
 /* ---- words ----------------------------------------------------------------------------------- */
 
-struct side {
+struct word_list {
     struct word {
         struct slice lead, text; /* lead: the white space and bullets before the word */
     } * words;
     uint64_t *keys;
-    bool *stays;
+    bool *is_unchanged;
     size_t count, cap;
 };
 
-static void side_fini(struct side *s)
+static void word_list_fini(struct word_list *s)
 {
     free(s->words);
     free(s->keys);
-    free(s->stays);
+    free(s->is_unchanged);
 }
 
-static bool begins_line(const struct side *s, size_t i)
+static bool begins_line(const struct word_list *s, size_t i)
 {
     return i == 0 || i >= s->count || memchr(s->words[i].lead.p, '\n', s->words[i].lead.n) != NULL;
 }
@@ -102,7 +107,7 @@ static const char *skip_lead(const char *p, const char *end, bool is_margin)
     return p;
 }
 
-static bool split(struct slice text, struct side *s)
+static bool split_words(struct slice text, struct word_list *s)
 {
     for (const char *p = text.p, *end = p + text.n, *lead = p; p < end; lead = p) {
         const char *word = p = skip_lead(p, end, p == text.p);
@@ -116,44 +121,47 @@ static bool split(struct slice text, struct side *s)
                 (struct word){{lead, (size_t)(word - lead)}, {word, (size_t)(p - word)}};
     }
     s->keys = calloc(s->count + 1, sizeof(*s->keys));
-    s->stays = calloc(s->count + 1, sizeof(*s->stays));
+    s->is_unchanged = calloc(s->count + 1, sizeof(*s->is_unchanged));
     for (size_t i = 0; i < s->count && s->keys != NULL; i++)
         s->keys[i] = rfc_changes_key(s->words[i].text);
-    return s->keys != NULL && s->stays != NULL;
+    return s->keys != NULL && s->is_unchanged != NULL;
 }
 
 /* Counts the consecutive changed words from index `from` on. */
-static size_t count_changed(const struct side *s, size_t from)
+static size_t count_changed(const struct word_list *s, size_t from)
 {
     size_t end = from;
 
-    while (end < s->count && !s->stays[end])
+    while (end < s->count && !s->is_unchanged[end])
         end++;
     return end - from;
 }
 
-/* Marks a few unchanged words between longer changes as changed too. Returns how many words stay. */
-static size_t drop_islands(struct side *a, struct side *b)
+/*
+ * Marks short runs of unchanged words between longer changes as changed too. Returns the number of
+ * words that remain unchanged.
+ */
+static size_t drop_islands(struct word_list *a, struct word_list *b)
 {
     size_t kept = 0, before = 0; /* the length of the last change */
 
     for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
         size_t n = 0;
 
-        while (a->stays[i + n] && b->stays[k + n])
+        while (a->is_unchanged[i + n] && b->is_unchanged[k + n])
             n++;
 
-        const size_t went = count_changed(a, i + n), came = count_changed(b, k + n);
-        const size_t after = DI_MAX(went, came);
+        const size_t removed = count_changed(a, i + n), added = count_changed(b, k + n);
+        const size_t after = DI_MAX(removed, added);
         const bool is_island = n <= ISLAND_MAX && before > n && after > n;
 
-        memset(a->stays + i, !is_island, n);
-        memset(b->stays + k, !is_island, n);
+        memset(a->is_unchanged + i, !is_island, n);
+        memset(b->is_unchanged + k, !is_island, n);
         if (!is_island)
             kept += n;
         before = after;
-        i += n + went;
-        k += n + came;
+        i += n + removed;
+        k += n + added;
     }
     return kept;
 }
@@ -180,29 +188,29 @@ static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lea
 /*
  * Writes both texts as one, with the line breaks of b. Removed words keep their line breaks from a.
  */
-static void merge(const struct side *a, const struct side *b, struct buf *out)
+static void merge(const struct word_list *a, const struct word_list *b, struct buf *out)
 {
     struct merger m = {out, RFC_DIFF_PLAIN};
 
     for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
-        const size_t went = count_changed(a, i);
-        bool has_broken = false; /* the removed words have begun a new line */
+        const size_t removed = count_changed(a, i);
+        bool has_line_break = false; /* the removed words started a new line */
 
-        for (const size_t end = i + went; i < end; i++) {
-            has_broken |= begins_line(a, i);
-            put_word(&m, RFC_DIFF_WENT, a->words[i].lead, a->words[i].text);
+        for (const size_t end = i + removed; i < end; i++) {
+            has_line_break |= begins_line(a, i);
+            put_word(&m, RFC_DIFF_REMOVED, a->words[i].lead, a->words[i].text);
         }
         if (k == b->count)
             break;
 
         struct slice lead = b->words[k].lead;
 
-        if (has_broken && !begins_line(a, i))
+        if (has_line_break && !begins_line(a, i))
             lead = SLICE(" ");
-        else if (has_broken && k == 0)
+        else if (has_line_break && k == 0)
             lead = SLICE("\n\n   ");
-        put_word(&m, b->stays[k] ? RFC_DIFF_PLAIN : RFC_DIFF_CAME, lead, b->words[k].text);
-        if (b->stays[k])
+        put_word(&m, b->is_unchanged[k] ? RFC_DIFF_PLAIN : RFC_DIFF_ADDED, lead, b->words[k].text);
+        if (b->is_unchanged[k])
             i++;
         k++;
     }
@@ -212,24 +220,24 @@ static void merge(const struct side *a, const struct side *b, struct buf *out)
 struct diff_words diff_words(struct diff *d, struct slice before, struct slice after,
                              struct buf *marked)
 {
-    struct side a = {0}, b = {0};
+    struct word_list a = {0}, b = {0};
     struct diff_words words = {0};
-    enum di_err err = split(before, &a) && split(after, &b) ? DI_OK : DI_NOMEM;
+    enum di_err err = split_words(before, &a) && split_words(after, &b) ? DI_OK : DI_NOMEM;
     uint64_t pairs = (uint64_t)DIFF_WORDS_MAX * DIFF_WORDS_MAX;
 
     if (err == DI_OK) {
-        err = rfc_changes_align((struct rfc_words){a.keys, a.stays, a.count},
-                                (struct rfc_words){b.keys, b.stays, b.count}, &pairs);
-        d->work -= (int64_t)pairs;
+        err = rfc_changes_align((struct rfc_words){a.keys, a.is_unchanged, a.count},
+                                (struct rfc_words){b.keys, b.is_unchanged, b.count}, &pairs);
+        d->work_left -= (int64_t)pairs;
         words = (struct diff_words){a.count, b.count, 0, err == DI_LIMIT};
     }
     if (err == DI_OK)
-        words.kept = drop_islands(&a, &b);
+        words.unchanged = drop_islands(&a, &b);
     if (err == DI_OK && marked != NULL)
         merge(&a, &b, marked);
     if (err == DI_NOMEM)
         d->err = err;
-    side_fini(&a);
-    side_fini(&b);
+    word_list_fini(&a);
+    word_list_fini(&b);
     return words;
 }

@@ -29,50 +29,50 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
 {
     struct section_match *m = section_match_new(t->rfc);
     enum di_err err = m == NULL ? DI_NOMEM : section_match_add(m, t);
-    bool is_whole = true;
+    bool has_all_texts = true;
 
     for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
         err = rfc_findings_read(notes->current.rfcs[i], read, arg, t->cancel, &later);
-        is_whole = is_whole && later != NULL;
+        has_all_texts = has_all_texts && later != NULL;
         if (later != NULL)
             err = section_match_add(m, later);
         rfc_text_free(later);
     }
     if (err == DI_OK)
-        err = section_match_find(m, is_whole, notes);
+        err = section_match_find(m, has_all_texts, notes);
     section_match_free(m);
     return err == DI_LIMIT ? DI_OK : err;
 }
 
-/* For each section of a text, the best place of a later one that names it. */
-struct named_sections {
-    const struct rfc_text *t;
+/* For each section of a text, its best mention in a later RFC. */
+struct section_mentions {
+    const struct rfc_text *text;
     struct rfc_mention *best;
 };
 
-static void take_mention(void *arg, const char *number, struct rfc_mention mention)
+static void record_mention(void *arg, const char *number, struct rfc_mention mention)
 {
-    const struct named_sections *named = arg;
-    const struct rfc_section *s = rfc_text_section(named->t, number);
+    const struct section_mentions *named = arg;
+    const struct rfc_section *s = rfc_text_section(named->text, number);
 
     if (s != NULL)
-        rfc_mention_keep_better(&named->best[s - named->t->sections], mention);
+        rfc_mention_keep_better(&named->best[s - named->text->sections], mention);
 }
 
 static enum di_err add_update(struct rfc_notes *notes, const struct rfc_text *t,
                               const struct rfc_text *later)
 {
-    struct named_sections named = {t, calloc(t->section_count + 1, sizeof(*named.best))};
+    struct section_mentions named = {t, calloc(t->section_count + 1, sizeof(*named.best))};
     bool has_room = named.best != NULL;
 
     if (has_room)
-        rfc_mentions_find(later, t->rfc, take_mention, &named);
+        rfc_mentions_find(later, t->rfc, record_mention, &named);
     for (size_t i = 0; i < t->section_count && has_room; i++)
         if (named.best[i].weight != RFC_MENTION_NONE) {
             const struct rfc_finding f =
-                rfc_finding_of(later, named.best[i].place, RFC_FINDING_UPDATE, i);
+                rfc_finding_of(later, named.best[i].section, RFC_FINDING_UPDATE, i);
 
             has_room = rfc_notes_add_finding(notes, &f);
         }

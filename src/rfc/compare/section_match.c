@@ -1,11 +1,12 @@
 /*
  * Finds the successors of sections. Each section is a vector of its words, weighted by tf-idf. The
- * score of an old and a new section is the cosine of their vectors, and a bonus each for like titles
- * and like parents. Pure.
+ * score of an old and a new section is the cosine of their vectors, plus bonuses for similar titles
+ * and similar parents. Pure.
  *
- * A new section's *origin* is the old section that is most like it. To succeed a different old section,
- * it must also have the words that tell that section from the origin. An old section was split if it
- * is the origin of a further new section, which has words that the best successor lacks.
+ * A new section's *origin* is the old section that is most similar to it. To succeed a different
+ * old section, it must also contain the words that distinguish that section from the origin. An old
+ * section was split if it is the origin of another new section that has words missing from the best
+ * successor.
  *
  * Words are stored only as short hashes. A collision adds a little noise.
  */
@@ -34,49 +35,54 @@
 #define PARENT_BONUS 0.12F
 #define SAME_TITLE 0.99F /* titles with a higher cosine count as equal */
 
-/* These are shares of the weight of an old section's words. */
-/* A successor must have this share of the words that tell the old section from a more similar one. */
+/* The next two thresholds are fractions of the weight of an old section's words. */
+/*
+ * A successor must contain this fraction of the words that distinguish the old section from a more
+ * similar one.
+ */
 #define OWN_WORDS_MIN 0.2F
-/* A further part of a split section must add this share of all the old section's words. */
+/* Each additional part of a split section must add this fraction of the old section's words. */
 #define PART_WORDS_MIN 0.07F
 #define PART_COSINE_MIN 0.2F
 #define PARTS_TRIED 5
 
 /*
- * The share of the old title's key words that a successor may lack, if it is more like another old
- * section (SISTER), or if its cosine is below WEAK_COSINE (WEAK).
+ * The fraction of the old title's key words that may be missing from a successor that is more
+ * similar to another old section (SIBLING), or whose cosine is below WEAK_COSINE (WEAK).
  */
-#define SISTER_LACK_MAX 0.1F
-#define WEAK_LACK_MAX 0.6F
+#define SIBLING_MISSING_MAX 0.1F
+#define WEAK_MISSING_MAX 0.6F
 #define WEAK_COSINE 0.35F
-/* Below this cosine, a section that is more like another old one must share a word of the title. */
+/* Below this cosine, a section that is more similar to another old one must share a title word. */
 #define FAR_COSINE 0.4F
 
 /*
- * A successor is certain if it reaches a row's score, and rivals stay below rival_share of its own.
+ * A successor is certain if it reaches a row's score, and all rivals score below rival_share times
+ * its score.
  */
 static const struct {
     float score, rival_share;
     bool needs_all_texts; /* a missing RFC might have the true successor */
 } certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
-/* A word in a section. */
-struct use {
+/* The occurrence of a word in a section. */
+struct word_use {
     uint16_t word, section;
     bool is_repeated_title; /* the word is in both the section's title and its body */
-    float weight;           /* the word's count, until weigh() turns it into tf-idf */
+    float weight;           /* the word's count, until apply_tf_idf converts it */
 };
 
 struct vectors {
-    struct use *uses; /* sorted by section */
+    struct word_use *uses; /* sorted by section */
     size_t count, cap;
     uint32_t first[SECTIONS_MAX + 1]; /* for each section: the index of its first entry in `uses` */
     uint32_t last[1 << WORD_BITS];    /* for each word: index + 1 of its last entry */
-    uint16_t spread[1 << WORD_BITS];  /* for each word: how many sections contain it */
-    struct use *by_word; /* `uses` sorted by word, then section; once built, `last` indexes this */
+    uint16_t section_frequency[1 << WORD_BITS]; /* for each word: how many sections contain it */
+    struct word_use
+        *by_word; /* `uses` sorted by word, then section; once built, `last` indexes this */
 };
 
-/* The sections of a text are added from its end, so a section comes behind its subsections. */
+/* A text's sections are added in reverse order, so each section follows its subsections. */
 struct section_match {
     struct vectors texts, titles;
     struct rfc_finding *sections;
@@ -120,14 +126,14 @@ static void add_word(struct section_match *m, struct vectors *v, uint16_t word, 
     } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
         m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
     } else {
-        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, false, times};
+        v->uses[v->count++] = (struct word_use){word, (uint16_t)m->count, false, times};
         v->last[word] = (uint32_t)v->count;
-        v->spread[word]++;
+        v->section_frequency[word]++;
     }
 }
 
 /*
- * Counts the words of p. Ignores case and a final "s", except in a title's quoted word, like
+ * Counts the words of p. Ignores case, and a final "s" except in a quoted word in a title, such as
  * "https".
  */
 static void add_words(struct section_match *m, struct vectors *v, const char *p)
@@ -157,7 +163,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
     struct vectors *v = &m->texts;
 
     m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
-    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_PERHAPS;
+    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_POSSIBLE;
     /*
      * Subsections count as lists too, unless they compare protocol versions: a later RFC may copy
      * those.
@@ -179,7 +185,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
             add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
     }
     for (size_t k = m->titles.first[m->count]; k < m->titles.count; k++) {
-        const struct use *u = &m->titles.uses[k];
+        const struct word_use *u = &m->titles.uses[k];
 
         if (v->last[u->word] > v->first[m->count])
             v->uses[v->last[u->word] - 1].is_repeated_title = true;
@@ -213,15 +219,15 @@ enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
 
 /* ---- comparing ------------------------------------------------------------------------------- */
 
-/* Turns the counts into vectors of length 1. */
-static void weigh(struct vectors *v, size_t sections)
+/* Converts the word counts to unit-length tf-idf vectors. */
+static void apply_tf_idf(struct vectors *v, size_t sections)
 {
     for (size_t i = 0; i < sections; i++) {
         float squares = 0;
 
         for (size_t k = v->first[i]; k < v->first[i + 1]; k++) {
-            struct use *u = &v->uses[k];
-            const float spread = v->spread[u->word];
+            struct word_use *u = &v->uses[k];
+            const float spread = v->section_frequency[u->word];
 
             if (spread > COMMON_SECTIONS)
                 u->weight = 0;
@@ -234,7 +240,7 @@ static void weigh(struct vectors *v, size_t sections)
     }
 }
 
-/* Returns false if there is no memory. */
+/* Returns false if out of memory. */
 static bool sort_by_word(struct vectors *v)
 {
     uint32_t end = 0;
@@ -242,7 +248,7 @@ static bool sort_by_word(struct vectors *v)
     v->by_word = calloc(v->count + 1, sizeof(*v->by_word));
     if (v->by_word == NULL)
         return false;
-    for (size_t word = 0; word < 1 << WORD_BITS; end += v->spread[word++])
+    for (size_t word = 0; word < 1 << WORD_BITS; end += v->section_frequency[word++])
         v->last[word] = end;
     for (size_t k = 0; k < v->count; k++)
         v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
@@ -251,27 +257,30 @@ static bool sort_by_word(struct vectors *v)
 
 static int compare_sections(const void *a, const void *b)
 {
-    return ((const struct use *)a)->section - ((const struct use *)b)->section;
+    return ((const struct word_use *)a)->section - ((const struct word_use *)b)->section;
 }
 
 static bool has_word(const struct vectors *v, size_t section, uint16_t word)
 {
-    return bsearch(&(struct use){.section = (uint16_t)section},
-                   v->by_word + v->last[word] - v->spread[word], v->spread[word],
-                   sizeof(struct use), compare_sections) != NULL;
+    return bsearch(&(struct word_use){.section = (uint16_t)section},
+                   v->by_word + v->last[word] - v->section_frequency[word],
+                   v->section_frequency[word], sizeof(struct word_use), compare_sections) != NULL;
 }
 
-/* The weight of those words of an old section that certain other sections lack. All words weigh 1. */
-struct rest {
-    float all, found; /* found: the part of `all` that the new section has */
+/*
+ * The weight of those words of an old section that are absent from certain other sections. All of a
+ * section's words together weigh 1.
+ */
+struct residual_weight {
+    float all, found; /* found: the part of `all` that is in the new section */
 };
 
-static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t *others,
-                              size_t count, size_t new)
+static struct residual_weight weigh_residual(const struct vectors *v, size_t old,
+                                             const size_t *others, size_t count, size_t new)
 {
-    struct rest rest = {0};
+    struct residual_weight rest = {0};
 
-    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
+    for (const struct word_use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
         size_t i = 0;
 
         while (i < count && !has_word(v, others[i], u->word))
@@ -284,20 +293,20 @@ static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t 
     return rest;
 }
 
-/* Writes the cosine of an old section and each new one. */
+/* Computes the cosine between an old section and each new one. */
 static void find_cosines(const struct section_match *m, const struct vectors *v, size_t old,
                          float *out)
 {
     for (size_t i = 0; i < m->count; i++)
         out[i] = 0;
     for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
-        const struct use own = v->uses[k];
+        const struct word_use own = v->uses[k];
 
         /*
          * Old sections sort first, and one has this word, so the loop stays within the word's
          * entries.
          */
-        for (const struct use *u = v->by_word + v->last[own.word] - 1;
+        for (const struct word_use *u = v->by_word + v->last[own.word] - 1;
              own.weight > 0 && u->section >= m->old_count; u--)
             out[u->section] += own.weight * u->weight;
     }
@@ -311,22 +320,22 @@ static bool is_within(const struct section_match *m, size_t inner, size_t outer)
 }
 
 /* Are a and b the same section, or does one contain the other? */
-static bool is_same_place(const struct section_match *m, size_t a, size_t b)
+static bool sections_overlap(const struct section_match *m, size_t a, size_t b)
 {
     return is_within(m, a, b) || is_within(m, b, a);
 }
 
 /* The search for the successors of one old section. The float arrays are indexed by section. */
-struct choice {
+struct successor_search {
     size_t old;
-    bool has_namesake; /* some new section has the same title as the old one */
+    bool has_same_title; /* some new section has the same title as the old one */
     const float *cosines;
     float *titles, *scores;
     size_t found[RFC_SUCCESSORS_MAX], count;
 };
 
 /* Scores each new section as a successor of c->old. `cosines` has a row for each old section. */
-static void score(const struct section_match *m, const float *cosines, struct choice *c)
+static void score(const struct section_match *m, const float *cosines, struct successor_search *c)
 {
     const float *above = cosines + m->parents[c->old] * m->count;
 
@@ -338,14 +347,14 @@ static void score(const struct section_match *m, const float *cosines, struct ch
         c->scores[i] = c->cosines[i] + fminf(titles, TITLE_LIMIT * c->cosines[i]);
         if (m->parents[c->old] != 0 && m->parents[i] != 0)
             c->scores[i] += PARENT_BONUS * above[m->parents[i]];
-        c->has_namesake |= c->titles[i] > SAME_TITLE;
+        c->has_same_title |= c->titles[i] > SAME_TITLE;
         if (m->lists_changes[i])
             c->scores[i] = 0;
     }
 }
 
-/* Returns the best new section that overlaps none in c->found, or 0. */
-static size_t best_other(const struct section_match *m, const struct choice *c)
+/* Returns the best new section that does not overlap any in c->found, or 0. */
+static size_t best_remaining(const struct section_match *m, const struct successor_search *c)
 {
     size_t best = 0;
     float most = 0;
@@ -354,7 +363,7 @@ static size_t best_other(const struct section_match *m, const struct choice *c)
         bool is_other = c->scores[i] > most;
 
         for (size_t k = 0; k < c->count && is_other; k++)
-            is_other = !is_same_place(m, i, c->found[k]);
+            is_other = !sections_overlap(m, i, c->found[k]);
         if (is_other) {
             best = i;
             most = c->scores[i];
@@ -363,102 +372,107 @@ static size_t best_other(const struct section_match *m, const struct choice *c)
     return best;
 }
 
-/* Does no new section have the word? */
-static bool is_gone(const struct section_match *m, uint16_t word)
+/* Is the word absent from all new sections? */
+static bool is_only_in_old(const struct section_match *m, uint16_t word)
 {
     return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
 }
 
 /*
- * Returns the share of an old section's subject that a new section lacks. The subject is those
- * words of the title that the body repeats, or that no new section has.
+ * Returns the fraction of an old section's subject that is missing from a new section. The subject
+ * consists of the title words that the body repeats, or that are absent from all new sections.
  */
-static float lack_of_subject(const struct section_match *m, size_t old, size_t new)
+static float missing_subject_share(const struct section_match *m, size_t old, size_t new)
 {
     const struct vectors *v = &m->texts;
-    float all = 0, lacking = 0;
+    float all = 0, missing = 0;
 
-    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
-        if (u->is_repeated_title || (has_word(&m->titles, old, u->word) && is_gone(m, u->word))) {
+    for (const struct word_use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
+        if (u->is_repeated_title ||
+            (has_word(&m->titles, old, u->word) && is_only_in_old(m, u->word))) {
             all += u->weight * u->weight;
-            lacking += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
+            missing += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
         }
-    return lacking > 0 ? lacking / all : 0;
+    return missing > 0 ? missing / all : 0;
 }
 
 /*
  * Does `new` have the title of a different old section, while c->old's title also occurs in a new
  * RFC?
  */
-static bool has_sisters_title(const struct section_match *m, const struct choice *c, size_t new)
+static bool has_sibling_title(const struct section_match *m, const struct successor_search *c,
+                              size_t new)
 {
     const char *title = m->sections[new].title;
 
-    if (c->has_namesake && strcasecmp(m->sections[c->old].title, title) != 0)
+    if (c->has_same_title && strcasecmp(m->sections[c->old].title, title) != 0)
         for (size_t i = 0; i < m->old_count; i++)
-            if (strcasecmp(m->sections[i].title, title) == 0 && !is_same_place(m, i, c->old))
+            if (strcasecmp(m->sections[i].title, title) == 0 && !sections_overlap(m, i, c->old))
                 return true;
     return false;
 }
 
 /* Does `new` resemble c->old only because both resemble another old section, its real predecessor? */
-static bool is_of_sister(const struct section_match *m, const struct choice *c, size_t new)
+static bool succeeds_sibling(const struct section_match *m, const struct successor_search *c,
+                             size_t new)
 {
     const size_t origin = m->origins[new];
 
-    if (is_same_place(m, origin, c->old))
+    if (sections_overlap(m, origin, c->old))
         return false;
 
-    const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
+    const struct residual_weight own = weigh_residual(&m->texts, c->old, &origin, 1, new);
     const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
 
     return own.found < OWN_WORDS_MIN * own.all &&
-           (is_far || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
+           (is_far || missing_subject_share(m, c->old, new) > SIBLING_MISSING_MAX);
 }
 
-static bool is_further_part(const struct section_match *m, const struct choice *c, size_t new)
+static bool is_additional_part(const struct section_match *m, const struct successor_search *c,
+                               size_t new)
 {
     return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
-           weigh_rest(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
+           weigh_residual(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
 }
 
-static bool is_certain(float score, float rival, bool is_whole)
+static bool is_certain(float score, float rival, bool has_all_texts)
 {
     for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
         if (score >= certainties[i].score && rival < score * certainties[i].rival_share &&
-            (is_whole || !certainties[i].needs_all_texts))
+            (has_all_texts || !certainties[i].needs_all_texts))
             return true;
     return false;
 }
 
 /* Fills c->found with the successors, best first. Leaves it empty if the best is uncertain. */
-static void choose(const struct section_match *m, struct choice *c, bool is_whole)
+static void choose_successors(const struct section_match *m, struct successor_search *c,
+                              bool has_all_texts)
 {
-    size_t next = best_other(m, c);
+    size_t next = best_remaining(m, c);
     float rival = 0;
 
-    if (next != 0 && (has_sisters_title(m, c, next) || is_of_sister(m, c, next))) {
+    if (next != 0 && (has_sibling_title(m, c, next) || succeeds_sibling(m, c, next))) {
         /*
-         * Now only a section with the old title qualifies. It may say that the feature is
+         * Only a section with the old title still qualifies. It may state that the feature was
          * withdrawn.
          */
         for (size_t i = m->old_count; i < m->count; i++)
             if (c->titles[i] <= SAME_TITLE || i == next)
                 c->scores[i] = 0;
-        next = best_other(m, c);
+        next = best_remaining(m, c);
     }
-    if (next == 0 ||
-        (c->cosines[next] < WEAK_COSINE && lack_of_subject(m, c->old, next) > WEAK_LACK_MAX))
+    if (next == 0 || (c->cosines[next] < WEAK_COSINE &&
+                      missing_subject_share(m, c->old, next) > WEAK_MISSING_MAX))
         return;
     c->found[c->count++] = next;
-    for (size_t i = 0; i < PARTS_TRIED && (next = best_other(m, c)) != 0; i++) {
-        if (c->count < RFC_SUCCESSORS_MAX && is_further_part(m, c, next))
+    for (size_t i = 0; i < PARTS_TRIED && (next = best_remaining(m, c)) != 0; i++) {
+        if (c->count < RFC_SUCCESSORS_MAX && is_additional_part(m, c, next))
             c->found[c->count++] = next;
         else
             rival = fmaxf(rival, c->scores[next]);
         c->scores[next] = 0;
     }
-    if (!is_certain(c->scores[c->found[0]], rival, is_whole))
+    if (!is_certain(c->scores[c->found[0]], rival, has_all_texts))
         c->count = 0;
 }
 
@@ -475,13 +489,13 @@ static void compare_all(struct section_match *m, float *cosines)
     }
 }
 
-enum di_err section_match_find(struct section_match *m, bool is_whole, struct rfc_notes *notes)
+enum di_err section_match_find(struct section_match *m, bool has_all_texts, struct rfc_notes *notes)
 {
     if (m->count == m->old_count)
         return DI_OK;
 
-    weigh(&m->texts, m->count);
-    weigh(&m->titles, m->count);
+    apply_tf_idf(&m->texts, m->count);
+    apply_tf_idf(&m->titles, m->count);
 
     float *cosines = calloc((m->old_count + 2) * m->count, sizeof(*cosines));
     bool has_room = cosines != NULL && sort_by_word(&m->texts) && sort_by_word(&m->titles);
@@ -489,15 +503,15 @@ enum di_err section_match_find(struct section_match *m, bool is_whole, struct rf
     if (has_room)
         compare_all(m, cosines);
     for (size_t old = m->old_count; old-- > 0 && has_room;) {
-        struct choice c = {.old = old,
-                           .cosines = cosines + old * m->count,
-                           .titles = cosines + m->old_count * m->count,
-                           .scores = cosines + (m->old_count + 1) * m->count};
+        struct successor_search c = {.old = old,
+                                     .cosines = cosines + old * m->count,
+                                     .titles = cosines + m->old_count * m->count,
+                                     .scores = cosines + (m->old_count + 1) * m->count};
 
         if (m->lists_changes[old])
             continue;
         score(m, cosines, &c);
-        choose(m, &c, is_whole);
+        choose_successors(m, &c, has_all_texts);
         for (size_t i = 0; i < c.count && has_room; i++) {
             struct rfc_finding found = m->sections[c.found[i]];
 

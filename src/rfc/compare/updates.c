@@ -1,4 +1,4 @@
-/* Weighs the places where a later RFC names a section: by their headings, and the words nearby. Pure. */
+/* Ranks a later RFC's mentions of a section, using their headings and nearby words. Pure. */
 #include "p2pdi/rfc/compare/updates.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -16,12 +16,13 @@
 
 static bool has_change_word(const char *text)
 {
-    uint32_t seconds[32] = {0}; /* quick filter: for each first letter, a bit per second letter */
+    uint32_t second_letters[32] = {
+        0}; /* quick filter: for each first letter, a bit per second letter */
 
     for (const char *w = "|" CHANGE_WORDS; w != NULL; w = strchr(w + 1, '|'))
-        seconds[w[1] & 31] |= 1U << (w[2] & 31);
+        second_letters[w[1] & 31] |= 1U << (w[2] & 31);
     for (const char *s = text; *s != '\0'; s++)
-        if ((seconds[*s & 31] >> (s[1] & 31) & 1) != 0 && (s == text || !is_alnum(s[-1])) &&
+        if ((second_letters[*s & 31] >> (s[1] & 31) & 1) != 0 && (s == text || !is_alnum(s[-1])) &&
             scan_word(s, CHANGE_WORDS) > 0 && scan_word(s, "appendi") == 0)
             return true;
     return false;
@@ -39,7 +40,7 @@ static bool is_near_change(const struct rfc_text *t, size_t line)
     return false;
 }
 
-static struct rfc_mention weigh(const struct rfc_text *t, size_t line)
+static struct rfc_mention classify_mention(const struct rfc_text *t, size_t line)
 {
     const struct rfc_section *s = rfc_text_section_at(t, line);
     const bool is_change = is_near_change(t, line) || (s != NULL && has_change_word(s->title));
@@ -52,7 +53,7 @@ static struct rfc_mention weigh(const struct rfc_text *t, size_t line)
     return (struct rfc_mention){is_change ? RFC_MENTION_CHANGE : RFC_MENTION_PLAIN, is_change, s};
 }
 
-/* Returns the RFC that a heading cites; 0: none. */
+/* Returns the RFC that a heading cites, or 0. */
 static uint32_t cited_by_heading(const struct rfc_text *t, const struct rfc_section *s)
 {
     for (size_t line = s->line, count = 0; line < s->line + s->heading_lines; line++) {
@@ -79,27 +80,27 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
         const char *word = strcasestr(s->title, "Section ");
-        uint32_t meant = cited_by_heading(t, s);
+        uint32_t target_rfc = cited_by_heading(t, s);
         char number[RFC_SECTION_SIZE];
 
         if (above == NULL || s->line >= above->end) {
-            above = meant != 0 ? s : NULL;
-            above_rfc = meant;
+            above = target_rfc != 0 ? s : NULL;
+            above_rfc = target_rfc;
         }
         if (word == NULL)
             continue;
-        if (meant == 0)
-            meant = above_rfc;
-        if (meant == 0 && head.updates_count == 1 && has_change_word(s->title))
-            meant = head.updates[0];
-        if (meant == rfc && scan_section(word + strlen("Section "), number) > 0)
+        if (target_rfc == 0)
+            target_rfc = above_rfc;
+        if (target_rfc == 0 && head.updates_count == 1 && has_change_word(s->title))
+            target_rfc = head.updates[0];
+        if (target_rfc == rfc && scan_section(word + strlen("Section "), number) > 0)
             each(arg, number, (struct rfc_mention){RFC_MENTION_HEADING, true, s});
     }
 }
 
 /*
- * Reports mentions of the RFC. For speed, skips links to others than `wanted` and its parents,
- * unless "".
+ * Reports mentions of the RFC. For speed, unless `wanted` is "", skips links to sections other than
+ * `wanted` and its parents.
  */
 static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char *wanted,
                           rfc_mention_fn *each, void *arg)
@@ -110,7 +111,7 @@ static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char
         if (link->rfc == rfc && link->section[0] != '\0' &&
             later->lines[link->line].part <= RFC_PART_ABSTRACT &&
             (*wanted == '\0' || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
-            each(arg, link->section, weigh(later, link->line));
+            each(arg, link->section, classify_mention(later, link->line));
     }
     read_headings(later, rfc, each, arg);
 }
@@ -136,10 +137,10 @@ void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mentio
 
 struct wanted_section {
     const char *number;
-    struct rfc_mention own, above;
+    struct rfc_mention direct, parent;
 };
 
-static void take_wanted(void *arg, const char *number, struct rfc_mention mention)
+static void record_wanted_mention(void *arg, const char *number, struct rfc_mention mention)
 {
     struct wanted_section *w = arg;
     const size_t n = strlen(number);
@@ -147,15 +148,16 @@ static void take_wanted(void *arg, const char *number, struct rfc_mention mentio
     if (strncasecmp(number, w->number, n) != 0)
         return;
     if (w->number[n] == '\0')
-        rfc_mention_keep_better(&w->own, mention);
+        rfc_mention_keep_better(&w->direct, mention);
     else if (w->number[n] == '.' && mention.is_change)
-        rfc_mention_keep_better(&w->above, mention);
+        rfc_mention_keep_better(&w->parent, mention);
 }
 
-struct rfc_mention rfc_mention_of(const struct rfc_text *later, uint32_t rfc, const char *number)
+struct rfc_mention rfc_mention_find_best(const struct rfc_text *later, uint32_t rfc,
+                                         const char *number)
 {
     struct wanted_section w = {.number = number};
 
-    find_mentions(later, rfc, number, take_wanted, &w);
-    return w.own.is_change || !w.above.is_change ? w.own : w.above;
+    find_mentions(later, rfc, number, record_wanted_mention, &w);
+    return w.direct.is_change || !w.parent.is_change ? w.direct : w.parent;
 }

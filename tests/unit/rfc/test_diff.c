@@ -27,7 +27,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 }
 
 /* Compares RFC 7001 with RFC 7002, which replaces it. Returns the end of the text, or the failure. */
-static const char *diff(const char *old, const char *later, struct rfc_diff_question q,
+static const char *diff(const char *old, const char *later, struct rfc_diff_request q,
                         size_t columns)
 {
     const struct rfc_notes notes = {.current = {{7002}, 1}};
@@ -65,7 +65,7 @@ static const char *diff_of_bodies(const char *before, const char *after, size_t 
     assert_non_null(later);
     (void)snprintf(old, size, "Top\n\n" SECTION("1.  Care", "%s"), before);
     (void)snprintf(later, size, "Top\n\n" SECTION("1.  Care", "%s"), after);
-    (void)diff(old, later, (struct rfc_diff_question){"1", 7002, "1"}, columns);
+    (void)diff(old, later, (struct rfc_diff_request){"1", 7002, "1"}, columns);
     free(old);
     free(later);
     return written;
@@ -128,7 +128,7 @@ static const char later_rfc[] = "Top\n\n"
 
 TEST(the_overview_has_the_list_of_changes_and_then_each_section)
 {
-    const char *text = diff(old_rfc, later_rfc, (struct rfc_diff_question){"", 0, ""}, WIDE);
+    const char *text = diff(old_rfc, later_rfc, (struct rfc_diff_request){"", 0, ""}, WIDE);
 
     assert_ptr_equal(strstr(text, "== 7002#4 Changes from RFC 7001\n"), text);
     assert_has(text, "Hawks are extinct.");
@@ -142,7 +142,7 @@ TEST(the_overview_has_the_list_of_changes_and_then_each_section)
 
 TEST(a_requirement_in_another_section_has_moved_and_is_not_lost)
 {
-    const char *text = diff(old_rfc, later_rfc, (struct rfc_diff_question){"1", 0, ""}, WIDE);
+    const char *text = diff(old_rfc, later_rfc, (struct rfc_diff_request){"1", 0, ""}, WIDE);
 
     assert_has(text, "Requirements: 1 moved.\n\nmoved    7001#1 -> 7002#3\n");
     assert_has(text, "by comparing their text");
@@ -162,14 +162,14 @@ TEST(what_is_new_or_still_stands_is_named)
     };
 
     for (size_t i = 0; i < COUNT(cases); i++)
-        assert_has(diff(old, cases[i][0], (struct rfc_diff_question){cases[i][1], 0, ""}, WIDE),
+        assert_has(diff(old, cases[i][0], (struct rfc_diff_request){cases[i][1], 0, ""}, WIDE),
                    cases[i][2]);
 }
 
 TEST(a_question_that_has_no_answer_gets_the_reason)
 {
     static const struct {
-        struct rfc_diff_question question;
+        struct rfc_diff_request question;
         const char *later, *failure;
     } cases[] = {{{"9", 0, ""}, later_rfc, "RFC 7001 has no section 9"},
                  {{"1", 7002, "9"}, later_rfc, "RFC 7002 has no section 9"},
@@ -217,10 +217,10 @@ TEST(a_long_change_is_given_up_but_a_long_section_is_not)
         buf_printf(&texts[i], "%s\n%c", i == 1 ? "more" : "", '\0');
     }
     assert_has(diff(buf_bytes(&texts[0]), buf_bytes(&texts[1]),
-                    (struct rfc_diff_question){"1", 7002, "1"}, WIDE),
+                    (struct rfc_diff_request){"1", 7002, "1"}, WIDE),
                "{+more+}");
     assert_null(strstr(diff(buf_bytes(&texts[0]), buf_bytes(&texts[2]),
-                            (struct rfc_diff_question){"1", 7002, "1"}, WIDE),
+                            (struct rfc_diff_request){"1", 7002, "1"}, WIDE),
                        "{+"));
     for (size_t i = 0; i < COUNT(texts); i++)
         buf_fini(&texts[i]);
@@ -235,8 +235,7 @@ TEST(too_many_requirements_end_the_comparison_with_a_note)
     for (size_t i = 0; i < 5000; i++)
         buf_printf(&text, "   Bird %zu MUST fly home.\n\n", i);
     buf_append_char(&text, '\0');
-    assert_has(
-        diff(buf_bytes(&text), buf_bytes(&text), (struct rfc_diff_question){"", 0, ""}, WIDE),
-        "The comparison stops here");
+    assert_has(diff(buf_bytes(&text), buf_bytes(&text), (struct rfc_diff_request){"", 0, ""}, WIDE),
+               "The comparison stops here");
     buf_fini(&text);
 }

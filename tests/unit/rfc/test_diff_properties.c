@@ -54,7 +54,7 @@ static enum di_err read_later(void *text, uint32_t rfc, struct buf *out)
 static bool differs(const struct rfc_text *old, char *later)
 {
     const struct rfc_notes notes = {0};
-    const struct rfc_diff_question q = {"", old->rfc + 1, ""};
+    const struct rfc_diff_request q = {"", old->rfc + 1, ""};
     struct rfc_diff d = {0};
     bool found = false;
 

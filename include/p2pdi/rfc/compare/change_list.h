@@ -1,4 +1,4 @@
-/* Recognises by its title the section in which an RFC lists its changes from an earlier RFC. Pure. */
+/* Uses section titles to find where an RFC lists its changes from an earlier RFC. Pure. */
 #ifndef P2PDI_RFC_CHANGE_LIST_H
 #define P2PDI_RFC_CHANGE_LIST_H
 
@@ -8,16 +8,20 @@ enum rfc_change_list {
     RFC_CHANGES_NONE,         /* no list of changes, or one about a different RFC */
     RFC_CHANGES_FROM_VERSION, /* "Major Differences from TLS 1.2" */
     RFC_CHANGES_FROM_ANY,     /* "Summary of Changes" */
-    RFC_CHANGES_PERHAPS,      /* "Relationship to RFC 8446", "Syntax Changes from RFC 8446" */
+    RFC_CHANGES_POSSIBLE,     /* "Relationship to RFC 8446", "Syntax Changes from RFC 8446" */
     RFC_CHANGES_WITH_RFC,     /* "Changes to RFC 8446" */
     RFC_CHANGES_FROM_RFC,     /* "Changes since RFC 8446" */
 };
 
-/* Grades how surely a section title announces the changes from RFC `old`. old 0: from any RFC. */
+/*
+ * Grades how likely a section title is to announce the changes from RFC `old`, or from any RFC if
+ * `old` is 0.
+ */
 enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old);
 
 /*
- * The best list of changes that rfc_change_list_try has seen; the first wins a tie. Set only `old`.
+ * The best change list that rfc_change_list_try has seen; the first wins a tie. Initialise only
+ * `old`.
  */
 struct rfc_change_search {
     uint32_t old;

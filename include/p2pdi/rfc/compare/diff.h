@@ -1,22 +1,26 @@
 /*
- * Compares an RFC, or one of its sections, with what is in force in its place (docs/SEARCH.md, "What
- * changed"). The result is a list of items, which a terminal, a page and JSON show in turn. Pure.
+ * Compares an RFC, or one of its sections, with its current replacement (docs/SEARCH.md, "What
+ * changed"). The result is a list of items, which can be rendered as terminal text, HTML or JSON.
+ * Pure.
  */
 #ifndef P2PDI_RFC_DIFF_H
 #define P2PDI_RFC_DIFF_H
 
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
-/* In an item's text, \1 begins removed words and \2 added words. \3 ends either, in the same line. */
+/*
+ * In an item's text, \1 starts removed words and \2 starts added words. \3 ends either, on the same
+ * line.
+ */
 #define RFC_DIFF_MARKS "\1\2\3"
-enum rfc_diff_mark { RFC_DIFF_PLAIN, RFC_DIFF_WENT, RFC_DIFF_CAME, RFC_DIFF_END };
+enum rfc_diff_mark { RFC_DIFF_PLAIN, RFC_DIFF_REMOVED, RFC_DIFF_ADDED, RFC_DIFF_END };
 
 /* X(name, its name in JSON) */
 #define RFC_DIFF_KIND_MAP(X)                                                                       \
     X(NOTE, "note")                                                                                \
     X(CHANGES, "changes") /* a later RFC's own list of changes */                                  \
     X(ROW, "row")         /* a section in the overview */                                          \
-    X(SECTION, "section") /* heads the items about one section */                                  \
+    X(SECTION, "section") /* heading for the items about one section */                            \
     X(TEXT, "text")       /* the old or new text, without change marks */                          \
     X(REQUIREMENT, "requirement")
 
@@ -37,7 +41,7 @@ struct rfc_diff_item {
      * requirement: "came", "went", "level", "reworded" or "moved". Otherwise "".
      */
     const char *change;
-    struct rfc_finding old; /* the place in the old RFC; old.rfc is 0 if there is none */
+    struct rfc_finding old; /* the location in the old RFC; old.rfc is 0 if there is none */
     struct rfc_finding later[RFC_SUCCESSORS_MAX];
     size_t later_count;
     char summary[256];
@@ -48,11 +52,11 @@ struct rfc_diff_item {
 struct rfc_diff {
     struct rfc_diff_item *items;
     size_t count, cap;
-    char failure[192]; /* the error message if the comparison failed; else "" */
-    bool lacks_text;   /* the failure is a missing text, and not a wrong request */
+    char failure[192];    /* the error message if the comparison failed; else "" */
+    bool is_text_missing; /* the failure is a missing text rather than an invalid request */
 };
 
-struct rfc_diff_question {
+struct rfc_diff_request {
     const char *anchor; /* the section of the old text; "" for an overview of all sections */
     uint32_t against;   /* the RFC to compare with; 0: the current RFCs that replace the old one */
     const char *against_anchor; /* the section to compare with; "" to find it automatically */
@@ -60,14 +64,14 @@ struct rfc_diff_question {
 
 /*
  * Compares `old` with later RFCs, and fills the empty *out, which the caller frees even on failure.
- * notes: the old RFC's metadata. replacers: the RFCs that obsolete it directly. DI_NOMEM,
- * DI_CANCELLED.
+ * `notes` is the old RFC's metadata, and `replacers` are the RFCs that obsolete it directly.
+ * Errors: DI_NOMEM, DI_CANCELLED.
  */
-enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_text *old,
+enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_text *old,
                           const struct rfc_notes *notes, const struct rfc_relatives *replacers,
                           rfc_read_fn *read, void *arg, struct rfc_diff *out) DI_MUST_CHECK;
 /*
- * Appends a note if the later RFC `rfc`, whose metadata is `notes`, is obsolete or updated.
+ * Appends a note if the later RFC `rfc`, whose metadata is `notes`, is obsolete or updated. Errors:
  * DI_NOMEM.
  */
 enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct rfc_notes *notes)
@@ -76,13 +80,13 @@ void rfc_diff_fini(struct rfc_diff *d);
 
 /* ---- as text (diff_text.c) ------------------------------------------------------------------- */
 
-/* Appends a piece of a line, which may get a colour. */
+/* Appends a piece of a line, optionally in colour. */
 typedef void rfc_diff_put_fn(struct buf *out, enum rfc_diff_mark mark, struct slice text);
 
 /* Appends an item, wrapped at `columns`, with [-removed-] and {+added+} words. put may be NULL. */
 void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size_t columns,
                     rfc_diff_put_fn *put);
-/* Appends the members of a JSON object that the caller has begun. */
+/* Appends the item's members to a JSON object that the caller has opened. */
 void rfc_diff_json(struct buf *out, const struct rfc_diff_item *item);
 
 #endif

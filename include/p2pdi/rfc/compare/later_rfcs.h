@@ -1,6 +1,6 @@
 /*
- * What p2pdi finds out about the sections of an RFC by reading later RFCs: where a section went, and
- * which updates name it. The RFC Editor says neither. Pure.
+ * Analyses later RFCs to find which sections replace an RFC's sections, and which updates mention
+ * them. The RFC Editor publishes neither. Pure.
  */
 #ifndef P2PDI_RFC_FINDINGS_H
 #define P2PDI_RFC_FINDINGS_H
@@ -12,7 +12,7 @@
 /* Reads an RFC into the empty `out`. DI_CANCELLED and DI_NOMEM abort; other errors skip the RFC. */
 typedef enum di_err rfc_read_fn(void *arg, uint32_t rfc, struct buf *out);
 
-/* Reads and parses a text. Sets *out to NULL if it cannot be had, which is no failure. */
+/* Reads and parses a text. Sets *out to NULL if the text is unavailable, which is not an error. */
 enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
                               struct rfc_text **out) DI_MUST_CHECK;
 /*

@@ -23,8 +23,8 @@ struct diff_request {
 static void append_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
 {
     static const enum output_style styles[] = {[RFC_DIFF_PLAIN] = OUTPUT_PLAIN,
-                                               [RFC_DIFF_WENT] = OUTPUT_ERROR,
-                                               [RFC_DIFF_CAME] = OUTPUT_MATCH};
+                                               [RFC_DIFF_REMOVED] = OUTPUT_ERROR,
+                                               [RFC_DIFF_ADDED] = OUTPUT_MATCH};
 
     if (mark == RFC_DIFF_PLAIN)
         buf_append(out, text.p, text.n);
@@ -65,7 +65,7 @@ static enum di_err run_diff(struct lookup_session *session, void *arg)
 
     if (err == DI_OK && doc.text == NULL)
         p->code = lookup_session_fail_no_text(session, &doc);
-    else if (err == DI_OK && doc.diff.lacks_text)
+    else if (err == DI_OK && doc.diff.is_text_missing)
         p->code = lookup_session_fail_not_found(session, &doc.gaps, doc.diff.failure);
     else if (err == DI_OK && doc.diff.failure[0] != '\0')
         p->code = events_fail(session->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s",
