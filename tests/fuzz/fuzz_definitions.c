@@ -12,7 +12,7 @@ static void check_definition(void *arg, const struct rfc_definition *d)
 {
     const struct rfc_text *t = arg;
     CHECK(d->kind < RFC_KINDS && d->line < t->count);
-    CHECK(d->strength > 0 && d->strength <= 2 * RFC_MARK_HEADING);
+    CHECK(d->strength > 0 && d->strength <= 2 * RFC_SCORE_HEADING);
     CHECK(d->name.n > 0 && d->name.n < RFC_NAME_SIZE && memchr(d->name.p, 0, d->name.n) == NULL);
 }
 

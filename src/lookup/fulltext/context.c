@@ -95,7 +95,7 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
     for (size_t i = first; i < t->count; i++) {
         const struct rfc_line *line = &t->lines[i];
         const bool begins_rule =
-            rfc_rule_begun(line) > 0 && (is_rule || i == first || line[-1].len == 0);
+            rfc_rule_name_length(line) > 0 && (is_rule || i == first || line[-1].len == 0);
         const bool was_shape = is_rule || is_figure;
         is_rule = line->len > 0 && (is_rule || begins_rule);
         is_figure = line->len > 0 && !is_rule &&
@@ -196,13 +196,13 @@ static bool is_amount_in_prose(const char *before, struct slice word, const char
     if (text_is_digit(*word.p))
         return words_is_letter(*before) && strspn(word.p, "0123456789,.;") >= word.n &&
                !text_is_digit(word.p[word.n - 1]) &&
-               rfc_kind_phrase("section|figure|table|step|version", before) == 0;
+               rfc_kind_match_phrase("section|figure|table|step|version", before) == 0;
     const char *hyphen = memchr(word.p, '-', word.n); /* "sixty-four", but not "three-way" */
     const char *number = hyphen != NULL ? hyphen + 1 : word.p;
-    if (rfc_kind_phrase("one", number) > 0)
-        return rfc_kind_phrase(UNITS, next) > 0;
-    return rfc_kind_phrase(NUMBER_WORDS, number) > 0 &&
-           rfc_kind_phrase("the|these|those", before) == 0;
+    if (rfc_kind_match_phrase("one", number) > 0)
+        return rfc_kind_match_phrase(UNITS, next) > 0;
+    return rfc_kind_match_phrase(NUMBER_WORDS, number) > 0 &&
+           rfc_kind_match_phrase("the|these|those", before) == 0;
 }
 
 /*

@@ -154,9 +154,9 @@ static void add_definitions(struct definition_query *a, const struct query_part 
          * A weak definition may be a mere entry in a list. The ordinary search then finds a better
          * section.
          */
-        if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)
+        if (is_word && mark < RFC_SCORE_CLEAR && kind != RFC_KIND_RULE)
             d.offset = DEFINED_ANYWHERE;
-        if (is_word && mark <= RFC_MARK_HINT)
+        if (is_word && mark <= RFC_SCORE_HINT)
             d.is_sure = false;
         cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
         scores_add_definition(a->out, d);
@@ -190,11 +190,11 @@ static void try_kind(struct definition_query *a, const struct query_part *name, 
     const bool is_joined = strchr(name->words, ' ')[1] != '\0';
     const bool is_number = !is_joined && name->words[strspn(name->words, "0123456789")] == ' ';
     /* The colon in "mailto:" or "wss://" replaces a word for the kind, such as "scheme". */
-    bool has_word = row->needs_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
+    bool has_word = row->needs_query_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
     unsigned others = 0;
     for (const struct query_part *p = a->parts; p < a->parts + a->count; p++) {
-        const bool is_typed = rfc_kind_phrase(row->typed, p->words) > 0;
-        const bool is_beside = rfc_kind_phrase(row->beside, p->words) > 0;
+        const bool is_typed = rfc_kind_match_phrase(row->query_words, p->words) > 0;
+        const bool is_beside = rfc_kind_match_phrase(row->optional_words, p->words) > 0;
         /* In "type 3 code 4", the 4 only refines the 3. */
         const bool is_detail = p > name + 1 && is_number && strcmp(p[-1].words, "code ") == 0;
         if (p == name) {
@@ -212,13 +212,13 @@ static void try_kind(struct definition_query *a, const struct query_part *name, 
         return;
 
     const bool is_alone = a->count == 1;
-    const bool is_distinctive = !row->needs_word && (is_joined || kind == RFC_KIND_STATUS);
+    const bool is_distinctive = !row->needs_query_word && (is_joined || kind == RFC_KIND_STATUS);
     /* Ordinary words such as "Case" and "Page" are surnames, too, so their use in the texts decides. */
     const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone && name->term < QUERY_TERMS_MAX &&
                             a->places->outside_body_share[name->term] >= SURNAME_SHARE;
     const bool is_sure = has_word || is_distinctive || is_surname;
     const bool is_plain_word =
-        is_alone && !is_number && !row->needs_word && kind != RFC_KIND_AUTHOR;
+        is_alone && !is_number && !row->needs_query_word && kind != RFC_KIND_AUTHOR;
     if (is_sure || is_plain_word)
         add_definitions(a, name, kind, others, is_sure);
 }
@@ -226,12 +226,12 @@ static void try_kind(struct definition_query *a, const struct query_part *name, 
 /* Is the part alone, after a reply code, or next to a word that suggests a mail status? */
 static bool has_mail_context(const struct definition_query *a, const struct query_part *p)
 {
-    const char *mail_words = rfc_kinds[RFC_KIND_MAIL].typed;
+    const char *mail_words = rfc_kinds[RFC_KIND_MAIL].query_words;
     if (a->count == 1)
         return true;
     if (p == a->parts)
-        return rfc_kind_phrase(mail_words, p[1].words) > 0;
-    return text_is_digit(*p[-1].words) || rfc_kind_phrase(mail_words, p[-1].words) > 0;
+        return rfc_kind_match_phrase(mail_words, p[1].words) > 0;
+    return text_is_digit(*p[-1].words) || rfc_kind_match_phrase(mail_words, p[-1].words) > 0;
 }
 
 /*
@@ -246,7 +246,7 @@ static bool try_mail_status(struct definition_query *a, const struct query_part 
         strchr("245x", *p->words) != NULL && p->typed.n >= at + 5 && p->typed.p[at + 1] == '.';
     if (!looks_like_status)
         return false;
-    if (p > a->parts && rfc_kind_phrase("section", p[-1].words) > 0)
+    if (p > a->parts && rfc_kind_match_phrase("section", p[-1].words) > 0)
         return false;
     name.words[0] = 'x';
     if (has_mail_context(a, p))

@@ -191,14 +191,14 @@ static bool is_boilerplate(const struct locator *l, const struct passage *p)
     while (p > l->passages.items && p->level != 1)
         p--;
     (void)text_clean(title, sizeof title, section_heading(l, p->section, &number));
-    return rfc_kind_phrase(headings, title) > 0;
+    return rfc_kind_match_phrase(headings, title) > 0;
 }
 
 /* Should the hit open at the RFC's beginning? A section that clearly defines the name is better. */
 static bool opens_at_start(const struct score *score, const struct defined *defined)
 {
     return score->is_subject &&
-           (defined == NULL || (!defined->is_sure && defined->strength < RFC_MARK_HEADING));
+           (defined == NULL || (!defined->is_sure && defined->strength < RFC_SCORE_HEADING));
 }
 
 static void fill_sections(struct locator *l, const struct score *score,

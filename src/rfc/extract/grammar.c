@@ -1,4 +1,4 @@
-/* Writes the rules that grammar_collect.c has gathered as ABNF, with remarks on their sources. Pure. */
+/* Writes the rules collected by grammar_collect.c as ABNF, with comments on their sources. Pure. */
 #include "p2pdi/rfc/extract/grammar.h"
 
 #include "grammar_collect.h"
@@ -8,19 +8,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void write_name(struct buf *out, const struct item *it)
+static void write_name(struct buf *out, const struct grammar_item *it)
 {
     if (it == NULL)
         return;
-    buf_append(out, it->same->name.p, it->same->name.n);
-    if (it->same->is_renamed)
-        buf_printf(out, "-rfc%u", it->same->source->rfc);
-    if (it->same->twin > 0)
-        buf_printf(out, "-case%u", it->same->twin + 1);
+    buf_append(out, it->canonical->name.p, it->canonical->name.n);
+    if (it->canonical->is_renamed)
+        buf_printf(out, "-rfc%u", it->canonical->source->rfc);
+    if (it->canonical->twin_index > 0)
+        buf_printf(out, "-case%u", it->canonical->twin_index + 1);
 }
 
 /* Does the erratum redefine the rule `name`, or quote any copy of that rule? */
-static bool corrects(const struct source *s, const struct rfc_erratum_place *p, struct slice name)
+static bool erratum_corrects_rule(const struct grammar_source *s, const struct rfc_erratum_place *p,
+                                  struct slice name)
 {
     for (const char *at = p->erratum->corrected; (at = grammar_find_word(at, name)) != NULL;
          at += name.n)
@@ -33,7 +34,8 @@ static bool corrects(const struct source *s, const struct rfc_erratum_place *p, 
     return false;
 }
 
-static void write_place(struct buf *out, const struct source *s, const struct grammar_rule *r)
+static void write_location(struct buf *out, const struct grammar_source *s,
+                           const struct grammar_rule *r)
 {
     grammar_append_ascii(out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
     buf_printf(out, "#%s ", r->section != NULL ? r->section->number : "");
@@ -41,37 +43,39 @@ static void write_place(struct buf *out, const struct source *s, const struct gr
     buf_append_char(out, '\n');
 }
 
-static void write_rule(struct collection *c, const struct item *it, const struct grammar_rule *r)
+static void write_rule(struct grammar_collection *c, const struct grammar_item *it,
+                       const struct grammar_rule *r)
 {
-    struct source *s = it->source;
-    if (c->last == NULL || c->last->section != r->section) {
+    struct grammar_source *s = it->source;
+    if (c->last_printed == NULL || c->last_printed->section != r->section) {
         buf_append_str(c->out, c->out->len > 0 ? "\n; " : "; ");
-        write_place(c->out, s, r);
+        write_location(c->out, s, r);
     }
-    c->last = r;
-    for (const struct rfc_erratum_place *p = s->places; p < s->places + s->notes->errata_count; p++)
+    c->last_printed = r;
+    for (const struct rfc_erratum_place *p = s->errata_places;
+         p < s->errata_places + s->notes->errata_count; p++)
         if (p->erratum->state == RFC_ERRATUM_VERIFIED &&
-            grammar_may_work(c, s->rules.count + strlen(p->erratum->corrected)) &&
-            corrects(s, p, r->name))
+            grammar_charge_work(c, s->rules.count + strlen(p->erratum->corrected)) &&
+            erratum_corrects_rule(s, p, r->name))
             buf_printf(c->out,
                        "; verified erratum %u affects the next rule but has not been applied\n",
                        p->erratum->id);
     if (r->has_list)
         buf_append_str(c->out, "; the \"#\" list notation in the next rule has been expanded\n");
     write_name(c->out, it);
-    if (!r->adds && it->import != NULL) {
+    if (!r->is_extension && it->import != NULL) {
         buf_append_str(c->out, " = ");
         write_name(c->out, it->import);
     }
-    for (const char *rest = grammar_is_rule_of(it, r) ? grammar_body_of(s, r) : "";
+    for (const char *rest = grammar_is_rule_of(it, r) ? grammar_rule_body(s, r) : "";
          *rest != '\0';) {
-        buf_append(c->out, rest, strcspn(rest, (char[]){GRAMMAR_MARK, '\0'}));
+        buf_append(c->out, rest, strcspn(rest, (char[]){GRAMMAR_NAME_MARK, '\0'}));
         const struct slice name = grammar_next_name(&rest);
         write_name(c->out, name.n > 0 ? grammar_resolve(c, s, name, r) : NULL);
     }
-    if (r->rest != NULL) {
+    if (r->omitted_line != NULL) {
         buf_append_str(c->out, "\n; the next line in the RFC was omitted: ");
-        grammar_append_ascii(c->out, r->rest);
+        grammar_append_ascii(c->out, r->omitted_line);
     }
     buf_append_char(c->out, '\n');
 }
@@ -80,28 +84,30 @@ static void write_rule(struct collection *c, const struct item *it, const struct
  * Writes the "=/" rules for an item, and a comment for each conflicting or broken rule of that
  * name.
  */
-static void write_namesakes(struct collection *c, const struct item *it)
+static void write_same_name_rules(struct grammar_collection *c, const struct grammar_item *it)
 {
-    const struct source *s = it->source;
-    const struct grammar_rule *told = NULL;
+    const struct grammar_source *s = it->source;
+    const struct grammar_rule *reported = NULL;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
         if (!grammar_is_same_name(s, r->name, it->name) ||
-            (s != c->sources && s->preferred != NULL && !grammar_is_within(r, s->preferred)))
+            (s != c->sources && s->preferred_section != NULL &&
+             !grammar_is_within(r, s->preferred_section)))
             continue;
-        if (r->adds && !r->is_broken) {
+        if (r->is_extension && !r->is_broken) {
             write_rule(c, it, r);
-        } else if ((r->is_broken || it->rule == NULL || r->sum != it->rule->sum) &&
-                   (told == NULL || told->section != r->section)) {
+        } else if ((r->is_broken || it->rule == NULL || r->body_hash != it->rule->body_hash) &&
+                   (reported == NULL || reported->section != r->section)) {
             buf_printf(c->out, "; %.*s has %s in ", (int)r->name.n, r->name.p,
                        r->is_broken ? "an invalid definition" : "a different definition");
-            write_place(c->out, s, r);
-            told = r;
+            write_location(c->out, s, r);
+            reported = r;
         }
     }
 }
 
-/* Writes an item's rule, and then what any text adds to it. */
-static void write_item(struct collection *c, const struct item *it, struct buf *missing)
+/* Writes an item's rule, followed by its extensions from any text. */
+static void write_item(struct grammar_collection *c, const struct grammar_item *it,
+                       struct buf *missing)
 {
     if (it->rule != NULL) {
         write_rule(c, it, it->rule);
@@ -111,24 +117,25 @@ static void write_item(struct collection *c, const struct item *it, struct buf *
         buf_append_str(missing, missing->len > 0 ? ", " : "");
         write_name(missing, it);
     }
-    for (const struct item *user = c->items; user < c->items + c->item_count; user++)
-        if (user->same == it && grammar_may_work(c, user->source->rules.count))
-            write_namesakes(c, user);
+    for (const struct grammar_item *user = c->items; user < c->items + c->item_count; user++)
+        if (user->canonical == it && grammar_charge_work(c, user->source->rules.count))
+            write_same_name_rules(c, user);
 }
 
 /* Lists the requested rules that are not in the result, since they may not be ABNF. */
-static void list_left_out(struct collection *c, struct rfc_grammar *g)
+static void list_omitted(struct grammar_collection *c, struct rfc_grammar *g)
 {
     const struct grammar_rules *all = &c->sources->rules;
     const bool is_named = g->rule != NULL && g->rule[0] != '\0';
     size_t count = c->item_count; /* listed names are stored past item_count, to avoid duplicates */
-    for (const struct grammar_rule *r = all->at; r != all->end && grammar_may_work(c, count); r++) {
+    for (const struct grammar_rule *r = all->at; r != all->end && grammar_charge_work(c, count);
+         r++) {
         bool is_new = is_named ? slice_equal_nocase(r->name, slice_of(g->rule))
                                : g->within == NULL || grammar_is_within(r, g->within);
-        for (const struct item *it = c->items; is_new && it < c->items + count; it++)
+        for (const struct grammar_item *it = c->items; is_new && it < c->items + count; it++)
             is_new = it->source != c->sources || !slice_equal_nocase(it->name, r->name);
         if (is_new && count < ITEMS_MAX)
-            c->items[count++] = (struct item){c->sources, .name = r->name};
+            c->items[count++] = (struct grammar_item){c->sources, .name = r->name};
         if (is_new)
             buf_printf(&g->left_out, "%s%.*s",
                        g->left_out.len > 0 ? ", " : "omitted because they may not be ABNF: ",
@@ -139,13 +146,13 @@ static void list_left_out(struct collection *c, struct rfc_grammar *g)
         c->err = buf_status(&g->left_out);
 }
 
-static void write_remarks(struct collection *c, const struct rfc_grammar *g)
+static void write_remarks(struct grammar_collection *c, const struct rfc_grammar *g)
 {
     buf_append_str(c->out, "\n; End of the grammar\n");
-    for (const struct source *s = c->sources; s < c->sources + c->source_count; s++) {
+    for (const struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++) {
         const bool is_obsolete = rfc_notes_standing(s->notes) == RFC_STANDING_OBSOLETE;
         bool is_used = false;
-        for (const struct item *it = c->items; it < c->items + c->item_count; it++) {
+        for (const struct grammar_item *it = c->items; it < c->items + c->item_count; it++) {
             is_used |= it->source == s;
             if (it->source == s && it->rule == NULL && it->import != NULL &&
                 it->import->source->rfc != CORE_RFC)
@@ -166,17 +173,18 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
         buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing.len, buf_bytes(&g->missing));
 }
 
-/* The rule that was asked for comes first. The others are in the order of their texts. */
-static void write_all(struct collection *c, struct rfc_grammar *g)
+/* Writes the requested rule first, then the others in text order. */
+static void write_grammar(struct grammar_collection *c, struct rfc_grammar *g)
 {
-    const struct item *first = g->rule != NULL && g->rule[0] != '\0' ? c->items->same : NULL;
-    const struct item *end = c->items + c->item_count;
+    const struct grammar_item *first =
+        g->rule != NULL && g->rule[0] != '\0' ? c->items->canonical : NULL;
+    const struct grammar_item *end = c->items + c->item_count;
     if (first != NULL)
         write_item(c, first, &g->missing);
-    for (const struct source *s = c->sources; s < c->sources + c->source_count; s++)
-        for (size_t i = 0; i <= s->rules.count && grammar_may_work(c, c->item_count); i++)
-            for (const struct item *it = c->items; it < end; it++)
-                if (it->source == s && it->same == it && it != first &&
+    for (const struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++)
+        for (size_t i = 0; i <= s->rules.count && grammar_charge_work(c, c->item_count); i++)
+            for (const struct grammar_item *it = c->items; it < end; it++)
+                if (it->source == s && it->canonical == it && it != first &&
                     it->rule == (i < s->rules.count ? &s->rules.at[i] : NULL))
                     write_item(c, it, &g->missing);
     write_remarks(c, g);
@@ -185,7 +193,7 @@ static void write_all(struct collection *c, struct rfc_grammar *g)
 enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *notes,
                              rfc_open_fn *open, void *arg, struct rfc_grammar *g)
 {
-    struct collection *c = calloc(1, sizeof *c);
+    struct grammar_collection *c = calloc(1, sizeof *c);
     if (c == NULL)
         return DI_NOMEM;
     buf_init(&g->abnf, SIZE_MAX / 2);
@@ -194,16 +202,17 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
     c->open = open;
     c->arg = arg;
     c->out = &g->abnf;
-    c->sources[c->source_count++] = (struct source){t->rfc, t, notes, .preferred = g->within};
+    c->sources[c->source_count++] =
+        (struct grammar_source){t->rfc, t, notes, .preferred_section = g->within};
     grammar_prepare_source(c, c->sources);
     grammar_add_roots(c, g);
     grammar_add_referenced(c);
-    list_left_out(c, g);
+    list_omitted(c, g);
     if (c->err == DI_OK && c->item_count > 0)
-        write_all(c, g);
+        write_grammar(c, g);
     const enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
-    for (struct source *s = c->sources; s < c->sources + c->source_count; s++) {
-        free(s->places);
+    for (struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++) {
+        free(s->errata_places);
         free(s->rules.at);
         buf_fini(&s->rules.bodies);
         rfc_notes_fini(&s->own_notes);

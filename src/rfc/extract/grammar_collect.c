@@ -11,12 +11,12 @@
 #define CORE_SECTION "B.1"
 #define IMPORTS_MAX 8      /* the longest chain of imports from RFC to RFC */
 #define NEAR_LINES 8       /* the most lines between a name and the citation of its RFC */
-#define TOOLTIPS_MAX 4     /* how many nearby cited RFCs are searched for a name */
+#define NEARBY_RFCS_MAX 4  /* how many nearby cited RFCs are searched for a name */
 #define WORK_MAX 400000000 /* limit on the rules, items and bytes that one grammar may examine */
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-bool grammar_may_work(struct collection *c, size_t steps)
+bool grammar_charge_work(struct grammar_collection *c, size_t steps)
 {
     if (c->err != DI_OK)
         return false;
@@ -26,19 +26,21 @@ bool grammar_may_work(struct collection *c, size_t steps)
     return c->err == DI_OK;
 }
 
-void grammar_prepare_source(struct collection *c, struct source *s)
+void grammar_prepare_source(struct grammar_collection *c, struct grammar_source *s)
 {
-    s->places = calloc(s->notes->errata_count + 1, sizeof *s->places);
-    c->err = s->places == NULL ? DI_NOMEM : grammar_rules_find(s->text, &s->rules);
+    s->errata_places = calloc(s->notes->errata_count + 1, sizeof *s->errata_places);
+    c->err = s->errata_places == NULL ? DI_NOMEM : grammar_rules_find(s->text, &s->rules);
     if (c->err == DI_OK)
-        c->err = rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->places);
-    if (s->rfc == CORE_RFC && s->preferred == NULL) /* the rules outside B.1 are only examples */
-        s->preferred = rfc_text_section(s->text, CORE_SECTION);
+        c->err =
+            rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->errata_places);
+    if (s->rfc == CORE_RFC &&
+        s->preferred_section == NULL) /* the rules outside B.1 are only examples */
+        s->preferred_section = rfc_text_section(s->text, CORE_SECTION);
 }
 
-static struct source *open_source(struct collection *c, uint32_t rfc)
+static struct grammar_source *open_source(struct grammar_collection *c, uint32_t rfc)
 {
-    struct source *s = c->sources;
+    struct grammar_source *s = c->sources;
     while (s < c->sources + c->source_count && s->rfc != rfc)
         s++;
     if (s == c->sources + SOURCES_MAX || c->err != DI_OK)
@@ -62,18 +64,18 @@ bool grammar_is_within(const struct grammar_rule *r, const struct rfc_section *s
 
 struct slice grammar_next_name(const char **rest)
 {
-    const char *mark = strchr(*rest, GRAMMAR_MARK);
+    const char *mark = strchr(*rest, GRAMMAR_NAME_MARK);
     const struct slice name = grammar_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
     *rest = name.p + name.n;
     return name;
 }
 
-const char *grammar_body_of(const struct source *s, const struct grammar_rule *r)
+const char *grammar_rule_body(const struct grammar_source *s, const struct grammar_rule *r)
 {
-    return buf_bytes(&s->rules.bodies) + r->at;
+    return buf_bytes(&s->rules.bodies) + r->body_offset;
 }
 
-bool grammar_is_same_name(const struct source *s, struct slice a, struct slice b)
+bool grammar_is_same_name(const struct grammar_source *s, struct slice a, struct slice b)
 {
     bool is_same = slice_equal_nocase(a, b);
     for (size_t i = 0; i < TWINS_MAX && s->twins[i].n > 0 && is_same; i++)
@@ -81,21 +83,22 @@ bool grammar_is_same_name(const struct source *s, struct slice a, struct slice b
     return is_same;
 }
 
-static bool defines(const struct source *s, const struct grammar_rule *r, struct slice name)
+static bool rule_defines(const struct grammar_source *s, const struct grammar_rule *r,
+                         struct slice name)
 {
-    return !r->adds && !r->is_broken && grammar_is_same_name(s, r->name, name);
+    return !r->is_extension && !r->is_broken && grammar_is_same_name(s, r->name, name);
 }
 
 /*
  * Returns the first rule that refers to a name, or NULL. Skips rules with "::=", which may be
  * ASN.1.
  */
-static const struct grammar_rule *find_user(struct collection *c, const struct source *s,
-                                            struct slice name)
+static const struct grammar_rule *
+find_referring_rule(struct grammar_collection *c, const struct grammar_source *s, struct slice name)
 {
     for (const struct grammar_rule *r = s->rules.at;
-         r != s->rules.end && grammar_may_work(c, r->len); r++)
-        for (const char *rest = grammar_body_of(s, r); !r->is_broken && *rest != '\0';)
+         r != s->rules.end && grammar_charge_work(c, r->body_len); r++)
+        for (const char *rest = grammar_rule_body(s, r); !r->is_broken && *rest != '\0';)
             if (slice_equal_nocase(grammar_next_name(&rest), name) &&
                 strstr(r->name.p, "::=") == NULL)
                 return r;
@@ -111,40 +114,42 @@ static size_t rank_rule(const struct grammar_rule *r, const struct grammar_rule 
     if (user != NULL && r->section == user->section)
         return SIZE_MAX - (size_t)(r > user ? r - user : user - r);
     if (user == NULL || r->section == NULL || user->section == NULL)
-        return r->neighbours;
+        return r->section_rule_count;
     const char *a = r->section->number, *b = user->section->number;
     const size_t n = strcspn(a, ".");
-    return r->neighbours + (n == strcspn(b, ".") && strncmp(a, b, n) == 0 ? SIZE_MAX / 2 : 0);
+    return r->section_rule_count +
+           (n == strcspn(b, ".") && strncmp(a, b, n) == 0 ? SIZE_MAX / 2 : 0);
 }
 
 /*
- * Returns the definition of name that the rule `user` means. user NULL: the first rule that uses
- * name.
+ * Returns the definition of `name` that the rule `user` refers to. If `user` is NULL, the first
+ * rule that uses the name is assumed.
  */
-static const struct grammar_rule *find_rule(struct collection *c, const struct source *s,
-                                            struct slice name, const struct grammar_rule *user)
+static const struct grammar_rule *find_rule(struct grammar_collection *c,
+                                            const struct grammar_source *s, struct slice name,
+                                            const struct grammar_rule *user)
 {
     const struct grammar_rule *best = NULL;
-    if (s == NULL || !grammar_may_work(c, 2 * s->rules.count))
+    if (s == NULL || !grammar_charge_work(c, 2 * s->rules.count))
         return NULL;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
-        if (!defines(s, r, name))
+        if (!rule_defines(s, r, name))
             continue;
-        if (grammar_is_within(r, s->preferred))
+        if (grammar_is_within(r, s->preferred_section))
             return r;
         if (best != NULL && user == NULL)
-            user = find_user(c, s, name);
+            user = find_referring_rule(c, s, name);
         if (best == NULL || rank_rule(r, user) > rank_rule(best, user))
             best = r;
     }
     return best;
 }
 
-static struct source *find_core(struct collection *c, struct slice name)
+static struct grammar_source *find_core(struct grammar_collection *c, struct slice name)
 {
-    struct source *s = open_source(c, CORE_RFC);
+    struct grammar_source *s = open_source(c, CORE_RFC);
     const struct grammar_rule *r = find_rule(c, s, name, NULL);
-    return r != NULL && grammar_is_within(r, s->preferred) ? s : NULL;
+    return r != NULL && grammar_is_within(r, s->preferred_section) ? s : NULL;
 }
 
 const char *grammar_find_word(const char *text, struct slice word)
@@ -156,17 +161,18 @@ const char *grammar_find_word(const char *text, struct slice word)
 }
 
 struct nearby_rfc {
-    uint32_t rfc; /* 0: the slot is free */
+    uint32_t rfc; /* 0 if the slot is free */
     size_t distance;
 };
 
 /* Inserts an RFC into a list that is sorted by distance and has each RFC once. The last slot is spare. */
-static void keep_nearest(struct nearby_rfc near[TOOLTIPS_MAX + 1], uint32_t rfc, size_t distance)
+static void insert_nearby_rfc(struct nearby_rfc near[NEARBY_RFCS_MAX + 1], uint32_t rfc,
+                              size_t distance)
 {
     size_t k = 0;
-    while (k < TOOLTIPS_MAX && near[k].rfc != rfc)
+    while (k < NEARBY_RFCS_MAX && near[k].rfc != rfc)
         k++;
-    if (k < TOOLTIPS_MAX && near[k].distance <= distance)
+    if (k < NEARBY_RFCS_MAX && near[k].distance <= distance)
         return;
     for (; k > 0 && (near[k - 1].rfc == 0 || near[k - 1].distance > distance); k--)
         near[k] = near[k - 1];
@@ -174,36 +180,38 @@ static void keep_nearest(struct nearby_rfc near[TOOLTIPS_MAX + 1], uint32_t rfc,
 }
 
 /* Lists the RFCs cited around a word. In a tie a citation after it wins, as in "x is defined in [1]". */
-static void add_nearby_rfcs(struct collection *c, const struct source *s, size_t line,
-                            const char *word, struct nearby_rfc near[TOOLTIPS_MAX + 1])
+static void add_nearby_rfcs(struct grammar_collection *c, const struct grammar_source *s,
+                            size_t line, const char *word,
+                            struct nearby_rfc near[NEARBY_RFCS_MAX + 1])
 {
     const struct rfc_text *t = s->text;
     const size_t first = line > NEAR_LINES ? line - NEAR_LINES : 0;
     for (size_t i = first; i <= line + NEAR_LINES && i < t->count; i++) {
         size_t count = 0;
         const struct rfc_link *links = rfc_text_links(t, i, &count);
-        for (size_t k = 0; grammar_may_work(c, 1) && k < count; k++) {
+        for (size_t k = 0; grammar_charge_work(c, 1) && k < count; k++) {
             const struct rfc_link *l = &links[k];
             const bool is_other_rfc = l->rfc != 0 && l->rfc != s->rfc && l->rfc != CORE_RFC;
             const bool follows = i > line || (i == line && t->lines[i].text + l->from > word);
             if (is_other_rfc && t->lines[i].part == RFC_PART_BODY)
-                keep_nearest(near, l->rfc, follows ? 2 * (i - line) : 2 * (line - i) + 1);
+                insert_nearby_rfc(near, l->rfc, follows ? 2 * (i - line) : 2 * (line - i) + 1);
         }
     }
 }
 
-/* Returns an RFC that defines `name`, among those cited nearest to `word`. Else NULL. */
-static struct source *find_cited(struct collection *c, const struct source *s, struct slice word,
-                                 struct slice name)
+/* Returns an RFC that defines `name`, among those cited nearest to `word`, or NULL. */
+static struct grammar_source *find_cited(struct grammar_collection *c,
+                                         const struct grammar_source *s, struct slice word,
+                                         struct slice name)
 {
     const struct rfc_text *t = s->text;
-    struct nearby_rfc near[TOOLTIPS_MAX + 1] = {0};
-    for (size_t i = 0; i < t->count && grammar_may_work(c, t->lines[i].len + 1U); i++) {
+    struct nearby_rfc near[NEARBY_RFCS_MAX + 1] = {0};
+    for (size_t i = 0; i < t->count && grammar_charge_work(c, t->lines[i].len + 1U); i++) {
         const char *at = grammar_find_word(t->lines[i].text, word);
         if (at != NULL)
             add_nearby_rfcs(c, s, i, at, near);
     }
-    for (size_t k = 0; k < TOOLTIPS_MAX && near[k].rfc != 0; k++)
+    for (size_t k = 0; k < NEARBY_RFCS_MAX && near[k].rfc != 0; k++)
         if (find_rule(c, open_source(c, near[k].rfc), name, NULL) != NULL)
             return open_source(c, near[k].rfc);
     return NULL;
@@ -214,12 +222,13 @@ static struct source *find_cited(struct collection *c, const struct source *s, s
 /*
  * Finds the RFC from which an item is imported, or NULL. Sets *name to the rule's name in that RFC.
  */
-static struct source *find_import(struct collection *c, const struct item *it, struct slice *name)
+static struct grammar_source *find_import(struct grammar_collection *c,
+                                          const struct grammar_item *it, struct slice *name)
 {
-    /* These stand in sentences such as "Terminals that are not defined here are from [1]". */
+    /* These appear in sentences such as "Terminals that are not defined here are from [1]". */
     static const char *const general[] = {"ABNF", "BNF", "terminals", "non-terminals", "syntax"};
     const struct grammar_rule *r = it->rule;
-    struct source *s = NULL;
+    struct grammar_source *s = NULL;
     if (r == NULL) {
         if ((s = find_core(c, *name)) == NULL)
             s = find_cited(c, it->source, *name, *name);
@@ -239,24 +248,27 @@ static struct source *find_import(struct collection *c, const struct item *it, s
     return find_rule(c, s, *name, NULL) != NULL ? s : NULL;
 }
 
-/* Notes the spellings that differ from a rule's name only in case, and have a rule here or in a cited RFC. */
-static void find_twins(struct collection *c, struct source *s)
+/*
+ * Records the spellings that differ from a rule's name only in case, and that have their own rule
+ * in this or a cited RFC.
+ */
+static void find_twins(struct grammar_collection *c, struct grammar_source *s)
 {
     struct slice *twin = s->twins;
-    s->has_sought_twins = true;
+    s->has_scanned_twins = true;
     for (const struct grammar_rule *r = s->rules.at;
-         r != s->rules.end && twin < s->twins + TWINS_MAX && grammar_may_work(c, s->rules.count);
+         r != s->rules.end && twin < s->twins + TWINS_MAX && grammar_charge_work(c, s->rules.count);
          r++) {
         for (const struct grammar_rule *before = s->rules.at; before != r; before++)
-            if (defines(s, before, r->name) && defines(s, r, before->name) &&
-                before->sum != r->sum && !slice_equal(before->name, r->name))
+            if (rule_defines(s, before, r->name) && rule_defines(s, r, before->name) &&
+                before->body_hash != r->body_hash && !slice_equal(before->name, r->name))
                 *twin = r->name;
-        for (const char *rest = grammar_body_of(s, r);
+        for (const char *rest = grammar_rule_body(s, r);
              twin->n == 0 && !r->is_broken && *rest != '\0';) {
             const struct slice used = grammar_next_name(&rest);
-            if (defines(s, r, used) && !slice_equal(used, r->name) &&
-                find_import(c, &(struct item){.source = s}, &(struct slice){used.p, used.n}) !=
-                    NULL)
+            if (rule_defines(s, r, used) && !slice_equal(used, r->name) &&
+                find_import(c, &(struct grammar_item){.source = s},
+                            &(struct slice){used.p, used.n}) != NULL)
                 *twin = used;
         }
         if (twin->n > 0)
@@ -265,80 +277,81 @@ static void find_twins(struct collection *c, struct source *s)
 }
 
 /* Returns the first identical copy of the item's chosen rule, since the RFC explains the rule there. */
-static const struct grammar_rule *first_copy(const struct item *it)
+static const struct grammar_rule *first_copy(const struct grammar_item *it)
 {
-    if (it->chosen == NULL || grammar_is_within(it->chosen, it->source->preferred))
+    if (it->chosen == NULL || grammar_is_within(it->chosen, it->source->preferred_section))
         return it->chosen;
     for (const struct grammar_rule *r = it->source->rules.at; r != it->chosen; r++)
-        if (r->sum == it->chosen->sum && defines(it->source, r, it->name))
+        if (r->body_hash == it->chosen->body_hash && rule_defines(it->source, r, it->name))
             return r;
     return it->chosen;
 }
 
-struct item *grammar_resolve(struct collection *c, struct source *s, struct slice name,
-                             const struct grammar_rule *user)
+struct grammar_item *grammar_resolve(struct grammar_collection *c, struct grammar_source *s,
+                                     struct slice name, const struct grammar_rule *user)
 {
-    struct item *it = c->items;
-    if (!s->has_sought_twins)
+    struct grammar_item *it = c->items;
+    if (!s->has_scanned_twins)
         find_twins(c, s);
-    if (!grammar_may_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
+    if (!grammar_charge_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
         return NULL;
     for (; it < c->items + c->item_count; it++)
         if (it->source == s && grammar_is_same_name(s, it->name, name))
             return it;
     c->item_count++;
-    *it = (struct item){s, name, .chosen = find_rule(c, s, name, user)};
+    *it = (struct grammar_item){s, name, .chosen = find_rule(c, s, name, user)};
     it->rule = first_copy(it);
 
-    struct source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
+    struct grammar_source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
     if (from != NULL) {
         c->depth++;
-        struct item *import = grammar_resolve(c, from, name, NULL);
+        struct grammar_item *import = grammar_resolve(c, from, name, NULL);
         c->depth--;
-        /* An import without `same` is still being resolved: the imports form a cycle. */
-        if (import != NULL && import->same != NULL)
+        /* An import without `canonical` is still being resolved: the imports form a cycle. */
+        if (import != NULL && import->canonical != NULL)
             it->import = import;
     }
-    it->same = it;
+    it->canonical = it;
     if (it->import != NULL && slice_equal_nocase(name, it->name))
-        it->same = it->import->same;
+        it->canonical = it->import->canonical;
     if (it->rule != NULL)
         it->name = it->rule->name;
     return it;
 }
 
-bool grammar_is_rule_of(const struct item *it, const struct grammar_rule *r)
+bool grammar_is_rule_of(const struct grammar_item *it, const struct grammar_rule *r)
 {
-    if (r->adds)
+    if (r->is_extension)
         return !r->is_broken && grammar_is_same_name(it->source, r->name, it->name);
     return r == it->rule && it->import == NULL;
 }
 
-void grammar_add_referenced(struct collection *c)
+void grammar_add_referenced(struct grammar_collection *c)
 {
-    for (struct item *it = c->items;
-         it < c->items + c->item_count && grammar_may_work(c, it->source->rules.count); it++) {
+    for (struct grammar_item *it = c->items;
+         it < c->items + c->item_count && grammar_charge_work(c, it->source->rules.count); it++) {
         for (const struct grammar_rule *r = it->source->rules.at; r != it->source->rules.end; r++)
-            for (const char *rest = grammar_is_rule_of(it, r) ? grammar_body_of(it->source, r) : "";
+            for (const char *rest = grammar_is_rule_of(it, r) ? grammar_rule_body(it->source, r)
+                                                              : "";
                  *rest != '\0';) {
                 const struct slice name = grammar_next_name(&rest);
                 if (name.n > 0)
-                    (void)grammar_resolve(c, it->source, name, r->adds ? r : it->chosen);
+                    (void)grammar_resolve(c, it->source, name, r->is_extension ? r : it->chosen);
             }
     }
-    for (struct item *it = c->items; it < c->items + c->item_count; it++)
-        for (const struct item *other = c->items; other < c->items + c->item_count; other++)
-            if (other->same == other && slice_equal_nocase(other->name, it->name)) {
+    for (struct grammar_item *it = c->items; it < c->items + c->item_count; it++)
+        for (const struct grammar_item *other = c->items; other < c->items + c->item_count; other++)
+            if (other->canonical == other && slice_equal_nocase(other->name, it->name)) {
                 it->is_renamed |= other->source < it->source;
                 if (other->source == it->source && other < it)
-                    it->twin++;
+                    it->twin_index++;
             }
 }
 
-/* A formula or a sentence may parse as a rule, but has no literal and few names of rules. */
-static bool is_surely_rule(struct collection *c, const struct grammar_rule *r)
+/* A formula or a sentence may parse as a rule, but it has no literal and few known rule names. */
+static bool is_genuine_rule(struct grammar_collection *c, const struct grammar_rule *r)
 {
-    const char *rest = grammar_body_of(c->sources, r);
+    const char *rest = grammar_rule_body(c->sources, r);
     size_t known = 0, all = 0;
     for (struct slice name; !r->has_literal && (name = grammar_next_name(&rest)).n > 0; all++)
         if (!slice_equal_nocase(name, r->name) &&
@@ -346,7 +359,7 @@ static bool is_surely_rule(struct collection *c, const struct grammar_rule *r)
             known++;
     if (r->prose.n > 0) /* a prose value needs a citation: "<host, see [URI]>" */
         (void)rfc_text_links(c->sources->text, r->line, &known);
-    return r->has_literal || r->is_typical || r->adds || 3 * known > all;
+    return r->has_literal || r->has_abnf_syntax || r->is_extension || 3 * known > all;
 }
 
 static bool has_word(const struct rfc_text *t, struct slice word)
@@ -361,24 +374,24 @@ static bool has_word(const struct rfc_text *t, struct slice word)
  * Does the text have a real grammar? Programs, ASN.1 and CDDL have lines that parse as ABNF by
  * chance.
  */
-static bool has_grammar(const struct source *s)
+static bool has_grammar(const struct grammar_source *s)
 {
     const bool has_cddl = has_word(s->text, SLICE("CDDL"));
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
-        if (r->is_typical && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl &&
-            (strpbrk(grammar_body_of(s, r), "/*[%") != NULL ||
-             strstr(grammar_body_of(s, r), "\" \"") != NULL))
+        if (r->has_abnf_syntax && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl &&
+            (strpbrk(grammar_rule_body(s, r), "/*[%") != NULL ||
+             strstr(grammar_rule_body(s, r), "\" \"") != NULL))
             return true;
     return has_word(s->text, SLICE("ABNF")) || has_word(s->text, SLICE("BNF"));
 }
 
-void grammar_add_roots(struct collection *c, const struct rfc_grammar *g)
+void grammar_add_roots(struct grammar_collection *c, const struct rfc_grammar *g)
 {
     const struct rfc_text *t = c->sources->text;
     if (g->rule != NULL && g->rule[0] != '\0') {
-        const struct item *it = has_word(t, slice_of(g->rule))
-                                    ? grammar_resolve(c, c->sources, slice_of(g->rule), NULL)
-                                    : NULL;
+        const struct grammar_item *it =
+            has_word(t, slice_of(g->rule)) ? grammar_resolve(c, c->sources, slice_of(g->rule), NULL)
+                                           : NULL;
         bool is_found = it != NULL && (it->rule != NULL || it->import != NULL);
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
             is_found |= it != NULL && grammar_is_rule_of(it, r);
@@ -387,7 +400,7 @@ void grammar_add_roots(struct collection *c, const struct rfc_grammar *g)
     } else if (has_grammar(c->sources)) {
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
             if ((g->within == NULL || grammar_is_within(r, g->within)) && !r->is_broken &&
-                is_surely_rule(c, r))
+                is_genuine_rule(c, r))
                 (void)grammar_resolve(c, c->sources, r->name, NULL);
     }
 }

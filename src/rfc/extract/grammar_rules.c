@@ -1,5 +1,5 @@
 /*
- * Reads rules line by line. It also takes the older notations: "|" for "/", ":=" for "=", and "#"
+ * Parses rules line by line. Also accepts the older notations: "|" for "/", ":=" for "=", and "#"
  * for a list. Pure.
  */
 #include "grammar_rules.h"
@@ -15,14 +15,14 @@
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-struct scan {
+struct rule_parser {
     struct buf *out;
     struct grammar_rule rule;
     char closers[DEPTH_MAX];
     size_t depth, elements;
-    bool wants_element, is_in_prose, is_in_list;
-    size_t list_at, list_depth; /* output offset and bracket depth of the element after "#" */
-    uint32_t fewest, most;      /* the bounds of a "#" list; most 0: no limit */
+    bool expects_element, is_in_prose, is_in_list;
+    size_t list_offset, list_depth;  /* output offset and bracket depth of the element after "#" */
+    uint32_t min_repeat, max_repeat; /* bounds of a "#" list; max_repeat 0 means no limit */
 };
 
 struct slice grammar_name(const char *p)
@@ -39,62 +39,62 @@ void grammar_append_ascii(struct buf *out, const char *text)
 /*
  * Appends n bytes to the rule, and hashes them. Returns p + n, or NULL if ABNF forbids one of them.
  */
-static const char *put(struct scan *s, const char *p, size_t n)
+static const char *append_to_rule(struct rule_parser *s, const char *p, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         if (p[i] < ' ' || p[i] > '~')
             return NULL;
-        s->rule.sum = s->rule.sum * 131 + (unsigned char)text_lower(p[i]);
+        s->rule.body_hash = s->rule.body_hash * 131 + (unsigned char)text_lower(p[i]);
     }
     buf_append(s->out, p, n);
     return p + n;
 }
 
 /* Ends an element of a rule. Expands a list "1#x" to ( x *( *WSP "," *WSP x ) ). */
-static void end_element(struct scan *s)
+static void end_element(struct rule_parser *s)
 {
-    s->wants_element = false;
+    s->expects_element = false;
     s->elements++;
-    s->rule.sum = s->rule.sum * 131 + s->fewest + s->most;
-    s->rule.is_typical |= s->rule.has_literal && s->elements > 1;
+    s->rule.body_hash = s->rule.body_hash * 131 + s->min_repeat + s->max_repeat;
+    s->rule.has_abnf_syntax |= s->rule.has_literal && s->elements > 1;
     if (!s->is_in_list || s->depth != s->list_depth)
         return;
-    const size_t len = s->out->len - s->list_at;
+    const size_t len = s->out->len - s->list_offset;
     s->is_in_list = false;
-    buf_printf(s->out, " %.0u*", s->fewest > 1 ? s->fewest - 1 : 0);
-    if (s->most > 0)
-        buf_append_u64(s->out, s->most - 1);
-    buf_printf(s->out, "( *%cWSP \",\" *%cWSP ", GRAMMAR_MARK, GRAMMAR_MARK);
+    buf_printf(s->out, " %.0u*", s->min_repeat > 1 ? s->min_repeat - 1 : 0);
+    if (s->max_repeat > 0)
+        buf_append_u64(s->out, s->max_repeat - 1);
+    buf_printf(s->out, "( *%cWSP \",\" *%cWSP ", GRAMMAR_NAME_MARK, GRAMMAR_NAME_MARK);
     if (buf_reserve(s->out, len) != NULL) /* so the bytes do not move while they are copied */
-        buf_append(s->out, buf_bytes(s->out) + s->list_at, len);
-    buf_append_str(s->out, s->fewest == 0 ? " ) ]" : " ) )");
+        buf_append(s->out, buf_bytes(s->out) + s->list_offset, len);
+    buf_append_str(s->out, s->min_repeat == 0 ? " ) ]" : " ) )");
 }
 
-static const char *read_repeat(struct scan *s, const char *p)
+static const char *read_repeat(struct rule_parser *s, const char *p)
 {
     const struct slice fewest = {p, strspn(p, DIGITS)};
     const char sign = p[fewest.n];
     if (sign != '*' && sign != '#')
-        return put(s, p, fewest.n);
+        return append_to_rule(s, p, fewest.n);
     const struct slice most = {p + fewest.n + 1, strspn(p + fewest.n + 1, DIGITS)};
     if (sign == '#' && s->is_in_list)
         return NULL;
     if (sign == '*') {
-        put(s, p, fewest.n + 1 + most.n);
+        append_to_rule(s, p, fewest.n + 1 + most.n);
     } else {
-        if (!text_parse_u32(fewest, UINT32_MAX, &s->fewest))
-            s->fewest = 0;
-        if (!text_parse_u32(most, UINT32_MAX, &s->most))
-            s->most = 0;
-        put(s, s->fewest == 0 ? "[ " : "( ", 2);
+        if (!text_parse_u32(fewest, UINT32_MAX, &s->min_repeat))
+            s->min_repeat = 0;
+        if (!text_parse_u32(most, UINT32_MAX, &s->max_repeat))
+            s->max_repeat = 0;
+        append_to_rule(s, s->min_repeat == 0 ? "[ " : "( ", 2);
         s->is_in_list = s->rule.has_list = true;
-        s->list_at = s->out->len;
+        s->list_offset = s->out->len;
         s->list_depth = s->depth;
     }
     return most.p + most.n + strspn(most.p + most.n, " ");
 }
 
-/* Returns the length of "text", %s"text", %x41-5A or %d13.10; 0: it is none of these. */
+/* Returns the length of "text", %s"text", %x41-5A or %d13.10, or 0 if p is none of these. */
 static size_t literal_length(const char *p)
 {
     const char *at = p[0] == '%' && (p[1] == 's' || p[1] == 'i') ? p + 2 : p;
@@ -105,59 +105,59 @@ static size_t literal_length(const char *p)
     const char *digits = text_lower(p[1]) == 'x' ? DIGITS "abcdefABCDEF" : DIGITS;
     size_t n = 2 + strspn(p + 2, digits);
     const char joint = p[n];
-    for (bool goes_on = joint == '.' || joint == '-'; goes_on && strspn(p + n + 1, digits) > 0;
-         goes_on = joint == '.' && p[n] == '.')
+    for (bool has_more = joint == '.' || joint == '-'; has_more && strspn(p + n + 1, digits) > 0;
+         has_more = joint == '.' && p[n] == '.')
         n += 1 + strspn(p + n + 1, digits);
     return n > 2 ? n : 0;
 }
 
 /* Reads a prose value, "<...>", which may continue in the next line. */
-static const char *read_prose(struct scan *s, const char *p)
+static const char *read_prose(struct rule_parser *s, const char *p)
 {
     const size_t shortest = s->is_in_prose ? 2 : 3;
     size_t n = strcspn(p, ">");
     /* A nested <">, as in <any but <">>, becomes DQUOTE. */
     while (n >= shortest && strncmp(p + n - 2, "<\">", 3) == 0) {
-        if (put(s, p, n - 2) == NULL)
+        if (append_to_rule(s, p, n - 2) == NULL)
             return NULL;
-        put(s, "DQUOTE", strlen("DQUOTE"));
+        append_to_rule(s, "DQUOTE", strlen("DQUOTE"));
         p += n + 1;
         n = strcspn(p, ">");
     }
     s->is_in_prose = p[n] == '\0';
-    p = put(s, p, s->is_in_prose ? n : n + 1);
+    p = append_to_rule(s, p, s->is_in_prose ? n : n + 1);
     if (!s->is_in_prose)
         end_element(s);
     return p;
 }
 
-static const char *read_element(struct scan *s, const char *p)
+static const char *read_element(struct rule_parser *s, const char *p)
 {
     if (s->out->len > 0 && strchr(" ([/", buf_bytes(s->out)[s->out->len - 1]) == NULL)
         buf_append_char(s->out, ' ');
     if (*p == '<' && s->elements == 0)
         s->rule.prose = slice_of(p + 1);
-    s->rule.is_typical |= scan_word(p, "1*|1#|%x") > 0;
+    s->rule.has_abnf_syntax |= scan_word(p, "1*|1#|%x") > 0;
     if ((p = read_repeat(s, p)) == NULL)
         return NULL;
-    s->wants_element = true;
+    s->expects_element = true;
     if ((*p == '(' || *p == '[') && s->depth < DEPTH_MAX) {
         s->closers[s->depth++] = *p == '(' ? ')' : ']';
-        return put(s, p, 1);
+        return append_to_rule(s, p, 1);
     }
     if (*p == '<')
         return read_prose(s, p);
     const size_t name = grammar_name(p).n, n = name > 0 ? name : literal_length(p);
     if (name > 0)
-        buf_append_char(s->out, GRAMMAR_MARK);
+        buf_append_char(s->out, GRAMMAR_NAME_MARK);
     s->rule.has_literal |= name == 0;
-    p = n > 0 && name <= NAME_MAX_BYTES ? put(s, p, n) : NULL;
+    p = n > 0 && name <= NAME_MAX_BYTES ? append_to_rule(s, p, n) : NULL;
     end_element(s);
     return p;
 }
 
 /* Parses and appends the rest of a line. Returns false if it is not ABNF. */
-static bool read_line(struct scan *s, const char *p)
+static bool read_line(struct rule_parser *s, const char *p)
 {
     while (p != NULL && *p != '\0') {
         if (s->is_in_prose) {
@@ -167,13 +167,13 @@ static bool read_line(struct scan *s, const char *p)
         } else if (*p == ';') {
             grammar_append_ascii(s->out, p);
             break;
-        } else if ((*p == '/' || *p == '|') && !s->wants_element) {
-            s->wants_element = true;
-            put(s, "/", 1);
+        } else if ((*p == '/' || *p == '|') && !s->expects_element) {
+            s->expects_element = true;
+            append_to_rule(s, "/", 1);
             p++;
-        } else if (s->depth > 0 && *p == s->closers[s->depth - 1] && !s->wants_element) {
+        } else if (s->depth > 0 && *p == s->closers[s->depth - 1] && !s->expects_element) {
             s->depth--;
-            p = put(s, p, 1);
+            p = append_to_rule(s, p, 1);
             end_element(s);
         } else {
             p = read_element(s, p);
@@ -186,17 +186,17 @@ static bool read_line(struct scan *s, const char *p)
  * Returns the name that begins a line. Accepts "_", which ABNF forbids, so such a rule can be
  * reported.
  */
-static struct slice name_of(const struct rfc_line *l)
+static struct slice leading_name(const struct rfc_line *l)
 {
     const char *p = line_words(l);
     return (struct slice){p, grammar_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
 }
 
-/* Returns the "=" of the rule that begins in line i, or NULL. The "=" may stand in the next line. */
-static const char *find_sign(const struct rfc_text *t, size_t i)
+/* Returns the "=" of the rule that begins on line i, or NULL. The "=" may be on the next line. */
+static const char *find_equals_sign(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *l = &t->lines[i];
-    const struct slice name = name_of(l);
+    const struct slice name = leading_name(l);
     const char *p = name.p + name.n;
     if (name.n == 0 || name.n > NAME_MAX_BYTES || l->note != RFC_NOTE_NONE)
         return NULL;
@@ -207,13 +207,13 @@ static const char *find_sign(const struct rfc_text *t, size_t i)
     return *sign == '=' && sign[1] != '=' ? sign : NULL;
 }
 
-static bool is_open(const struct scan *s)
+static bool is_incomplete(const struct rule_parser *s)
 {
-    return s->wants_element || s->is_in_prose || s->depth > 0;
+    return s->expects_element || s->is_in_prose || s->depth > 0;
 }
 
 /* Returns the line after a rule if it might belong to the rule; NULL for a sentence or a caption. */
-static const char *doubtful_rest(const struct rfc_line *l)
+static const char *possible_continuation(const struct rfc_line *l)
 {
     const char *p = line_words(l);
     const bool is_near = l[-1].len > 0 || l[-1].source > l[-2].source + 1;
@@ -223,30 +223,31 @@ static const char *doubtful_rest(const struct rfc_line *l)
 }
 
 /*
- * Reads a rule's continuation lines. column: where its "=" stands. Returns false if they are not
- * ABNF.
+ * Parses a rule's continuation lines; `column` is the column of its "=". Returns false if they are
+ * not ABNF.
  */
-static bool read_further(struct scan *s, const struct rfc_text *t, size_t column)
+static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, size_t column)
 {
     const size_t indent = t->lines[s->rule.line].indent;
-    struct scan before = {0}; /* the state at the last empty line, if the rule may end there */
+    struct rule_parser before = {
+        0}; /* the state at the last empty line, if the rule may end there */
     size_t len = 0, least = indent;
-    for (size_t i = s->rule.end; i < t->count && find_sign(t, i) == NULL; i++) {
+    for (size_t i = s->rule.end; i < t->count && find_equals_sign(t, i) == NULL; i++) {
         const struct rfc_line *l = &t->lines[i];
         const char *p = line_words(l);
-        const bool may_end = !is_open(s) && *p != '/' && *p != '|';
-        /* Behind an empty line that is no page break, an indented paragraph may follow. */
+        const bool may_end = !is_incomplete(s) && *p != '/' && *p != '|';
+        /* An empty line that is not a page break may be followed by an indented paragraph. */
         if (l->len == 0 && (l->source == l[-1].source + 1 || l[-1].len == 0))
             least = column;
         if (l->len == 0 || (*p == ';' && l->indent <= least))
             continue;
         if (may_end && (l->indent <= least || l->part == RFC_PART_HEADING)) {
-            s->rule.rest = l->indent >= indent ? doubtful_rest(l) : NULL;
+            s->rule.omitted_line = l->indent >= indent ? possible_continuation(l) : NULL;
             break;
         }
         if (i > s->rule.end) {
-            before = may_end ? *s : (struct scan){0};
-            before.rule.rest = doubtful_rest(l);
+            before = may_end ? *s : (struct rule_parser){0};
+            before.rule.omitted_line = possible_continuation(l);
             len = s->out->len;
         }
         if (s->is_in_prose)
@@ -263,31 +264,32 @@ static bool read_further(struct scan *s, const struct rfc_text *t, size_t column
         s->rule.end = i + 1;
         least = indent;
     }
-    return !is_open(s);
+    return !is_incomplete(s);
 }
 
-/*
- * Reads the rule that begins in line `first`. Returns false if the line is clearly not meant as a
- * rule.
- */
-static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, const char *sign)
+/* Parses the rule that begins on line `first`. Returns false if the line is clearly not a rule. */
+static bool read_rule(struct rule_parser *s, const struct rfc_text *t, size_t first,
+                      const char *sign)
 {
     const struct rfc_line *head = &t->lines[first];
     struct grammar_rule *r = &s->rule;
-    r->name = name_of(head);
+    r->name = leading_name(head);
     const bool is_below = r->name.p[r->name.n] == '\0';
     const size_t column = (size_t)(sign - head[is_below ? 1 : 0].text);
     r->end = first + (is_below ? 2 : 1);
-    r->adds = sign[1] == '/';
-    buf_printf(s->out, "%*s%s", (int)strspn(r->name.p + r->name.n, " "), "", r->adds ? "=/" : "=");
-    const bool is_good = read_line(s, sign + (r->adds ? 2 : 1)) && read_further(s, t, column);
-    r->is_broken = !is_good || r->name.n != grammar_name(r->name.p).n;
-    r->len = s->out->len - r->at;
+    r->is_extension = sign[1] == '/';
+    buf_printf(s->out, "%*s%s", (int)strspn(r->name.p + r->name.n, " "), "",
+               r->is_extension ? "=/" : "=");
+    const bool is_valid =
+        read_line(s, sign + (r->is_extension ? 2 : 1)) && read_continuation(s, t, column);
+    r->is_broken = !is_valid || r->name.n != grammar_name(r->name.p).n;
+    r->body_len = s->out->len - r->body_offset;
     if (s->elements != 1)
         r->prose.n = 0;
     buf_append_char(s->out, '\0');
-    /* Without a blank around "=", the line is probably an example such as realm="x". */
-    return sign != r->name.p + r->name.n || sign[1] == ' ' || r->adds || (is_good && r->is_typical);
+    /* Without a space around "=", the line is probably an example such as realm="x". */
+    return sign != r->name.p + r->name.n || sign[1] == ' ' || r->is_extension ||
+           (is_valid && r->has_abnf_syntax);
 }
 
 enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out)
@@ -296,8 +298,9 @@ enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *o
     for (size_t i = 0; i < t->count; i++) {
         if (rfc_text_is_cancelled(t, i))
             return DI_CANCELLED;
-        const char *sign = find_sign(t, i);
-        struct scan s = {&out->bodies, {.line = i, .at = out->bodies.len}, .wants_element = true};
+        const char *sign = find_equals_sign(t, i);
+        struct rule_parser s = {
+            &out->bodies, {.line = i, .body_offset = out->bodies.len}, .expects_element = true};
         if (sign == NULL || !read_rule(&s, t, i, sign))
             continue;
         if (!ARRAY_ROOM(out->at, out->count, out->cap))
@@ -312,7 +315,7 @@ enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *o
             if (!out->at[end].is_broken)
                 good++;
         for (size_t i = first; i < end; i++)
-            out->at[i].neighbours = good;
+            out->at[i].section_rule_count = good;
     }
     return buf_status(&out->bodies);
 }

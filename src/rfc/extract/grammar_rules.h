@@ -1,26 +1,26 @@
-/* Finds the rules of a grammar in a text, and rewrites them as ABNF of RFC 5234. Pure. */
+/* Finds the grammar rules in a text, and rewrites them as RFC 5234 ABNF. Pure. */
 #ifndef P2PDI_RFC_GRAMMAR_RULES_H
 #define P2PDI_RFC_GRAMMAR_RULES_H
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/text/text.h"
 
-#define GRAMMAR_MARK '\1' /* precedes each rule name within a stored rule body */
+#define GRAMMAR_NAME_MARK '\1' /* precedes each rule name within a stored rule body */
 
 struct grammar_rule {
     struct slice name;
     size_t line, end;
-    const struct rfc_section *section; /* the innermost section that has the rule, or NULL */
-    size_t at, len;     /* where the body (all after the name) is in grammar_rules.bodies */
-    uint64_t sum;       /* hash of the body, without blanks and comments */
-    size_t neighbours;  /* the number of valid rules in the same section */
+    const struct rfc_section *section; /* the innermost enclosing section, or NULL */
+    size_t body_offset, body_len; /* position of the text after the name in grammar_rules.bodies */
+    uint64_t body_hash;           /* excludes white space and comments */
+    size_t section_rule_count;    /* the number of valid rules in the same section */
     struct slice prose; /* if the body is a single "<...>": the rest of the line after "<" */
-    bool adds;          /* the rule extends another one, with "=/" */
+    bool is_extension;  /* the rule extends another one, with "=/" */
     bool has_literal, has_list;
-    /* Has syntax that only ABNF has: 1*x, %x41, or a literal among other elements. */
-    bool is_typical;
-    bool is_broken;   /* the body does not parse, so only the name and place are valid */
-    const char *rest; /* the next line, if it was left out but may belong to the rule; else NULL */
+    /* Uses syntax specific to ABNF: 1*x, %x41, or a literal among other elements. */
+    bool has_abnf_syntax;
+    bool is_broken;           /* the body does not parse; only the name and location are valid */
+    const char *omitted_line; /* the next line, if omitted but possibly part of the rule; or NULL */
 };
 
 struct grammar_rules {

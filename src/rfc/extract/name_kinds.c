@@ -1,4 +1,7 @@
-/* The kinds of names and numbers that RFCs define: how texts mark them, and how people ask. Pure. */
+/*
+ * The kinds of names and numbers that RFCs define, with the words that identify each kind in texts
+ * and in queries. Pure.
+ */
 #include "p2pdi/rfc/extract/definitions.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -6,33 +9,33 @@
 /* search.db stores the indexes of these rows, so add new rows at the end. */
 // clang-format off
 const struct rfc_kind rfc_kinds[RFC_KINDS] = {
-    [RFC_KIND_RULE] = {.typed = "abnf|bnf|rule|production|grammar"},
-    [RFC_KIND_STATUS] = {"status|code|error|response|reply", "http", .usual = "http", .max = 699},
-    [RFC_KIND_MAIL] = {.typed = "status|code|error|smtp|dsn|bounce|mail|email|enhanced"},
-    [RFC_KIND_FIELD] = {"header|headers|field", "request|response|http|mail|email", .usual = "http",
+    [RFC_KIND_RULE] = {.query_words = "abnf|bnf|rule|production|grammar"},
+    [RFC_KIND_STATUS] = {"status|code|error|response|reply", "http", .preferred_titles = "http", .max = 699},
+    [RFC_KIND_MAIL] = {.query_words = "status|code|error|smtp|dsn|bounce|mail|email|enhanced"},
+    [RFC_KIND_FIELD] = {"header|headers|field", "request|response|http|mail|email", .preferred_titles = "http",
      .nouns = "header field|request header|response header|response field|http header|header",
      .labels = "header field name|field name|header name|header field"},
     [RFC_KIND_MEDIA] = {"media|mime|mimetype|content type", "type", .nouns = "media type|mime type",
      .labels = "subtype name|mime subtype name|media subtype name|subtype|mime subtype"},
-    [RFC_KIND_AUTHOR] = {.typed = "author", .beside = "rfcs|written"},
-    {"method|verb", "http|request", .usual = "http", .nouns = "method", .labels = "method name"},
+    [RFC_KIND_AUTHOR] = {.query_words = "author", .optional_words = "rfcs|written"},
+    {"method|verb", "http|request", .preferred_titles = "http", .nouns = "method", .labels = "method name"},
     {"record|records|rr|rrtype|qtype|dns", "type|resource|number|query", "dns|rr|rrs|domain",
      .nouns = "rr|resource record|record|rdata|rrtype|dns resource record", .max = 65535,
      .cues = "type value|type values|type code|type number|rr type|rrtype|rr code|record type|"
              "rr types|qtype values|dns type"},
     {"claim|jwt", .nouns = "claim", .labels = "claim name"},
-    {"uri|url|scheme", .nouns = "uri|url|uris|urls|uniform resource", .needs_word = true,
+    {"uri|url|scheme", .nouns = "uri|url|uris|urls|uniform resource", .needs_query_word = true,
      .labels = "scheme name|uri scheme name|url scheme name|uri scheme"},
     {"extension|extensiontype|ext", "tls|ssl|dtls|type|number", "tls|dtls", .max = 65535,
-     .cues = "extensiontype|extension type", .closes = "ExtensionType"},
+     .cues = "extensiontype|extension type", .enum_name = "ExtensionType"},
     {"alert", "tls|ssl|dtls|sslv3|tlsv1|fatal|code|number|error", "tls|dtls", .max = 255,
-     .cues = "tls alert|tls alerts|alert registry", .closes = "AlertDescription"},
+     .cues = "tls alert|tls alerts|alert registry", .enum_name = "AlertDescription"},
     {"dhcp|dhcpv4|bootp|option|opt", "code|number", "dhcp|dhcpv4|bootp", "dhcpv6|ipv6", .max = 255,
      .cues = "code for this option is|option is|option code|code len|code length|option number|"
              "dhcp option|dhcpv4 option|dhcp options", .labels = "tag"},
     {"dhcpv6|dhcp6", "option|opt|code|number", "dhcpv6", .max = 65535,
      .cues = "option code|dhcpv6 option"},
-    {"option|opt", "kind|type|number", .foreign = "dhcp|dhcpv4|dhcpv6", .max = 65535,
+    {"option|opt", "kind|type|number", .excluded_titles = "dhcp|dhcpv4|dhcpv6", .max = 65535,
      .cues = "kind|option type|option number|option numbers|option code"},
     {"port|tcp|udp|sctp", "number|default", .labels = "port number", .max = 49151,
      .cues = "port number|port|ports"},
@@ -45,7 +48,7 @@ const struct rfc_kind rfc_kinds[RFC_KINDS] = {
 };
 // clang-format on
 
-size_t rfc_kind_phrase(const char *list, const char *text)
+size_t rfc_kind_match_phrase(const char *list, const char *text)
 {
     for (const char *p = list; p != NULL && *p != '\0';) {
         const char *s = text;

@@ -14,12 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_SIZE 2048   /* buffer for a sentence with its list; the rest is cut off */
-#define LEAD_IN_SIZE 512 /* a list's introduction is repeated before each item if it fits here */
-#define LISTED_MIN 5     /* a sentence with so many different key words only lists them */
-#define QUOTED_MIN 20    /* an erratum quotes a sentence if they share this many letters in a row */
+#define TEXT_SIZE 2048      /* for a sentence with its list; longer text is truncated */
+#define LEAD_IN_SIZE 512    /* a list's introduction is repeated before each item if it fits here */
+#define KEY_WORD_LIST_MIN 5 /* a sentence with this many distinct key words merely lists them */
+#define QUOTE_MATCH_MIN                                                                            \
+    20 /* an erratum quotes a sentence if they share this many letters in a row */
 #define ABBREVIATIONS "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S."
-#define GAP " [...]"
+#define ELLIPSIS " [...]"
 
 /* The first match wins, so "MUST NOT" must come before "MUST". */
 static const struct key_word {
@@ -31,21 +32,21 @@ static const struct key_word {
 
 #define KEY_WORD_COUNT (sizeof(key_words) / sizeof(key_words[0]))
 
-struct finder {
-    const struct rfc_text *t;
+struct requirement_scanner {
+    const struct rfc_text *text;
     const struct rfc_block *block, *blocks_end;
     struct rfc_erratum_place *places;
     size_t place_count;
     size_t line, end;           /* the lines of the current paragraph */
     char lead_in[LEAD_IN_SIZE]; /* the sentence that introduces the current list, or "" */
     size_t lead_in_indent;
-    rfc_requirement_fn *each;
+    rfc_requirement_fn *callback;
     void *arg;
 };
 
 /* ---- key words ------------------------------------------------------------------------------- */
 
-static bool is_in_name(char c)
+static bool is_name_char(char c)
 {
     return is_alnum(c) || c == '_' || c == '-';
 }
@@ -59,7 +60,7 @@ static const struct key_word *key_word_at(const char *text, const char *s)
     for (const struct key_word *k = key_words; k < key_words + KEY_WORD_COUNT; k++) {
         const size_t n = strlen(k->word);
 
-        if (strncmp(s, k->word, n) != 0 || (is_in_name(s[n]) && scan_word(s + n, "--|- ") == 0))
+        if (strncmp(s, k->word, n) != 0 || (is_name_char(s[n]) && scan_word(s + n, "--|- ") == 0))
             continue;
         if (s > text && strchr("\"'", s[-1]) != NULL && s[n + strspn(s + n, ",.")] == s[-1])
             return NULL;
@@ -82,12 +83,12 @@ struct slice rfc_key_word_next(const char *text, const char *from)
 
 static bool explains_key_words(const char *sentence, int different)
 {
-    return different >= LISTED_MIN || (different > 1 && strstr(sentence, "2119") != NULL) ||
+    return different >= KEY_WORD_LIST_MIN || (different > 1 && strstr(sentence, "2119") != NULL) ||
            strstr(sentence, "are to be interpreted as de") != NULL;
 }
 
-/* Returns the strongest key word of a sentence; NULL: it demands nothing. */
-static const char *level_of(const char *s, bool is_shape)
+/* Returns the strongest key word of a sentence, or NULL if the sentence is not a requirement. */
+static const char *strongest_key_word(const char *s, bool is_preformatted)
 {
     const struct key_word *best = NULL;
     unsigned seen = 0;
@@ -96,7 +97,7 @@ static const char *level_of(const char *s, bool is_shape)
         const struct key_word *k = key_word_at(s, w.p);
 
         /* In ASN.1, OPTIONAL ends a field. */
-        if (is_shape && *w.p == 'O' && w.p[w.n] != '.' &&
+        if (is_preformatted && *w.p == 'O' && w.p[w.n] != '.' &&
             (w.p[w.n] != ' ' || strchr("},-", w.p[w.n + 1]) != NULL))
             continue;
         seen |= 1U << (k - key_words);
@@ -110,8 +111,8 @@ static const char *level_of(const char *s, bool is_shape)
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
-/* Copies only letters and digits, since people wrap and mark the text that they quote. */
-static size_t squeeze(const char *s, char out[TEXT_SIZE])
+/* Copies only letters and digits, since people rewrap and mark up the text that they quote. */
+static size_t copy_alnum(const char *s, char out[TEXT_SIZE])
 {
     size_t n = 0;
 
@@ -121,12 +122,12 @@ static size_t squeeze(const char *s, char out[TEXT_SIZE])
     return n;
 }
 
-static bool quotes(const struct rfc_erratum *e, const char *sentence)
+static bool erratum_quotes(const struct rfc_erratum *e, const char *sentence)
 {
     char old[TEXT_SIZE], ours[TEXT_SIZE];
-    const size_t old_len = squeeze(e->original, old), len = squeeze(sentence, ours);
+    const size_t old_len = copy_alnum(e->original, old), len = copy_alnum(sentence, ours);
     const size_t shorter = DI_MIN(old_len, len);
-    const size_t run = DI_MIN(shorter, QUOTED_MIN);
+    const size_t run = DI_MIN(shorter, QUOTE_MATCH_MIN);
 
     for (size_t i = 0; run > 0 && i + run <= len; i++)
         if (memmem(old, old_len, ours + i, run) != NULL)
@@ -134,8 +135,10 @@ static bool quotes(const struct rfc_erratum *e, const char *sentence)
     return false;
 }
 
-/* Adds the verified errata that quote a requirement. end: the line after its paragraph or list. */
-static void add_errata(const struct finder *f, size_t end, struct rfc_requirement *r)
+/*
+ * Adds the verified errata that quote a requirement. `end` is the line after its paragraph or list.
+ */
+static void add_errata(const struct requirement_scanner *f, size_t end, struct rfc_requirement *r)
 {
     for (size_t i = 0; i < f->place_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
         const struct rfc_erratum_place *p = &f->places[i];
@@ -144,14 +147,14 @@ static void add_errata(const struct finder *f, size_t end, struct rfc_requiremen
                                  : p->line < end && p->end > f->line;
 
         if (is_near && p->erratum->state == RFC_ERRATUM_VERIFIED &&
-            !rfc_text_is_cancelled(f->t, 0) && quotes(p->erratum, r->text))
+            !rfc_text_is_cancelled(f->text, 0) && erratum_quotes(p->erratum, r->text))
             r->errata[r->erratum_count++] = p->erratum->id;
     }
 }
 
 /* ---- sentences ------------------------------------------------------------------------------- */
 
-/* Does a sentence end with this word? A blank follows it. */
+/* Does a sentence end with this word? The word must be followed by a space. */
 static bool ends_sentence(struct slice word, bool is_first)
 {
     const char *end = word.p + word.n, *stop = end - 1;
@@ -182,7 +185,7 @@ static size_t sentence_length(const char *s)
 }
 
 /* Is the block an item or an example below a paragraph with that indentation? */
-static bool is_below(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
+static bool is_nested_under(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
 {
     const char *s = line_words(&t->lines[b->line]);
     const bool is_item = b->marker > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
@@ -190,61 +193,63 @@ static bool is_below(const struct rfc_text *t, const struct rfc_block *b, size_t
     return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
 }
 
-static size_t indent_of_text(const struct finder *f)
+static size_t indent_of_text(const struct requirement_scanner *f)
 {
-    return f->t->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker : 0U);
+    return f->text->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker : 0U);
 }
 
-/* Does the last sentence of the paragraph go on in a list or an example? */
-static bool leads_on(const struct finder *f, char last)
+/* Does the last sentence of the paragraph continue in a list or an example? */
+static bool introduces_list(const struct requirement_scanner *f, char last)
 {
     if (last == ':' || last == '.')
         return last == ':';
     return f->block->kind == RFC_BLOCK_PARAGRAPH && f->block + 1 < f->blocks_end &&
-           is_below(f->t, f->block + 1, indent_of_text(f));
+           is_nested_under(f->text, f->block + 1, indent_of_text(f));
 }
 
 /* Returns the first line after the list or example that the current paragraph introduces. */
-static size_t list_end(const struct finder *f)
+static size_t list_end(const struct requirement_scanner *f)
 {
     const size_t indent = indent_of_text(f);
     size_t end = f->block->end;
 
     for (const struct rfc_block *b = f->block + 1;
          b < f->blocks_end && end - f->end < TEXT_SIZE &&
-         (is_below(f->t, b, indent) || (end == f->end && b->kind != RFC_BLOCK_HEADING));
+         (is_nested_under(f->text, b, indent) || (end == f->end && b->kind != RFC_BLOCK_HEADING));
          b++)
         end = b->end;
     return end;
 }
 
-static void report(const struct finder *f, const char *sentence, bool has_lead_in, bool is_open)
+static void report_requirement(const struct requirement_scanner *f, const char *sentence,
+                               bool has_lead_in, bool is_open)
 {
-    char text[TEXT_SIZE + sizeof(GAP)] = "";
-    struct rfc_requirement r = {.rfc = f->t->rfc,
-                                .section = rfc_text_section_at(f->t, f->line),
-                                .level = level_of(sentence, f->block->kind == RFC_BLOCK_SHAPE),
+    char text[TEXT_SIZE + sizeof(ELLIPSIS)] = "";
+    struct rfc_requirement r = {.rfc = f->text->rfc,
+                                .section = rfc_text_section_at(f->text, f->line),
+                                .level =
+                                    strongest_key_word(sentence, f->block->kind == RFC_BLOCK_SHAPE),
                                 .text = text};
     size_t n = 0, end = f->end;
 
     if (r.level == NULL)
         return;
     if (has_lead_in)
-        n = (size_t)snprintf(text, sizeof(text), "%s" GAP " ", f->lead_in);
+        n = (size_t)snprintf(text, sizeof(text), "%s" ELLIPSIS " ", f->lead_in);
     n += text_clean(text + n, TEXT_SIZE - n, slice_of(sentence));
     if (is_open && (end = list_end(f)) > f->end && n + 8 < TEXT_SIZE) {
         text[n++] = ' ';
-        join_lines(f->t, f->end, end, text + n, TEXT_SIZE - n);
+        join_lines(f->text, f->end, end, text + n, TEXT_SIZE - n);
         n += strlen(text + n);
     }
     if (n + 8 >= TEXT_SIZE)
-        memcpy(text + n, GAP, sizeof(GAP));
+        memcpy(text + n, ELLIPSIS, sizeof(ELLIPSIS));
     add_errata(f, end, &r);
-    f->each(f->arg, &r);
+    f->callback(f->arg, &r);
 }
 
 /* Reports the requirements in the paragraph s. Writes a NUL into s after each sentence. */
-static void read_sentences(struct finder *f, char *s)
+static void read_sentences(struct requirement_scanner *f, char *s)
 {
     /* An item may continue its list's introduction: "A proxy that gets it: * MUST close ..." */
     bool has_lead_in = f->lead_in[0] != '\0' && (is_lower(*s) || key_word_at(s, s) != NULL) &&
@@ -256,11 +261,11 @@ static void read_sentences(struct finder *f, char *s)
         is_last = s[n] == '\0';
         s[n] = '\0';
 
-        const bool is_open = is_last && leads_on(f, s[n - 1]);
+        const bool is_open = is_last && introduces_list(f, s[n - 1]);
 
-        /* A title such as "REQUIRED Attributes" is no sentence. */
+        /* A title such as "REQUIRED Attributes" is not a sentence. */
         if (f->block->kind != RFC_BLOCK_HEADING || !is_alnum(s[n - 1]) || f->end - f->line > 1)
-            report(f, s, has_lead_in, is_open);
+            report_requirement(f, s, has_lead_in, is_open);
         if (is_open && f->lead_in[0] == '\0' && n < LEAD_IN_SIZE) {
             memcpy(f->lead_in, s, n + 1);
             f->lead_in_indent = indent_of_text(f);
@@ -281,12 +286,12 @@ static bool has_words(const struct rfc_line *l)
 }
 
 /* Returns the line after the current paragraph. Each row of a table counts as a paragraph. */
-static size_t paragraph_end(const struct finder *f)
+static size_t paragraph_end(const struct requirement_scanner *f)
 {
     size_t end = f->line + 1;
 
-    for (; end < f->block->end && has_words(&f->t->lines[end]); end++) {
-        const char *s = line_words(&f->t->lines[end]);
+    for (; end < f->block->end && has_words(&f->text->lines[end]); end++) {
+        const char *s = line_words(&f->text->lines[end]);
 
         if (*s == '|' && s[1 + strspn(s + 1, " ")] != '|' && strchr(s + 1, '|') != NULL)
             break;
@@ -294,7 +299,7 @@ static size_t paragraph_end(const struct finder *f)
     return end;
 }
 
-/* Joins a term or a heading with the block that goes on with its sentence. Returns the new count. */
+/* Joins a term or a heading with the block that continues its sentence. Returns the new count. */
 static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, size_t count)
 {
     size_t n = 0;
@@ -311,18 +316,18 @@ static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, si
     return n;
 }
 
-/* Lets the "|" before the lines of a note count as indentation. */
+/* Treats the "|" before each line of an aside as indentation. */
 static void hide_bars(const struct rfc_text *t, const struct rfc_block *b, struct rfc_line *copy)
 {
     for (size_t i = b->line; i < b->end; i++)
         copy[i].indent = (uint16_t)strspn(t->lines[i].text, " |");
 }
 
-static enum di_err read_block(struct finder *f)
+static enum di_err read_block(struct requirement_scanner *f)
 {
-    const struct rfc_line *lines = f->t->lines;
+    const struct rfc_line *lines = f->text->lines;
 
-    if (!is_below(f->t, f->block, f->lead_in_indent))
+    if (!is_nested_under(f->text, f->block, f->lead_in_indent))
         f->lead_in[0] = '\0';
     for (f->line = f->block->line; f->line < f->block->end; f->line = f->end) {
         f->end = f->line + 1;
@@ -339,7 +344,7 @@ static enum di_err read_block(struct finder *f)
 
         if (paragraph == NULL)
             return DI_NOMEM;
-        join_lines(f->t, f->line, f->end, paragraph, size);
+        join_lines(f->text, f->line, f->end, paragraph, size);
 
         char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker);
 
@@ -354,11 +359,11 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
                                   void *arg)
 {
     struct rfc_text view = *t; /* gets a copy of the lines, which hide_bars changes */
-    struct finder f = {.t = &view,
-                       .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
-                       .place_count = notes->errata_count,
-                       .each = each,
-                       .arg = arg};
+    struct requirement_scanner f = {.text = &view,
+                                    .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
+                                    .place_count = notes->errata_count,
+                                    .callback = each,
+                                    .arg = arg};
     struct rfc_block *blocks = NULL;
     size_t count = 0;
 
@@ -392,7 +397,7 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
 static void append_markdown(struct buf *out, const char *text)
 {
     for (const char *s = text; *s != '\0'; s++) {
-        /* Brackets alone make no link, and "_" within a word makes no emphasis. */
+        /* Brackets alone do not form a link, and "_" within a word is not emphasis. */
         const bool is_harmless = *s == '_' && s > text && is_alnum(s[-1]) && is_alnum(s[1]);
 
         if ((strchr("\\`*_<&~$", *s) != NULL && !is_harmless) ||

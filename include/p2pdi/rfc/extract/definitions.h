@@ -1,20 +1,20 @@
 /*
- * Finds the places where a text defines a name or a number (docs/SEARCH.md, "Names and numbers").
- * It goes by their looks, so a place may only mention the name. Pure.
+ * Finds where a text defines a name or a number (docs/SEARCH.md, "Names and numbers"). The method
+ * is heuristic, so a match may be a mere mention. Pure.
  */
 #ifndef P2PDI_RFC_DEFINITIONS_H
 #define P2PDI_RFC_DEFINITIONS_H
 
 #include "p2pdi/rfc/text/text.h"
 
-#define RFC_NAME_SIZE 80 /* with the NUL; a longer name is not found */
+#define RFC_NAME_SIZE 80 /* including the NUL; longer names are ignored */
 
-/* Base scores for the evidence that a place defines a name. Bonuses and penalties adjust them. */
-enum { RFC_MARK_HINT = 15, RFC_MARK_LISTED = 25, RFC_MARK_CLEAR = 30, RFC_MARK_HEADING = 40 };
+/* Base scores for the evidence of a definition. Bonuses and penalties adjust them. */
+enum { RFC_SCORE_HINT = 15, RFC_SCORE_LISTED = 25, RFC_SCORE_CLEAR = 30, RFC_SCORE_HEADING = 40 };
 
 /*
- * The rows of rfc_kinds that have special code. MAIL names look like "X.7.1", and AUTHOR names like
- * "Postel" or "J Postel".
+ * The rows of rfc_kinds that need special handling. MAIL names look like "X.7.1", and AUTHOR names
+ * like "Postel" or "J Postel".
  */
 enum {
     RFC_KIND_RULE,
@@ -31,26 +31,27 @@ enum {
  * NULL.
  */
 struct rfc_kind {
-    const char *typed;   /* words by which a query asks for this kind */
-    const char *beside;  /* other words allowed in a query, which alone do not select this kind */
+    const char *query_words;    /* query words that select this kind */
+    const char *optional_words; /* also allowed in a query, but do not select this kind */
     const char *subject; /* if set, an RFC's title or first pages must mention one of these */
-    const char *foreign; /* title words that rule this kind out, unless the title has a `subject` */
-    const char *usual;   /* title words that rank an RFC's definitions above other protocols' */
-    const char *nouns;   /* words that follow a defined name, in or just below a heading */
-    const char *labels;  /* labels that precede a defined name in an IANA registration form */
-    const char *cues;    /* words near a defined number in a sentence, or above it in a table */
-    const char *closes;  /* the name of an enum that lists the names and numbers */
-    uint32_t max;        /* the highest valid number of this kind */
-    bool needs_word;     /* a query must contain a word of `typed` */
+    const char *excluded_titles; /* title words that exclude this kind, unless `subject` matches */
+    const char
+        *preferred_titles; /* title words that rank an RFC's definitions above other protocols' */
+    const char *nouns;     /* words that follow a defined name, in or just below a heading */
+    const char *labels;    /* labels that precede a defined name in an IANA registration form */
+    const char *cues;      /* words near a defined number in a sentence, or above it in a table */
+    const char *enum_name; /* the name of an enum that lists the names and numbers */
+    uint32_t max;          /* the highest valid number of this kind */
+    bool needs_query_word; /* a query must contain one of `query_words` */
 };
 
 extern const struct rfc_kind rfc_kinds[RFC_KINDS];
 
 /*
- * Finds the first phrase of list ("a b|c") that begins text, in any case. Returns its word count,
- * or 0.
+ * Finds the first phrase in `list` ("a b|c") that starts `text`, ignoring case. Returns its word
+ * count, or 0.
  */
-size_t rfc_kind_phrase(const char *list, const char *text);
+size_t rfc_kind_match_phrase(const char *list, const char *text);
 
 struct rfc_definition {
     unsigned kind;
@@ -59,11 +60,14 @@ struct rfc_definition {
     unsigned strength; /* how strong the evidence is; above 0 */
 };
 
-/* Calls `visit` for each apparent definition, so a name may come several times. Takes linear time. */
+/*
+ * Calls `visit` for each apparent definition, so a name may be reported several times. Runs in
+ * linear time.
+ */
 void rfc_definitions_find(const struct rfc_text *t, const char *title,
                           void (*visit)(void *arg, const struct rfc_definition *d), void *arg);
 
-/* Returns the length of the rule's name if the line begins a grammar rule; else 0. */
-size_t rfc_rule_begun(const struct rfc_line *line);
+/* Returns the length of the rule's name if the line starts a grammar rule; otherwise 0. */
+size_t rfc_rule_name_length(const struct rfc_line *line);
 
 #endif

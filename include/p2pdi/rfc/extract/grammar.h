@@ -1,4 +1,6 @@
-/* Collects rules of a grammar with all that they refer to, also in other RFCs, as ABNF. Pure. */
+/*
+ * Collects grammar rules and all their dependencies, including those in other RFCs, as ABNF. Pure.
+ */
 #ifndef P2PDI_RFC_GRAMMAR_H
 #define P2PDI_RFC_GRAMMAR_H
 
@@ -6,12 +8,12 @@
 
 struct rfc_grammar {
     /* The caller sets `rule` and `within`, and leaves the rest zero. */
-    const char *rule; /* the name of the wanted rule, in any case; NULL or "": all rules */
+    const char *rule; /* the rule's name, case-insensitive; NULL or "" for all rules */
     const struct rfc_section *within; /* the section to take rules from; NULL: the whole text */
 
-    struct buf abnf; /* printable ASCII in lines that end with LF; empty: there is no such rule */
-    struct buf missing;  /* the names that were not found, with ", " between them */
-    struct buf left_out; /* a string, often empty, that names the lines that only look like rules */
+    struct buf abnf;     /* printable ASCII with LF line ends; empty if no rule was found */
+    struct buf missing;  /* the names that were not found, separated by ", " */
+    struct buf left_out; /* a string, often empty, listing lines that only resemble rules */
 };
 
 /*
@@ -22,9 +24,9 @@ typedef enum di_err rfc_open_fn(void *arg, uint32_t rfc, struct rfc_text **text,
                                 struct rfc_notes *notes);
 
 /*
- * Collects the grammar that g asks for. t must have no inserted notes; t->rfc may be 0. Call
- * rfc_grammar_fini even on failure. DI_LIMIT: the grammar is far larger than any real one.
- * DI_NOMEM, DI_CANCELLED, or the error of `open`.
+ * Collects the grammar that g specifies. t must have no inserted notes; t->rfc may be 0. Call
+ * rfc_grammar_fini even on failure. Returns DI_LIMIT if the grammar is far larger than any real
+ * one; other errors are DI_NOMEM, DI_CANCELLED and those of `open`.
  */
 enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *notes,
                              rfc_open_fn *open, void *arg, struct rfc_grammar *g) DI_MUST_CHECK;

@@ -1,4 +1,4 @@
-/* Finds the sentences of an RFC that have a key word of BCP 14 in capitals. Pure. */
+/* Finds the sentences of an RFC that contain an upper-case BCP 14 key word. Pure. */
 #ifndef P2PDI_RFC_REQUIREMENTS_H
 #define P2PDI_RFC_REQUIREMENTS_H
 
@@ -17,12 +17,12 @@ struct rfc_requirement {
     size_t erratum_count;
 };
 
-/* The requirement is valid during the call. */
+/* The requirement is valid only during the call. */
 typedef void rfc_requirement_fn(void *arg, const struct rfc_requirement *r);
 
 /*
- * Calls each for the requirements of a section and its subsections, or of all if within is NULL.
- * Call it before rfc_notes_insert. DI_NOMEM, DI_CANCELLED.
+ * Calls `each` for the requirements of a section and its subsections, or of the whole text if
+ * `within` is NULL. Must be called before rfc_notes_insert. Errors: DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_section *within,
                                   const struct rfc_notes *notes, rfc_requirement_fn *each,
@@ -31,8 +31,8 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
 void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r);
 
 /*
- * Finds the next key word in a text, at or behind `from`. Its length is 0 if there is none. A key
- * word in quotes is only mentioned, and does not count.
+ * Finds the next key word in a text, at or after `from`. Returns an empty slice if there is none. A
+ * key word in quotes is only a mention, and is skipped.
  */
 struct slice rfc_key_word_next(const char *text, const char *from);
 
