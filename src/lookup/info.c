@@ -83,7 +83,7 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
     if (!ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap))
         return false;
     struct info_erratum *own = &info->errata[info->erratum_count++];
-    *own = (struct info_erratum){.id = e->id, .state = e->state, .is_technical = e->technical};
+    *own = (struct info_erratum){.id = e->id, .state = e->state, .is_technical = e->is_technical};
     (void)text_clean(own->section, sizeof own->section, slice_of(e->section));
     return true;
 }

@@ -26,7 +26,7 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
                (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
-        if (other.holders > 0 && o->size_bytes <= LOOKUP_BORROW_MAX && lookup_allows_offer(o))
+        if (other.holder_count > 0 && o->size_bytes <= LOOKUP_BORROW_MAX && lookup_allows_offer(o))
             editions = candidates_add(all, editions, &other);
     }
     return editions;
@@ -36,12 +36,12 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
 static enum di_err try_holders(struct oneshot *client, uint32_t rfc, const struct candidate *c,
                                int64_t deadline_us, struct downloaded_text *out)
 {
-    size_t count = c->holders < CANDIDATE_NAMED_MAX ? c->holders : CANDIDATE_NAMED_MAX;
+    size_t count = c->holder_count < CANDIDATE_ADDRS_MAX ? c->holder_count : CANDIDATE_ADDRS_MAX;
     enum di_err err = DI_NOT_FOUND;
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
         struct downloaded_text got = {0};
-        err = oneshot_document(client, &c->named[i], rfc, until_us, &got.bytes, &got.len);
+        err = oneshot_document(client, &c->holder_addrs[i], rfc, until_us, &got.bytes, &got.len);
         if (err != DI_OK)
             continue;
         if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {
@@ -65,9 +65,9 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
         struct downloaded_text *text = &texts[chosen];
         err = try_holders(client, offers->rfc, &all[chosen], deadline_us, text);
         if (err == DI_OK)
-            verdict_read(all, editions, chosen, (struct slice){text->bytes, text->len});
+            verdict_examine(all, editions, chosen, (struct slice){text->bytes, text->len});
         else
-            all[chosen].holders = 0;
+            all[chosen].holder_count = 0;
     }
     if (chosen != 0)
         buf_append(out, texts[chosen].bytes, texts[chosen].len);

@@ -39,6 +39,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct rfc_list_edition index = rfc_index_txt_read(text, NOW_S, check_entry, &entries);
     struct rfc_list_edition list = rfc_errata_read(text, NOW_S, check_erratum, &errata);
     must(entries <= index.count && errata == list.count);
-    must(list.date_s <= NOW_S + RFC_LIST_AHEAD_S);
+    must(list.date_s <= NOW_S + RFC_LIST_MAX_AHEAD_S);
     return 0;
 }

@@ -48,14 +48,14 @@ static void try_head(struct slice head)
     must(title_from_head(head, title) == (title[0] != '\0'));
     check_title(title);
     uint32_t number = 1;
-    must(first_page_is_of_rfc(head, &number) || number == 0);
+    must(first_page_is_rfc(head, &number) || number == 0);
 
     /* The verdict does not depend on the pieces in which a file comes. */
     struct content_check whole = {0}, pieces = {0};
     content_check_add(&whole, head);
     for (size_t i = 0; i < head.n; i++)
         content_check_add(&pieces, (struct slice){head.p + i, 1});
-    must(content_check_why(&whole) == content_check_why(&pieces));
+    must(content_check_reason(&whole) == content_check_reason(&pieces));
 }
 
 static void try_index(struct slice text)

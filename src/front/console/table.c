@@ -405,7 +405,7 @@ static void format_lines(struct index_table *t, const struct peer_table *peers, 
         buf_printf(out, "%*s  ", DI_MAX(layout->holders_width - used, 0), "");
         if (has_metadata) {
             struct brief b = briefs_get(t->briefs, first->rfc);
-            buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
+            buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_abbreviation(b.status));
         }
         buf_clear(&title);
         append_title(&title, t->briefs, first, layout == &narrow_layout);

@@ -83,7 +83,7 @@ static void write_errata(struct tool_result *a, const char *label, const struct 
             continue;
         buf_append_str(a->out, count == 0 ? label : ", ");
         count++;
-        buf_printf(a->out, "%u (%s", e->id, e->technical ? "technical" : "editorial");
+        buf_printf(a->out, "%u (%s", e->id, e->is_technical ? "technical" : "editorial");
         if (home != s)
             buf_printf(a->out, ", in %s", home->number[0] != '\0' ? home->number : home->title);
         buf_append_char(a->out, ')');

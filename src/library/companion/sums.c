@@ -249,11 +249,11 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
         *out = restored;
         return NULL;
     }
-    if (content_check_of(text) != NULL)
-        return content_check_of(text);
+    if (content_check_bytes(text) != NULL)
+        return content_check_bytes(text);
     if (signature.n == 0)
         return SUMS_SIGNATURE_FILE " is empty";
-    if (content_check_of(signature) != NULL)
+    if (content_check_bytes(signature) != NULL)
         return SUMS_SIGNATURE_FILE " is not a signature (it may be a web page)";
     return text.p[text.n - 1] != '\n' && describe_alteration(text) == NULL ? "it is truncated"
                                                                            : why;

@@ -32,7 +32,7 @@ static void warn_if_number_differs(const char *name, struct slice head)
 {
     struct doc_name parsed;
     uint32_t number = 0;
-    if (first_page_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
+    if (first_page_is_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
         number != parsed.rfc && !(parsed.rfc == 6312 && number == 6212))
         log_write(LOG_WARN, "%s is shared as RFC %u, but its header says RFC %u", name, parsed.rfc,
                   number);
@@ -65,7 +65,7 @@ static enum di_err read_and_hash(const char *name, int fd, enum library_format f
         return di_err_from_errno(errno);
     file_id_from_stat(&st, &after);
     sha256_finish(&stream, &out->sha256);
-    out->why_not_text = format == LIBRARY_TXT ? content_check_why(&seen) : NULL;
+    out->why_not_text = format == LIBRARY_TXT ? content_check_reason(&seen) : NULL;
     return file_id_equal(&after, &out->id) ? DI_OK : DI_IN_USE;
 }
 
@@ -144,7 +144,7 @@ const char *hash_why_not_text(int dir_fd, const char *name)
         content_check_add(&seen, (struct slice){block, len});
     } while (err == DI_OK && len == sizeof block);
     (void)close(fd);
-    return err == DI_OK ? content_check_why(&seen) : NULL;
+    return err == DI_OK ? content_check_reason(&seen) : NULL;
 }
 
 bool hash_looks_like_text(int dir_fd, const char *name)
@@ -164,5 +164,5 @@ bool hash_looks_like_text(int dir_fd, const char *name)
         content_check_add(&seen, (struct slice){block, len});
     }
     (void)close(fd);
-    return err == DI_OK && content_check_why(&seen) == NULL;
+    return err == DI_OK && content_check_reason(&seen) == NULL;
 }

@@ -171,7 +171,7 @@ enum di_err library_part_verify(struct library_part *p)
 
 const char *library_part_why_not_text(const struct library_part *p)
 {
-    return content_check_why(&p->content_check);
+    return content_check_reason(&p->content_check);
 }
 
 enum di_err library_part_read(const struct library_part *p, void *out)

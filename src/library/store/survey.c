@@ -54,7 +54,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file < SUMS_COMPANION(0) && (s->problem = content_check_why(&text)) == NULL)
+    if (s->file < SUMS_COMPANION(0) && (s->problem = content_check_reason(&text)) == NULL)
         s->problem = from_windows;
     return DI_OK;
 }

@@ -397,7 +397,7 @@ static enum di_err request_texts(struct update *u, const char *address)
         struct companion_edition edition;
         why = companion_parse_edition(COMPANION_INDEX, index, FAR_FUTURE_S, &edition);
         if (why == NULL)
-            rfc_index_txt_texts(index, request_text, u);
+            rfc_index_txt_each_text(index, request_text, u);
     } else {
         why = di_err_text(err);
     }

@@ -88,7 +88,7 @@ static void refuse_hash_mismatch(struct update *u, struct update_item *item, str
     char why[200];
     const char *how =
         has_added_bom(item, theirs) ? "was saved with a byte order mark" : describe_resave(theirs);
-    const char *cause = item_is_text(item) || theirs.n == 0 ? content_check_of(theirs) : NULL;
+    const char *cause = item_is_text(item) || theirs.n == 0 ? content_check_bytes(theirs) : NULL;
     if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
         cause = "it appears to be truncated";
     if (how != NULL) {
@@ -134,7 +134,7 @@ static void validate_companion(struct update *u, struct update_item *item, struc
                     "check the system clock with 'date', then run the same command again");
         item->is_undecided = true;
     } else if (why != NULL) {
-        const char *no_text = content_check_of(theirs);
+        const char *no_text = content_check_bytes(theirs);
         if (no_text != NULL)
             why = no_text;
         item_refuse(u, item, why, item->is_requested_from_site ? HINT_LATER : HINT_COPY_AGAIN);
@@ -161,8 +161,8 @@ static const char *why_worse(const struct update *u, const struct update_item *i
     struct candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
                                 {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
-    verdict_read(both, 2, 0, ours);
-    verdict_read(both, 2, 1, theirs);
+    verdict_examine(both, 2, 0, ours);
+    verdict_examine(both, 2, 1, theirs);
     const bool is_ours_listed = listed != NULL && sha256_equal(listed, &item->sha256);
     if (both[1].evidence.flaw == FLAW_CUT ||
         (is_ours_listed && theirs.n < ours.n && memcmp(theirs.p, ours.p, theirs.n) == 0))
@@ -180,7 +180,7 @@ static const char *why_worse(const struct update *u, const struct update_item *i
  */
 static const char *why_not_an_rfc(const struct update_item *item, struct slice theirs)
 {
-    const char *why = content_check_of(theirs);
+    const char *why = content_check_bytes(theirs);
     if (why != NULL || !item->is_requested_from_site)
         return why;
     struct slice rest = user_text_trim(theirs);

@@ -36,7 +36,7 @@ static void read_absent(struct cards *c)
         sha256_of(bytes, (size_t)id.size_bytes, &digest);
         c->has_read_absent = sha256_equal(&digest, &e.sha256);
         if (c->has_read_absent)
-            rfc_index_txt_absent((struct slice){bytes, (size_t)id.size_bytes}, add_absent, c);
+            rfc_index_txt_each_absent((struct slice){bytes, (size_t)id.size_bytes}, add_absent, c);
         free(bytes);
     }
     c->has_read_absent = true;

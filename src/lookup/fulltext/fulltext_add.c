@@ -348,7 +348,7 @@ void new_text_parse(void *new_text)
 {
     struct new_text *n = new_text;
     n->err = rfc_text_new_cancellable(n->rfc, new_text_bytes(n), n->cancel, &n->parsed);
-    n->plain = titles_plain(new_text_bytes(n), &n->decoded);
+    n->plain = rfc_decode_text(new_text_bytes(n), &n->decoded);
     if (n->err == DI_OK)
         defined_extract(n);
     if (n->err != DI_OK)

@@ -58,7 +58,7 @@ struct new_text {
 
     enum di_err err;
     struct rfc_text *parsed;
-    struct slice plain; /* the text as decoded by titles_plain */
+    struct slice plain; /* the text as decoded by rfc_decode_text */
     struct buf decoded, definitions, mentions;
     struct text_rows *rows; /* what fulltext_add writes */
 };

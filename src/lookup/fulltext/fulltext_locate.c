@@ -55,7 +55,7 @@ static struct slice whole_text(struct locator *l)
     if (l->text.p == NULL) {
         enum di_err err = cards_read_text(l->index->cards, l->rfc, &l->file);
         db_fail(&l->index->db, err == DI_NOMEM ? err : DI_OK);
-        l->text = titles_plain(buf_slice(&l->file), &l->plain);
+        l->text = rfc_decode_text(buf_slice(&l->file), &l->plain);
     }
     return l->text;
 }

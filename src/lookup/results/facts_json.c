@@ -157,7 +157,7 @@ void search_json_briefs(struct buf *out, const struct briefs *b)
         json_array_begin(out, NULL);
         json_u64(out, NULL, c->rfc);
         json_u64(out, NULL, c->year);
-        json_text(out, NULL, rfc_status_brief(c->status));
+        json_text(out, NULL, rfc_status_abbreviation(c->status));
         json_array_end(out);
     }
     json_array_end(out);
@@ -178,7 +178,7 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
         struct brief b = {.rfc = number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
                           .year = number_of(json_array_get(row, 1), 9999)};
         for (enum rfc_status s = 0; s < RFC_STATUS_COUNT && status != NULL; s++)
-            if (strcmp(status, rfc_status_brief(s)) == 0)
+            if (strcmp(status, rfc_status_abbreviation(s)) == 0)
                 b.status = s;
         if (b.rfc > last) {
             briefs_add(to, b);
@@ -209,7 +209,7 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
         json_object_begin(out, NULL);
         json_u64(out, "id", e->id);
         json_text(out, "state", rfc_erratum_state_word(e->state));
-        json_text(out, "type", e->technical ? "technical" : "editorial");
+        json_text(out, "type", e->is_technical ? "technical" : "editorial");
         json_text(out, "section", e->section);
         json_text(out, "original", e->original);
         json_text(out, "corrected", e->corrected);
@@ -238,7 +238,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
         const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
                                       .rfc = rfc,
                                       .state = read_state(from),
-                                      .technical =
+                                      .is_technical =
                                           slice_equal(text_at(from, "type"), SLICE("technical")),
                                       .section = text_at(from, "section").p,
                                       .original = text_at(from, "original").p,

@@ -75,7 +75,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     if (doc == NULL)
         return DI_OK;
     t->candidates[t->count++] = (struct candidate){
-        .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_rotted = doc->has_rotted};
+        .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_bit_rot = doc->has_rotted};
     library_doc_unref(doc);
     enum di_err err =
         select_offers(parts->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
@@ -103,10 +103,10 @@ static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
                                        : texts_fetch(env, parts, t->rfc, c, text);
 
     if (err == DI_OK) {
-        verdict_read(t->candidates, t->count, which, buf_slice(&text->body));
+        verdict_examine(t->candidates, t->count, which, buf_slice(&text->body));
         return true;
     }
-    c->holders = 0;
+    c->holder_count = 0;
     t->is_undecided = true;
     t->failed_index = which;
     t->err = err;
@@ -133,8 +133,8 @@ void edition_choice_run(struct edition_choice *t, struct peer_env *env,
     if (t->candidates[0].evidence.flaw == FLAW_NONE)
         return;
     const size_t lossless = find_winner(t, env, parts, verdict_choose_lossless);
-    const bool is_outvoted =
-        lossless == 0 || t->candidates[t->winner].holders > t->candidates[lossless].holders;
+    const bool is_outvoted = lossless == 0 || t->candidates[t->winner].holder_count >
+                                                  t->candidates[lossless].holder_count;
     if (!may_lose_content || !is_outvoted)
         t->winner = lossless;
 }

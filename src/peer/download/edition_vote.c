@@ -29,9 +29,9 @@ static char *examine_text(const struct transfer *t, struct candidate *all, size_
     char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
 
     if (text != NULL && library_part_read(t->part, text) == DI_OK) {
-        verdict_read(all, count, 0, (struct slice){text, len});
+        verdict_examine(all, count, 0, (struct slice){text, len});
     } else {
-        all[0].evidence.text = TEXT_ENDS_PROPERLY;
+        all[0].evidence.text_state = TEXT_ENDS_PROPERLY;
         all[0].evidence.needs_rereading = false;
     }
     return text;

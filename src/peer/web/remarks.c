@@ -84,9 +84,9 @@ void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
         rfc_changes_mark(before, after, marks, after_marks);
     html_put(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
     html_put(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
-    html_put(out, e->technical ? "<summary>" : "<summary class=\"editorial\">");
+    html_put(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");
     html_put(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
-             e->technical ? "technical" : "editorial");
+             e->is_technical ? "technical" : "editorial");
     put_quote(out, "The RFC says:", before, marks, "del");
     put_quote(out, "It should say:", after, after_marks, "ins");
     if (notes.n > 0)

@@ -20,7 +20,7 @@ const char *rfc_status_text(enum rfc_status status)
     return statuses[status < RFC_STATUS_COUNT ? status : RFC_STATUS_UNKNOWN].text;
 }
 
-const char *rfc_status_brief(enum rfc_status status)
+const char *rfc_status_abbreviation(enum rfc_status status)
 {
     return statuses[status < RFC_STATUS_COUNT ? status : RFC_STATUS_UNKNOWN].brief;
 }

@@ -6,52 +6,52 @@
 #include <ctype.h>
 #include <string.h>
 
-#define ZEROS_MAX 1023 /* the most NUL bytes in a row; RFC 734 is padded with 611 */
+#define NUL_RUN_MAX 1023 /* longest allowed run of NULs; RFC 734 is padded with 611 */
 
-#define PACKED "it is compressed or archived; unpack it first"
-#define SIGN(bytes, why)                                                                           \
+#define ARCHIVE_REASON "it is compressed or archived; unpack it first"
+#define SIGNATURE(bytes, why)                                                                      \
     {                                                                                              \
         {bytes, sizeof(bytes) - 1}, why                                                            \
     }
 
-/* How files of other kinds begin. */
+/* Signatures of other file types. */
 static const struct {
     struct slice start;
     const char *why;
-} signs[] = {
-    SIGN("\x1f\x8b\x08", "it is compressed with gzip; decompress it first"),
-    SIGN("\x1f\x9d\x90", "it is in Unix compress (.Z) format; decompress it first"),
-    SIGN("BZh9", "it is compressed with bzip2; decompress it first"),
-    SIGN("\xfd\x37zXZ", "it is compressed with xz; decompress it first"),
-    SIGN("\x28\xb5\x2f\xfd", "it is compressed with zstd; decompress it first"),
-    SIGN("PK\x03\x04", "it is a zip archive; extract it first"),
-    SIGN("7z\xbc\xaf", PACKED),
-    SIGN("Rar!\x1a", PACKED),
-    SIGN("LZIP\x01", PACKED),
-    SIGN("\x04\x22\x4d\x18", PACKED),
-    SIGN("%PDF-", "it is a PDF; change its extension to .pdf"),
-    SIGN("%!PS", "it is a PostScript file"),
-    SIGN("{\\rtf", "it is a rich text (RTF) file"),
-    SIGN("\xd0\xcf\x11\xe0", "it is a Microsoft Office document"),
-    SIGN("bplist00", "it is a web page saved as a web archive"),
-    SIGN("[InternetShortcut]", "it is a shortcut to a web page"),
-    SIGN("StatusCode  ", "it contains PowerShell's summary of the response instead of the "
-                         "document; download the file again with -OutFile"),
-    SIGN("\x89PNG", "it is an image"),
-    SIGN("\xff\xd8\xff", "it is an image"),
-    SIGN("version https://git-lfs", "it is a Git LFS pointer; run git lfs pull"),
-    SIGN("HTTP/1.0 ", "it begins with an HTTP response header"),
-    SIGN("HTTP/1.1 ", "it begins with an HTTP response header"),
-    SIGN("HTTP/2 ", "it begins with an HTTP response header"),
+} signatures[] = {
+    SIGNATURE("\x1f\x8b\x08", "it is compressed with gzip; decompress it first"),
+    SIGNATURE("\x1f\x9d\x90", "it is in Unix compress (.Z) format; decompress it first"),
+    SIGNATURE("BZh9", "it is compressed with bzip2; decompress it first"),
+    SIGNATURE("\xfd\x37zXZ", "it is compressed with xz; decompress it first"),
+    SIGNATURE("\x28\xb5\x2f\xfd", "it is compressed with zstd; decompress it first"),
+    SIGNATURE("PK\x03\x04", "it is a zip archive; extract it first"),
+    SIGNATURE("7z\xbc\xaf", ARCHIVE_REASON),
+    SIGNATURE("Rar!\x1a", ARCHIVE_REASON),
+    SIGNATURE("LZIP\x01", ARCHIVE_REASON),
+    SIGNATURE("\x04\x22\x4d\x18", ARCHIVE_REASON),
+    SIGNATURE("%PDF-", "it is a PDF; change its extension to .pdf"),
+    SIGNATURE("%!PS", "it is a PostScript file"),
+    SIGNATURE("{\\rtf", "it is a rich text (RTF) file"),
+    SIGNATURE("\xd0\xcf\x11\xe0", "it is a Microsoft Office document"),
+    SIGNATURE("bplist00", "it is a web page saved as a web archive"),
+    SIGNATURE("[InternetShortcut]", "it is a shortcut to a web page"),
+    SIGNATURE("StatusCode  ", "it contains PowerShell's summary of the response instead of the "
+                              "document; download the file again with -OutFile"),
+    SIGNATURE("\x89PNG", "it is an image"),
+    SIGNATURE("\xff\xd8\xff", "it is an image"),
+    SIGNATURE("version https://git-lfs", "it is a Git LFS pointer; run git lfs pull"),
+    SIGNATURE("HTTP/1.0 ", "it begins with an HTTP response header"),
+    SIGNATURE("HTTP/1.1 ", "it begins with an HTTP response header"),
+    SIGNATURE("HTTP/2 ", "it begins with an HTTP response header"),
 };
 
-/* What web pages begin with. Not every "<" will do: RFC 674 begins with "<GJOURNAL>". */
-static const char tags[] =
+/* Tags that start web pages. A plain "<" is not enough: RFC 674 begins with "<GJOURNAL>". */
+static const char html_tags[] =
     "<!doctype|<!--|<?xml|<html|<head|<body|<title|<meta|<script|<style|<pre|<center|<div|<span|"
     "<h1|<h2|<p>|<br|<a |<rfc|<link|<error|<table";
 
-/* Phrases of the short error messages that servers send in place of a document. */
-static const char refusals[] =
+/* Phrases from the short error messages that servers send instead of a document. */
+static const char error_phrases[] =
     "not found|forbidden|denied|unauthorized|too many requests|rate limit|unavailable|gateway|"
     "server error|error code|bad request";
 
@@ -88,16 +88,19 @@ void content_check_add(struct content_check *t, struct slice bytes)
         if (bytes.p[at] != '\0') {
             const char *zero = memchr(bytes.p + at, '\0', bytes.n - at);
             at = zero != NULL ? (size_t)(zero - bytes.p) : bytes.n;
-            t->zeros = 0;
+            t->nul_run = 0;
             continue;
         }
         at++;
-        if (++t->zeros > t->zeros_max)
-            t->zeros_max = t->zeros;
+        if (++t->nul_run > t->longest_nul_run)
+            t->longest_nul_run = t->nul_run;
     }
 }
 
-/* Browsers save a page in one file as a mail (RFC 2557). Its sender is "<Saved by Blink>" or the like. */
+/*
+ * Browsers save a single-file page as a MIME message (RFC 2557), with a sender such as "<Saved by
+ * Blink>".
+ */
 static bool is_mhtml(const char *s)
 {
     return scan_word(s, "From: <Saved by") > 0 ||
@@ -118,7 +121,7 @@ static size_t count_lines(struct slice s)
     return n;
 }
 
-const char *content_check_why(const struct content_check *t)
+const char *content_check_reason(const struct content_check *t)
 {
     const struct slice head = {t->head, t->head_len};
     char text[sizeof t->head + 1] = ""; /* a NUL-terminated copy of the head */
@@ -126,28 +129,28 @@ const char *content_check_why(const struct content_check *t)
     memcpy(text, head.p, head.n);
     if (t->size_bytes == 0)
         return "it is empty";
-    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
-        if (slice_starts_with(head, signs[i].start))
-            return signs[i].why;
-    if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
+    for (size_t i = 0; i < sizeof signatures / sizeof signatures[0]; i++)
+        if (slice_starts_with(head, signatures[i].start))
+            return signatures[i].why;
+    if (t->longest_nul_run > NUL_RUN_MAX || t->longest_nul_run == t->size_bytes)
         return "it contains NUL bytes instead of text, probably because of a crash or an "
                "interrupted download";
     if (head.n == 0)
         return "it contains only whitespace";
-    if (scan_word(text, tags) > 0)
+    if (scan_word(text, html_tags) > 0)
         return "it is a web page";
     if (is_mhtml(text))
         return "it is a web page saved as MHTML";
     if (is_json(head))
         return "it is JSON, possibly an error message from a server";
-    if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, refusals))
+    if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, error_phrases))
         return "it is an error message from a server";
     return NULL;
 }
 
-const char *content_check_of(struct slice bytes)
+const char *content_check_bytes(struct slice bytes)
 {
     struct content_check seen = {0};
     content_check_add(&seen, bytes);
-    return content_check_why(&seen);
+    return content_check_reason(&seen);
 }

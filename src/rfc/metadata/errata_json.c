@@ -32,7 +32,7 @@ const char *rfc_erratum_state_word(enum rfc_erratum_state state)
     return states[state < RFC_ERRATUM_STATE_COUNT ? state : RFC_ERRATUM_REPORTED].word;
 }
 
-static const char *string_of(const json_t *object, const char *key)
+static const char *string_member(const json_t *object, const char *key)
 {
     const char *value = json_string_value(json_object_get(object, key));
     return value == NULL ? "" : value;
@@ -44,7 +44,7 @@ static bool read_id(const json_t *object, uint32_t *id)
     json_int_t number = json_integer_value(json_object_get(object, "errata_id"));
     *id = (uint32_t)number;
     return (number > 0 && number <= UINT32_MAX) ||
-           text_parse_u32(slice_of(string_of(object, "errata_id")), UINT32_MAX, id);
+           text_parse_u32(slice_of(string_member(object, "errata_id")), UINT32_MAX, id);
 }
 
 /* Reads "RFC0791". Returns 0 for anything else. */
@@ -57,19 +57,19 @@ static uint32_t read_rfc(struct slice doc)
 
 static bool read_erratum(const json_t *object, struct rfc_erratum *e)
 {
-    *e = (struct rfc_erratum){.state = RFC_ERRATUM_REPORTED,
-                              .technical =
-                                  strcmp(string_of(object, "errata_type_code"), "Technical") == 0,
-                              .section = string_of(object, "section"),
-                              .original = string_of(object, "orig_text"),
-                              .corrected = string_of(object, "correct_text"),
-                              .notes = string_of(object, "notes"),
-                              .submitted = string_of(object, "submit_date"),
-                              .submitter = string_of(object, "submitter_name")};
+    *e = (struct rfc_erratum){
+        .state = RFC_ERRATUM_REPORTED,
+        .is_technical = strcmp(string_member(object, "errata_type_code"), "Technical") == 0,
+        .section = string_member(object, "section"),
+        .original = string_member(object, "orig_text"),
+        .corrected = string_member(object, "correct_text"),
+        .notes = string_member(object, "notes"),
+        .submitted = string_member(object, "submit_date"),
+        .submitter = string_member(object, "submitter_name")};
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
-        if (strcmp(string_of(object, "errata_status_code"), states[state].text) == 0)
+        if (strcmp(string_member(object, "errata_status_code"), states[state].text) == 0)
             e->state = state;
-    e->rfc = read_rfc(slice_of(string_of(object, "doc-id")));
+    e->rfc = read_rfc(slice_of(string_member(object, "doc-id")));
     return read_id(object, &e->id) && e->rfc != 0;
 }
 
@@ -97,8 +97,8 @@ static void skip_space(struct slice *s)
         *s = (struct slice){s->p + 1, s->n - 1};
 }
 
-/* Takes the token, and the white space behind it, if s begins with it. */
-static bool take(struct slice *s, struct slice token)
+/* Consumes the token and any white space after it, if s begins with the token. */
+static bool consume_token(struct slice *s, struct slice token)
 {
     if (s->n < token.n || memcmp(s->p, token.p, token.n) != 0)
         return false;
@@ -107,45 +107,48 @@ static bool take(struct slice *s, struct slice token)
     return true;
 }
 
-/* Returns NULL if s does not begin with a value, and then sets *is_cut if s ends within one. */
-static json_t *take_value(struct slice *s, bool *is_cut)
+/*
+ * Consumes a JSON value. On failure, returns NULL and sets *is_truncated if s ends within the
+ * value.
+ */
+static json_t *consume_value(struct slice *s, bool *is_truncated)
 {
-    json_error_t where;
+    json_error_t error;
     json_t *value =
-        json_loadb(s->p, DI_MIN(s->n, OBJECT_MAX), JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &where);
-    *is_cut = value == NULL && json_error_code(&where) == json_error_premature_end_of_input;
+        json_loadb(s->p, DI_MIN(s->n, OBJECT_MAX), JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &error);
+    *is_truncated = value == NULL && json_error_code(&error) == json_error_premature_end_of_input;
     if (value != NULL) {
-        *s = (struct slice){s->p + where.position, s->n - (size_t)where.position};
+        *s = (struct slice){s->p + error.position, s->n - (size_t)error.position};
         skip_space(s);
     }
     return value;
 }
 
 /*
- * Returns the offset of the next object after the start of s, or s.n. It cannot count brackets,
- * because the damage may have hit a quotation mark.
+ * Returns the offset of the next object after the start of s, or s.n. Counting brackets would not
+ * work, because a quotation mark may be damaged.
  */
 static size_t find_next_object(struct slice s)
 {
     for (size_t at = 1; at < s.n; at++) {
         struct slice rest = slice_after(s, at);
-        if (s.p[at] == '{' && take(&rest, SLICE("{")) && take(&rest, SLICE("\"")))
+        if (s.p[at] == '{' && consume_token(&rest, SLICE("{")) && consume_token(&rest, SLICE("\"")))
             return at;
     }
     return s.n;
 }
 
-/* Returns the RFC that damaged bytes are about, or 0 if they may have held other errata, too. */
+/* Returns the RFC that the damaged bytes belong to, or 0 if they may have held other errata too. */
 static uint32_t rfc_of_damaged(struct slice bytes)
 {
     uint32_t rfc = 0;
     size_t names = 0;
     while (bytes.n > 0) {
         if ((unsigned char)bytes.p[0] < ' ' && !is_json_space(bytes.p[0]))
-            return 0; /* an overwritten block of the disk */
-        if (take(&bytes, SLICE("\"doc-id\""))) {
+            return 0; /* an overwritten disk block */
+        if (consume_token(&bytes, SLICE("\"doc-id\""))) {
             names++;
-            if (take(&bytes, SLICE(":")) && take(&bytes, SLICE("\"")))
+            if (consume_token(&bytes, SLICE(":")) && consume_token(&bytes, SLICE("\"")))
                 rfc = read_rfc(slice_split(bytes, '"', &(struct slice){0}));
         } else {
             bytes = slice_after(bytes, 1);
@@ -168,8 +171,8 @@ static bool add_object(struct rfc_list_edition *edition, const json_t *object, i
     struct rfc_erratum erratum;
     if (!read_erratum(object, &erratum))
         return true;
-    const int64_t date_s = read_date(string_of(object, "update_date"));
-    if (date_s > edition->date_s && date_s <= now_s + RFC_LIST_AHEAD_S)
+    const int64_t date_s = read_date(string_member(object, "update_date"));
+    if (date_s > edition->date_s && date_s <= now_s + RFC_LIST_MAX_AHEAD_S)
         edition->date_s = date_s;
     edition->count++;
     return each == NULL || each(ctx, &erratum);
@@ -178,28 +181,29 @@ static bool add_object(struct rfc_list_edition *edition, const json_t *object, i
 struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_erratum_fn *each,
                                         void *ctx)
 {
-    struct rfc_list_edition edition = {.verdict = content_check_is_utf16(json) ? RFC_LIST_UTF16
-                                                                               : RFC_LIST_OTHER};
-    (void)take(&json, TEXT_BOM);
+    struct rfc_list_edition edition = {
+        .verdict = content_check_is_utf16(json) ? RFC_LIST_UTF16 : RFC_LIST_UNRECOGNISED};
+    (void)consume_token(&json, TEXT_BOM);
     skip_space(&json);
-    if (!take(&json, SLICE("[")))
+    if (!consume_token(&json, SLICE("[")))
         return edition;
-    bool is_whole = false;
+    bool is_complete = false;
     for (bool continues = true; continues && json.n > 0;) {
         const struct slice from = json;
-        bool is_cut = false;
-        json_t *object = take_value(&json, &is_cut);
+        bool is_truncated = false;
+        json_t *object = consume_value(&json, &is_truncated);
         if (json_is_object(object)) {
             continues = add_object(&edition, object, now_s, each, ctx);
-            if (continues && !take(&json, SLICE(",")) && take(&json, SLICE("]"))) {
-                is_whole = json.n == 0;
+            if (continues && !consume_token(&json, SLICE(",")) &&
+                consume_token(&json, SLICE("]"))) {
+                is_complete = json.n == 0;
                 continues = false;
             }
         } else if (edition.damaged_count < RFC_LIST_DAMAGED_MAX) {
             const size_t next = find_next_object(from);
             json = slice_after(from, next);
-            is_whole = json.n == 0 && !is_cut && ends_list(from);
-            if (json.n > 0 || is_whole)
+            is_complete = json.n == 0 && !is_truncated && ends_list(from);
+            if (json.n > 0 || is_complete)
                 edition.damaged[edition.damaged_count++] =
                     rfc_of_damaged((struct slice){from.p, next});
         } else {
@@ -209,8 +213,8 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
     }
     for (size_t i = 0; i < edition.damaged_count; i++)
         if (edition.damaged[i] == 0) /* the gap may have held any number of errata */
-            is_whole = false;
+            is_complete = false;
     if (edition.count > 0)
-        edition.verdict = is_whole ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF;
+        edition.verdict = is_complete ? RFC_LIST_COMPLETE : RFC_LIST_TRUNCATED;
     return edition;
 }

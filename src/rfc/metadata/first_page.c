@@ -12,22 +12,22 @@
 #include <ctype.h>
 #include <string.h>
 
-#define BLOCK_LINES 8     /* a block with more lines is prose, not a title */
-#define TITLE_BLOCKS 3    /* blocks of lines that are read for a title */
-#define HEADER_BLOCKS 8   /* the most header blocks before the title */
-#define LABEL_REST 8      /* limit for the bytes between a label and its colon: "Obsoletes RFCs:" */
-#define COLUMN_GAP "    " /* between two columns of a header */
-#define RIGHT_FROM 30     /* a right-aligned line begins at this column or later */
-#define RIGHT_TO 60       /* a right-aligned line ends at this column or later */
+#define BLOCK_LINES 8      /* a block with more lines is prose, not a title */
+#define TITLE_BLOCKS 3     /* maximum blocks in a title */
+#define HEADER_BLOCKS 8    /* the most header blocks before the title */
+#define LABEL_SUFFIX_MAX 8 /* max bytes between a label and its colon: "Obsoletes RFCs:" */
+#define COLUMN_GAP "    "  /* between two columns of a header */
+#define RIGHT_START_MIN 30 /* a right-aligned line begins at this column or later */
+#define RIGHT_END_MIN 60   /* a right-aligned line ends at this column or later */
 #define PAGE_WIDTH 72
-#define OFF_CENTRE_MAX 20 /* columns by which a title's left and right margins may differ */
-#define CENTRED_FROM 6    /* the least indentation of a centred line */
+#define OFF_CENTRE_MAX 20    /* columns by which a title's left and right margins may differ */
+#define CENTRED_INDENT_MIN 6 /* minimum indentation of a centred line */
 
-/* Consecutive non-empty lines, with tabs expanded and trailing blanks removed. */
+/* Consecutive non-empty lines, with tabs expanded and trailing spaces removed. */
 struct block {
-    struct slice line[BLOCK_LINES]; /* a NUL follows each */
+    struct slice lines[BLOCK_LINES]; /* each is NUL-terminated */
     size_t count;
-    bool longer; /* the block has more than BLOCK_LINES lines */
+    bool is_too_long; /* the block has more than BLOCK_LINES lines */
     char text[BLOCK_LINES][RFC_LINE_SIZE];
 };
 
@@ -42,11 +42,11 @@ static bool is_ruler(struct slice line)
     return strspn(line.p, "-=_*~+ ") == line.n;
 }
 
-/* The next block of *rest; false at the end. Form feeds separate blocks too. */
+/* Reads the next block from *rest. Returns false at the end. Form feeds also separate blocks. */
 static bool next_block(struct slice *rest, struct block *out)
 {
     out->count = 0;
-    out->longer = false;
+    out->is_too_long = false;
     while (rest->n > 0) {
         char spare[RFC_LINE_SIZE], *text = out->count < BLOCK_LINES ? out->text[out->count] : spare;
         bool page_ends;
@@ -55,15 +55,15 @@ static bool next_block(struct slice *rest, struct block *out)
             if (out->count > 0)
                 return true;
         } else if (out->count < BLOCK_LINES) {
-            out->line[out->count++] = line;
+            out->lines[out->count++] = line;
         } else {
-            out->longer = true;
+            out->is_too_long = true;
         }
     }
     return out->count > 0;
 }
 
-/* A label at the left of the header: "Category: Informational", "NIC #7131". */
+/* Is s a label in the header's left column, such as "Category: Informational" or "NIC #7131"? */
 static bool is_label(const char *s)
 {
     const size_t n =
@@ -71,22 +71,22 @@ static bool is_label(const char *s)
     const char *mark = strpbrk(s + n, ":#");
 
     return scan_word(s, "Network Working Group|Request for Comments") > 0 ||
-           (n > 0 && mark != NULL && mark - (s + n) < LABEL_REST);
+           (n > 0 && mark != NULL && mark - (s + n) < LABEL_SUFFIX_MAX);
 }
 
 static bool is_header_line(struct slice line)
 {
     size_t indent = indent_of(line);
-    if (indent >= RIGHT_FROM && line.n >= RIGHT_TO)
+    if (indent >= RIGHT_START_MIN && line.n >= RIGHT_END_MIN)
         return true;
     return strstr(line.p + indent, COLUMN_GAP) != NULL ||
-           (indent < CENTRED_FROM && is_label(line.p + indent));
+           (indent < CENTRED_INDENT_MIN && is_label(line.p + indent));
 }
 
 static bool is_header(const struct block *b)
 {
     for (size_t i = 0; i < b->count; i++)
-        if (is_header_line(b->line[i]))
+        if (is_header_line(b->lines[i]))
             return true;
     return false;
 }
@@ -105,35 +105,34 @@ static bool is_heading(struct slice line)
 static bool is_centred(const struct block *b)
 {
     for (size_t i = 0; i < b->count; i++)
-        if (indent_of(b->line[i]) < CENTRED_FROM)
+        if (indent_of(b->lines[i]) < CENTRED_INDENT_MIN)
             return false;
     return true;
 }
 
-static size_t off_centre(struct slice line)
+static size_t distance_from_centre(struct slice line)
 {
     size_t left = indent_of(line);
     size_t right = line.n < PAGE_WIDTH ? PAGE_WIDTH - line.n : 0;
     return left > right ? left - right : right - left;
 }
 
-/* Is it text: many lines, or several of which one is not centred? */
+/* Is the block prose? It is if it is long, or has several lines that are not all centred. */
 static bool is_prose(const struct block *b)
 {
     for (size_t i = 0; b->count > 1 && i < b->count; i++)
-        if (off_centre(b->line[i]) > OFF_CENTRE_MAX)
+        if (distance_from_centre(b->lines[i]) > OFF_CENTRE_MAX)
             return true;
-    return b->longer;
+    return b->is_too_long;
 }
 
-/* Appends the words of the block's lines from `first` on, up to a heading; returns the new
- * length. */
+/* Appends the words of the block from line `first` up to a heading. Returns the new length. */
 static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct block *b,
                            size_t first)
 {
-    for (size_t i = first; i < b->count && !is_heading(b->line[i]); i++) {
-        struct slice line = b->line[i];
-        bool space = len > 0; /* a run of blanks becomes one space */
+    for (size_t i = first; i < b->count && !is_heading(b->lines[i]); i++) {
+        struct slice line = b->lines[i];
+        bool space = len > 0; /* a run of spaces becomes one */
         if (is_ruler(line))
             continue;
         for (size_t k = 0; k < line.n; k++) {
@@ -156,10 +155,11 @@ static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct 
  * Returns the index of the first title line at the end of a header block; b->count if there is
  * none.
  */
-static size_t below_header(const struct block *b)
+static size_t title_start_in_header(const struct block *b)
 {
     size_t i = b->count;
-    while (i > 0 && !is_header_line(b->line[i - 1]) && indent_of(b->line[i - 1]) >= CENTRED_FROM)
+    while (i > 0 && !is_header_line(b->lines[i - 1]) &&
+           indent_of(b->lines[i - 1]) >= CENTRED_INDENT_MIN)
         i--;
     return i;
 }
@@ -170,32 +170,32 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
     size_t len = 0;
     bool more = next_block(&head, &b);
     for (int n = 0; more && n < HEADER_BLOCKS && (n == 0 || is_header(&b)); n++) {
-        len = append_lines(title, 0, &b, below_header(&b));
+        len = append_lines(title, 0, &b, title_start_in_header(&b));
         more = next_block(&head, &b);
     }
-    if (!more || is_heading(b.line[0]))
+    if (!more || is_heading(b.lines[0]))
         return len;
     if (is_prose(&b))
         return 0;
     len = append_lines(title, 0, &b, 0);
     /* Further blocks belong to the title if all blocks before the text are centred. */
-    size_t whole = len;
+    size_t full_len = len;
     for (int n = 1; n < TITLE_BLOCKS && next_block(&head, &b); n++) {
-        if (scan_word(b.line[0].p, "Abstract|Status of") > 0)
-            return whole;
-        if (b.longer || !is_centred(&b))
+        if (scan_word(b.lines[0].p, "Abstract|Status of") > 0)
+            return full_len;
+        if (b.is_too_long || !is_centred(&b))
             break;
-        whole = append_lines(title, whole, &b, 0);
+        full_len = append_lines(title, full_len, &b, 0);
     }
     return len;
 }
 
-struct slice titles_plain(struct slice text, struct buf *plain)
+struct slice rfc_decode_text(struct slice text, struct buf *plain)
 {
     return lines_plain(text, plain);
 }
 
-/* The first page, without a byte-order mark. */
+/* Returns the start of the text, decoded and without a byte order mark. */
 static struct slice first_page(struct slice text, struct buf *plain)
 {
     text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
@@ -223,10 +223,10 @@ static bool names_publisher(struct slice line)
 }
 
 /*
- * The N of "Request for Comments: N" or "NWG/RFC# N"; 0 if there is none, or more text follows in
- * the same column.
+ * Returns the N of "Request for Comments: N" or "NWG/RFC# N". Returns 0 if there is none, or if
+ * more text follows in the same column.
  */
-static uint32_t number_in(struct slice line)
+static uint32_t parse_rfc_number(struct slice line)
 {
     const char *s = line.p + indent_of(line);
     const size_t label = scan_word(s, "Request for Comments: RFC|Request for Comments|"
@@ -239,15 +239,15 @@ static uint32_t number_in(struct slice line)
     return label > 0 && alone && text_parse_u32((struct slice){s, n}, UINT32_MAX, &rfc) ? rfc : 0;
 }
 
-bool first_page_is_of_rfc(struct slice head, uint32_t *number)
+bool first_page_is_rfc(struct slice head, uint32_t *number)
 {
     struct block b; /* holds a copy of the lines, so it outlives `plain` */
     struct buf plain;
     *number = 0;
     head = first_page(head, &plain);
-    bool is_rfc = next_block(&head, &b) && names_publisher(b.line[0]);
+    bool is_rfc = next_block(&head, &b) && names_publisher(b.lines[0]);
     buf_fini(&plain);
     for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)
-        *number = number_in(b.line[i]);
+        *number = parse_rfc_number(b.lines[i]);
     return is_rfc;
 }

@@ -1,5 +1,5 @@
 /*
- * Reads what the first page says about a document. Pure. It has two columns:
+ * Parses the metadata in a document's first-page header. Pure. The header has two columns:
  *
  *     Request for Comments: 9111                     R. Fielding, Ed.
  *     Obsoletes: 7234, 2616,                                    Adobe
@@ -15,11 +15,11 @@
 #include <strings.h>
 
 #define TOP_LINES 48
-#define RIGHT_FROM 28 /* the header's right-hand column begins at this offset or later */
+#define RIGHT_START_MIN 28 /* the header's right-hand column begins at this offset or later */
 
 struct head_reader {
     struct rfc_head *head;
-    uint32_t *list; /* the list of numbers that may go on in the next line */
+    uint32_t *list; /* the list of numbers that may continue on the next line */
     size_t *count;
 };
 
@@ -37,7 +37,7 @@ static void add_numbers(struct head_reader *r, const char *s)
     }
 }
 
-static void read_left(struct head_reader *r, const char *s)
+static void read_left_column(struct head_reader *r, const char *s)
 {
     struct rfc_head *h = r->head;
     size_t n;
@@ -75,7 +75,7 @@ static bool read_date(struct rfc_head *h, const char *s)
     return false;
 }
 
-/* An author has initials, which an organisation lacks: "R. Fielding", "J-M. Valin". */
+/* Unlike an organisation, an author has initials: "R. Fielding", "J-M. Valin". */
 static void read_author(struct rfc_head *h, const char *s)
 {
     size_t initials = strcspn(s, ". "), len = strlen(h->authors);
@@ -85,10 +85,13 @@ static void read_author(struct rfc_head *h, const char *s)
         snprintf(h->authors + len, sizeof(h->authors) - len, "%s%s", len > 0 ? ", " : "", s);
 }
 
-/* Returns where the right column begins: behind the last gap. The end of the line if it has none. */
+/*
+ * Returns the start of the right column, which follows the last gap, or the line's length if there
+ * is none.
+ */
 static size_t right_column(const struct rfc_line *l)
 {
-    for (size_t at = l->len; at >= RIGHT_FROM; at--)
+    for (size_t at = l->len; at >= RIGHT_START_MIN; at--)
         if (l->text[at - 1] == ' ' && l->text[at - 2] == ' ')
             return at;
     return l->len;
@@ -110,7 +113,7 @@ void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
         text_clean(left, sizeof(left), slice_trim((struct slice){l->text, right}));
         /* A title may begin with "Updates" too, but has no colon and is indented. */
         if (first_block || r.list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
-            read_left(&r, left);
+            read_left_column(&r, left);
         if (out->year == 0 && !read_date(out, l->text + right) && !read_date(out, left) &&
             first_block)
             read_author(out, l->text + right);
@@ -126,19 +129,19 @@ static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t 
 enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
 {
     struct rfc_text *text = NULL;
-    struct rfc_head facts;
+    struct rfc_head header;
     const enum di_err err = rfc_text_new(card->rfc, head, &text);
 
     if (err != DI_OK)
         return err;
-    rfc_text_head(text, &facts);
+    rfc_text_head(text, &header);
     rfc_text_free(text);
     (void)title_from_head(head, card->title);
-    (void)text_clean(card->authors, sizeof card->authors, slice_of(facts.authors));
-    card->year = (unsigned)facts.year;
-    card->month = (unsigned)facts.month;
-    card->status = rfc_status_parse(slice_of(facts.category));
-    set_relatives(&card->relatives[RFC_OBSOLETES], facts.obsoletes, facts.obsoletes_count);
-    set_relatives(&card->relatives[RFC_UPDATES], facts.updates, facts.updates_count);
+    (void)text_clean(card->authors, sizeof card->authors, slice_of(header.authors));
+    card->year = (unsigned)header.year;
+    card->month = (unsigned)header.month;
+    card->status = rfc_status_parse(slice_of(header.category));
+    set_relatives(&card->relatives[RFC_OBSOLETES], header.obsoletes, header.obsoletes_count);
+    set_relatives(&card->relatives[RFC_UPDATES], header.updates, header.updates_count);
     return DI_OK;
 }

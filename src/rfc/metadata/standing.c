@@ -1,4 +1,4 @@
-/* Decides whether an RFC still holds. Pure. */
+/* Determines whether an RFC is still current. Pure. */
 #include "p2pdi/rfc/metadata/standing.h"
 
 enum rfc_standing rfc_standing_of(bool is_obsolete, bool is_updated, bool has_index)

@@ -327,13 +327,13 @@ static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
 
     w->note = RFC_NOTE_UNVERIFIED;
     if (e->state == RFC_ERRATUM_VERIFIED)
-        w->note = e->technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
+        w->note = e->is_technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
     w->before = place->before;
     if (w->before > 0)
         add_line(w, "", SLICE(""));
     buf_init(&text, SIZE_MAX / 2);
     buf_printf(&text, "Erratum %u: %s, %s", e->id, rfc_erratum_state_text(e->state),
-               e->technical ? "technical" : "editorial");
+               e->is_technical ? "technical" : "editorial");
     if (place->how == RFC_PLACED_AT_TOP && *e->section != '\0')
         buf_printf(&text, ". Section: %s", e->section);
     add_built(w, &text);

@@ -176,7 +176,8 @@ static void format_facts(const struct reader *r, int w, char out[ROW_SIZE])
     if (d->notes.year != 0)
         snprintf(year, sizeof(year), "  %u", d->notes.year);
     if (d->notes.status != RFC_STATUS_UNKNOWN)
-        status = w < WIDE ? rfc_status_brief(d->notes.status) : rfc_status_text(d->notes.status);
+        status =
+            w < WIDE ? rfc_status_abbreviation(d->notes.status) : rfc_status_text(d->notes.status);
 
     const char *gap = *status != '\0' ? "  " : "";
     const char *unchecked = d->is_unchecked ? "  (unchecked)" : "";

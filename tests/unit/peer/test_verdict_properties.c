@@ -87,7 +87,7 @@ static void apply(enum edit change, struct buf *text)
 static void extract_content(struct slice text, struct buf *out)
 {
     buf_init(out, VERDICT_TEXT_MAX);
-    if (content_check_of(text) != NULL)
+    if (content_check_bytes(text) != NULL)
         return;
     while (text.p != NULL) {
         const struct slice line = slice_split(text, '\n', &text);
@@ -113,7 +113,7 @@ static struct edition *find(const struct candidate *c)
 
 static void add_edition(struct slice original, bool is_changed)
 {
-    struct edition e = {.offered.holders = 1 + (unsigned)prng_below(&prng, 3)};
+    struct edition e = {.offered.holder_count = 1 + (unsigned)prng_below(&prng, 3)};
 
     buf_init(&e.text, VERDICT_TEXT_MAX);
     buf_append(&e.text, original.p, original.n);
@@ -220,10 +220,10 @@ static void play_mirror(const struct candidate *all)
 
     for (size_t arrived = 2; arrived <= edition_count; arrived++) {
         struct edition_choice t = {.candidates = {local}, .count = 1};
-        t.candidates[0].holders = 0;
+        t.candidates[0].holder_count = 0;
         for (size_t i = 1; i < arrived; i++) {
             if (find(&all[i]) == find(&local))
-                t.candidates[0].holders = all[i].holders;
+                t.candidates[0].holder_count = all[i].holder_count;
             else
                 t.candidates[t.count++] = all[i];
         }
@@ -245,7 +245,7 @@ static void play_get(struct candidate *all)
 {
     for (size_t downloads = 1;; downloads++) {
         require(downloads <= edition_count * edition_count + 1, "the downloads do not end");
-        verdict_read(all, edition_count, 0, buf_slice(&find(&all[0])->text));
+        verdict_examine(all, edition_count, 0, buf_slice(&find(&all[0])->text));
         const size_t chosen = verdict_choose(all, edition_count);
         if (chosen == 0)
             break;

@@ -19,7 +19,7 @@ static bool describe(void *ctx, const struct rfc_erratum *e)
 {
     char *all = ctx;
     (void)snprintf(all + strlen(all), 100, "%u %u %s %d %s|%s|%s|%s;", e->id, e->rfc,
-                   rfc_erratum_state_word(e->state), e->technical, e->section, e->original,
+                   rfc_erratum_state_word(e->state), e->is_technical, e->section, e->original,
                    e->corrected, e->notes);
     return true;
 }
@@ -29,7 +29,7 @@ TEST(errata_are_read_and_dates_in_the_future_do_not_count)
     char all[300] = "";
     struct rfc_list_edition e = rfc_errata_read(SLICE(LIST "\n"), NOW_S, describe, all);
     assert_string_equal(all, "7 791 verified 1 4.1|a]\r\nb|\xC3\xA9|;8 12 held 0 |||;");
-    assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+    assert_int_equal(e.verdict, RFC_LIST_COMPLETE);
     assert_int_equal(e.count, 2);
     assert_int_equal(e.date_s, 1767323045);
 }
@@ -39,8 +39,9 @@ TEST(no_beginning_of_a_list_is_whole)
     size_t first_end = strcspn(LIST, "}");
     for (size_t n = 0; n < strlen(LIST); n++)
         assert_int_equal(rfc_errata_read((struct slice){LIST, n}, NOW_S, NULL, NULL).verdict,
-                         n > first_end ? RFC_LIST_CUT_OFF : RFC_LIST_OTHER);
-    assert_int_equal(rfc_errata_read(SLICE(LIST "x"), NOW_S, NULL, NULL).verdict, RFC_LIST_CUT_OFF);
+                         n > first_end ? RFC_LIST_TRUNCATED : RFC_LIST_UNRECOGNISED);
+    assert_int_equal(rfc_errata_read(SLICE(LIST "x"), NOW_S, NULL, NULL).verdict,
+                     RFC_LIST_TRUNCATED);
 }
 
 #define SOUND(n) "{\"errata_id\":" #n ",\"doc-id\":\"RFC" #n "\",\"notes\":\"a {\"}"
@@ -65,13 +66,14 @@ TEST(a_damaged_erratum_costs_only_itself)
             (void)snprintf(list, sizeof list, "[%s, %s,\n%s]\n", objects[0], objects[1],
                            objects[2]);
             const struct rfc_list_edition e = rfc_errata_read(slice_of(list), NOW_S, NULL, NULL);
-            assert_int_equal(e.verdict, damaged[i].rfc != 0 ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF);
+            assert_int_equal(e.verdict,
+                             damaged[i].rfc != 0 ? RFC_LIST_COMPLETE : RFC_LIST_TRUNCATED);
             assert_int_equal(e.count, 2);
             assert_int_equal(e.damaged_count, 1);
             assert_int_equal(e.damaged[0], damaged[i].rfc);
             for (struct slice cut = {list, strlen(list) - 2}; cut.n > 0; cut.n--)
                 assert_int_not_equal(rfc_errata_read(cut, NOW_S, NULL, NULL).verdict,
-                                     RFC_LIST_WHOLE);
+                                     RFC_LIST_COMPLETE);
         }
     }
 }
@@ -85,7 +87,7 @@ TEST(a_list_that_is_damaged_throughout_is_refused)
         buf_append_str(&list, ",{\"doc-id\":\"RFC5\",\"notes\":\"\xe9\"}");
     buf_append_str(&list, "]");
     assert_int_equal(rfc_errata_read(buf_slice(&list), NOW_S, NULL, NULL).verdict,
-                     RFC_LIST_CUT_OFF);
+                     RFC_LIST_TRUNCATED);
     buf_fini(&list);
 }
 
@@ -95,7 +97,7 @@ TEST(other_files_are_no_list_of_errata)
                                          "<html>"};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
         assert_int_equal(rfc_errata_read(slice_of(others[i]), NOW_S, NULL, NULL).verdict,
-                         RFC_LIST_OTHER);
+                         RFC_LIST_UNRECOGNISED);
 }
 
 TEST(a_file_in_utf16_is_called_that)

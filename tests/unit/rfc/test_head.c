@@ -63,7 +63,7 @@ TEST(a_text_may_be_in_utf16_or_have_lines_that_end_with_cr)
         uint32_t number = 0;
         assert_true(title_from_head(heads[i], title));
         assert_string_equal(title, "A Plain Title");
-        assert_true(first_page_is_of_rfc(heads[i], &number));
+        assert_true(first_page_is_rfc(heads[i], &number));
         assert_int_equal(number, 7);
     }
 }
@@ -204,9 +204,9 @@ TEST(the_head_of_an_rfc_names_a_publisher_and_a_number)
     };
     uint32_t number = 0;
     for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
-        if (!first_page_is_of_rfc(slice_of(heads[i].head), &number) || number != heads[i].number)
+        if (!first_page_is_rfc(slice_of(heads[i].head), &number) || number != heads[i].number)
             fail_msg("%u: %s", number, heads[i].head);
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-        if (first_page_is_of_rfc(slice_of(others[i]), &number) || number != 0)
+        if (first_page_is_rfc(slice_of(others[i]), &number) || number != 0)
             fail_msg("taken for an RFC: %s", others[i]);
 }

@@ -15,7 +15,7 @@ static const char *why(const char *start, size_t zeros, const char *end)
         content_check_add(
             &t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
     content_check_add(&t, slice_of(end));
-    return content_check_why(&t);
+    return content_check_reason(&t);
 }
 
 TEST(what_went_wrong_is_named)
@@ -55,7 +55,7 @@ static const char *why_in_utf16(const char *mark, bool is_big_endian, const char
     content_check_add(&t, slice_of(mark));
     for (size_t i = 0; i < 2 * strlen(text); i++)
         content_check_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
-    return content_check_why(&t);
+    return content_check_reason(&t);
 }
 
 TEST(utf16_hides_no_page)

@@ -199,7 +199,7 @@ static void read_text(struct slice text, struct slice errata)
     struct buf page;
 
     content_check_add(&seen, text);
-    (void)content_check_why(&seen);
+    (void)content_check_reason(&seen);
     (void)title_from_head(text, title);
     (void)rfc_errata_read(errata, NOW_S, rfc_notes_add_erratum, &notes);
     assert_int_equal(notes.errata_count > 0, errata.n > 0);

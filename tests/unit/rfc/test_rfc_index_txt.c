@@ -183,7 +183,7 @@ TEST(whole_entries_are_read_in_both_forms)
 {
     struct entries all = {0};
     struct rfc_list_edition e = rfc_index_txt_read(SLICE(PREAMBLE PADDED PLAIN), NOW_S, keep, &all);
-    assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+    assert_int_equal(e.verdict, RFC_LIST_COMPLETE);
     assert_int_equal(e.date_s, 1787270400);
     assert_int_equal(e.count, 2);
     assert_int_equal(all.count, 2);
@@ -210,17 +210,19 @@ TEST(an_index_that_breaks_off_within_an_entry_is_cut_off)
     for (size_t n = strlen(PREAMBLE PADDED) + 1; n < text.n - strlen(" \n\n"); n++) {
         struct entries all = {0};
         assert_int_equal(rfc_index_txt_read((struct slice){text.p, n}, NOW_S, keep, &all).verdict,
-                         RFC_LIST_CUT_OFF);
+                         RFC_LIST_TRUNCATED);
         assert_int_equal(all.count, 1);
     }
     assert_int_equal(rfc_index_txt_read(SLICE(PREAMBLE), NOW_S, NULL, NULL).verdict,
-                     RFC_LIST_CUT_OFF);
+                     RFC_LIST_TRUNCATED);
 }
 
 TEST(an_index_needs_a_date_that_is_not_in_the_future)
 {
-    assert_int_equal(rfc_index_txt_read(SLICE(PADDED), NOW_S, NULL, NULL).verdict, RFC_LIST_OTHER);
-    assert_int_equal(rfc_index_txt_read(SLICE(""), NOW_S, NULL, NULL).verdict, RFC_LIST_OTHER);
+    assert_int_equal(rfc_index_txt_read(SLICE(PADDED), NOW_S, NULL, NULL).verdict,
+                     RFC_LIST_UNRECOGNISED);
+    assert_int_equal(rfc_index_txt_read(SLICE(""), NOW_S, NULL, NULL).verdict,
+                     RFC_LIST_UNRECOGNISED);
     assert_int_equal(rfc_index_txt_read(SLICE(PREAMBLE PADDED), 1787000000, NULL, NULL).verdict,
                      RFC_LIST_FUTURE);
 }

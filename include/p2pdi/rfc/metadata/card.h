@@ -1,11 +1,14 @@
-/* An RFC's card: what the RFC Editor's index says about it. Pure. */
+/* An RFC's card: its metadata from the RFC Editor's index. Pure. */
 #ifndef P2PDI_RFC_CARD_H
 #define P2PDI_RFC_CARD_H
 
 #include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/common/base/text.h"
 
-/* X(name, as it is shown, in at most five letters). Stored by number: add new ones at the end. */
+/*
+ * X(name, display text, abbreviation of up to five letters). Stored by number, so add new ones at
+ * the end.
+ */
 #define RFC_STATUS_MAP(X)                                                                          \
     X(UNKNOWN, "Unknown", "")                                                                      \
     X(INTERNET_STANDARD, "Internet Standard", "STD")                                               \
@@ -15,7 +18,7 @@
     X(INFORMATIONAL, "Informational", "Info")                                                      \
     X(EXPERIMENTAL, "Experimental", "Exp")                                                         \
     X(HISTORIC, "Historic", "Hist")                                                                \
-    X(STANDARDS_TRACK, "Standards Track", "Track") /* from a first page, which has no level */
+    X(STANDARDS_TRACK, "Standards Track", "Track") /* from a first page, which gives no level */
 
 enum rfc_status {
 #define X(name, text, brief) RFC_STATUS_##name,
@@ -25,8 +28,8 @@ enum rfc_status {
 };
 
 const char *rfc_status_text(enum rfc_status status);
-const char *rfc_status_brief(enum rfc_status status);
-/* Reads a status in any case. Other words are RFC_STATUS_UNKNOWN. */
+const char *rfc_status_abbreviation(enum rfc_status status);
+/* Parses a status, ignoring case. Returns RFC_STATUS_UNKNOWN for anything else. */
 enum rfc_status rfc_status_parse(struct slice words);
 
 enum rfc_series { RFC_SERIES_NONE, RFC_SERIES_BCP, RFC_SERIES_STD, RFC_SERIES_FYI };
@@ -42,9 +45,9 @@ enum rfc_absence { RFC_NOT_ABSENT, RFC_NOT_ISSUED, RFC_WITHOUT_TEXT };
 /* Returns the end of a message such as "RFC 14 was never issued"; "" for RFC_NOT_ABSENT. */
 const char *rfc_absence_text(enum rfc_absence absence);
 
-/* "January" for 1; "" if there is no such month. */
+/* Returns "January" for 1, and so on; "" for an invalid month. */
 const char *rfc_month_text(unsigned month);
-/* 1 for "January", in any case; 0 for another word. */
+/* Returns 1 for "January", and so on, ignoring case; 0 for any other word. */
 unsigned rfc_month_parse(struct slice word);
 
 enum rfc_relation {
@@ -60,8 +63,8 @@ enum rfc_relation {
 
 struct rfc_card {
     uint32_t rfc;
-    char title[RFC_TITLE_SIZE];     /* clean (text_clean) */
-    char authors[RFC_AUTHORS_SIZE]; /* clean: "R. Fielding, Ed., J. Reschke" */
+    char title[RFC_TITLE_SIZE];     /* sanitised with text_clean */
+    char authors[RFC_AUTHORS_SIZE]; /* sanitised: "R. Fielding, Ed., J. Reschke" */
     unsigned year, month, day;      /* 0 if unknown */
     enum rfc_status status;
     enum rfc_series series;

@@ -12,20 +12,25 @@
 
 #define TITLE_HEAD_BYTES 4096 /* the title is within this many bytes from a document's start */
 
-/* head: the first bytes of a .txt document. False, and "", if no title can be found. */
+/*
+ * Extracts the title from the first bytes of a .txt document. Returns false, with `out` empty, if
+ * there is none.
+ */
 bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE]);
-/* Fills a card from the first page of its RFC. The caller has set only card->rfc. DI_NOMEM. */
+/*
+ * Fills in a card from the first page of its RFC. The caller sets only card->rfc. Errors: DI_NOMEM.
+ */
 enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*
- * Turns text in UTF-16, and lines that end with CR alone, into plain text, which is valid until
- * buf_fini(plain). Other texts, which are nearly all, are returned as they are.
+ * Converts UTF-16 text, and lines that end with a bare CR, to plain text that is valid until
+ * buf_fini(plain). All other texts, the usual case, are returned unchanged.
  */
-struct slice titles_plain(struct slice text, struct buf *plain);
+struct slice rfc_decode_text(struct slice text, struct buf *plain);
 /*
  * Does the text begin like an RFC, with a line that names a working group or another publisher? A
- * text about an RFC does not. *number: the RFC number in the lines below, 0 if there is none.
+ * text about an RFC does not. Sets *number to the RFC number in the following lines, or to 0.
  */
-bool first_page_is_of_rfc(struct slice head, uint32_t *number);
+bool first_page_is_rfc(struct slice head, uint32_t *number);
 
 #endif

@@ -1,18 +1,20 @@
-/* Decides an RFC's standing: current, updated or obsolete. All commands and pages use this. Pure. */
+/*
+ * Determines an RFC's standing: current, updated or obsolete. Used by all commands and pages. Pure.
+ */
 #ifndef P2PDI_RFC_STANDING_H
 #define P2PDI_RFC_STANDING_H
 
 #include <stdbool.h>
 
 /*
- * Output includes one of these warnings, once, if there is no rfc-index.txt to tell an RFC's
- * standing.
+ * Output includes one of these warnings, once, if an RFC's standing is unknown because
+ * rfc-index.txt is missing.
  */
 #define RFC_UNKNOWN_BRIEF "may be obsolete"
 #define RFC_UNKNOWN_SENTENCE                                                                       \
     "RFCs shown " RFC_UNKNOWN_BRIEF ": rfc-index.txt is needed to check their status"
 
-/* If two libraries disagree about an RFC, the higher value is the better informed one. */
+/* If two libraries disagree about an RFC, the higher value is the more up to date. */
 enum rfc_standing {
     RFC_STANDING_UNKNOWN,
     RFC_STANDING_CURRENT,

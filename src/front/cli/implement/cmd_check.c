@@ -169,7 +169,7 @@ static void collect_errata(const struct lookup_rfc *doc, const struct rfc_sectio
     for (size_t i = 0; i < doc->notes.errata_count; i++) {
         const struct rfc_erratum_place *p = &doc->places[i];
 
-        if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->technical)
+        if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->is_technical)
             continue;
         if (p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(doc->text, p->line) == s)
             (void)number_set_add(out, p->erratum->id);

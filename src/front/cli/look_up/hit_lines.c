@@ -114,7 +114,7 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
     append_cell(s, GAP, OUTPUT_DIM, false, hit->standing == RFC_STANDING_UPDATED ? "updated" : "");
     if (hit->status != RFC_STATUS_UNKNOWN)
         append_cell(s, GAP, OUTPUT_DIM, false,
-                    is_wide ? rfc_status_text(hit->status) : rfc_status_brief(hit->status));
+                    is_wide ? rfc_status_text(hit->status) : rfc_status_abbreviation(hit->status));
     snprintf(text, sizeof(text), "%.0u", hit->year);
     append_cell(s, GAP, OUTPUT_DIM, false, text);
     append_location(s, GAP, hit->rfc, &hit->sections[0]);

@@ -101,8 +101,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
     else if (strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
         fail_needs_other_key(key,
-                             content_check_why(&seen) != NULL
-                                 ? content_check_why(&seen)
+                             content_check_reason(&seen) != NULL
+                                 ? content_check_reason(&seen)
                                  : "it is not a private key in OpenSSH format",
                              p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
