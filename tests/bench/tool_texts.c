@@ -122,7 +122,7 @@ static bool print_erratum(void *ctx, const struct rfc_erratum *e)
     (void)ctx;
     if (t != NULL && rfc_errata_place(t, e, 1, &place) == DI_OK)
         printf("%u\t%u\t%s\n", e->rfc, e->id,
-               (const char *[]){"top", "section", "text"}[place.how]);
+               (const char *[]){"top", "section", "text"}[place.placement]);
     rfc_text_free(t);
     return true;
 }

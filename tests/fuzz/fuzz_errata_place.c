@@ -28,9 +28,9 @@ static void check_places(const struct rfc_text *t, const struct rfc_notes *n)
     for (size_t i = 0; i < n->errata_count; i++) {
         const struct rfc_erratum_place *p = &places[i];
 
-        must(p->how == RFC_PLACED_AT_TOP ? p->before == 0 : p->line < p->end);
-        must(p->end <= p->before && p->before <= t->count);
-        must(i == 0 || places[i - 1].before <= p->before);
+        must(p->placement == RFC_PLACED_AT_TOP ? p->insert_before == 0 : p->line < p->end);
+        must(p->end <= p->insert_before && p->insert_before <= t->count);
+        must(i == 0 || places[i - 1].insert_before <= p->insert_before);
         seen |= 1U << p->erratum->id;
     }
     must(seen == (1U << n->errata_count) - 1);
@@ -47,7 +47,7 @@ static void check_copied_line(const struct rfc_text *t)
         if (l->len == 0 || strspn(l->text, " abcdefghijklmnopqrstuvwxyz") < l->len)
             continue;
         must(rfc_errata_place(t, &e, 1, &place) == DI_OK);
-        must(place.how == RFC_PLACED_AT_TOP || (place.line == i && place.end == i + 1));
+        must(place.placement == RFC_PLACED_AT_TOP || (place.line == i && place.end == i + 1));
         return;
     }
 }

@@ -119,7 +119,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (n > 0)
         memcpy(end, data + size - n, n);
     if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
-        CHECK(place.line <= place.end && place.end <= place.before && place.before <= t->count);
+        CHECK(place.line <= place.end && place.end <= place.insert_before &&
+              place.insert_before <= t->count);
     (void)rfc_anchor_find(t, end);
     if (rfc_phrase_of_hit(t, 0, t->count, slice_of(end), &p))
         CHECK(p.line <= p.last_line && p.last_line < t->count && p.to <= t->lines[p.last_line].len);

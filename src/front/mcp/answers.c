@@ -42,7 +42,7 @@ static enum di_err open_rfc(struct tool_result *a, unsigned parts)
 
 static size_t count_verified(const struct tool_result *a)
 {
-    return a->doc.notes.errata_count - rfc_notes_unverified(&a->doc.notes);
+    return a->doc.notes.errata_count - rfc_notes_count_unverified(&a->doc.notes);
 }
 
 /* Returns the section that an erratum corrects, or NULL if unknown. */
@@ -253,9 +253,8 @@ static void write_info(struct tool_result *a, const struct rfc_info *info)
                                    ? " unknown, because the RFC's text is not available\n"
                                    : "\n");
     if (a->doc.notes.current.count > 0)
-        buf_append_str(
-            a->out,
-            "(-> points to the section's current replacement, as determined " RFC_COMPARED ")\n");
+        buf_append_str(a->out, "(-> points to the section's current replacement, as "
+                               "determined " RFC_COMPARISON_DISCLAIMER ")\n");
     for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
         const struct rfc_section *s = &a->doc.text->sections[i];
         if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))

@@ -97,7 +97,7 @@ static void store_findings(struct db *db, const struct rfc_text *t, const struct
     for (size_t i = 0; i < s->notes.finding_count; i++) {
         const struct rfc_finding *f = &s->notes.findings[i];
         (void)db_run(db, "INSERT INTO finding VALUES (?, ?, ?, ?, ?, ?)", "uiuuss", t->rfc,
-                     (int64_t)f->from, f->kind | f->rank << RANK_SHIFT, f->rfc, f->section,
+                     (int64_t)f->old_section, f->kind | f->rank << RANK_SHIFT, f->rfc, f->section,
                      f->title);
     }
     db_end(db);
@@ -158,13 +158,13 @@ bool fulltext_load_findings(struct fulltext *f, const struct rfc_text *t, struct
                                   "uiiiu", t->rfc, s.stamp, partial_stamp(&s),
                                   (int64_t)t->size_bytes, 1U << RANK_SHIFT);
     for (; db_next(&f->db, rows); is_stored = true) {
-        struct rfc_finding found = {.from = db_u32(rows, 0),
+        struct rfc_finding found = {.old_section = db_u32(rows, 0),
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
                                     .rank = db_u32(rows, 1) >> RANK_SHIFT,
                                     .rfc = db_u32(rows, 2)};
         (void)text_clean(found.section, sizeof found.section, slice_of(db_text(rows, 3)));
         (void)text_clean(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
-        if (found.rfc != 0 && found.from < t->section_count)
+        if (found.rfc != 0 && found.old_section < t->section_count)
             s.is_complete &= rfc_notes_add_finding(notes, &found);
         s.is_complete &= sqlite3_column_int64(rows, 5) == s.stamp;
     }

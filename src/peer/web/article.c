@@ -271,7 +271,8 @@ static void put_preformatted(struct article *a, size_t line, size_t end, size_t 
 /* Returns the line that the next erratum precedes, or SIZE_MAX if none is left. */
 static size_t next_erratum_line(const struct article *a)
 {
-    return a->errata_written < a->errata_count ? a->errata[a->errata_written].before : SIZE_MAX;
+    return a->errata_written < a->errata_count ? a->errata[a->errata_written].insert_before
+                                               : SIZE_MAX;
 }
 
 static void put_errata_before(struct article *a, size_t line)

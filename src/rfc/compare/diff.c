@@ -100,7 +100,7 @@ static struct section_pair begin_pair(struct diff *d)
 static void add_side(struct diff *d, struct section_pair *p, struct diff_part *first,
                      const struct diff_part *end)
 {
-    const struct rfc_finding location = rfc_finding_of(first->owner->text, first->section, 0, 0);
+    const struct rfc_finding location = rfc_finding_make(first->owner->text, first->section, 0, 0);
     const size_t side = first->owner == d->texts ? 0 : 1, len = p->sides[side].len;
 
     if (side == 0)
@@ -336,7 +336,8 @@ static bool add_change_list(struct diff *d, const struct diff_text *t,
 
     struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_CHANGES, &text);
 
-    item->later[item->later_count++] = rfc_finding_of(later, &later->sections[best.section], 0, 0);
+    item->later[item->later_count++] =
+        rfc_finding_make(later, &later->sections[best.section], 0, 0);
     SET_SUMMARY(item, "the authors' own list of changes, which is authoritative");
     return true;
 }

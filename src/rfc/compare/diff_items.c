@@ -46,7 +46,7 @@ enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct
     if (later->count == 0)
         return DI_OK;
     buf_init(&list, sizeof(adding.dummy.summary) / 2);
-    rfc_notes_list(&list, later);
+    rfc_notes_append_rfcs(&list, later);
 
     struct rfc_diff_item *note = diff_add_item(&adding, RFC_DIFF_NOTE, NULL);
 

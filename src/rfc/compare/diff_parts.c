@@ -139,7 +139,7 @@ static void pair_similar(struct diff *d, bool has_all_texts)
     for (size_t i = 0; i < found.finding_count; i++) {
         const struct rfc_finding *f = &found.findings[i];
         const struct diff_text *t = diff_later_text(d, f->rfc);
-        struct diff_part *old = &d->texts->parts[f->from + 1];
+        struct diff_part *old = &d->texts->parts[f->old_section + 1];
         struct diff_part *later = diff_part_of(t, rfc_text_section(t->text, f->section));
 
         if (f->rank == 0)

@@ -285,7 +285,7 @@ static void append_level_names(char *out, size_t size, const char *before, unsig
 
 static struct rfc_finding rule_location(const struct diff_rule *r)
 {
-    struct rfc_finding location = rfc_finding_of(r->part->owner->text, r->part->section, 0, 0);
+    struct rfc_finding location = rfc_finding_make(r->part->owner->text, r->part->section, 0, 0);
 
     if (location.section[0] != '\0')
         location.title[0] = '\0';

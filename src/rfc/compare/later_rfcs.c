@@ -72,7 +72,7 @@ static enum di_err add_update(struct rfc_notes *notes, const struct rfc_text *t,
     for (size_t i = 0; i < t->section_count && has_room; i++)
         if (named.best[i].weight != RFC_MENTION_NONE) {
             const struct rfc_finding f =
-                rfc_finding_of(later, named.best[i].section, RFC_FINDING_UPDATE, i);
+                rfc_finding_make(later, named.best[i].section, RFC_FINDING_UPDATE, i);
 
             has_room = rfc_notes_add_finding(notes, &f);
         }
@@ -84,8 +84,8 @@ static int compare_findings(const void *x, const void *y)
 {
     const struct rfc_finding *a = x, *b = y;
 
-    if (a->from != b->from)
-        return a->from < b->from ? -1 : 1;
+    if (a->old_section != b->old_section)
+        return a->old_section < b->old_section ? -1 : 1;
     if (a->kind != b->kind)
         return a->kind < b->kind ? -1 : 1;
     if (a->rank != b->rank)

@@ -162,7 +162,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
     const enum rfc_change_list list = rfc_change_list_grade(s->title, 0);
     struct vectors *v = &m->texts;
 
-    m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
+    m->sections[m->count] = rfc_finding_make(t, s, RFC_FINDING_SUCCESSOR, index);
     m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_POSSIBLE;
     /*
      * Subsections count as lists too, unless they compare protocol versions: a later RFC may copy
@@ -176,7 +176,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
         if (t->lines[i].note == RFC_NOTE_NONE)
             add_words(m, v, line_words(&t->lines[i]));
     for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
-                                t->sections[m->sections[sub].from].line < s->end;) {
+                                t->sections[m->sections[sub].old_section].line < s->end;) {
         m->lists_changes[sub] |= has_lists_below;
         if (m->parents[sub] != 0)
             continue;
@@ -515,7 +515,7 @@ enum di_err section_match_find(struct section_match *m, bool has_all_texts, stru
         for (size_t i = 0; i < c.count && has_room; i++) {
             struct rfc_finding found = m->sections[c.found[i]];
 
-            found.from = m->sections[old].from;
+            found.old_section = m->sections[old].old_section;
             found.rank = (unsigned)i;
             has_room = rfc_notes_add_finding(notes, &found);
         }

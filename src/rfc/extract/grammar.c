@@ -28,7 +28,7 @@ static bool erratum_corrects_rule(const struct grammar_source *s, const struct r
         if (at[name.n + strspn(at + name.n, " \t")] == '=')
             return true;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
-        if (p->how == RFC_PLACED_BY_TEXT && r->line < p->end && p->line < r->end &&
+        if (p->placement == RFC_PLACED_BY_TEXT && r->line < p->end && p->line < r->end &&
             slice_equal_nocase(r->name, name))
             return true;
     return false;
@@ -163,7 +163,7 @@ static void write_remarks(struct grammar_collection *c, const struct rfc_grammar
             buf_printf(c->out, "; RFC %u could not be read\n", s->rfc);
         if (is_used && rfc_notes_standing(s->notes) >= RFC_STANDING_UPDATED) {
             buf_printf(c->out, "; RFC %u is %s by ", s->rfc, is_obsolete ? "replaced" : "updated");
-            rfc_notes_list(c->out, is_obsolete ? &s->notes->current : &s->notes->updated_by);
+            rfc_notes_append_rfcs(c->out, is_obsolete ? &s->notes->current : &s->notes->updated_by);
             buf_append_char(c->out, '\n');
         }
     }

@@ -142,7 +142,7 @@ static void add_errata(const struct requirement_scanner *f, size_t end, struct r
 {
     for (size_t i = 0; i < f->place_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
         const struct rfc_erratum_place *p = &f->places[i];
-        const bool is_near = p->how == RFC_PLACED_BY_SECTION
+        const bool is_near = p->placement == RFC_PLACED_BY_SECTION
                                  ? r->section != NULL && r->section->line == p->line
                                  : p->line < end && p->end > f->line;
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH 76 /* notes are wrapped at this column */
+#define WRAP_COLUMN 76 /* notes are wrapped at this column */
 #define ERRATA_MAX 2000
 #define FINDINGS_MAX 5000
 
@@ -57,7 +57,7 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
     return true;
 }
 
-size_t rfc_notes_unverified(const struct rfc_notes *n)
+size_t rfc_notes_count_unverified(const struct rfc_notes *n)
 {
     size_t count = 0;
 
@@ -67,7 +67,7 @@ size_t rfc_notes_unverified(const struct rfc_notes *n)
     return count;
 }
 
-void rfc_notes_list(struct buf *out, const struct rfc_relatives *list)
+void rfc_notes_append_rfcs(struct buf *out, const struct rfc_relatives *list)
 {
     for (size_t i = 0; i < list->count; i++)
         buf_printf(out, "%sRFC %u", i > 0 ? ", " : "", list->rfcs[i]);
@@ -91,7 +91,7 @@ void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_not
         return;
     buf_printf(out, "RFC %u is %s ", rfc,
                is_obsolete ? "obsolete. In force in its place:" : "updated by");
-    rfc_notes_list(out, is_obsolete ? &n->current : &n->updated_by);
+    rfc_notes_append_rfcs(out, is_obsolete ? &n->current : &n->updated_by);
     buf_append_char(out, '\n');
 }
 
@@ -104,10 +104,10 @@ void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n)
 
 /* ---- findings -------------------------------------------------------------------------------- */
 
-struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
-                                  enum rfc_finding_kind kind, size_t from)
+struct rfc_finding rfc_finding_make(const struct rfc_text *later, const struct rfc_section *s,
+                                    enum rfc_finding_kind kind, size_t from)
 {
-    struct rfc_finding f = {.from = from, .kind = kind, .rfc = later->rfc};
+    struct rfc_finding f = {.old_section = from, .kind = kind, .rfc = later->rfc};
 
     if (s != NULL) {
         memcpy(f.section, s->number, sizeof(f.section));
@@ -130,9 +130,10 @@ const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t f
 {
     size_t first = 0;
 
-    while (first < n->finding_count && n->findings[first].from < from)
+    while (first < n->finding_count && n->findings[first].old_section < from)
         first++;
-    for (*count = 0; first + *count < n->finding_count && n->findings[first + *count].from == from;)
+    for (*count = 0;
+         first + *count < n->finding_count && n->findings[first + *count].old_section == from;)
         ++*count;
     return *count > 0 ? &n->findings[first] : NULL;
 }
@@ -193,7 +194,8 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
         const bool is_successor = f->kind == RFC_FINDING_SUCCESSOR;
 
         if (is_successor)
-            buf_append_str(out, i == 0 ? "In force, " RFC_COMPARED ": " : "and partly in ");
+            buf_append_str(out,
+                           i == 0 ? "In force, " RFC_COMPARISON_DISCLAIMER ": " : "and partly in ");
         else if (i == 0 || f[-1].kind != f->kind)
             buf_append_str(
                 out,
@@ -208,22 +210,22 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
 /* ---- the lines of the notes ------------------------------------------------------------------ */
 
 /*
- * Collects the lines to insert, in the text's order. Their text pointers are set last, as `bytes`
- * moves.
+ * Collects the lines to insert, in text order. Their text pointers are set last, because `bytes`
+ * may be reallocated.
  */
-struct writer {
+struct note_writer {
     struct buf bytes, marks; /* the lines' text, and a change mark for each of its bytes */
-    struct added {
-        size_t before; /* the line of the RFC before which this line is inserted */
+    struct added_line {
+        size_t insert_before; /* the line of the RFC before which this line is inserted */
         struct rfc_line line;
     } * lines;
     size_t count, cap;
-    size_t before;
+    size_t insert_before;
     enum rfc_note note;
-    bool failed;
+    bool has_failed;
 };
 
-static void add_line(struct writer *w, const char *margin, struct slice words)
+static void add_line(struct note_writer *w, const char *margin, struct slice words)
 {
     size_t start = w->bytes.len, margin_len = strlen(margin);
 
@@ -231,21 +233,24 @@ static void add_line(struct writer *w, const char *margin, struct slice words)
         margin_len--;
     buf_printf(&w->bytes, "%.*s%.*s%c", (int)margin_len, margin, (int)words.n, words.p, '\0');
     buf_printf(&w->marks, "%*s", (int)(w->bytes.len - start), "");
-    w->failed |= buf_status(&w->bytes) != DI_OK || buf_status(&w->marks) != DI_OK ||
-                 !ARRAY_ROOM(w->lines, w->count, w->cap);
-    if (!w->failed)
-        w->lines[w->count++] = (struct added){
-            w->before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
+    w->has_failed |= buf_status(&w->bytes) != DI_OK || buf_status(&w->marks) != DI_OK ||
+                     !ARRAY_ROOM(w->lines, w->count, w->cap);
+    if (!w->has_failed)
+        w->lines[w->count++] = (struct added_line){
+            w->insert_before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
 }
 
-/* Returns where to wrap s: at the last blank within `room`, else the first. "RFC 793" stays whole. */
-static size_t first_part(const char *s, size_t room)
+/*
+ * Returns where to wrap s: at the last space within `width`, or else at the first. Never splits
+ * "RFC 793".
+ */
+static size_t find_wrap_point(const char *s, size_t width)
 {
     size_t n = strlen(s), cut = n;
 
-    if (n <= room)
+    if (n <= width)
         return n;
-    for (size_t i = strspn(s, " ") + 1; i < n && (i <= room || cut == n); i++) {
+    for (size_t i = strspn(s, " ") + 1; i < n && (i <= width || cut == n); i++) {
         const bool ends_word = s[i] == ' ' && s[i - 1] != ' ';
 
         if (ends_word && (i < 3 || strncmp(s + i - 3, "RFC", 3) != 0))
@@ -255,7 +260,7 @@ static size_t first_part(const char *s, size_t room)
 }
 
 /* Adds untrusted text, cleaned and wrapped, without leading and trailing empty lines. */
-static void add_text(struct writer *w, const char *margin, struct slice text)
+static void add_text(struct note_writer *w, const char *margin, struct slice text)
 {
     char line[RFC_LINE_SIZE];
     bool page_ends, has_gap = false, has_begun = false;
@@ -268,7 +273,7 @@ static void add_text(struct writer *w, const char *margin, struct slice text)
         if (has_gap)
             add_line(w, margin, SLICE(""));
         for (const char *s = line; *s != '\0'; s += strspn(s, " ")) {
-            size_t n = first_part(s, WIDTH - strlen(RFC_NOTE_MARK));
+            size_t n = find_wrap_point(s, WRAP_COLUMN - strlen(RFC_NOTE_MARK));
 
             add_line(w, margin, (struct slice){s, n});
             s += n;
@@ -279,7 +284,7 @@ static void add_text(struct writer *w, const char *margin, struct slice text)
 }
 
 /* Adds a title and an indented text. Returns the text's offset in w->bytes. */
-static size_t add_quoted(struct writer *w, const char *title, const char *text)
+static size_t add_quoted(struct note_writer *w, const char *title, const char *text)
 {
     if (text[strspn(text, " \r\n")] != '\0')
         add_line(w, RFC_NOTE_MARK, slice_of(title));
@@ -290,25 +295,25 @@ static size_t add_quoted(struct writer *w, const char *title, const char *text)
     return start;
 }
 
-static void add_change(struct writer *w, const struct rfc_erratum *e)
+static void add_change(struct note_writer *w, const struct rfc_erratum *e)
 {
     const size_t old = add_quoted(w, "The RFC says:", e->original), old_end = w->bytes.len;
     const size_t corrected = add_quoted(w, "It should say:", e->corrected);
 
-    if (!w->failed)
+    if (!w->has_failed)
         rfc_changes_mark((struct slice){w->bytes.data + old, old_end - old},
                          (struct slice){w->bytes.data + corrected, w->bytes.len - corrected},
                          w->marks.data + old, w->marks.data + corrected);
 }
 
-static void add_built(struct writer *w, struct buf *text)
+static void add_and_free_text(struct note_writer *w, struct buf *text)
 {
     add_text(w, RFC_NOTE_MARK, buf_slice(text));
-    w->failed |= buf_status(text) != DI_OK;
+    w->has_failed |= buf_status(text) != DI_OK;
     buf_fini(text);
 }
 
-static void add_list(struct writer *w, const char *title, const struct rfc_relatives *list)
+static void add_list(struct note_writer *w, const char *title, const struct rfc_relatives *list)
 {
     struct buf text;
 
@@ -316,11 +321,11 @@ static void add_list(struct writer *w, const char *title, const struct rfc_relat
         return;
     buf_init(&text, SIZE_MAX / 2);
     buf_append_str(&text, title);
-    rfc_notes_list(&text, list);
-    add_built(w, &text);
+    rfc_notes_append_rfcs(&text, list);
+    add_and_free_text(w, &text);
 }
 
-static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
+static void add_erratum(struct note_writer *w, const struct rfc_erratum_place *place)
 {
     const struct rfc_erratum *e = place->erratum;
     struct buf text;
@@ -328,23 +333,23 @@ static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
     w->note = RFC_NOTE_UNVERIFIED;
     if (e->state == RFC_ERRATUM_VERIFIED)
         w->note = e->is_technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
-    w->before = place->before;
-    if (w->before > 0)
+    w->insert_before = place->insert_before;
+    if (w->insert_before > 0)
         add_line(w, "", SLICE(""));
     buf_init(&text, SIZE_MAX / 2);
     buf_printf(&text, "Erratum %u: %s, %s", e->id, rfc_erratum_state_text(e->state),
                e->is_technical ? "technical" : "editorial");
-    if (place->how == RFC_PLACED_AT_TOP && *e->section != '\0')
+    if (place->placement == RFC_PLACED_AT_TOP && *e->section != '\0')
         buf_printf(&text, ". Section: %s", e->section);
-    add_built(w, &text);
+    add_and_free_text(w, &text);
     add_change(w, e);
     (void)add_quoted(w, "Notes:", e->notes);
-    if (w->before == 0)
+    if (w->insert_before == 0)
         add_line(w, "", SLICE(""));
 }
 
 /* Adds the notes below the headings, from section *next up to `line`. Advances *next. */
-static void add_findings(struct writer *w, const struct rfc_text *t, const struct rfc_notes *n,
+static void add_findings(struct note_writer *w, const struct rfc_text *t, const struct rfc_notes *n,
                          size_t *next, size_t line)
 {
     for (; *next < t->section_count; ++*next) {
@@ -355,14 +360,14 @@ static void add_findings(struct writer *w, const struct rfc_text *t, const struc
         if (before > line)
             return;
         w->note = RFC_NOTE_SUCCESSORS;
-        w->before = before;
+        w->insert_before = before;
         buf_init(&text, SIZE_MAX / 2);
         rfc_notes_describe(&text, n, t, s);
-        add_built(w, &text);
+        add_and_free_text(w, &text);
     }
 }
 
-static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
+static enum di_err write_notes(struct note_writer *w, const struct rfc_text *t,
                                const struct rfc_notes *n, unsigned shown)
 {
     struct rfc_erratum_place *places = calloc(n->errata_count + 1, sizeof(*places));
@@ -379,20 +384,20 @@ static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
     for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
         bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
 
-        add_findings(w, t, n, &section, places[i].before);
+        add_findings(w, t, n, &section, places[i].insert_before);
         if ((shown & (is_verified ? RFC_NOTES_VERIFIED : RFC_NOTES_UNVERIFIED)) != 0)
             add_erratum(w, &places[i]);
     }
     add_findings(w, t, n, &section, t->count);
     free(places);
-    return w->failed ? DI_NOMEM : err;
+    return w->has_failed ? DI_NOMEM : err;
 }
 
-/* ---- between the lines of the RFC ------------------------------------------------------------ */
+/* ---- inserting notes into the text ----------------------------------------------------------- */
 
-/* Writes the links of a line of a note, unless out is NULL. Returns how many there are. */
-static size_t link_note(const struct rfc_text *t, const char *text, size_t line,
-                        struct rfc_link *out)
+/* Stores the links of a note's line in `out`, unless it is NULL. Returns their count. */
+static size_t find_note_links(const struct rfc_text *t, const char *text, size_t line,
+                              struct rfc_link *out)
 {
     size_t count = 0, n;
     uint32_t rfc;
@@ -418,19 +423,19 @@ static size_t link_note(const struct rfc_text *t, const char *text, size_t line,
 }
 
 /*
- * Merges text and notes into `lines` and `links`, which t takes. moved: maps old line indexes to
- * new.
+ * Merges text and notes into `lines` and `links`, and transfers both to t. `moved` maps old line
+ * indexes to new ones.
  */
-static void merge(struct rfc_text *t, const struct writer *w, struct rfc_line *lines,
-                  struct rfc_link *links, size_t *moved)
+static void merge_notes(struct rfc_text *t, const struct note_writer *w, struct rfc_line *lines,
+                        struct rfc_link *links, size_t *moved)
 {
     size_t count = 0, link_count = 0, added = 0, old_link = 0;
 
     for (size_t i = 0; i <= t->count; i++) {
-        for (; added < w->count && w->lines[added].before == i; added++, count++) {
+        for (; added < w->count && w->lines[added].insert_before == i; added++, count++) {
             lines[count] = w->lines[added].line;
             lines[count].source = i > 0 ? t->lines[i - 1].source : 0;
-            link_count += link_note(t, lines[count].text, count, links + link_count);
+            link_count += find_note_links(t, lines[count].text, count, links + link_count);
         }
         moved[i] = count;
         for (; old_link < t->link_count && t->links[old_link].line == i; link_count++) {
@@ -462,7 +467,7 @@ static void merge(struct rfc_text *t, const struct writer *w, struct rfc_line *l
 
 enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
 {
-    struct writer w = {.note = RFC_NOTE_SUCCESSORS};
+    struct note_writer w = {.note = RFC_NOTE_SUCCESSORS};
     size_t link_count = t->link_count, size;
     char *at;
 
@@ -474,7 +479,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
 
     for (size_t i = 0; i < w.count && err == DI_OK; at += w.lines[i++].line.len + 1) {
         w.lines[i].line.text = at;
-        link_count += link_note(t, at, 0, NULL);
+        link_count += find_note_links(t, at, 0, NULL);
     }
 
     struct rfc_line *lines = calloc(t->count + w.count + 1, sizeof(*lines));
@@ -482,7 +487,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
     size_t *moved = calloc(t->count + 1, sizeof(*moved));
 
     if (err == DI_OK && lines != NULL && links != NULL && moved != NULL) {
-        merge(t, &w, lines, links, moved);
+        merge_notes(t, &w, lines, links, moved);
         t->note_bytes = bytes;
         t->note_marks = buf_detach(&w.marks, &at, &size);
     } else {

@@ -1,4 +1,6 @@
-/* Compares two texts. The words that stay are the longest subsequence that both have. Pure. */
+/*
+ * Compares two texts word by word. The unchanged words are their longest common subsequence. Pure.
+ */
 #include "p2pdi/rfc/notes/word_diff.h"
 
 #include "p2pdi/common/base/array.h"
@@ -8,17 +10,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAIRS_MAX 100000 /* the most word comparisons for one erratum */
+#define PAIRS_MAX 100000 /* maximum word comparisons per erratum */
 
-struct side {
+struct diff_side {
     struct slice text;
     char *marks;
     struct slice *words;
     size_t count, cap;
 };
 
-/* Adds a word, unless it is an underline such as "^^^". Returns false if there is no memory. */
-static bool add_word(struct side *s, struct slice word)
+/* Adds a word, unless it is an underline such as "^^^". Returns false if out of memory. */
+static bool add_word(struct diff_side *s, struct slice word)
 {
     size_t carets = 0;
 
@@ -32,7 +34,7 @@ static bool add_word(struct side *s, struct slice word)
     return true;
 }
 
-static bool split(struct side *s)
+static bool split_words(struct diff_side *s)
 {
     bool is_margin = true, has_room = true;
 
@@ -49,8 +51,8 @@ static bool split(struct side *s)
     return has_room;
 }
 
-/* Marks a word, and a single blank between it and a marked word before it. */
-static void mark(const struct side *s, size_t i)
+/* Marks a word, and the single space before it if the previous word is marked too. */
+static void mark_word(const struct diff_side *s, size_t i)
 {
     const size_t at = (size_t)(s->words[i].p - s->text.p);
 
@@ -68,17 +70,17 @@ uint64_t rfc_changes_key(struct slice word)
  * Computes the longest common subsequence. Sets bit (i, k) of skips if the best path skips a's word
  * i.
  */
-static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, uint8_t *skips)
+static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *lengths, uint8_t *skips)
 {
-    /* stay[k]: the length of the longest common subsequence of a[i..] and b[k..] */
+    /* lengths[k] is the length of the longest common subsequence of a[i..] and b[k..]. */
     for (size_t i = a.count; i-- > 0;)
         for (size_t k = b.count, diagonal = 0; k-- > 0;) {
-            const uint32_t below = stay[k], beside = stay[k + 1];
+            const uint32_t below = lengths[k], beside = lengths[k + 1];
             const size_t bit = i * b.count + k;
 
-            stay[k] = DI_MAX(below, beside);
+            lengths[k] = DI_MAX(below, beside);
             if (a.keys[i] == b.keys[k])
-                stay[k] = (uint32_t)diagonal + 1;
+                lengths[k] = (uint32_t)diagonal + 1;
             skips[bit / 8] |= (uint8_t)((below >= beside) << bit % 8);
             diagonal = below;
         }
@@ -87,12 +89,12 @@ static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, u
 enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
 {
     for (; a.count > 0 && b.count > 0 && *a.keys == *b.keys; a.count--, b.count--) {
-        *a.stays++ = *b.stays++ = true;
+        *a.is_unchanged++ = *b.is_unchanged++ = true;
         a.keys++;
         b.keys++;
     }
     while (a.count > 0 && b.count > 0 && a.keys[a.count - 1] == b.keys[b.count - 1])
-        a.stays[--a.count] = b.stays[--b.count] = true;
+        a.is_unchanged[--a.count] = b.is_unchanged[--b.count] = true;
 
     const bool is_too_long = (uint64_t)a.count * b.count > *pairs;
 
@@ -100,39 +102,43 @@ enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *
     if (is_too_long)
         return DI_LIMIT;
 
-    uint32_t *stay = calloc(b.count + 1, sizeof(*stay));
+    uint32_t *lengths = calloc(b.count + 1, sizeof(*lengths));
     uint8_t *skips = calloc(a.count * b.count / 8 + 1, 1);
-    const bool has_room = stay != NULL && skips != NULL;
+    const bool has_room = lengths != NULL && skips != NULL;
 
     if (has_room)
-        find_skips(a, b, stay, skips);
+        find_skips(a, b, lengths, skips);
     for (size_t i = 0, k = 0; has_room && i < a.count && k < b.count;) {
         const size_t bit = i * b.count + k;
 
         if (a.keys[i] == b.keys[k])
-            a.stays[i++] = b.stays[k++] = true;
+            a.is_unchanged[i++] = b.is_unchanged[k++] = true;
         else if ((skips[bit / 8] >> bit % 8 & 1) != 0)
             i++;
         else
             k++;
     }
-    free(stay);
+    free(lengths);
     free(skips);
     return has_room ? DI_OK : DI_NOMEM;
 }
 
-static void mark_changed(const struct side *s, const bool *stays)
+static void mark_changed(const struct diff_side *s, const bool *is_unchanged)
 {
     for (size_t i = 0; i < s->count; i++)
-        if (!stays[i])
-            mark(s, i);
+        if (!is_unchanged[i])
+            mark_word(s, i);
 }
 
-/* Fills keys and stays for the words of a, and then those of b. Returns how many words of a stay. */
-static size_t align_sides(const struct side *a, const struct side *b, uint64_t *keys, bool *stays)
+/*
+ * Fills `keys` and `is_unchanged` for the words of a, then of b. Returns the number of unchanged
+ * words in a.
+ */
+static size_t align_sides(const struct diff_side *a, const struct diff_side *b, uint64_t *keys,
+                          bool *is_unchanged)
 {
-    const struct rfc_words before = {keys, stays, a->count};
-    const struct rfc_words after = {keys + a->count, stays + a->count, b->count};
+    const struct rfc_words before = {keys, is_unchanged, a->count};
+    const struct rfc_words after = {keys + a->count, is_unchanged + a->count, b->count};
     uint64_t pairs = PAIRS_MAX;
     size_t kept = 0;
 
@@ -143,37 +149,37 @@ static size_t align_sides(const struct side *a, const struct side *b, uint64_t *
     if (rfc_changes_align(before, after, &pairs) != DI_OK)
         return 0;
     for (size_t i = 0; i < a->count; i++)
-        if (stays[i])
+        if (is_unchanged[i])
             kept++;
     return kept;
 }
 
-/* Marks the changed words, if at least half of the shorter text stays. */
-static void compare(const struct side *a, const struct side *b)
+/* Marks the changed words, if at least half of the shorter text is unchanged. */
+static void compare_and_mark(const struct diff_side *a, const struct diff_side *b)
 {
     const size_t count = a->count + b->count;
     uint64_t *keys = calloc(count, sizeof(*keys));
-    bool *stays = calloc(count, sizeof(*stays));
+    bool *is_unchanged = calloc(count, sizeof(*is_unchanged));
 
-    if (keys != NULL && stays != NULL &&
-        2 * align_sides(a, b, keys, stays) >= DI_MIN(a->count, b->count)) {
-        mark_changed(a, stays);
-        mark_changed(b, stays + a->count);
+    if (keys != NULL && is_unchanged != NULL &&
+        2 * align_sides(a, b, keys, is_unchanged) >= DI_MIN(a->count, b->count)) {
+        mark_changed(a, is_unchanged);
+        mark_changed(b, is_unchanged + a->count);
     }
     free(keys);
-    free(stays);
+    free(is_unchanged);
 }
 
 void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
                       char *after_marks)
 {
-    struct side a = {.text = before, .marks = before_marks};
-    struct side b = {.text = after, .marks = after_marks};
+    struct diff_side a = {.text = before, .marks = before_marks};
+    struct diff_side b = {.text = after, .marks = after_marks};
 
     memset(before_marks, ' ', before.n);
     memset(after_marks, ' ', after.n);
-    if (split(&a) && split(&b) && a.count > 0 && b.count > 0)
-        compare(&a, &b);
+    if (split_words(&a) && split_words(&b) && a.count > 0 && b.count > 0)
+        compare_and_mark(&a, &b);
     free(a.words);
     free(b.words);
 }

@@ -236,7 +236,7 @@ static void draw_standing(const struct document *d, struct rect line)
         return;
     buf_init(&text, 4096);
     buf_append_str(&text, words);
-    rfc_notes_list(&text, is_obsolete ? &notes->current : &notes->updated_by);
+    rfc_notes_append_rfcs(&text, is_obsolete ? &notes->current : &notes->updated_by);
     buf_append_char(&text, '\0');
     draw_blank(line.y, line.x, line.w, style);
     draw_text(line.y, line.x, line.w, style, buf_status(&text) == DI_OK ? buf_bytes(&text) : words);
@@ -246,7 +246,7 @@ static void draw_standing(const struct document *d, struct rect line)
 static unsigned hints_of(const struct reader *r)
 {
     const struct rfc_notes *notes = &r->document->notes;
-    const size_t unverified = rfc_notes_unverified(notes);
+    const size_t unverified = rfc_notes_count_unverified(notes);
     const size_t hidden = r->at.all_errata ? 0 : unverified;
     unsigned hints = HINTS_READER;
 

@@ -189,7 +189,7 @@ void open_errata(struct app *a)
     const struct document *old = a->reader.document;
     const struct rfc_text *shown = a->reader.text;
     struct reader_place at = {.all_errata = !a->reader.at.all_errata};
-    size_t count = rfc_notes_unverified(&old->notes);
+    size_t count = rfc_notes_count_unverified(&old->notes);
     struct document *d = NULL;
 
     if (count == 0) {

@@ -75,7 +75,7 @@ static void assert_found(uint32_t missing, const char *expected)
     for (size_t i = 0; i < notes.finding_count; i++) {
         const struct rfc_finding *f = &notes.findings[i];
 
-        buf_printf(&seen, "%s %s %u#%s; ", t->sections[f->from].number,
+        buf_printf(&seen, "%s %s %u#%s; ", t->sections[f->old_section].number,
                    f->kind == RFC_FINDING_SUCCESSOR ? "is" : "in", f->rfc, f->section);
     }
     buf_append_char(&seen, '\0');
@@ -116,7 +116,8 @@ static void assert_leads(const char *old, const char *later, unsigned kind, cons
     assert_int_equal(rfc_findings_add(&notes, t, kind, read_later, copy), DI_OK);
     for (size_t i = 0; i < notes.finding_count; i++)
         (void)snprintf(seen + strlen(seen), sizeof(seen) - strlen(seen), "%s>%s ",
-                       t->sections[notes.findings[i].from].number, notes.findings[i].section);
+                       t->sections[notes.findings[i].old_section].number,
+                       notes.findings[i].section);
     assert_string_equal(seen, expected);
     rfc_notes_fini(&notes);
     rfc_text_free(t);

@@ -334,9 +334,10 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
         struct rfc_erratum_place p;
 
         assert_int_equal(rfc_errata_place(t, &e, 1, &p), DI_OK);
-        if (p.how != cases[i].place.how || p.line != cases[i].place.line ||
-            p.end != cases[i].place.end || p.before != cases[i].place.before)
-            fail_msg("case %zu: %d, %zu..%zu, before %zu", i, p.how, p.line, p.end, p.before);
+        if (p.placement != cases[i].place.placement || p.line != cases[i].place.line ||
+            p.end != cases[i].place.end || p.insert_before != cases[i].place.insert_before)
+            fail_msg("case %zu: %d, %zu..%zu, before %zu", i, p.placement, p.line, p.end,
+                     p.insert_before);
     }
 }
 
@@ -380,7 +381,7 @@ TEXT_TEST(notes_stand_between_the_lines_and_links_still_land)
 
     for (size_t i = 0; i < COUNT(errata); i++)
         assert_true(rfc_notes_add_erratum(&notes, &errata[i]));
-    assert_int_equal(rfc_notes_unverified(&notes), 1);
+    assert_int_equal(rfc_notes_count_unverified(&notes), 1);
     read_text("Top\n\n1.  One\n\n   See Section 2.\n\n2.  Two\n");
     assert_int_equal(rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED | RFC_NOTES_SUCCESSORS), DI_OK);
     rfc_notes_fini(&notes);

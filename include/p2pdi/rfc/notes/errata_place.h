@@ -1,28 +1,29 @@
-/* Finds the place of an erratum in the text of its RFC. Pure. */
+/* Locates errata in the text of their RFC. Pure. */
 #ifndef P2PDI_RFC_ERRATA_PLACE_H
 #define P2PDI_RFC_ERRATA_PLACE_H
 
 #include "p2pdi/rfc/metadata/errata_json.h"
 #include "p2pdi/rfc/text/text.h"
 
-enum rfc_placed {
+enum rfc_placement {
     RFC_PLACED_AT_TOP,     /* neither the erratum's quoted text nor its section was found */
     RFC_PLACED_BY_SECTION, /* only the section was found; line..end is its heading */
-    RFC_PLACED_BY_TEXT,    /* line..end has the quoted text, or its longest line that was found */
+    RFC_PLACED_BY_TEXT,    /* line..end holds the quoted text, or its longest matching line */
 };
 
 struct rfc_erratum_place {
-    enum rfc_placed how;
+    enum rfc_placement placement;
     size_t line, end;
-    size_t before; /* the erratum is shown before this line, after its paragraph; may be t->count */
+    size_t
+        insert_before; /* the erratum is shown before this line, after its paragraph; may be t->count */
     const struct rfc_erratum *erratum;
     const struct rfc_section *section; /* the section that contains `line`; NULL at the top */
 };
 
 /*
- * Fills a place for each erratum, sorted by position. The search for the quoted texts has a budget
- * of some passes over the RFC. When that is spent, errata are placed by their section number.
- * DI_NOMEM, DI_CANCELLED.
+ * Fills in `places` with the location of each erratum, sorted by position. The search for the
+ * quoted texts is limited to a fixed number of passes over the RFC; after that, errata are placed
+ * by their section number. Errors: DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
                              size_t count, struct rfc_erratum_place *places) DI_MUST_CHECK;

@@ -171,7 +171,7 @@ static void collect_errata(const struct lookup_rfc *doc, const struct rfc_sectio
 
         if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->is_technical)
             continue;
-        if (p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(doc->text, p->line) == s)
+        if (p->placement != RFC_PLACED_AT_TOP && rfc_text_section_at(doc->text, p->line) == s)
             (void)number_set_add(out, p->erratum->id);
     }
 }

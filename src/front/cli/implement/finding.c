@@ -48,10 +48,10 @@ static void append_sentence(struct buf *out, const struct finding *f)
     if (is_obsolete) {
         buf_append_str(out, " is obsolete; in force: ");
         if (f->successor != NULL) {
-            (void)rfc_notes_list_successors(out, f->notes, f->successor->from, true);
+            (void)rfc_notes_list_successors(out, f->notes, f->successor->old_section, true);
             buf_append_str(out, " (found by comparing the texts)");
         } else {
-            rfc_notes_list(out, &f->notes->current);
+            rfc_notes_append_rfcs(out, &f->notes->current);
         }
     } else if (f->errata.count > 0) {
         buf_printf(out, " has %s",
@@ -82,7 +82,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
     json_text(out, "kind", finding_kinds[f->kind].name);
     json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
     if (f->successor != NULL)
-        rfc_notes_successors_json(out, f->notes, f->successor->from);
+        rfc_notes_successors_json(out, f->notes, f->successor->old_section);
     json_numbers(out, "errata", f->errata.numbers, f->errata.count);
     if (f->is_unchecked)
         json_bool(out, "unchecked", true);
