@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNDIVIDED] = INFO_UNDIVIDED,
+static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNCLASSIFIED] = INFO_UNDIVIDED,
                                                  [RFC_NORMATIVE] = INFO_NORMATIVE,
                                                  [RFC_INFORMATIVE] = INFO_INFORMATIVE};
 

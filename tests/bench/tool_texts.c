@@ -49,7 +49,7 @@ static void print_sections(const struct rfc_text *t)
 {
     for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
          s++)
-        printf("%u\t%s\t%u\t%d\t%s\n", t->rfc, s->number, t->lines[s->line].source,
+        printf("%u\t%s\t%u\t%d\t%s\n", t->rfc, s->number, t->lines[s->line].source_line,
                rfc_text_section(t, s->number) == s, s->title);
 }
 
@@ -64,7 +64,7 @@ static void print_links(const struct rfc_text *t)
 {
     for (const struct rfc_link *l = t->links; l != NULL && l < t->links + t->link_count; l++)
         printf("%u\t%c\t%u\t%s\t%u\t%.*s\n", t->rfc, "cs"[l->kind], l -> rfc, l -> section,
-               t -> lines[l->line].source, l->to - l->from, t->lines[l->line].text + l->from);
+               t -> lines[l->line].source_line, l->to - l->from, t->lines[l->line].text + l->from);
 }
 
 /* Prints each line with the kind of its block and its part. */

@@ -122,7 +122,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(place.line <= place.end && place.end <= place.insert_before &&
               place.insert_before <= t->count);
     (void)rfc_anchor_find(t, end);
-    if (rfc_phrase_of_hit(t, 0, t->count, slice_of(end), &p))
+    if (rfc_phrase_find_hit(t, 0, t->count, slice_of(end), &p))
         CHECK(p.line <= p.last_line && p.last_line < t->count && p.to <= t->lines[p.last_line].len);
     (void)!rfc_requirements_find(t, NULL, &notes, check_requirement, NULL);
     if (rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK) {

@@ -66,7 +66,7 @@ static void write_article(struct slice bytes)
         return;
 
     struct rfc_phrase hit;
-    const bool has_hit = rfc_phrase_of_hit(t, 0, t->count, slice_of(end), &hit);
+    const bool has_hit = rfc_phrase_find_hit(t, 0, t->count, slice_of(end), &hit);
 
     buf_init(&page, SIZE_MAX);
     if (article_write(&page, t, &(struct rfc_notes){.errata = &erratum, .errata_count = 1},

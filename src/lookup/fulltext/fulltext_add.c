@@ -224,8 +224,9 @@ static void add_passage(struct text_rows *a, struct passage p, size_t first, siz
          a->next_link++)
         append_link_words(a, a->links[a->next_link], section_window, &a->columns[TEXT_LINKS],
                           &p.words[TEXT_LINKS]);
-    uint32_t from = a->passage_count == 0 ? 1 : t->lines[first].source;
-    uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
+    uint32_t from = a->passage_count == 0 ? 1 : t->lines[first].source_line;
+    uint32_t to =
+        end < t->count ? t->lines[end].source_line : t->lines[t->count - 1].source_line + 1;
     p.size_bytes = skip_lines(&a->rest, to > from ? to - from : 0);
     passages_append(&a->passages, &p);
     a->passage_count++;
@@ -242,7 +243,8 @@ static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
         const struct rfc_line *line = &t->lines[i];
         if (cut != 0 && bytes > PASSAGE_BYTES / 3)
             return cut;
-        if (cut == 0 && bytes > PASSAGE_BYTES && line->len > 0 && line->source != line[-1].source &&
+        if (cut == 0 && bytes > PASSAGE_BYTES && line->len > 0 &&
+            line->source_line != line[-1].source_line &&
             (line[-1].len == 0 || bytes > (size_t)2 * PASSAGE_BYTES)) {
             cut = i;
             bytes = 0;
@@ -288,7 +290,7 @@ static bool add_section(struct text_rows *a, size_t number)
     }
     do {
         size_t next = a->passage_count + 1 < PASSAGES_MAX ? passage_end(t, first, end) : t->count;
-        add_passage(a, p, first, next, p.level > 0 ? t->sections[number - 1].text_at : 0);
+        add_passage(a, p, first, next, p.level > 0 ? t->sections[number - 1].body_offset : 0);
         p.level = 0;
         first = next;
     } while (first < end);

@@ -75,7 +75,7 @@ void defined_extract(struct new_text *n)
     struct slice rest = n->plain;
     uint32_t source = 1;
     for (size_t i = 0; i < n->parsed->count && m.line_offsets != NULL; i++) {
-        for (; source < n->parsed->lines[i].source && rest.n > 0; source++)
+        for (; source < n->parsed->lines[i].source_line && rest.n > 0; source++)
             (void)slice_split(rest, '\n', &rest);
         m.line_offsets[i] = (uint32_t)(n->plain.n - rest.n);
     }

@@ -40,8 +40,8 @@ static void put_title(const struct article *a, const struct rfc_section *s)
 {
     const struct rfc_line *first = &a->text->lines[s->line];
 
-    if (s->text_at > 0) {
-        html_text(a->out, slice_trim((struct slice){first->text, s->text_at}));
+    if (s->body_offset > 0) {
+        html_text(a->out, slice_trim((struct slice){first->text, s->body_offset}));
         return;
     }
     for (const struct rfc_line *l = first; l < first + s->heading_lines; l++)
@@ -67,9 +67,9 @@ static void put_heading(struct article *a, const struct rfc_block *b)
     put_title(a, s);
     html_put(a->out, "</a></h%d>\n", level);
     remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
-    if (s->text_at > 0) {
+    if (s->body_offset > 0) {
         html_put(a->out, "<p class=\"i0\">");
-        put_reflowed(a, b, s->text_at);
+        put_reflowed(a, b, s->body_offset);
         html_put(a->out, "</p>\n");
     }
 }
@@ -83,7 +83,7 @@ static bool is_label(const struct article *a, const struct rfc_block *b)
     if (!is_short_line || l->part != RFC_PART_BODY || strchr(".,;", l->text[l->len - 1]) != NULL)
         return false;
     const struct rfc_block *next = b + 1;
-    return next < a->blocks_end && next->kind == RFC_BLOCK_PARAGRAPH && next->marker == 0 &&
+    return next < a->blocks_end && next->kind == RFC_BLOCK_PARAGRAPH && next->marker_len == 0 &&
            next->indent > b->indent;
 }
 
@@ -91,10 +91,10 @@ static const char *paragraph_class(const struct article *a, const struct rfc_blo
 {
     const struct rfc_line *first = &a->text->lines[b->line];
 
-    if (b->marker == 0 && is_label(a, b))
+    if (b->marker_len == 0 && is_label(a, b))
         return " label";
-    if (b->marker == 0)
-        return b->hanging > 0 ? " hanging" : "";
+    if (b->marker_len == 0)
+        return b->hanging_indent > 0 ? " hanging" : "";
     if (b->has_term || (first->part == RFC_PART_REFERENCES && first->text[first->indent] == '['))
         return " item term";
     return " item";
@@ -110,11 +110,11 @@ static unsigned indent_steps(const struct article *a, const struct rfc_block *b)
 static void put_paragraph(struct article *a, const struct rfc_block *b)
 {
     const struct rfc_line *lines = a->text->lines, *first = &lines[b->line];
-    const size_t from = first->indent + (size_t)b->marker;
+    const size_t from = first->indent + (size_t)b->marker_len;
 
     html_put(a->out, "<p class=\"i%u%s%s\">", indent_steps(a, b), paragraph_class(a, b),
              b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
-    if (b->marker > 0) {
+    if (b->marker_len > 0) {
         html_put(a->out, "<span>");
         article_put_linked(a, b->line, first->indent, from);
         html_put(a->out, "</span> <span>");
@@ -125,7 +125,7 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
     html_put(a->out, "<a class=\"here\" title=\"Link\"");
     article_put_href(a, b->line);
     html_put(a->out, "</a>");
-    html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
+    html_put(a->out, b->marker_len > 0 ? "</span></p>\n" : "</p>\n");
 }
 
 /* Writes an aside without the "|" before its lines. The style sheet draws that bar. */
@@ -226,7 +226,7 @@ static void put_table(struct article *a, const struct rfc_table *t)
     while (line < bottom) {
         const bool is_head = &lines[line] < t->middle;
 
-        const size_t n = rfc_table_row(t, &lines[line]);
+        const size_t n = rfc_table_row_height(t, &lines[line]);
         if (n == 0) {
             line++;
             continue;
@@ -291,7 +291,7 @@ static const char *collapsed_caption(const struct rfc_text *t, const struct rfc_
 {
     enum rfc_part part = t->lines[b->line].part;
 
-    if (b->kind != RFC_BLOCK_SHAPE || part != t->lines[b->end - 1].part)
+    if (b->kind != RFC_BLOCK_PREFORMATTED || part != t->lines[b->end - 1].part)
         return NULL;
     if (part == RFC_PART_HEAD && b->end <= FOLDED_HEAD_MAX)
         return "Original header";
@@ -304,7 +304,7 @@ static void put_block(struct article *a, const struct rfc_block *b)
     size_t line = b->line;
 
     put_errata_before(a, line);
-    a->is_prose = b->kind != RFC_BLOCK_SHAPE;
+    a->is_prose = b->kind != RFC_BLOCK_PREFORMATTED;
     if (b->kind == RFC_BLOCK_HEADING) {
         put_heading(a, b);
     } else if (b->kind == RFC_BLOCK_PARAGRAPH) {
@@ -330,7 +330,7 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
     unsigned best = 0;
 
     for (const struct rfc_block *b = blocks; count > 0 && b < blocks + count; b++) {
-        if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker > 0 || b->indent >= 16)
+        if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker_len > 0 || b->indent >= 16)
             continue;
         lines[b->indent] += b->end - b->line;
         if (lines[b->indent] > lines[best])

@@ -41,7 +41,7 @@ void article_put_href(const struct article *a, size_t line)
     html_put(a->out, " href=\"#");
     html_url_part(a->out, slice_of(id));
     if (id[0] == '\0')
-        html_put(a->out, "line-%u", a->text->lines[line].source);
+        html_put(a->out, "line-%u", a->text->lines[line].source_line);
     html_put(a->out, "\">");
 }
 
@@ -54,7 +54,7 @@ void article_put_anchors(struct article *a, size_t line)
         if (all->at[a->anchors_written].id != a->heading_id)
             html_put(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
     if (a->is_target[line])
-        html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source);
+        html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source_line);
     if (a->hit.line == line)
         html_put(a->out, "<span id=\"hit\"></span>");
 }

@@ -26,8 +26,8 @@ static void hash_part(struct diff_part *p)
         const struct rfc_line *l = &p->owner->text->lines[i];
         const char *at = line_words(l), *body = at;
 
-        if (i == s->line && s->text_at > 0)
-            body = l->text + s->text_at;
+        if (i == s->line && s->body_offset > 0)
+            body = l->text + s->body_offset;
         else if (i < s->line + s->heading_lines)
             body = l->text + l->len;
         if (i == s->line && s->number[0] != '\0') {

@@ -36,7 +36,7 @@ enum di_err diff_find_paragraphs(struct diff_text *t)
 
     for (size_t i = 0; i < count; i++)
         for (size_t line = blocks[i].line + 1; line < blocks[i].end; line++)
-            t->continues_paragraph[line] = blocks[i].kind != RFC_BLOCK_SHAPE &&
+            t->continues_paragraph[line] = blocks[i].kind != RFC_BLOCK_PREFORMATTED &&
                                            !is_bare_bar(&lines[line]) &&
                                            !is_bare_bar(&lines[line - 1]);
     free(blocks);
@@ -48,13 +48,13 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
     const struct diff_text *t = p->owner;
     const struct rfc_section *s = p->section;
     const struct rfc_line *lines = t->text->lines;
-    const size_t first = s->line + (has_heading || s->text_at > 0 ? 0 : s->heading_lines);
+    const size_t first = s->line + (has_heading || s->body_offset > 0 ? 0 : s->heading_lines);
     size_t end = p->end_line;
 
     while (end > first && lines[end - 1].len == 0)
         end--;
     for (size_t i = first; i < end; i++) {
-        const char *text = lines[i].text + (i == s->line && !has_heading ? s->text_at : 0);
+        const char *text = lines[i].text + (i == s->line && !has_heading ? s->body_offset : 0);
 
         if (lines[i].part == RFC_PART_CONTENTS && s->number[0] == '\0' &&
             (lines[i].len == 0 || lines[i].text[lines[i].len - 1] != '.' ||

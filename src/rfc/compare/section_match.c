@@ -172,7 +172,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
         m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
 
     add_words(m, &m->titles, s->title);
-    for (size_t i = s->line + (s->text_at > 0 ? 0 : s->heading_lines); i < end; i++)
+    for (size_t i = s->line + (s->body_offset > 0 ? 0 : s->heading_lines); i < end; i++)
         if (t->lines[i].note == RFC_NOTE_NONE)
             add_words(m, v, line_words(&t->lines[i]));
     for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&

@@ -48,7 +48,7 @@ static struct rfc_mention classify_mention(const struct rfc_text *t, size_t line
     if (s == NULL || scan_word(s->title, ASIDE_TITLES) > 0)
         return (struct rfc_mention){is_change ? RFC_MENTION_SUMMARY : RFC_MENTION_ASIDE, is_change,
                                     s};
-    if (line < s->line + s->heading_lines && s->text_at == 0)
+    if (line < s->line + s->heading_lines && s->body_offset == 0)
         return (struct rfc_mention){RFC_MENTION_HEADING, true, s};
     return (struct rfc_mention){is_change ? RFC_MENTION_CHANGE : RFC_MENTION_PLAIN, is_change, s};
 }

@@ -216,7 +216,7 @@ static bool is_incomplete(const struct rule_parser *s)
 static const char *possible_continuation(const struct rfc_line *l)
 {
     const char *p = line_words(l);
-    const bool is_near = l[-1].len > 0 || l[-1].source > l[-2].source + 1;
+    const bool is_near = l[-1].len > 0 || l[-1].source_line > l[-2].source_line + 1;
     const bool is_prose =
         (l[-1].len == 0 && is_alnum(*p) && !is_lower(*p)) || l->text[l->len - 1] == '.';
     return scan_word(p, "\"|*(|1*|%x") > 0 || (is_near && !is_prose) ? p : NULL;
@@ -237,7 +237,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
         const char *p = line_words(l);
         const bool may_end = !is_incomplete(s) && *p != '/' && *p != '|';
         /* An empty line that is not a page break may be followed by an indented paragraph. */
-        if (l->len == 0 && (l->source == l[-1].source + 1 || l[-1].len == 0))
+        if (l->len == 0 && (l->source_line == l[-1].source_line + 1 || l[-1].len == 0))
             least = column;
         if (l->len == 0 || (*p == ';' && l->indent <= least))
             continue;

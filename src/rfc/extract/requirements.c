@@ -188,14 +188,14 @@ static size_t sentence_length(const char *s)
 static bool is_nested_under(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
 {
     const char *s = line_words(&t->lines[b->line]);
-    const bool is_item = b->marker > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
+    const bool is_item = b->marker_len > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
 
     return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
 }
 
 static size_t indent_of_text(const struct requirement_scanner *f)
 {
-    return f->text->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker : 0U);
+    return f->text->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker_len : 0U);
 }
 
 /* Does the last sentence of the paragraph continue in a list or an example? */
@@ -225,11 +225,11 @@ static void report_requirement(const struct requirement_scanner *f, const char *
                                bool has_lead_in, bool is_open)
 {
     char text[TEXT_SIZE + sizeof(ELLIPSIS)] = "";
-    struct rfc_requirement r = {.rfc = f->text->rfc,
-                                .section = rfc_text_section_at(f->text, f->line),
-                                .level =
-                                    strongest_key_word(sentence, f->block->kind == RFC_BLOCK_SHAPE),
-                                .text = text};
+    struct rfc_requirement r = {
+        .rfc = f->text->rfc,
+        .section = rfc_text_section_at(f->text, f->line),
+        .level = strongest_key_word(sentence, f->block->kind == RFC_BLOCK_PREFORMATTED),
+        .text = text};
     size_t n = 0, end = f->end;
 
     if (r.level == NULL)
@@ -253,7 +253,7 @@ static void read_sentences(struct requirement_scanner *f, char *s)
 {
     /* An item may continue its list's introduction: "A proxy that gets it: * MUST close ..." */
     bool has_lead_in = f->lead_in[0] != '\0' && (is_lower(*s) || key_word_at(s, s) != NULL) &&
-                       f->block->marker > 0 && !f->block->has_term;
+                       f->block->marker_len > 0 && !f->block->has_term;
 
     for (bool is_last = false; !is_last && *s != '\0'; has_lead_in = false) {
         const size_t n = sentence_length(s);
@@ -307,7 +307,7 @@ static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, si
     for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++) {
         const char *s = line_words(&t->lines[b->line]);
 
-        if (n > 0 && blocks[n - 1].end == b->line && b->marker == 0 &&
+        if (n > 0 && blocks[n - 1].end == b->line && b->marker_len == 0 &&
             b->kind != RFC_BLOCK_HEADING && (is_lower(*s) || key_word_at(s, s) != NULL))
             blocks[n - 1].end = b->end;
         else
@@ -346,7 +346,7 @@ static enum di_err read_block(struct requirement_scanner *f)
             return DI_NOMEM;
         join_lines(f->text, f->line, f->end, paragraph, size);
 
-        char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker);
+        char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker_len);
 
         read_sentences(f, s + strspn(s, " "));
         free(paragraph);

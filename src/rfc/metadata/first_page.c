@@ -192,14 +192,14 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
 
 struct slice rfc_decode_text(struct slice text, struct buf *plain)
 {
-    return lines_plain(text, plain);
+    return lines_decode(text, plain);
 }
 
 /* Returns the start of the text, decoded and without a byte order mark. */
 static struct slice first_page(struct slice text, struct buf *plain)
 {
     text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
-    return lines_plain(text, plain);
+    return lines_decode(text, plain);
 }
 
 bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])

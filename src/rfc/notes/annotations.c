@@ -434,7 +434,7 @@ static void merge_notes(struct rfc_text *t, const struct note_writer *w, struct 
     for (size_t i = 0; i <= t->count; i++) {
         for (; added < w->count && w->lines[added].insert_before == i; added++, count++) {
             lines[count] = w->lines[added].line;
-            lines[count].source = i > 0 ? t->lines[i - 1].source : 0;
+            lines[count].source_line = i > 0 ? t->lines[i - 1].source_line : 0;
             link_count += find_note_links(t, lines[count].text, count, links + link_count);
         }
         moved[i] = count;

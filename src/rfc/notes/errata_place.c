@@ -237,7 +237,7 @@ static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_err
         *out = (struct rfc_erratum_place){
             .placement = RFC_PLACED_BY_SECTION, .line = s->line, .end = s->line + s->heading_lines};
     if (err == DI_OK || err == DI_LIMIT) {
-        pages_fold(&old);
+        pages_remove_breaks(&old);
         err = strip_text(&old, &wanted);
     }
     if (err == DI_OK)

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* The RFC Editor truncates long titles in anchors, so a prefix of this length counts as a match. */
-#define NAME_CUT 24
+#define NAME_PREFIX_MIN 24
 
 bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
 {
@@ -27,8 +27,8 @@ bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
     return n > 0 && anchor[n + strspn(anchor + n, ".-0123456789")] == '\0';
 }
 
-/* Compares only letters and digits, in any case. */
-static bool is_name_of(const char *name, const char *title)
+/* Does the anchor name match the title? Compares only letters and digits, ignoring case. */
+static bool name_matches_title(const char *name, const char *title)
 {
     size_t same = 0;
 
@@ -38,25 +38,25 @@ static bool is_name_of(const char *name, const char *title)
         while (*title != '\0' && !is_alnum(*title))
             title++;
         if (*name == '\0' || text_lower(*name) != text_lower(*title))
-            return *name == '\0' && same > 0 && (*title == '\0' || same >= NAME_CUT);
+            return *name == '\0' && same > 0 && (*title == '\0' || same >= NAME_PREFIX_MIN);
     }
 }
 
-static const struct rfc_section *find_numbered(const struct rfc_text *t, char *number)
+static const struct rfc_section *find_by_number(const struct rfc_text *t, char *number)
 {
     const struct rfc_section *s = rfc_text_section(t, number);
 
-    /* "A-1" is a section of some old RFCs, else the first paragraph of appendix A. */
+    /* "A-1" is a section in some old RFCs; otherwise it is the first paragraph of appendix A. */
     number[strcspn(number, "-")] = '\0';
     return s != NULL ? s : rfc_text_section(t, number);
 }
 
 /*
- * Finds an id among all anchors of the text, which are listed on first use. NULL also without
- * memory.
+ * Finds an id among the text's anchors, which are listed on first use. Returns NULL if not found or
+ * out of memory.
  */
-static const struct rfc_anchor *find_listed(const struct rfc_text *t, const char *id,
-                                            struct rfc_anchors *all)
+static const struct rfc_anchor *find_by_id(const struct rfc_text *t, const char *id,
+                                           struct rfc_anchors *all)
 {
     struct rfc_block *blocks = NULL;
     size_t count = 0;
@@ -71,28 +71,28 @@ static const struct rfc_anchor *find_listed(const struct rfc_text *t, const char
     return NULL;
 }
 
-/* People type titles, too: "freshness", "Content Type". */
-static const struct rfc_section *find_titled(const struct rfc_text *t, const char *name)
+/* Finds a section by a title that a user typed, such as "freshness" or "Content Type". */
+static const struct rfc_section *find_by_title(const struct rfc_text *t, const char *name)
 {
     name += scan_word(name, "name-|section-");
     for (size_t i = 0; i < t->section_count; i++)
-        if (is_name_of(name, t->sections[i].title))
+        if (name_matches_title(name, t->sections[i].title))
             return &t->sections[i];
     return NULL;
 }
 
-bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
-                            struct rfc_section *out)
+bool rfc_anchor_lines_cached(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
+                             struct rfc_section *out)
 {
     char number[RFC_SECTION_SIZE];
     const struct rfc_anchor *listed;
     const struct rfc_section *s =
-        rfc_anchor_number(anchor, number) ? find_numbered(t, number) : NULL;
+        rfc_anchor_number(anchor, number) ? find_by_number(t, number) : NULL;
 
     /* A bare word matches a title before a reference's label. "name-..." tries exact ids first. */
     if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
-        s = find_titled(t, anchor);
-    if (s == NULL && anchor[0] != '\0' && (listed = find_listed(t, anchor, all)) != NULL) {
+        s = find_by_title(t, anchor);
+    if (s == NULL && anchor[0] != '\0' && (listed = find_by_id(t, anchor, all)) != NULL) {
         s = rfc_text_section_at(t, listed->line);
         *out = s != NULL ? *s : (struct rfc_section){0};
         out->line = listed->line;
@@ -100,7 +100,7 @@ bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct
         return true;
     }
     if (s == NULL && scan_word(anchor, "name-") > 0)
-        s = find_titled(t, anchor);
+        s = find_by_title(t, anchor);
     if (s != NULL)
         *out = *s;
     return s != NULL;
@@ -109,7 +109,7 @@ bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct
 bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
 {
     struct rfc_anchors all = {0};
-    const bool is_found = rfc_anchor_lines_among(t, anchor, &all, out);
+    const bool is_found = rfc_anchor_lines_cached(t, anchor, &all, out);
 
     free(all.at);
     return is_found;

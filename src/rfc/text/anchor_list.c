@@ -1,9 +1,9 @@
 /*
- * Gives a text the anchors that it has at the RFC Editor and at the datatracker. Pure.
+ * Generates the same anchors for a text as the RFC Editor and the datatracker. Pure.
  *
- * xml2rfc names sections, figures, tables and paragraphs; rfc2html names the pages and references of
- * older texts. The plain text lacks the XML source's markup, so custom anchors are missing here,
- * and the paragraphs of a section are counted by their layout.
+ * xml2rfc names sections, figures, tables and paragraphs; rfc2html names the pages and references
+ * of older texts. The plain text does not have the XML source's markup, so custom anchors are
+ * unavailable, and a section's paragraphs are counted from their layout.
  */
 #include "p2pdi/rfc/text/anchor.h"
 
@@ -17,18 +17,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Paragraphs are listed last, so a text over this limit loses only anchors of paragraphs. */
+/* Paragraphs are listed last, so a text over this limit loses only paragraph anchors. */
 #define ANCHORS_MAX 32768
-#define NAME_CUT 32     /* a "name-..." anchor is cut to this many characters */
-#define NAME_CUT_MAX 40 /* a duplicate name may grow to this length to become unique */
+#define NAME_LEN 32     /* a "name-..." anchor is truncated to this length */
+#define NAME_LEN_MAX 40 /* a duplicate name may grow to this length to become unique */
 #define NAME_REPEATS_MAX 99
-#define MARGIN 3 /* the indentation of xml2rfc's paragraphs */
+#define XML2RFC_INDENT 3 /* the indentation of xml2rfc's paragraphs */
 
-struct listing {
-    const struct rfc_text *t;
-    struct rfc_anchors all; /* never reallocated, so `taken` can point into it */
-    void *taken;            /* tsearch tree of the ids in use; an id is its anchor's first member */
-    uint8_t *repeats; /* for each anchor: how many suffixes ("-2", "-3") were tried on its id */
+struct anchor_builder {
+    const struct rfc_text *text;
+    struct rfc_anchors anchors; /* never reallocated, so `used_ids` can point into it */
+    void *used_ids;             /* tsearch tree; an id is its anchor's first member */
+    uint8_t
+        *suffixes_tried; /* for each anchor: how many suffixes ("-2", "-3") were tried on its id */
     enum di_err err;
 };
 
@@ -38,34 +39,34 @@ static int compare_ids(const void *a, const void *b)
 }
 
 /* Adds an anchor, unless its id is taken or too long. */
-__attribute__((format(printf, 4, 5))) static void add(struct listing *l, size_t line, size_t end,
-                                                      const char *format, ...)
+__attribute__((format(printf, 4, 5))) static void add_anchor(struct anchor_builder *l, size_t line,
+                                                             size_t end, const char *format, ...)
 {
     va_list args;
 
-    if (l->all.count == ANCHORS_MAX)
+    if (l->anchors.count == ANCHORS_MAX)
         return;
 
-    struct rfc_anchor *a = &l->all.at[l->all.count];
+    struct rfc_anchor *a = &l->anchors.at[l->anchors.count];
 
-    *a = (struct rfc_anchor){"", (uint32_t)line, (uint32_t)end, (uint32_t)l->all.count};
+    *a = (struct rfc_anchor){"", (uint32_t)line, (uint32_t)end, (uint32_t)l->anchors.count};
     va_start(args, format);
     const int len = vsnprintf(a->id, sizeof(a->id), format, args);
     va_end(args);
     if (len >= RFC_ID_SIZE)
         return;
 
-    char *const *found = (char *const *)tsearch(a->id, &l->taken, compare_ids);
+    char *const *found = (char *const *)tsearch(a->id, &l->used_ids, compare_ids);
 
     if (found == NULL)
         l->err = DI_NOMEM;
     else if (*found == a->id)
-        l->all.count++;
+        l->anchors.count++;
 }
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-/* Returns what a character of a title becomes in a name; 0: it is dropped. */
+/* Maps a title character to its form in an anchor name, or to 0 if it is dropped. */
 static char name_char(uint32_t c)
 {
     static const char from_0xc0[] =
@@ -78,13 +79,13 @@ static char name_char(uint32_t c)
     return (char)(c < 0x80 && (is_alnum((char)c) || c == '_') ? text_lower((char)c) : 0);
 }
 
-/* Turns a title into "name-...", cut at NAME_CUT_MAX, or into "". Ignores trailing blanks. */
+/* Converts a title to "name-...", truncated at NAME_LEN_MAX, or to "". Ignores trailing spaces. */
 static void write_name(const char *title, char out[RFC_ID_SIZE])
 {
     const size_t begun = (size_t)snprintf(out, RFC_ID_SIZE, "name-");
     size_t n = begun, kept = begun;
 
-    for (struct slice s = slice_of(title); s.n > 0 && kept <= NAME_CUT_MAX;) {
+    for (struct slice s = slice_of(title); s.n > 0 && kept <= NAME_LEN_MAX;) {
         uint32_t typed;
         const size_t len = text_utf8_next(s, &typed);
         const char c = name_char(typed);
@@ -96,47 +97,47 @@ static void write_name(const char *title, char out[RFC_ID_SIZE])
         s = (struct slice){s.p + len, s.n - len};
     }
     out[kept > begun ? kept : 0] = '\0';
-    out[NAME_CUT_MAX] = '\0';
+    out[NAME_LEN_MAX] = '\0';
 }
 
 void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE])
 {
     write_name(title, out);
-    out[NAME_CUT] = '\0';
+    out[NAME_LEN] = '\0';
 }
 
 /* Adds a title's "name-..." anchor. A duplicate gets more of the title, and then a numeric suffix. */
-static void add_name(struct listing *l, size_t line, size_t end, const char *title)
+static void add_name(struct anchor_builder *l, size_t line, size_t end, const char *title)
 {
-    const size_t before = l->all.count;
+    const size_t before = l->anchors.count;
     char name[RFC_ID_SIZE];
-    int cut = NAME_CUT;
+    int cut = NAME_LEN;
 
     write_name(title, name);
     if (name[0] == '\0')
         return;
     do
-        add(l, line, end, "%.*s", cut, name);
-    while (l->all.count == before && cut++ < (int)strlen(name));
-    if (l->all.count != before)
+        add_anchor(l, line, end, "%.*s", cut, name);
+    while (l->anchors.count == before && cut++ < (int)strlen(name));
+    if (l->anchors.count != before)
         return;
 
     struct rfc_anchor *const *first =
-        (struct rfc_anchor *const *)tfind(name, &l->taken, compare_ids);
-    uint8_t *tried = first != NULL ? &l->repeats[*first - l->all.at] : NULL;
+        (struct rfc_anchor *const *)tfind(name, &l->used_ids, compare_ids);
+    uint8_t *tried = first != NULL ? &l->suffixes_tried[*first - l->anchors.at] : NULL;
 
-    while (tried != NULL && l->all.count == before && *tried + 2 <= NAME_REPEATS_MAX)
-        add(l, line, end, "%s-%d", name, 2 + (*tried)++);
+    while (tried != NULL && l->anchors.count == before && *tried + 2 <= NAME_REPEATS_MAX)
+        add_anchor(l, line, end, "%s-%d", name, 2 + (*tried)++);
 }
 
 /* ---- sections, figures and tables -------------------------------------------------------------- */
 
-static const char *word_of(const struct rfc_section *s)
+static const char *anchor_prefix(const struct rfc_section *s)
 {
     return text_is_digit(s->number[0]) ? "section" : "appendix";
 }
 
-static void add_section(struct listing *l, const struct rfc_section *s)
+static void add_section(struct anchor_builder *l, const struct rfc_section *s)
 {
     static const char *const fixed[][2] = {{"Abstract", "abstract"},
                                            {"Status of This Memo", "status-of-memo"},
@@ -145,18 +146,21 @@ static void add_section(struct listing *l, const struct rfc_section *s)
                                            {"Author's Address|Authors' Addr", "authors-addresses"}};
 
     if (s->number[0] != '\0')
-        add(l, s->line, s->end, "%s-%s", word_of(s), s->number);
+        add_anchor(l, s->line, s->end, "%s-%s", anchor_prefix(s), s->number);
     add_name(l, s->line, s->end, s->title);
     /* The public sites have used both "section-A" and "appendix-A", so an appendix gets both. */
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
-        add(l, s->line, s->end, "%s-%s", text_is_digit(s->number[0]) ? "appendix" : "section",
-            s->number);
+        add_anchor(l, s->line, s->end, "%s-%s",
+                   text_is_digit(s->number[0]) ? "appendix" : "section", s->number);
     for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]) && s->number[0] == '\0'; i++)
         if (scan_word(s->title, fixed[i][0]) > 0)
-            add(l, s->line, s->end, "%s", fixed[i][1]);
+            add_anchor(l, s->line, s->end, "%s", fixed[i][1]);
 }
 
-/* Reads "Figure 3: Title" or "Table 3". Returns what follows the number; NULL: it is no caption. */
+/*
+ * Parses "Figure 3: Title" or "Table 3". Returns the text after the number, or NULL if the line is
+ * not a caption.
+ */
 static const char *read_caption(const struct rfc_line *line, char number[RFC_SECTION_SIZE])
 {
     const char *s = line_words(line);
@@ -174,12 +178,13 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
 }
 
 /*
- * Adds anchors for the captions in a block. They lead to *top, the first line of the drawing above.
+ * Adds anchors for the captions in a block. They point to *top, the first line of the drawing
+ * above.
  */
-static void add_captions(struct listing *l, const struct rfc_block *b, size_t *top)
+static void add_captions(struct anchor_builder *l, const struct rfc_block *b, size_t *top)
 {
-    const struct rfc_line *lines = l->t->lines;
-    const size_t last = b->kind == RFC_BLOCK_SHAPE ? b->end : b->line + 1;
+    const struct rfc_line *lines = l->text->lines;
+    const size_t last = b->kind == RFC_BLOCK_PREFORMATTED ? b->end : b->line + 1;
     char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
 
     for (size_t i = b->line; i < last; i++) {
@@ -192,8 +197,9 @@ static void add_captions(struct listing *l, const struct rfc_block *b, size_t *t
             continue;
         while (end < b->end && end < i + 4 && lines[end].len > 0)
             end++;
-        add(l, *top, end, "%s-%s", *line_words(&lines[i]) == 'F' ? "figure" : "table", number);
-        join_lines(l->t, i, end, title, sizeof(title));
+        add_anchor(l, *top, end, "%s-%s", *line_words(&lines[i]) == 'F' ? "figure" : "table",
+                   number);
+        join_lines(l->text, i, end, title, sizeof(title));
         if (*rest == ':')
             add_name(l, *top, end, title + strcspn(title, ":"));
         *top = SIZE_MAX;
@@ -202,129 +208,132 @@ static void add_captions(struct listing *l, const struct rfc_block *b, size_t *t
 }
 
 /* Adds the anchors of sections, figures and tables. If names collide, the first in the text wins. */
-static void add_titled(struct listing *l, const struct rfc_block *blocks, size_t count)
+static void add_titled_anchors(struct anchor_builder *l, const struct rfc_block *blocks,
+                               size_t count)
 {
     size_t top = SIZE_MAX; /* the first line of the drawings that have no caption yet */
 
     for (size_t i = 0; i < count && l->err == DI_OK; i++) {
-        if (rfc_text_is_cancelled(l->t, i))
+        if (rfc_text_is_cancelled(l->text, i))
             l->err = DI_CANCELLED;
         else if (blocks[i].kind == RFC_BLOCK_HEADING)
-            add_section(l, rfc_text_section_at(l->t, blocks[i].line));
+            add_section(l, rfc_text_section_at(l->text, blocks[i].line));
         else
             add_captions(l, &blocks[i], &top);
-        if (blocks[i].kind != RFC_BLOCK_SHAPE)
+        if (blocks[i].kind != RFC_BLOCK_PREFORMATTED)
             top = SIZE_MAX;
     }
 }
 
 /* ---- pages and references ---------------------------------------------------------------------- */
 
-static void add_pages(struct listing *l)
+static void add_pages(struct anchor_builder *l)
 {
-    const struct rfc_text *t = l->t;
+    const struct rfc_text *t = l->text;
 
     for (size_t page = 0, line = 0, end = 0; page < t->page_count; page++, line = end) {
-        while (end < t->count && t->lines[end].source < t->pages[page].footer)
+        while (end < t->count && t->lines[end].source_line < t->pages[page].footer_line)
             end++;
         while (line < t->count && t->lines[line].len == 0)
             line++;
         end = DI_MAX(end, line);
         if (line < t->count)
-            add(l, line, end, "page-%s", t->pages[page].number);
+            add_anchor(l, line, end, "page-%s", t->pages[page].number);
     }
 }
 
-static void add_references(struct listing *l)
+static void add_references(struct anchor_builder *l)
 {
-    for (size_t i = 0; i < l->t->reference_count; i++) {
-        const struct rfc_reference *r = &l->t->references[i];
+    for (size_t i = 0; i < l->text->reference_count; i++) {
+        const struct rfc_reference *r = &l->text->references[i];
 
         if (r->label[0] != '\0')
-            add(l, r->line, r->end, "ref-%s", r->label);
+            add_anchor(l, r->line, r->end, "ref-%s", r->label);
         /* xml2rfc uses the bare label. A capital cannot collide with the page's lower-case ids. */
         if (is_upper(r->label[0]))
-            add(l, r->line, r->end, "%s", r->label);
+            add_anchor(l, r->line, r->end, "%s", r->label);
     }
 }
 
 /* ---- paragraphs -------------------------------------------------------------------------------- */
 
 /* xml2rfc counts a whole list as one paragraph, and numbers its items below that. */
-enum list { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
+enum list_kind { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
 
-/* Returns the kind of list in which an unindented block is an item. next may be NULL. */
-static enum list list_of(const struct rfc_text *t, const struct rfc_block *b,
-                         const struct rfc_block *next)
+/* Returns the kind of list that an unindented block is an item of. `next` may be NULL. */
+static enum list_kind classify_list(const struct rfc_text *t, const struct rfc_block *b,
+                                    const struct rfc_block *next)
 {
     const struct rfc_line *first = &t->lines[b->line];
     const char *words = line_words(first);
 
     if (b->kind != RFC_BLOCK_PARAGRAPH)
         return LIST_NONE;
-    if (b->marker > 0 && !b->has_term)
-        return b->marker > 1 && (*words & 0x80) == 0 ? LIST_NUMBERS : LIST_BULLETS;
+    if (b->marker_len > 0 && !b->has_term)
+        return b->marker_len > 1 && (*words & 0x80) == 0 ? LIST_NUMBERS : LIST_BULLETS;
 
-    const bool is_explained_below = next != NULL && next->line == b->end && next->indent > MARGIN;
+    const bool is_explained_below =
+        next != NULL && next->line == b->end && next->indent > XML2RFC_INDENT;
     const char *gap = strstr(words, "  ");
     const bool is_explained_beside = b->end == b->line + 1 && gap != NULL && gap[-1] == ':';
 
-    if (b->has_term || b->hanging > 0 || is_explained_below || is_explained_beside)
+    if (b->has_term || b->hanging_indent > 0 || is_explained_below || is_explained_beside)
         return LIST_TERMS;
     return LIST_NONE;
 }
 
-static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, size_t count)
+static void add_paragraphs(struct anchor_builder *l, const struct rfc_block *blocks, size_t count)
 {
     char section[RFC_ID_SIZE] = "", number[RFC_SECTION_SIZE];
-    enum list list = LIST_NONE;
+    enum list_kind list = LIST_NONE;
     unsigned paragraph = 0, item = 0;
 
     for (size_t i = 0; i < count; i++) {
         const struct rfc_block *b = &blocks[i];
-        const struct rfc_line *first = &l->t->lines[b->line];
+        const struct rfc_line *first = &l->text->lines[b->line];
 
         if (b->kind == RFC_BLOCK_HEADING) {
-            const struct rfc_section *s = rfc_text_section_at(l->t, b->line);
+            const struct rfc_section *s = rfc_text_section_at(l->text, b->line);
 
             section[0] = '\0';
             if (s->number[0] != '\0')
-                (void)snprintf(section, sizeof(section), "%s-%s", word_of(s), s->number);
+                (void)snprintf(section, sizeof(section), "%s-%s", anchor_prefix(s), s->number);
             paragraph = 0;
             list = LIST_NONE;
             continue;
         }
         if (section[0] == '\0' || first->part == RFC_PART_REFERENCES ||
-            (list != LIST_NONE && b->indent > MARGIN) || read_caption(first, number) != NULL)
+            (list != LIST_NONE && b->indent > XML2RFC_INDENT) ||
+            read_caption(first, number) != NULL)
             continue;
 
-        const enum list before = list;
+        const enum list_kind before = list;
         const struct rfc_block *next = i + 1 < count ? b + 1 : NULL;
 
-        list = b->indent > MARGIN ? LIST_NONE : list_of(l->t, b, next);
-        if (list == LIST_NONE && first[-1].len > 0) { /* the paragraph goes on */
+        list = b->indent > XML2RFC_INDENT ? LIST_NONE : classify_list(l->text, b, next);
+        if (list == LIST_NONE && first[-1].len > 0) { /* the paragraph continues */
             list = before;
             continue;
         }
         if (list == LIST_NONE || list != before) {
-            add(l, b->line, b->end, "%s-%u", section, ++paragraph);
+            add_anchor(l, b->line, b->end, "%s-%u", section, ++paragraph);
             item = 0;
         }
         if (b->kind == RFC_BLOCK_ASIDE)
-            add(l, b->line, b->end, "%s-%u.1", section, paragraph);
+            add_anchor(l, b->line, b->end, "%s-%u.1", section, paragraph);
         if (list == LIST_NONE)
             continue;
         /* In a definition list, the term and its definition count as two items. */
         if (list == LIST_TERMS)
-            add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
-        add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
-        add(l, b->line, b->end, "%s-%u.%u.1", section, paragraph, item);
+            add_anchor(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
+        add_anchor(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
+        add_anchor(l, b->line, b->end, "%s-%u.%u.1", section, paragraph, item);
     }
 }
 
 /* ---- the list ---------------------------------------------------------------------------------- */
 
-static int compare_places(const void *x, const void *y)
+static int compare_by_position(const void *x, const void *y)
 {
     const struct rfc_anchor *a = x, *b = y;
 
@@ -345,20 +354,21 @@ enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *b
                              struct rfc_anchors *out)
 {
     uint8_t repeats[ANCHORS_MAX] = {0};
-    struct listing l = {
-        .t = t, .repeats = repeats, .all.at = malloc(ANCHORS_MAX * sizeof(*l.all.at))};
+    struct anchor_builder l = {.text = t,
+                               .suffixes_tried = repeats,
+                               .anchors.at = malloc(ANCHORS_MAX * sizeof(*l.anchors.at))};
 
-    *out = l.all;
-    if (l.all.at == NULL)
+    *out = l.anchors;
+    if (l.anchors.at == NULL)
         return DI_NOMEM;
-    add_titled(&l, blocks, count);
+    add_titled_anchors(&l, blocks, count);
     add_pages(&l);
     add_references(&l);
     add_paragraphs(&l, blocks, count);
-    while (l.taken != NULL)
-        (void)tdelete("", &l.taken, match_any);
-    qsort(l.all.at, l.all.count, sizeof(*l.all.at), compare_places);
-    *out = l.all;
+    while (l.used_ids != NULL)
+        (void)tdelete("", &l.used_ids, match_any);
+    qsort(l.anchors.at, l.anchors.count, sizeof(*l.anchors.at), compare_by_position);
+    *out = l.anchors;
     return l.err;
 }
 

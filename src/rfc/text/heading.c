@@ -5,11 +5,11 @@
 #include <string.h>
 
 #define PAGE_WIDTH 72
-#define CENTRED_FROM 10
+#define CENTRED_INDENT_MIN 10
 #define OFF_CENTRE_MAX 12
-#define FULL_FROM 58 /* a line counts as wrapped if the next word would reach this column */
+#define FULL_LINE_MIN 58 /* a line counts as wrapped if the next word would reach this column */
 #define TITLE_LINES_MAX 3
-#define TERM_MAX 40 /* the longest title, in bytes, that body text may follow in the same line */
+#define TERM_MAX 40 /* longest title, in bytes, with body text on the same line */
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 
@@ -20,7 +20,7 @@ static const struct rfc_line *line_at(const struct rfc_text *t, size_t line)
     return line < t->count ? &t->lines[line] : &empty;
 }
 
-/* Is it "-----" or "====="? */
+/* Is the line an underline such as "-----" or "====="? */
 static bool heading_is_ruler(const struct rfc_line *l)
 {
     return l->len >= l->indent + 3 && l->text[strspn(l->text, " -=_~*")] == '\0';
@@ -33,7 +33,8 @@ static bool is_gap(const struct rfc_line *l)
 
 static bool is_centred(const struct rfc_line *l)
 {
-    return l->indent >= CENTRED_FROM && abs(PAGE_WIDTH - l->len - l->indent) <= OFF_CENTRE_MAX;
+    return l->indent >= CENTRED_INDENT_MIN &&
+           abs(PAGE_WIDTH - l->len - l->indent) <= OFF_CENTRE_MAX;
 }
 
 static int roman_value(const char *s)
@@ -57,7 +58,7 @@ static bool read_levels(struct heading *h, bool roman, bool is_appendix)
     if (roman ? roman_value(s) <= 0 : is_upper(s[0]) && is_upper(s[1]))
         return false;
     if (is_upper(*s)) {
-        h->level[h->levels++] = roman ? roman_value(s) : *s - 'A' + 1;
+        h->level[h->level_count++] = roman ? roman_value(s) : *s - 'A' + 1;
         is_appendix |= !roman;
         s += strcspn(s, ".-");
     }
@@ -67,30 +68,30 @@ static bool read_levels(struct heading *h, bool roman, bool is_appendix)
 
         unsigned long n = strtoul(s, &s, 10);
 
-        if (h->levels == HEADING_LEVELS || n >= HEADING_APPENDIX)
+        if (h->level_count == HEADING_LEVELS || n >= HEADING_APPENDIX)
             return false;
-        h->level[h->levels++] = (int)n;
+        h->level[h->level_count++] = (int)n;
     }
-    if (h->levels > 1 && h->level[h->levels - 1] == 0)
-        h->levels--;
+    if (h->level_count > 1 && h->level[h->level_count - 1] == 0)
+        h->level_count--;
     if (is_appendix)
         h->level[0] += HEADING_APPENDIX;
     return true;
 }
 
-/* Counts the lines of a heading whose title is wrapped, or stands below "APPENDIX A". */
+/* Counts the lines of a heading whose title is wrapped, or appears below "APPENDIX A". */
 static size_t count_lines(const struct rfc_text *t, const struct heading *h)
 {
     const struct rfc_line *l = &t->lines[h->line];
     char number[RFC_SECTION_SIZE];
     size_t n = 1;
 
-    if (l->text[h->title_at] == '\0') {
+    if (l->text[h->title_offset] == '\0') {
         while (n < TITLE_LINES_MAX && is_gap(line_at(t, h->line + n)))
             n++;
         l = line_at(t, h->line + n);
 
-        bool is_title = h->is_named && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
+        bool is_title = h->has_keyword && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
                         is_upper(*line_words(l)) && strchr(".:", l->text[l->len - 1]) == NULL &&
                         scan_section(line_words(l), number) < 2;
 
@@ -98,12 +99,12 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
     }
     for (; !is_gap(line_at(t, h->line + n)); n++)
         if (n == TITLE_LINES_MAX ||
-            l[n - 1].len + 1 + strcspn(line_words(l + n), " ") < FULL_FROM ||
+            l[n - 1].len + 1 + strcspn(line_words(l + n), " ") < FULL_LINE_MIN ||
             l[n].text[l[n].len - 1] == ':')
             return 1;
 
     const bool is_sentence =
-        n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at;
+        n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_offset;
 
     return is_sentence ? 1 : n;
 }
@@ -124,17 +125,20 @@ static bool begins_a_sentence(const char *s)
     return small_words >= 2;
 }
 
-/* Does the heading end as a sentence, or go on as a paragraph? */
-static bool goes_on_as_prose(const struct rfc_text *t, const struct heading *h)
+/* Does the heading end like a sentence, or continue like a paragraph? */
+static bool continues_as_prose(const struct rfc_text *t, const struct heading *h)
 {
-    const struct rfc_line *l = &t->lines[h->line], *last = l + h->lines - 1;
+    const struct rfc_line *l = &t->lines[h->line], *last = l + h->line_count - 1;
 
-    if (is_gap(line_at(t, h->line + h->lines)))
+    if (is_gap(line_at(t, h->line + h->line_count)))
         return strchr(".:", last->text[last->len - 1]) != NULL;
-    return l->len + 1 + strcspn(line_words(l + 1), " ") >= FULL_FROM;
+    return l->len + 1 + strcspn(line_words(l + 1), " ") >= FULL_LINE_MIN;
 }
 
-/* Returns the end of a short title: a gap, a dash, or what follows a dot or colon. NULL: none. */
+/*
+ * Returns the end of a short title: a gap, a dash, or the space after a dot or colon. Returns NULL
+ * if there is none.
+ */
 static const char *end_of_term(const char *title)
 {
     for (const char *s = title; (s = strchr(s, ' ')) != NULL && s - title <= TERM_MAX; s++) {
@@ -151,11 +155,11 @@ static const char *end_of_term(const char *title)
 }
 
 /* Finds body text that follows the title in the same line: "1. LIT   A lamp is called so while". */
-static void find_run_in(const struct rfc_text *t, struct heading *h)
+static void find_run_in_text(const struct rfc_text *t, struct heading *h)
 {
-    const char *line = t->lines[h->line].text, *title = line + h->title_at;
+    const char *line = t->lines[h->line].text, *title = line + h->title_offset;
 
-    if (!is_upper(*title) || !is_gap(line_at(t, h->line - 1)) || !goes_on_as_prose(t, h))
+    if (!is_upper(*title) || !is_gap(line_at(t, h->line - 1)) || !continues_as_prose(t, h))
         return;
 
     const char *end = end_of_term(title), *text = end == NULL ? "" : end + strspn(end, " -");
@@ -163,40 +167,40 @@ static void find_run_in(const struct rfc_text *t, struct heading *h)
     if (!begins_a_sentence(text))
         return;
     h->title_end = (size_t)(end - line);
-    h->text_at = (size_t)(text - line);
-    h->lines = 1;
+    h->body_offset = (size_t)(text - line);
+    h->line_count = 1;
 }
 
 /* ---- the score ------------------------------------------------------------------------------- */
 
 /* A numbered line with its surroundings: the input of the scoring rules below. */
 struct numbered_line {
-    const struct heading *h;
-    const struct rfc_line *line, *before;
+    const struct heading *heading;
+    const struct rfc_line *line, *prev_line;
     const char *title;
-    bool stands_alone; /* an empty line or underline follows, or the body begins in the same line */
+    bool stands_alone; /* followed by an empty line, an underline, or body text on the same line */
 };
 
 static bool follows_a_line(const struct numbered_line *k)
 {
-    return !is_gap(k->before);
+    return !is_gap(k->prev_line);
 }
 
 static bool follows_a_full_line(const struct numbered_line *k)
 {
-    return follows_a_line(k) && k->before->indent <= k->line->indent &&
-           k->before->len >= FULL_FROM - 10;
+    return follows_a_line(k) && k->prev_line->indent <= k->line->indent &&
+           k->prev_line->len >= FULL_LINE_MIN - 10;
 }
 
 static bool runs_into_its_text(const struct numbered_line *k)
 {
-    return k->h->text_at > 0;
+    return k->heading->body_offset > 0;
 }
 
-/* Does text follow the title as in a list item: after a full stop, or after a single blank? */
+/* Does text follow the title as in a list item: after a full stop, or after a single space? */
 static bool runs_on_as_an_item(const struct numbered_line *k)
 {
-    const char *end = k->line->text + k->h->title_end;
+    const char *end = k->line->text + k->heading->title_end;
 
     return runs_into_its_text(k) && (end[-1] == '.' || end[1] != ' ');
 }
@@ -208,36 +212,37 @@ static bool has_text_below(const struct numbered_line *k)
 
 static bool begins_a_paragraph(const struct numbered_line *k)
 {
-    return has_text_below(k) && k->line->len >= FULL_FROM;
+    return has_text_below(k) && k->line->len >= FULL_LINE_MIN;
 }
 
 static bool is_indented_and_wrapped(const struct numbered_line *k)
 {
-    return k->line->indent > 0 && k->h->lines > 1;
+    return k->line->indent > 0 && k->heading->line_count > 1;
 }
 
 static bool ends_as_a_sentence(const struct numbered_line *k)
 {
-    const struct rfc_line *last = k->line + k->h->lines - 1;
+    const struct rfc_line *last = k->line + k->heading->line_count - 1;
 
     return k->stands_alone && !runs_into_its_text(k) && *k->title != '\0' &&
            strchr(".,;", last->text[last->len - 1]) != NULL;
 }
 
-static bool lacks_a_capital(const struct numbered_line *k)
+static bool has_no_initial_capital(const struct numbered_line *k)
 {
-    return !is_upper(*k->title) && !(k->h->is_named && *k->title == '\0');
+    return !is_upper(*k->title) && !(k->heading->has_keyword && *k->title == '\0');
 }
 
 static bool is_justified(const struct numbered_line *k)
 {
-    return k->line->len >= FULL_FROM && !runs_into_its_text(k) && strstr(k->title, "  ") != NULL;
+    return k->line->len >= FULL_LINE_MIN && !runs_into_its_text(k) &&
+           strstr(k->title, "  ") != NULL;
 }
 
 static bool is_part_of_a_sentence(const struct numbered_line *k)
 {
     return is_lower(*k->title) && is_alnum(k->title[-2]) &&
-           (k->h->is_named || !k->stands_alone || is_justified(k));
+           (k->heading->has_keyword || !k->stands_alone || is_justified(k));
 }
 
 static bool has_no_letter(const struct numbered_line *k)
@@ -252,7 +257,7 @@ static bool has_columns(const struct numbered_line *k)
 
 static bool is_centred_in_capitals(const struct numbered_line *k)
 {
-    return k->h->is_centred && k->stands_alone && strpbrk(k->title, LOWER) == NULL;
+    return k->heading->is_centred && k->stands_alone && strpbrk(k->title, LOWER) == NULL;
 }
 
 static bool is_indented(const struct numbered_line *k)
@@ -262,27 +267,27 @@ static bool is_indented(const struct numbered_line *k)
 
 static bool is_indented_without_dot(const struct numbered_line *k)
 {
-    return is_indented(k) && line_words(k->line)[strlen(k->h->number)] == ' ';
+    return is_indented(k) && line_words(k->line)[strlen(k->heading->number)] == ' ';
 }
 
 /*
- * What each sign adds to the score of a line. The items of a list have simple numbers such as "3",
- * so these are doubted more than "3.1" or "Appendix A". In the examples "/" begins a line.
+ * What each feature adds to a line's score. List items have simple numbers such as "3", so these
+ * are penalised more than "3.1" or "Appendix A". In the examples, "/" marks a line break.
  */
 static const struct {
-    bool (*is_seen)(const struct numbered_line *k);
-    int if_simple, otherwise;
-} signs[] = {
+    bool (*is_present)(const struct numbered_line *k);
+    int simple_weight, other_weight;
+} features[] = {
     /* clang-format off */
     {follows_a_line,            -7,  -7}, /* "as follows: / 1. Open" */
-    {follows_a_full_line,       -7,  -7}, /* "... as it is told in Section / 4.2. Then" */
+    {follows_a_full_line,       -7,  -7}, /* "... as described in Section / 4.2. Then" */
     {runs_into_its_text,        -6,  -3}, /* "1. LIT   A lamp is called so while" */
     {runs_on_as_an_item,        -4,   0}, /* "1. Open the file.  Then read it" */
     {has_text_below,            -3,  -3}, /* "1. Scope / This memo" */
     {begins_a_paragraph,        -8,   0}, /* "1. The sender waits ... and then / it sends" */
-    {is_indented_and_wrapped,   -6,   0}, /* "   1. A title ... so long that it / goes on" */
+    {is_indented_and_wrapped,   -6,   0}, /* "   1. A title ... so long that it / wraps" */
     {ends_as_a_sentence,        -7,  -2}, /* "1. Open the file." */
-    {lacks_a_capital,           -7,  -2}, /* "1. open" */
+    {has_no_initial_capital,           -7,  -2}, /* "1. open" */
     {is_justified,              -6,   0}, /* "1. The  sender  waits  for ..." */
     {is_part_of_a_sentence,    -12, -12}, /* "Appendix A has more" */
     {has_no_letter,             -6,  -6}, /* "0 1 2 3" */
@@ -293,21 +298,21 @@ static const struct {
     /* clang-format on */
 };
 
-static int score_of(const struct rfc_text *t, const struct heading *h)
+static int score_heading(const struct rfc_text *t, const struct heading *h)
 {
-    const struct numbered_line k = {.h = h,
+    const struct numbered_line k = {.heading = h,
                                     .line = &t->lines[h->line],
-                                    .before = line_at(t, h->line - 1),
-                                    .title = t->lines[h->line].text + h->title_at,
-                                    .stands_alone =
-                                        h->text_at > 0 || is_gap(line_at(t, h->line + h->lines))};
-    bool is_simple = h->levels == 1 && !h->is_named;
-    int score = HEADING_GOOD;
+                                    .prev_line = line_at(t, h->line - 1),
+                                    .title = t->lines[h->line].text + h->title_offset,
+                                    .stands_alone = h->body_offset > 0 ||
+                                                    is_gap(line_at(t, h->line + h->line_count))};
+    bool is_simple = h->level_count == 1 && !h->has_keyword;
+    int score = HEADING_GOOD_SCORE;
 
-    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
-        int weight = is_simple ? signs[i].if_simple : signs[i].otherwise;
+    for (size_t i = 0; i < sizeof(features) / sizeof(features[0]); i++) {
+        int weight = is_simple ? features[i].simple_weight : features[i].other_weight;
 
-        if (weight != 0 && signs[i].is_seen(&k))
+        if (weight != 0 && features[i].is_present(&k))
             score += weight;
     }
     return score;
@@ -315,7 +320,7 @@ static int score_of(const struct rfc_text *t, const struct heading *h)
 
 /* ---- headings -------------------------------------------------------------------------------- */
 
-/* May this follow the number of a heading? "A" alone is a word, and "1" needs a blank or its dot. */
+/* Can s follow the number of a heading? "A" alone is a word, and "1" needs a space or a dot. */
 static bool ends_number(const char *number, const char *s)
 {
     bool has_dot = *s == '.' || *s == ':';
@@ -327,7 +332,7 @@ static bool ends_number(const char *number, const char *s)
     return *s == ' ' && (strpbrk(number, "0123456789") != NULL || s[1] == ' ');
 }
 
-bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out)
+bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out)
 {
     const struct rfc_line *l = &t->lines[line];
     const char *s = line_words(l);
@@ -347,7 +352,7 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
                             .indent = l->indent,
                             .is_centred = is_centred(l),
                             .is_roman = roman,
-                            .is_named = word > 0};
+                            .has_keyword = word > 0};
     memcpy(out->number, number, sizeof(number));
     s += n;
     if (word == 0 && !ends_number(number, s))
@@ -359,14 +364,14 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
     s += strspn(s, " ");
     s += scan_word(s, "-- |- |: |\xe2\x80\x94 ");
     s += word > 0 ? strspn(s, " -") : strspn(s, " ");
-    out->title_at = (size_t)(s - l->text);
+    out->title_offset = (size_t)(s - l->text);
     if (!read_levels(out, roman, is_appendix) || is_contents_row(l))
         return false;
-    out->lines = count_lines(t, out);
-    find_run_in(t, out);
-    out->score = score_of(t, out);
+    out->line_count = count_lines(t, out);
+    find_run_in_text(t, out);
+    out->score = score_heading(t, out);
     /* Rejects a wrapped row of the table of contents, whose page number is in its last line. */
-    return !is_contents_row(l + out->lines - 1) &&
+    return !is_contents_row(l + out->line_count - 1) &&
            !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_contents_row(l + 1));
 }
 
@@ -375,12 +380,13 @@ static bool is_title(const struct rfc_line *l)
 {
     const char *s = line_words(l);
 
-    return is_upper(*s) && l->len - l->indent <= FULL_FROM && l->len - l->indent >= 4 &&
+    return is_upper(*s) && l->len - l->indent <= FULL_LINE_MIN && l->len - l->indent >= 4 &&
            strchr(".,;", l->text[l->len - 1]) == NULL && strpbrk(s, "={}<>|;@_[") == NULL &&
            strstr(s, "   ") == NULL;
 }
 
-bool heading_plain(const struct rfc_text *t, size_t line, struct heading *out, bool *is_usual)
+bool heading_parse_unnumbered(const struct rfc_text *t, size_t line, struct heading *out,
+                              bool *is_common)
 {
     static const char usual[] =
         "Abstract|Status of this Memo|Status of this Document|Status of Memo|Copyright Notice|"
@@ -401,13 +407,13 @@ bool heading_plain(const struct rfc_text *t, size_t line, struct heading *out, b
 
     if (n > 0 && s[n] == ':')
         n++;
-    *is_usual = (n > 0 && s[n] == '\0') || names_references(s);
+    *is_common = (n > 0 && s[n] == '\0') || is_references_title(s);
     *out = (struct heading){.line = line,
-                            .lines = 1,
-                            .title_at = l->indent,
+                            .line_count = 1,
+                            .title_offset = l->indent,
                             .indent = l->indent,
                             .is_centred = is_centred(l)};
     if (heading_is_ruler(next) && next->indent == l->indent && abs(next->len - l->len) <= 1)
-        out->score = HEADING_GOOD;
-    return is_gap(next) || (*is_usual && l->indent == 0);
+        out->score = HEADING_GOOD_SCORE;
+    return is_gap(next) || (*is_common && l->indent == 0);
 }

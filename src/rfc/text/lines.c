@@ -1,4 +1,4 @@
-/* Decodes a file, and splits it into lines of clean UTF-8. Pure. */
+/* Decodes a file, and splits it into lines of sanitised UTF-8. Pure. */
 #include "p2pdi/rfc/text/lines.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -9,9 +9,10 @@
 
 #define TAB_STOP 8
 #define CELLS_MAX (RFC_LINE_SIZE / 4 - 1) /* a character takes up to four bytes */
-#define EMPTY_RUN_MAX 4 /* further empty lines in a row are dropped, as pages_fold would do */
+#define EMPTY_RUN_MAX                                                                              \
+    4 /* further empty lines in a row are dropped, as pages_remove_breaks would do */
 
-struct slice lines_plain(struct slice bytes, struct buf *plain)
+struct slice lines_decode(struct slice bytes, struct buf *plain)
 {
     struct text_decoder form = {0};
 
@@ -28,7 +29,7 @@ struct slice lines_plain(struct slice bytes, struct buf *plain)
 
 /* ---- one line -------------------------------------------------------------------------------- */
 
-/* Takes a character at the front of s. A byte that is not UTF-8 counts as Windows-1252. */
+/* Decodes the first character of s. A byte that is not valid UTF-8 is read as Windows-1252. */
 static size_t next_character(struct slice s, uint32_t *c)
 {
     static const uint16_t from_0x80[32] = {
@@ -45,10 +46,10 @@ static size_t next_character(struct slice s, uint32_t *c)
 }
 
 /*
- * Types a line as a printer would, with tabs and backspaces; an underscore does not hide a letter.
- * Returns how many bytes of raw fitted.
+ * Renders a line as a printer would, applying tabs and backspaces; an underscore does not overwrite
+ * a letter. Returns the number of bytes of `raw` consumed.
  */
-static size_t type_line(struct slice raw, char out[RFC_LINE_SIZE])
+static size_t render_line(struct slice raw, char out[RFC_LINE_SIZE])
 {
     uint32_t cells[CELLS_MAX + TAB_STOP], c;
     size_t at = 0, column = 0, width = 0;
@@ -102,7 +103,7 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
         memcpy(out, raw.p, raw.n);
         taken = len = raw.n;
     } else {
-        taken = type_line(raw, out);
+        taken = render_line(raw, out);
         *page_ends = memchr(raw.p, '\f', taken) != NULL;
         len = strlen(out);
     }
@@ -117,7 +118,7 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
 
 /* ---- all lines ------------------------------------------------------------------------------- */
 
-enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
+enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 {
     size_t more = DI_MIN(2 * *cap + 16, most);
     void *old, *new;
@@ -135,19 +136,19 @@ enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 }
 
 struct line_reader {
-    struct rfc_text *t;
+    struct rfc_text *text;
     struct slice rest;
     size_t cap, bytes_used, bytes_cap;
-    uint32_t source;
+    uint32_t source_line;
     size_t empty_run;
 };
 
 static inline enum di_err add_line(struct line_reader *r, struct rfc_line line)
 {
-    enum di_err err = ROOM_UP_TO(LINES_MAX(r->t), r->t->lines, r->t->count, r->cap);
+    enum di_err err = ARRAY_ROOM_UP_TO(LINES_MAX(r->text), r->text->lines, r->text->count, r->cap);
 
     if (err == DI_OK) {
-        r->t->lines[r->t->count++] = line;
+        r->text->lines[r->text->count++] = line;
         r->bytes_used += line.len + 1U;
     }
     return err;
@@ -155,28 +156,29 @@ static inline enum di_err add_line(struct line_reader *r, struct rfc_line line)
 
 static enum di_err read_line(struct line_reader *r)
 {
-    struct rfc_line line = {.source = r->source};
+    struct rfc_line line = {.source_line = r->source_line};
     enum di_err err = DI_OK;
     bool page_ends;
 
     while (err == DI_OK && r->bytes_cap - r->bytes_used <= RFC_LINE_SIZE)
-        err = grow_up_to(BYTES_MAX(r->t), (void *)&r->t->bytes, &r->bytes_cap, 1);
+        err = array_grow_up_to(BYTES_MAX(r->text), (void *)&r->text->bytes, &r->bytes_cap, 1);
     if (err != DI_OK)
         return err;
 
-    char *at = r->t->bytes + r->bytes_used;
+    char *at = r->text->bytes + r->bytes_used;
 
     line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
     line.indent = (uint16_t)strspn(at, " ");
     if (r->rest.p[-1] == '\n')
-        r->source++;
+        r->source_line++;
     r->empty_run = line.len > 0 || page_ends ? 0 : r->empty_run + 1;
     if (r->empty_run > EMPTY_RUN_MAX)
         return DI_OK;
     if (page_ends) {
         memmove(at + 1, at, line.len + 1U);
         *at = '\0';
-        err = add_line(r, (struct rfc_line){.source = line.source, .part = LINE_PAGE_BREAK});
+        err = add_line(r,
+                       (struct rfc_line){.source_line = line.source_line, .part = LINE_PAGE_BREAK});
     }
     return err == DI_OK ? add_line(r, line) : err;
 }
@@ -184,7 +186,7 @@ static enum di_err read_line(struct line_reader *r)
 enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
     struct buf plain;
-    struct line_reader r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
+    struct line_reader r = {.text = t, .rest = lines_decode(bytes, &plain), .source_line = 1};
 
     t->size_bytes = bytes.n;
     r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */

@@ -1,6 +1,6 @@
 /*
- * Finds the links of a text. Pure. A citation may be broken over lines, so the lines of a paragraph
- * are read as one string: for that time a blank stands in place of the NUL between them.
+ * Finds the links in a text. Pure. A citation may span lines, so a paragraph is scanned as one
+ * string: the NULs between its lines are temporarily replaced with spaces.
  */
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/parse.h"
@@ -14,27 +14,27 @@
 #define TITLE_BYTES_MAX 100
 #define ITEM_BYTES_MAX 5
 
-/* What a citation names. */
-struct cited {
+/* The target of a citation. */
+struct citation_target {
     uint32_t rfc;
     const struct rfc_reference *reference;
     const char *end;
 };
 
-struct finder {
-    struct rfc_text *t;
+struct link_scanner {
+    struct rfc_text *text;
     const struct rfc_reference **by_label;
     size_t cap, line, steps;
-    enum di_err err;     /* the first error; it ends the work */
-    const char *start;   /* the beginning of the current paragraph */
-    struct cited last;   /* the previous citation; last.end is NULL if there is none */
-    const char *awaited; /* after "Section 4 of": where the citation that follows begins */
-    char section[RFC_SECTION_SIZE]; /* the section to which the link at `awaited` will lead */
-    struct rfc_anchors figures;     /* the anchors of figures and tables, sorted by id */
+    enum di_err err;                      /* the first error, which stops the scan */
+    const char *paragraph_start;          /* the beginning of the current paragraph */
+    struct citation_target last_citation; /* last_citation.end is NULL if there is none */
+    const char *pending_citation; /* after "Section 4 of": the start of the citation that follows */
+    char pending_section[RFC_SECTION_SIZE]; /* target section of the link at `pending_citation` */
+    struct rfc_anchors figures;             /* the anchors of figures and tables, sorted by id */
     const char *figure_word; /* "figure" or "table" while such a link is read; NULL for sections */
 };
 
-static const char *skip_blanks(const char *s)
+static const char *skip_spaces(const char *s)
 {
     for (;; s++) {
         if (s[0] == '\xc2' && s[1] == '\xa0') /* a no-break space */
@@ -44,18 +44,18 @@ static const char *skip_blanks(const char *s)
     }
 }
 
-/* Counts a step of the work. Returns false if the work must end. */
-static bool goes_on(struct finder *f)
+/* Counts a step and polls for cancellation. Returns false if the scan must stop. */
+static bool can_continue(struct link_scanner *f)
 {
-    if (f->err == DI_OK && rfc_text_is_cancelled(f->t, f->steps++))
+    if (f->err == DI_OK && rfc_text_is_cancelled(f->text, f->steps++))
         f->err = DI_CANCELLED;
     return f->err == DI_OK;
 }
 
-/* Adds a link. If the link is broken over lines, only its part in the last line is kept. */
-static void add(struct finder *f, const char *from, const char *to, struct rfc_link link)
+/* Adds a link. If the link spans lines, only its part on the last line is kept. */
+static void add_link(struct link_scanner *f, const char *from, const char *to, struct rfc_link link)
 {
-    struct rfc_text *t = f->t;
+    struct rfc_text *t = f->text;
 
     while (to > t->lines[f->line].text + t->lines[f->line].len)
         f->line++;
@@ -65,7 +65,7 @@ static void add(struct finder *f, const char *from, const char *to, struct rfc_l
     if (link.rfc == 0 && link.target_line == f->line)
         return;
     if (f->err == DI_OK)
-        f->err = ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->cap);
+        f->err = ARRAY_ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->cap);
     if (f->err != DI_OK)
         return;
     link.line = f->line;
@@ -87,9 +87,9 @@ static int compare_labels(const void *a, const void *b)
     return x < y ? -1 : 1;
 }
 
-static const struct rfc_reference *find_label(const struct finder *f, const char *s, size_t n)
+static const struct rfc_reference *find_label(const struct link_scanner *f, const char *s, size_t n)
 {
-    size_t low = 0, high = f->t->reference_count;
+    size_t low = 0, high = f->text->reference_count;
 
     while (low < high) {
         size_t middle = (low + high) / 2;
@@ -99,16 +99,16 @@ static const struct rfc_reference *find_label(const struct finder *f, const char
         else
             high = middle;
     }
-    if (n == 0 || low == f->t->reference_count ||
+    if (n == 0 || low == f->text->reference_count ||
         !slice_equal_nocase(slice_of(f->by_label[low]->label), (struct slice){s, n}))
         return NULL;
     return f->by_label[low];
 }
 
 /* Reads "[HTTP]", or the "[1" or ", 2]" of "[1, 2]". */
-static bool read_label(const struct finder *f, const char *s, struct cited *out)
+static bool read_label(const struct link_scanner *f, const char *s, struct citation_target *out)
 {
-    const char *label = skip_blanks(s + 1);
+    const char *label = skip_spaces(s + 1);
     size_t n = 0;
 
     while (n < RFC_LABEL_SIZE && label[n] != '\0' && strchr("[],", label[n]) == NULL)
@@ -123,7 +123,8 @@ static bool read_label(const struct finder *f, const char *s, struct cited *out)
         return n > 0 && scan_rfc(label, &out->rfc) == n;
 
     /* "a[1]" and "[1] IMPLICIT" are code. */
-    const bool is_subscript = *s == '[' && s > f->start && is_alnum(s[-1]) && !is_upper(s[-1]);
+    const bool is_subscript =
+        *s == '[' && s > f->paragraph_start && is_alnum(s[-1]) && !is_upper(s[-1]);
 
     if (text_is_digit(*label) && (is_subscript || scan_word(out->end, " IMPLICIT| EXPLICIT") > 0))
         return false;
@@ -132,9 +133,9 @@ static bool read_label(const struct finder *f, const char *s, struct cited *out)
 }
 
 /* Reads "RFC 793", or the label of a reference, such as "[HTTP]". */
-static bool read_citation(const struct finder *f, const char *s, struct cited *out)
+static bool read_citation(const struct link_scanner *f, const char *s, struct citation_target *out)
 {
-    *out = (struct cited){0};
+    *out = (struct citation_target){0};
     if (*s == '[' || *s == ',')
         return read_label(f, s, out);
 
@@ -142,42 +143,42 @@ static bool read_citation(const struct finder *f, const char *s, struct cited *o
 
     out->end = s + n;
     if (n == 0 && strncmp(s, "RFC ", 4) == 0) {
-        s = skip_blanks(s + 3);
+        s = skip_spaces(s + 3);
         n = scan_number(s, &out->rfc);
         out->end = s + n;
     }
     return n > 0;
 }
 
-static void add_citation(struct finder *f, const char *from, const struct cited *c)
+static void add_citation(struct link_scanner *f, const char *from, const struct citation_target *c)
 {
     struct rfc_link link = {.rfc = c->rfc, .reference = c->reference};
-    const char *first = *from == ',' ? skip_blanks(from + 1) : from;
+    const char *first = *from == ',' ? skip_spaces(from + 1) : from;
 
-    f->last = *c;
-    if (c->rfc != 0 && c->rfc == f->t->rfc)
+    f->last_citation = *c;
+    if (c->rfc != 0 && c->rfc == f->text->rfc)
         return;
     if (c->rfc == 0)
         link.target_line = c->reference->line;
-    else if (from == f->awaited)
-        memcpy(link.section, f->section, sizeof(link.section));
-    add(f, first, c->end, link);
+    else if (from == f->pending_citation)
+        memcpy(link.section, f->pending_section, sizeof(link.section));
+    add_link(f, first, c->end, link);
 }
 
-/* Returns what follows a separator in a list of numbers; NULL: the list ends. */
+/* Returns the text after a separator in a list of numbers, or NULL if the list ends. */
 static const char *next_in_list(const char *s)
 {
-    const bool has_sign = *s == ',' || *s == '-';
-    const char *next = skip_blanks(has_sign ? s + 1 : s);
+    const bool has_separator = *s == ',' || *s == '-';
+    const char *next = skip_spaces(has_separator ? s + 1 : s);
 
-    next = skip_blanks(next + scan_word(next, "and |or |to |through |& "));
-    return has_sign || next > skip_blanks(s) ? next : NULL;
+    next = skip_spaces(next + scan_word(next, "and |or |to |through |& "));
+    return has_separator || next > skip_spaces(s) ? next : NULL;
 }
 
-/* Adds each number of "RFCs 793, 879 and 1122". Returns what follows. */
-static const char *add_numbers(struct finder *f, const char *from, const char *s)
+/* Adds each number of "RFCs 793, 879 and 1122". Returns the end of the list. */
+static const char *add_numbers(struct link_scanner *f, const char *from, const char *s)
 {
-    struct cited c = {.end = s};
+    struct citation_target c = {.end = s};
 
     for (size_t n; (n = scan_number(s, &c.rfc)) > 0; from = s) {
         c.end = s + n;
@@ -191,10 +192,10 @@ static const char *add_numbers(struct finder *f, const char *from, const char *s
 
 /* ---- sections -------------------------------------------------------------------------------- */
 
-/* Skips a title behind the number of a section: (Server Identity Check) or , "Framing", */
+/* Skips a title after a section number, either in parentheses or in quotes after a comma. */
 static const char *skip_title(const char *s)
 {
-    const char *open = skip_blanks(*s == ',' || *s == '.' ? s + 1 : s);
+    const char *open = skip_spaces(*s == ',' || *s == '.' ? s + 1 : s);
     const char *close = NULL;
 
     if (*open == '(' || *open == '"')
@@ -203,10 +204,10 @@ static const char *skip_title(const char *s)
         s = close[1] == ',' ? close + 2 : close + 1;
     else if (s[0] == '.' && strncmp(s, ". of ", 5) == 0)
         s++;
-    return skip_blanks(s);
+    return skip_spaces(s);
 }
 
-/* Skips the item behind the number of a section: the rest of "4.e" or "3.2(a)". */
+/* Skips the item after a section number: the rest of "4.e" or "3.2(a)". */
 static const char *skip_item(const char *s)
 {
     while ((*s == '.' || *s == '(') && is_alnum(s[1])) {
@@ -223,26 +224,29 @@ static const char *skip_item(const char *s)
     return s;
 }
 
-/* Does a name begin here, as "the Trust Legal Provisions"? */
+/* Does a proper name begin at s, such as "the Trust Legal Provisions"? */
 static bool begins_name(const char *s)
 {
     s += scan_word(s, "the ");
 
-    const char *second = skip_blanks(s + strcspn(s, " "));
+    const char *second = skip_spaces(s + strcspn(s, " "));
 
     return is_upper(s[0]) && is_lower(s[1]) && is_upper(second[0]) && is_lower(second[1]);
 }
 
-enum owner { OWNER_UNSAID, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
+enum section_owner { OWNER_UNSPECIFIED, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
 
-/* Tells from the words after a section number ("of [HTTP]", "above") which document is meant. */
-static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
+/*
+ * Determines which document is meant from the words after a section number ("of [HTTP]", "above").
+ */
+static enum section_owner read_owner(struct link_scanner *f, const char *s,
+                                     struct citation_target *out)
 {
     const char *words = skip_title(skip_item(s));
     size_t n = scan_word(words, "of |in |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
-    s = skip_blanks(n > 0 ? words + n : s);
+    s = skip_spaces(n > 0 ? words + n : s);
     if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
     is_of = is_of || (n > 0 && begins_name(s));
@@ -250,7 +254,7 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
         if (i > 0 && *s == '(')
             s++;
         if (*s != ',' && read_citation(f, s, out)) {
-            f->awaited = s;
+            f->pending_citation = s;
             return OWNER_CITED;
         }
         if (!is_of || (!quoted && scan_word(s, "Section|Appendix|is |are |as ") > 0))
@@ -258,11 +262,11 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
         for (; *s != '\0' && *s != ' ' && (*s != '[' || s[-1] == ' '); s++)
             if (*s == '"')
                 quoted = !quoted;
-        if (!quoted && strchr(".;:)", s[-1]) != NULL && *skip_blanks(s) != '[')
+        if (!quoted && strchr(".;:)", s[-1]) != NULL && *skip_spaces(s) != '[')
             break;
-        s = skip_blanks(s);
+        s = skip_spaces(s);
     }
-    return is_of ? OWNER_UNKNOWN : OWNER_UNSAID;
+    return is_of ? OWNER_UNKNOWN : OWNER_UNSPECIFIED;
 }
 
 /* Compares anchors by their ids, which are their first members. */
@@ -272,7 +276,8 @@ static int compare_anchors(const void *a, const void *b)
 }
 
 /* Adds a link to a figure or table, but not from its own caption. "Figure 3-1" is not figure 3. */
-static void add_figure(struct finder *f, const char *from, const char *to, struct rfc_link link)
+static void add_figure(struct link_scanner *f, const char *from, const char *to,
+                       struct rfc_link link)
 {
     char id[RFC_ID_SIZE];
 
@@ -281,16 +286,17 @@ static void add_figure(struct finder *f, const char *from, const char *to, struc
     const struct rfc_anchor *a =
         bsearch(id, f->figures.at, f->figures.count, sizeof(*a), compare_anchors);
 
-    f->awaited = NULL;
-    if (a != NULL && link.rfc == 0 && *to != '-' && (from == f->start || from[-1] != '-') &&
-        (f->line < a->line || f->line >= a->end))
-        add(f, from, to, (struct rfc_link){.kind = RFC_LINK_FIGURE, .target_line = a->line});
+    f->pending_citation = NULL;
+    if (a != NULL && link.rfc == 0 && *to != '-' &&
+        (from == f->paragraph_start || from[-1] != '-') && (f->line < a->line || f->line >= a->end))
+        add_link(f, from, to, (struct rfc_link){.kind = RFC_LINK_FIGURE, .target_line = a->line});
 }
 
-static void add_section(struct finder *f, const char *from, const char *to, struct rfc_link link)
+static void add_section(struct link_scanner *f, const char *from, const char *to,
+                        struct rfc_link link)
 {
-    if (link.rfc == 0 || link.rfc == f->t->rfc) {
-        const struct rfc_section *s = rfc_text_section(f->t, link.section);
+    if (link.rfc == 0 || link.rfc == f->text->rfc) {
+        const struct rfc_section *s = rfc_text_section(f->text, link.section);
 
         if (s == NULL)
             return;
@@ -299,10 +305,10 @@ static void add_section(struct finder *f, const char *from, const char *to, stru
         memcpy(link.section, s->number, sizeof(link.section));
     }
     link.kind = RFC_LINK_SECTION;
-    add(f, from, to, link);
+    add_link(f, from, to, link);
 }
 
-/* Returns the next number of "Sections 4, 5.1 and 6"; NULL: there is none. */
+/* Returns the next number of "Sections 4, 5.1 and 6", or NULL. */
 static const char *next_section(const char *end, bool is_plural, bool is_letter)
 {
     const char *s = next_in_list(end);
@@ -322,7 +328,7 @@ static const char *skip_further_sections(const char *s)
 
         if (word == 0)
             break;
-        next = skip_blanks(next + word);
+        next = skip_spaces(next + word);
 
         char number[RFC_SECTION_SIZE];
         const size_t digits = scan_section(next, number);
@@ -335,52 +341,58 @@ static const char *skip_further_sections(const char *s)
 }
 
 /* Finds the document that the sections from s to end belong to, by the words after or before them. */
-static enum owner find_owner(struct finder *f, const char *s, const char *end, struct cited *out)
+static enum section_owner find_owner(struct link_scanner *f, const char *s, const char *end,
+                                     struct citation_target *out)
 {
-    enum owner whose = read_owner(f, end, out);
+    enum section_owner owner_kind = read_owner(f, end, out);
 
-    if (whose == OWNER_THIS || whose == OWNER_CITED)
-        return whose;
+    if (owner_kind == OWNER_THIS || owner_kind == OWNER_CITED)
+        return owner_kind;
     /* The citation may come first: "[HTTP], Section 4". */
-    if (f->last.end != NULL) {
-        const char *next = skip_blanks(f->last.end + scan_word(f->last.end, "],|),|,|]|'s"));
+    if (f->last_citation.end != NULL) {
+        const char *next =
+            skip_spaces(f->last_citation.end + scan_word(f->last_citation.end, "],|),|,|]|'s"));
 
         if (next + scan_word(next, "(|in ") == s) {
-            whose = OWNER_CITED;
-            *out = f->last;
+            owner_kind = OWNER_CITED;
+            *out = f->last_citation;
         }
-        f->last.end = NULL; /* a citation applies only to the section directly after it */
+        f->last_citation.end = NULL; /* a citation applies only to the section directly after it */
     }
-    /* "[X.509], Section 4" means another document, even if the references lack that label. */
-    if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
+    /* "[X.509], Section 4" means another document, even if that label is not in the references. */
+    if (owner_kind == OWNER_UNSPECIFIED && s - f->paragraph_start > 3 &&
+        strncmp(s - 3, "], ", 3) == 0)
         return OWNER_UNKNOWN;
-    return whose;
+    return owner_kind;
 }
 
-/* Adds the links of "Section 4", "Appendices A and B" or "Figure 3" at s. Returns what follows. */
-static const char *add_sections(struct finder *f, const char *s, size_t word)
+/*
+ * Adds the links for "Section 4", "Appendices A and B" or "Figure 3" at s. Returns the end of the
+ * match.
+ */
+static const char *add_sections(struct link_scanner *f, const char *s, size_t word)
 {
-    const char *first = skip_blanks(s + word), *end = NULL;
+    const char *first = skip_spaces(s + word), *end = NULL;
     bool is_plural = text_lower(s[word - 1]) == 's', is_letter = is_upper(*first);
     struct rfc_link link = {0};
-    struct cited owner = {0};
+    struct citation_target owner = {0};
 
     if (scan_section(first, link.section) == 0 || (first == s + word && is_alnum(first[-1])))
         return s + word;
-    memcpy(f->section, link.section, sizeof(f->section));
+    memcpy(f->pending_section, link.section, sizeof(f->pending_section));
     for (const char *p = first; p != NULL; p = next_section(end, is_plural, is_letter))
         end = p + scan_section(p, link.section);
 
     const char *last = skip_further_sections(end);
-    const enum owner whose = find_owner(f, s, last, &owner);
+    const enum section_owner owner_kind = find_owner(f, s, last, &owner);
 
-    if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
+    if (owner_kind == OWNER_UNKNOWN || (owner_kind == OWNER_CITED && owner.rfc == 0))
         return end;
-    if (whose == OWNER_CITED) {
+    if (owner_kind == OWNER_CITED) {
         link.rfc = owner.rfc;
         link.reference = owner.reference;
     }
-    for (const char *p = first; p != NULL && goes_on(f);
+    for (const char *p = first; p != NULL && can_continue(f);
          s = p = next_section(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
         if (f->figure_word != NULL)
@@ -389,14 +401,15 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
             add_section(f, s, end, link);
     }
     /* In "[HTTP], Section 4 and Section 5", the citation applies to the next section, too. */
-    if (whose == OWNER_CITED && last > end)
-        f->last = (struct cited){owner.rfc, owner.reference, next_in_list(end)};
+    if (owner_kind == OWNER_CITED && last > end)
+        f->last_citation = (struct citation_target){owner.rfc, owner.reference, next_in_list(end)};
     return end;
 }
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
-#define BLOCK 16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
+#define SCAN_BLOCK_BYTES                                                                           \
+    16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
 
 static inline uint8_t has_letters(const char *s, char a, char b, char c)
 {
@@ -404,39 +417,41 @@ static inline uint8_t has_letters(const char *s, char a, char b, char c)
                      ((char)(s[2] | 0x20) == c));
 }
 
-static inline uint8_t may_start(const char *s)
+static inline uint8_t may_start_link(const char *s)
 {
     return (uint8_t)((*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
                      has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a') |
                      has_letters(s, 'f', 'i', 'g') | has_letters(s, 't', 'a', 'b'));
 }
 
-/* Finds the next place where a link may begin, or the end. All bytes of a text pass this loop. */
-static const char *next_start(const char *s, const char *end)
+/*
+ * Returns the next position where a link may begin, or `end`. This loop sees every byte of a text.
+ */
+static const char *next_link_start(const char *s, const char *end)
 {
-    for (; end - s > BLOCK; s += BLOCK) {
+    for (; end - s > SCAN_BLOCK_BYTES; s += SCAN_BLOCK_BYTES) {
         uint8_t any = 0;
 
-        for (size_t i = 0; i < BLOCK; i++)
-            any |= may_start(s + i);
+        for (size_t i = 0; i < SCAN_BLOCK_BYTES; i++)
+            any |= may_start_link(s + i);
         if (any)
             break;
     }
-    while (end - s >= 2 && !may_start(s))
+    while (end - s >= 2 && !may_start_link(s))
         s++;
-    return end - s >= 2 ? s : end; /* no link has only one byte */
+    return end - s >= 2 ? s : end; /* a link is at least two bytes long */
 }
 
-static void read_paragraph(struct finder *f, const char *s)
+static void read_paragraph(struct link_scanner *f, const char *s)
 {
     const char *end = s + strlen(s);
-    struct cited c;
+    struct citation_target c;
     size_t n;
 
-    f->start = s;
-    f->last.end = NULL;
-    while ((s = next_start(s, end)) < end && goes_on(f)) {
-        if (*s != '[' && s > f->start && (is_alnum(s[-1]) || s[-1] == '/')) {
+    f->paragraph_start = s;
+    f->last_citation.end = NULL;
+    while ((s = next_link_start(s, end)) < end && can_continue(f)) {
+        if (*s != '[' && s > f->paragraph_start && (is_alnum(s[-1]) || s[-1] == '/')) {
             s++;
         } else if (read_citation(f, s, &c)) {
             bool in_brackets = *s == '[';
@@ -446,7 +461,7 @@ static void read_paragraph(struct finder *f, const char *s)
                 s = c.end;
             } while (in_brackets && s[-1] != ']' && read_citation(f, s, &c));
         } else if ((n = scan_word(s, "RFCs |RFC's ")) > 0) {
-            s = add_numbers(f, s, skip_blanks(s + n));
+            s = add_numbers(f, s, skip_spaces(s + n));
         } else if (f->figures.count > 0 &&
                    (n = scan_word(s, "Figures|Figure|Fig.|Tables|Table")) > 0) {
             f->figure_word = text_lower(*s) == 'f' ? "figure" : "table";
@@ -463,9 +478,9 @@ static void read_paragraph(struct finder *f, const char *s)
  * Finds the links in a line of the first page's header or the table of contents, which have bare
  * numbers.
  */
-static void read_row(struct finder *f, bool *in_list)
+static void read_bare_numbers(struct link_scanner *f, bool *in_list)
 {
-    const struct rfc_line *l = &f->t->lines[f->line];
+    const struct rfc_line *l = &f->text->lines[f->line];
     const char *s = line_words(l);
     struct rfc_link link = {0};
     size_t n;
@@ -474,7 +489,7 @@ static void read_row(struct finder *f, bool *in_list)
         n = scan_word(s, "Obsoletes:|Updates:");
         *in_list = n > 0 || (*in_list && text_is_digit(*s) && l->indent < 20);
         if (*in_list)
-            s = add_numbers(f, skip_blanks(s + n), skip_blanks(s + n));
+            s = add_numbers(f, skip_spaces(s + n), skip_spaces(s + n));
     } else if ((n = scan_section(s, link.section)) > 0 && (s[n] == '.' || n > 1 || !is_upper(*s))) {
         add_section(f, s, s + n, link);
         s += n;
@@ -488,10 +503,10 @@ static void set_separators(struct rfc_text *t, size_t line, size_t end, char c)
         t->bytes[t->lines[line].text - t->bytes - 1] = c;
 }
 
-static enum di_err find_all(struct rfc_text *t, struct rfc_anchors figures)
+static enum di_err find_all_links(struct rfc_text *t, struct rfc_anchors figures)
 {
-    struct finder f = {
-        .t = t, .figures = figures, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
+    struct link_scanner f = {
+        .text = t, .figures = figures, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
     bool in_list = false;
 
     if (f.by_label == NULL)
@@ -499,13 +514,13 @@ static enum di_err find_all(struct rfc_text *t, struct rfc_anchors figures)
     for (size_t i = 0; i < t->reference_count; i++)
         f.by_label[i] = &t->references[i];
     qsort((void *)f.by_label, t->reference_count, sizeof(void *), compare_labels);
-    for (size_t line = 0, end; line < t->count && goes_on(&f); line = end) {
+    for (size_t line = 0, end; line < t->count && can_continue(&f); line = end) {
         const struct rfc_line *l = &t->lines[line];
 
         f.line = line;
         end = line + 1;
         if (l->part == RFC_PART_HEAD || l->part == RFC_PART_CONTENTS) {
-            read_row(&f, &in_list);
+            read_bare_numbers(&f, &in_list);
             continue;
         }
         while (l->len > 0 && end < t->count && t->lines[end].len > 0 &&
@@ -521,7 +536,7 @@ static enum di_err find_all(struct rfc_text *t, struct rfc_anchors figures)
 
 enum di_err links_find(struct rfc_text *t)
 {
-    return find_all(t, (struct rfc_anchors){0});
+    return find_all_links(t, (struct rfc_anchors){0});
 }
 
 enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all)
@@ -535,7 +550,7 @@ enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all)
     if (figures.count > 0) {
         qsort(figures.at, figures.count, sizeof(*figures.at), compare_anchors);
         t->link_count = 0;
-        err = find_all(t, figures);
+        err = find_all_links(t, figures);
     }
     free(figures.at);
     return err == DI_LIMIT ? DI_OK : err;

@@ -1,8 +1,8 @@
 /*
- * Removes the page breaks of old RFCs. Footer, form feed and header stand in the middle of a
- * paragraph. They go with the empty lines around them, and one empty line is put back unless the
- * sentence goes on. Most footers and headers have the standard form. Others are known by standing
- * on nearby pages too. Pure.
+ * Removes the page breaks of old RFCs. Footer, form feed and header may fall in the middle of a
+ * paragraph. They are removed with the surrounding empty lines, and one empty line is restored
+ * unless the sentence continues. Most footers and headers have the standard form; others are
+ * recognised because they also appear on nearby pages. Pure.
  */
 #include "p2pdi/rfc/text/parse.h"
 
@@ -11,7 +11,8 @@
 #define HEADER_LINES_MAX 4
 #define FOOTER_LINES_MAX 2
 #define PAGES_MAX 4096
-#define NEARBY 4 /* pages searched each way for the same header; odd and even pages may differ */
+#define NEARBY_PAGES                                                                               \
+    4 /* pages searched each way for the same header; odd and even pages may differ */
 
 /* Is the line like "Kempf   Standards Track   [Page 12]", or with these parts in reverse order? */
 static bool is_standard_footer(const struct rfc_line *l)
@@ -35,9 +36,10 @@ static bool is_standard_header(const struct rfc_line *l)
 }
 
 /*
- * Hashes a line's letters, ignoring their order and the values of numbers. 0: no letters or digits.
+ * Hashes a line's letters, ignoring their order and the values of numbers. Returns 0 if it has no
+ * letters or digits.
  */
-static uint64_t letters_of(const struct rfc_line *l)
+static uint64_t hash_letters(const struct rfc_line *l)
 {
     uint64_t sum = 0;
     unsigned numbers = 0;
@@ -50,13 +52,13 @@ static uint64_t letters_of(const struct rfc_line *l)
         if (text_is_digit(*s) && !text_is_digit(s[1]))
             numbers++;
     }
-    /* Without letters, the count of numbers tells a page number from a telephone number. */
+    /* Without letters, the count of numbers distinguishes a page number from a telephone number. */
     if (sum == 0)
         return numbers;
     return numbers > 0 ? sum + 1 : sum;
 }
 
-/* Returns the next page break in a direction, +1 or -1; count if there is none. */
+/* Returns the next page break in direction `step` (+1 or -1), or t->count if there is none. */
 static size_t next_break(const struct rfc_text *t, size_t at, int step)
 {
     do
@@ -82,32 +84,32 @@ static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step,
  * headings do not count. For a header's later lines one page is enough: they may name a short
  * chapter.
  */
-static bool repeats(const struct rfc_text *t, size_t page_break, int step, int nth)
+static bool repeats_on_nearby_pages(const struct rfc_text *t, size_t page_break, int step, int nth)
 {
     const struct rfc_line *line = edge_line(t, page_break, step, nth);
-    uint64_t letters = letters_of(line);
+    uint64_t letters = hash_letters(line);
     char number[RFC_SECTION_SIZE];
     size_t n = scan_section(line_words(line), number);
-    int lacking = nth > 0 ? 1 : 2;
+    int matches_needed = nth > 0 ? 1 : 2;
 
     if (n > 0 && text_is_digit(*number) &&
         (strchr(number, '.') != NULL || line_words(line)[n] == '.'))
         return false;
-    for (int way = -1; way <= 1 && letters != 0; way += 2) {
+    for (int direction = -1; direction <= 1 && letters != 0; direction += 2) {
         size_t at = page_break;
 
-        for (int i = 0; i < NEARBY && (at = next_break(t, at, way)) < t->count; i++) {
+        for (int i = 0; i < NEARBY_PAGES && (at = next_break(t, at, direction)) < t->count; i++) {
             const struct rfc_line *l = edge_line(t, at, step, nth);
 
-            if (l != NULL && letters_of(l) == letters && --lacking == 0)
+            if (l != NULL && hash_letters(l) == letters && --matches_needed == 0)
                 return true;
         }
     }
     return false;
 }
 
-/* Within pages_fold, this value of rfc_line.part marks a footer or header. */
-#define MARGIN RFC_PART_BOILERPLATE
+/* Within pages_remove_breaks, this value of rfc_line.part marks a footer or header. */
+#define LINE_PAGE_MARGIN RFC_PART_BOILERPLATE
 
 /*
  * Marks the footer and header at a page break. Non-standard ones must be short, set apart and
@@ -119,9 +121,9 @@ static void mark_margins(struct rfc_text *t, size_t page_break)
     bool is_apart = edge_line(t, page_break, -1, FOOTER_LINES_MAX) == NULL;
 
     if (l != NULL &&
-        (is_standard_footer(l) ||
-         (is_apart && strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
-        l->part = MARGIN;
+        (is_standard_footer(l) || (is_apart && strpbrk(l->text, "0123456789") != NULL &&
+                                   repeats_on_nearby_pages(t, page_break, -1, 0))))
+        l->part = LINE_PAGE_MARGIN;
     /*
      * Some texts put form feeds around single words. Such a page of up to three lines has no
      * header.
@@ -129,14 +131,15 @@ static void mark_margins(struct rfc_text *t, size_t page_break)
     is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
                next_break(t, page_break, 1) - page_break > 3;
     for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {
-        if (!(i == 0 && is_standard_header(l)) && !(is_apart && repeats(t, page_break, 1, i)))
+        if (!(i == 0 && is_standard_header(l)) &&
+            !(is_apart && repeats_on_nearby_pages(t, page_break, 1, i)))
             break;
-        l->part = MARGIN;
+        l->part = LINE_PAGE_MARGIN;
     }
 }
 
-/* Does the sentence go on over the page break? */
-static bool goes_on(const struct rfc_line *before, const struct rfc_line *after)
+/* Does the sentence continue across the page break? */
+static bool sentence_continues(const struct rfc_line *before, const struct rfc_line *after)
 {
     const char *words = line_words(after);
     bool is_full = before->len + 1 + strcspn(words, " ") > 69 && strstr(words, "   ") == NULL;
@@ -161,55 +164,55 @@ enum di_err pages_find(struct rfc_text *t)
     for (size_t i = 0; i < t->count && t->page_count < PAGES_MAX; i++) {
         if (!is_standard_footer(&t->lines[i]))
             continue;
-        if (ROOM_UP_TO(PAGES_MAX, t->pages, t->page_count, cap) != DI_OK)
+        if (ARRAY_ROOM_UP_TO(PAGES_MAX, t->pages, t->page_count, cap) != DI_OK)
             return DI_NOMEM;
 
         const char *number = strrchr(t->lines[i].text, '[') + strlen("[Page ");
         struct rfc_page *page = &t->pages[t->page_count++];
 
-        page->footer = t->lines[i].source;
+        page->footer_line = t->lines[i].source_line;
         (void)text_clean(page->number, sizeof(page->number),
                          slice_trim((struct slice){number, strcspn(number, "]")}));
     }
     return DI_OK;
 }
 
-void pages_fold(struct rfc_text *t)
+void pages_remove_breaks(struct rfc_text *t)
 {
     struct rfc_line *lines = t->lines;
     size_t kept = 0, empty = 0;
-    bool after_break = false, lacks_header = false;
+    bool after_break = false, expects_header = false;
     char *end = t->bytes;
 
     for (size_t i = 0; i < t->count; i++)
         if (lines[i].part == LINE_PAGE_BREAK)
             mark_margins(t, i);
-    /* The lines that stay move to the front, and their bytes too. */
+    /* Compact the remaining lines and their bytes in place. */
     for (size_t i = 0; i < t->count; i++) {
         struct rfc_line l = lines[i];
         bool is_footer = is_standard_footer(&l); /* some texts have lost their form feeds */
 
-        if (l.len == 0 || (l.part == MARGIN && kept > 0) || is_footer ||
-            (lacks_header && is_standard_header(&l))) {
+        if (l.len == 0 || (l.part == LINE_PAGE_MARGIN && kept > 0) || is_footer ||
+            (expects_header && is_standard_header(&l))) {
             after_break |= l.len > 0 || l.part == LINE_PAGE_BREAK;
             if (l.len > 0)
-                lacks_header = is_footer;
+                expects_header = is_footer;
             empty++;
             continue;
         }
         if (kept == 0)
             empty = 0;
         else if (after_break)
-            empty = goes_on(&lines[kept - 1], &l) ? 0 : 1;
+            empty = sentence_continues(&lines[kept - 1], &l) ? 0 : 1;
         for (size_t k = 0; k < empty && k < 2; k++) {
-            lines[kept++] = (struct rfc_line){.text = end, .source = l.source - 1};
+            lines[kept++] = (struct rfc_line){.text = end, .source_line = l.source_line - 1};
             *end++ = '\0';
         }
         l.text = memmove(end, l.text, l.len + 1U);
         l.part = RFC_PART_BODY;
         end += l.len + 1;
         lines[kept++] = l;
-        after_break = lacks_header = false;
+        after_break = expects_header = false;
         empty = 0;
     }
     t->count = kept;

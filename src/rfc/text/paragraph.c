@@ -1,4 +1,6 @@
-/* Tells prose from code and drawings, by a paragraph's layout, characters and words. Pure. */
+/*
+ * Distinguishes prose from code and drawings by a paragraph's layout, characters and words. Pure.
+ */
 #include "paragraph.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -7,14 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RAGGED_MIN 40 /* a line this long counts as wrapped if its sentence clearly continues */
+#define RAGGED_LINE_MIN                                                                            \
+    40 /* a line this long counts as wrapped if its sentence clearly continues */
 
 /* Counts of the characters and words in some lines. */
-struct tally {
-    size_t letters, others;
-    size_t signs; /* characters that are common in code, such as "=" and "{"; also in `others` */
-    bool is_drawn;
-    size_t words, small_words;
+struct text_counts {
+    size_t letters, non_letters;
+    size_t code_symbols; /* such as "=" and "{"; also counted in `non_letters` */
+    bool has_drawing_chars;
+    size_t words, stop_words;
 };
 
 /* ---- lines ----------------------------------------------------------------------------------- */
@@ -35,7 +38,7 @@ size_t line_marker_length(const struct rfc_line *l)
     return n == 2 || *s == '(' || text_is_digit(*s) ? n : 0;
 }
 
-/* Do signs begin here that only code and drawings have? */
+/* Does s begin with symbols that occur only in code and drawings? */
 static bool is_drawn(const char *s)
 {
     if (s[1] == '\0')
@@ -51,9 +54,9 @@ static bool is_drawn(const char *s)
 
 /*
  * Counts a line's characters by class. Returns false for a code comment, or a gap of gap_limit
- * blanks.
+ * spaces.
  */
-static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
+static bool count_chars(const char *s, size_t gap_limit, struct text_counts *n)
 {
     size_t letters = 0, digits = 0;
 
@@ -77,20 +80,22 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
             letters++;
             continue;
         }
-        n->is_drawn |= is_drawn(s);
+        n->has_drawing_chars |= is_drawn(s);
         if (strchr("=;{}<>_*", *s) != NULL)
-            n->signs++;
-        n->others++;
+            n->code_symbols++;
+        n->non_letters++;
     }
     n->letters += letters;
-    n->others += digits;
+    n->non_letters += digits;
     return true;
 }
 
-/* Counts all words, and small ones such as "the". Sentences have many of those; code has few. */
-static void count_words(const char *s, struct tally *n)
+/*
+ * Counts all words, and stop words such as "the", which are frequent in sentences but rare in code.
+ */
+static void count_words(const char *s, struct text_counts *n)
 {
-    static const char small[] =
+    static const char stop_word_list[] =
         " a all an and any are as at be by can for from has have if in is it"
         " its may must no not of on or see that the this to was when which"
         " will with ";
@@ -103,8 +108,8 @@ static void count_words(const char *s, struct tally *n)
         memcpy(word + 1, s, len);
         memcpy(word + 1 + len, " ", 2);
         word[1] = text_lower(word[1]);
-        if (strstr(small, word) != NULL)
-            n->small_words++;
+        if (strstr(stop_word_list, word) != NULL)
+            n->stop_words++;
     }
 }
 
@@ -158,18 +163,19 @@ size_t line_term_length(const struct rfc_line *l)
         if (is_alnum(s[i]))
             letters++;
     }
-    return n < HANGING_MAX && letters * 2 > n ? n : 0;
+    return n < HANGING_INDENT_MAX && letters * 2 > n ? n : 0;
 }
 
-/* Is the line after l indented as a further line of paragraph b, which begins at `first`? */
+/* Is the line after l indented as a continuation of paragraph b, which begins at `first`? */
 static bool next_is_aligned(const struct rfc_block *b, const struct rfc_line *first,
                             const struct rfc_line *l)
 {
     if (l > first)
         return l[1].indent == l->indent;
     if (b->has_term)
-        return l[1].indent == l->indent + b->marker + strspn(line_words(l) + b->marker, " ");
-    return abs(l[1].indent - l->indent) <= HANGING_MAX;
+        return l[1].indent ==
+               l->indent + b->marker_len + strspn(line_words(l) + b->marker_len, " ");
+    return abs(l[1].indent - l->indent) <= HANGING_INDENT_MAX;
 }
 
 /* Does the line after l begin a new list item or numbered row, and so end paragraph b? */
@@ -182,26 +188,26 @@ static bool next_begins_item(const struct rfc_block *b, const struct rfc_line *f
         return true;
     if (l[1].indent != first->indent)
         return false;
-    if (b->marker > 0)
+    if (b->marker_len > 0)
         return has_marker;
     return text_is_digit(*line_words(first)) && text_is_digit(*line_words(l + 1));
 }
 
 static bool breaks_within_sentence(const struct rfc_line *l)
 {
-    return l->len >= RAGGED_MIN && is_lower(l->text[l->len - 1]) && is_lower(*line_words(l + 1)) &&
-           l[1].indent >= l->indent;
+    return l->len >= RAGGED_LINE_MIN && is_lower(l->text[l->len - 1]) &&
+           is_lower(*line_words(l + 1)) && l[1].indent >= l->indent;
 }
 
-struct rfc_block paragraph_read(const struct rfc_text *t, const struct run *r, size_t line)
+struct rfc_block paragraph_read(const struct rfc_text *t, const struct line_run *r, size_t line)
 {
     const struct rfc_line *first = &t->lines[line], *l = first;
     struct rfc_block b = {.kind = RFC_BLOCK_PARAGRAPH, .line = line};
 
-    b.marker = (uint16_t)line_marker_length(first);
-    if (b.marker == 0) {
-        b.marker = (uint16_t)line_term_length(first);
-        b.has_term = b.marker > 0;
+    b.marker_len = (uint16_t)line_marker_length(first);
+    if (b.marker_len == 0) {
+        b.marker_len = (uint16_t)line_term_length(first);
+        b.has_term = b.marker_len > 0;
     }
     for (; l + 1 < &t->lines[r->end]; l++) {
         const bool is_wrapped = line_is_filled(l, r->width) || breaks_within_sentence(l);
@@ -211,7 +217,7 @@ struct rfc_block paragraph_read(const struct rfc_text *t, const struct run *r, s
     }
     b.end = (size_t)(l - t->lines) + 1;
     b.indent = (uint16_t)DI_MIN(l->indent, first->indent);
-    b.hanging = (uint16_t)(l->indent - b.indent);
+    b.hanging_indent = (uint16_t)(l->indent - b.indent);
     return b;
 }
 
@@ -220,7 +226,7 @@ struct rfc_block paragraph_read(const struct rfc_text *t, const struct run *r, s
  * columns.
  */
 static bool count_paragraph(const struct rfc_line *first, const struct rfc_line *last,
-                            const char *words, struct tally *n)
+                            const char *words, struct text_counts *n)
 {
     bool is_justified = last - first >= 2;
 
@@ -232,7 +238,7 @@ static bool count_paragraph(const struct rfc_line *first, const struct rfc_line 
 
         if (has_dash)
             s += 3;
-        if (!count_bytes(s, is_justified ? GAP + 2 : GAP, n))
+        if (!count_chars(s, is_justified ? COLUMN_GAP_MIN + 2 : COLUMN_GAP_MIN, n))
             return false;
     }
     return true;
@@ -240,50 +246,52 @@ static bool count_paragraph(const struct rfc_line *first, const struct rfc_line 
 
 /* ---- grading --------------------------------------------------------------------------------- */
 
-/* What the grading rules know about a paragraph. */
+/* The input of the grading rules. */
 struct paragraph {
     const struct rfc_block *block;
     const struct rfc_line *first, *last;
     const char *words;  /* the first line, after its bullet or term */
     bool is_assignment; /* the paragraph begins with "name =" */
-    bool is_ended;      /* the paragraph has several words, and ends like a sentence */
-    struct tally n;
+    bool ends_sentence; /* the paragraph has several words, and ends like a sentence */
+    struct text_counts counts;
 };
 
 /* Counts digits and punctuation. Characters that are common in code count three times. */
 static size_t weigh_non_letters(const struct paragraph *p)
 {
-    return p->n.others + 2 * p->n.signs;
+    return p->counts.non_letters + 2 * p->counts.code_symbols;
 }
 
 static bool has_assignment_arrow(const struct paragraph *p)
 {
-    return p->n.signs > 0 && strstr(p->words, " <- ") != NULL;
+    return p->counts.code_symbols > 0 && strstr(p->words, " <- ") != NULL;
 }
 
 static bool is_plain_caption(const struct paragraph *p)
 {
-    return line_is_caption(p->first) && !p->n.is_drawn;
+    return line_is_caption(p->first) && !p->counts.has_drawing_chars;
 }
 
 static bool is_plain_prose(const struct paragraph *p)
 {
-    if (p->n.is_drawn || p->is_assignment || p->block->has_term)
+    if (p->counts.has_drawing_chars || p->is_assignment || p->block->has_term)
         return false;
-    if (p->is_ended)
-        return weigh_non_letters(p) * 2 <= p->n.letters;
-    return p->first < p->last && weigh_non_letters(p) * 8 <= p->n.letters;
+    if (p->ends_sentence)
+        return weigh_non_letters(p) * 2 <= p->counts.letters;
+    return p->first < p->last && weigh_non_letters(p) * 8 <= p->counts.letters;
 }
 
 static bool is_list_item(const struct paragraph *p)
 {
-    if (p->block->marker == 0 || p->block->has_term || p->n.letters <= p->n.signs)
+    if (p->block->marker_len == 0 || p->block->has_term ||
+        p->counts.letters <= p->counts.code_symbols)
         return false;
 
-    const bool is_mostly_text = is_alnum(*p->words) && p->n.others * 2 <= p->n.letters;
+    const bool is_mostly_text =
+        is_alnum(*p->words) && p->counts.non_letters * 2 <= p->counts.letters;
     const bool ends_as_code = strchr("|{}", p->last->text[p->last->len - 1]) != NULL;
 
-    return (!p->n.is_drawn || is_mostly_text) && !ends_as_code;
+    return (!p->counts.has_drawing_chars || is_mostly_text) && !ends_as_code;
 }
 
 static bool is_grammar_rule(const struct paragraph *p)
@@ -293,71 +301,73 @@ static bool is_grammar_rule(const struct paragraph *p)
 
 static bool is_sentence_with_code(const struct paragraph *p)
 {
-    const bool has_many_small_words = p->n.small_words >= 3 && p->n.small_words * 7 >= p->n.words;
+    const bool has_many_stop_words =
+        p->counts.stop_words >= 3 && p->counts.stop_words * 7 >= p->counts.words;
 
-    return p->is_ended && has_many_small_words && weigh_non_letters(p) * 2 <= p->n.letters;
+    return p->ends_sentence && has_many_stop_words && weigh_non_letters(p) * 2 <= p->counts.letters;
 }
 
 static bool is_drawing(const struct paragraph *p)
 {
-    return p->n.is_drawn || (p->n.letters == 0 && !text_is_digit(*p->words));
+    return p->counts.has_drawing_chars || (p->counts.letters == 0 && !text_is_digit(*p->words));
 }
 
 static bool is_sentence_with_numbers(const struct paragraph *p)
 {
-    const size_t small_words_min = p->is_ended ? 1 : 2;
+    const size_t stop_words_min = p->ends_sentence ? 1 : 2;
 
-    return !p->is_assignment && p->n.small_words >= small_words_min &&
-           p->n.signs * 8 <= p->n.letters;
+    return !p->is_assignment && p->counts.stop_words >= stop_words_min &&
+           p->counts.code_symbols * 8 <= p->counts.letters;
 }
 
 static bool is_table_row(const struct paragraph *p)
 {
-    return p->block->has_term && !p->is_ended && p->first == p->last &&
-           line_words(p->first)[p->block->marker - 1] != ':';
+    return p->block->has_term && !p->ends_sentence && p->first == p->last &&
+           line_words(p->first)[p->block->marker_len - 1] != ':';
 }
 
 /* A dump has several lines, with many digits or with one word in each. */
-static bool is_dump(const struct paragraph *p)
+static bool is_data_dump(const struct paragraph *p)
 {
     const size_t lines = p->block->end - p->block->line;
 
-    return lines > 1 && (p->n.others * 3 > p->n.letters * 2 || p->n.words <= lines);
+    return lines > 1 &&
+           (p->counts.non_letters * 3 > p->counts.letters * 2 || p->counts.words <= lines);
 }
 
 static bool is_code(const struct paragraph *p)
 {
-    return p->is_assignment || p->n.signs * 6 > p->n.letters || has_code(p->words);
+    return p->is_assignment || p->counts.code_symbols * 6 > p->counts.letters || has_code(p->words);
 }
 
 struct grading_rule {
-    bool (*fits)(const struct paragraph *p);
-    enum grade grade;
+    bool (*matches)(const struct paragraph *p);
+    enum paragraph_grade grade;
 };
 
-/* These rules need only counts of characters, and decide nearly all prose. Each has an example. */
+/* These rules need only character counts, and classify nearly all prose. Each has an example. */
 static const struct grading_rule character_rules[] = {
-    {has_assignment_arrow, GRADE_SHAPE}, /* "count <- count + 1" */
-    {is_plain_caption, GRADE_LABEL},     /* "Figure 3: The Header" */
-    {is_plain_prose, GRADE_PROSE},       /* "The sender waits." */
-    {is_list_item, GRADE_PROSE},         /* "o  a | b: a divides b" */
-    {is_grammar_rule, GRADE_SHAPE},      /* "sign = plus / minus ; It is not in the sum." */
+    {has_assignment_arrow, GRADE_PREFORMATTED}, /* "count <- count + 1" */
+    {is_plain_caption, GRADE_LABEL},            /* "Figure 3: The Header" */
+    {is_plain_prose, GRADE_PROSE},              /* "The sender waits." */
+    {is_list_item, GRADE_PROSE},                /* "o  a | b: a divides b" */
+    {is_grammar_rule, GRADE_PREFORMATTED},      /* "sign = plus / minus ; It is not in the sum." */
 };
 
-/* These rules come second, since they need counts of words, which are slow. Each has an example. */
+/* These rules run second, because they need word counts, which are slow. Each has an example. */
 static const struct grading_rule word_rules[] = {
     {is_sentence_with_code, GRADE_PROSE},    /* "The arrow --> is a sign for a message." */
-    {is_drawing, GRADE_SHAPE},               /* "Client ---> Server" */
+    {is_drawing, GRADE_PREFORMATTED},        /* "Client ---> Server" */
     {is_sentence_with_numbers, GRADE_PROSE}, /* "Use 1024, 2048 or 4096." */
-    {is_table_row, GRADE_SHAPE},             /* "MX      Mail Exchanger" */
-    {is_dump, GRADE_SHAPE},                  /* several full lines of "30 82 01 0a" */
+    {is_table_row, GRADE_PREFORMATTED},      /* "MX      Mail Exchanger" */
+    {is_data_dump, GRADE_PREFORMATTED},      /* several full lines of "30 82 01 0a" */
     {is_code, GRADE_CODE},                   /* "close(fd);" */
 };
 
-enum grade paragraph_grade(const struct rfc_text *t, const struct rfc_block *b)
+enum paragraph_grade paragraph_grade(const struct rfc_text *t, const struct rfc_block *b)
 {
     const struct rfc_line *first = &t->lines[b->line], *last = &t->lines[b->end - 1];
-    const char *marker_end = line_words(first) + b->marker;
+    const char *marker_end = line_words(first) + b->marker_len;
     const char *words = marker_end + strspn(marker_end, " ");
     const char *word_end = words + strcspn(words, " ");
     struct paragraph p = {.block = b,
@@ -365,34 +375,34 @@ enum grade paragraph_grade(const struct rfc_text *t, const struct rfc_block *b)
                           .last = last,
                           .words = words,
                           .is_assignment = word_end[strspn(word_end, " ")] == '=',
-                          .is_ended =
+                          .ends_sentence =
                               line_ends_sentence(last) && (first < last || *word_end == ' ')};
 
-    if (!count_paragraph(first, last, words, &p.n))
-        return GRADE_SHAPE;
+    if (!count_paragraph(first, last, words, &p.counts))
+        return GRADE_PREFORMATTED;
     for (size_t i = 0; i < sizeof(character_rules) / sizeof(character_rules[0]); i++)
-        if (character_rules[i].fits(&p))
+        if (character_rules[i].matches(&p))
             return character_rules[i].grade;
 
     for (const struct rfc_line *l = first; l <= last; l++)
-        count_words(l == first ? words : line_words(l), &p.n);
+        count_words(l == first ? words : line_words(l), &p.counts);
     for (size_t i = 0; i < sizeof(word_rules) / sizeof(word_rules[0]); i++)
-        if (word_rules[i].fits(&p))
+        if (word_rules[i].matches(&p))
             return word_rules[i].grade;
     return GRADE_LABEL;
 }
 
 bool paragraph_is_aside(const struct rfc_text *t, size_t line, size_t end)
 {
-    struct tally n = {0};
+    struct text_counts n = {0};
 
     for (const struct rfc_line *l = &t->lines[line]; l < &t->lines[end]; l++) {
         const char *s = line_words(l), *words = s + 1 + strspn(s + 1, " ");
 
         if (*s != '|' || l->indent != t->lines[line].indent || (*words != '\0' && words < s + 3) ||
-            !count_bytes(words, GAP, &n))
+            !count_chars(words, COLUMN_GAP_MIN, &n))
             return false;
         count_words(words, &n);
     }
-    return !n.is_drawn && n.small_words >= 2 && n.small_words * 8 >= n.words;
+    return !n.has_drawing_chars && n.stop_words >= 2 && n.stop_words * 8 >= n.words;
 }

@@ -1,4 +1,7 @@
-/* Scans words, RFC numbers and section numbers, and joins lines, for the parsers of a text. Pure. */
+/*
+ * Helpers for the text parsers: scanning words, RFC numbers and section numbers, and joining lines.
+ * Pure.
+ */
 #include "p2pdi/rfc/text/parse.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -94,21 +97,21 @@ void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, si
 
     for (; line < end; line++) {
         const struct rfc_line *l = &t->lines[line];
-        bool blank = n > 0 && (out[n - 1] != '-' || (n > 1 && out[n - 2] == ' '));
+        bool needs_space = n > 0 && (out[n - 1] != '-' || (n > 1 && out[n - 2] == ' '));
 
         for (const char *s = line_words(l); s < l->text + l->len; s++) {
             if (*s == ' ') {
-                blank = true;
+                needs_space = true;
                 continue;
             }
-            /* Stops before a UTF-8 character that might not fit, so that none is cut in half. */
+            /* Stop before a UTF-8 character that might not fit, so that it is never split. */
             if ((*s & 0xc0) != 0x80 && n + 6 > size) {
                 out[n] = '\0';
                 return;
             }
-            if (blank)
+            if (needs_space)
                 out[n++] = ' ';
-            blank = false;
+            needs_space = false;
             out[n++] = *s;
         }
     }

@@ -5,11 +5,12 @@
 
 #include <string.h>
 
-#define DOTS "..."    /* marks where a search snippet is cut */
-#define SURE_BYTES 16 /* a snippet must match this far; the rest may differ, as it omits comments */
-#define SENTENCE_LINES 12 /* a longer "sentence" is a list or code */
+#define ELLIPSIS "..." /* marks where a search snippet is truncated */
+#define MATCH_BYTES_MIN                                                                            \
+    16 /* a snippet must match this far; the rest may differ, as it omits comments */
+#define SENTENCE_LINES_MAX 12 /* a longer "sentence" is a list or code */
 
-/* Moves the end of p over blanks, line ends, and the margin of a note or an aside. */
+/* Advances the end of p past spaces, line ends, and the margin of a note or an aside. */
 static void skip_gap(const struct rfc_text *t, struct rfc_phrase *p, char wanted)
 {
     p->to += strspn(t->lines[p->last_line].text + p->to, " ");
@@ -17,21 +18,21 @@ static void skip_gap(const struct rfc_text *t, struct rfc_phrase *p, char wanted
         p->to = strspn(t->lines[++p->last_line].text, wanted == '|' || wanted == '!' ? " " : " |!");
 }
 
-/* Returns how many bytes of the words stand at the end of p, and moves that end behind them. */
-static size_t extend(const struct rfc_text *t, struct rfc_phrase *p, struct slice words)
+/* Matches `words` at the end of p, and advances that end. Returns the number of bytes matched. */
+static size_t extend_match(const struct rfc_text *t, struct rfc_phrase *p, struct slice words)
 {
     size_t n = 0;
 
     for (; n < words.n && words.p[n] != '\0'; n++, p->to++) {
-        const char here = t->lines[p->last_line].text[p->to];
+        const char current = t->lines[p->last_line].text[p->to];
 
-        if (n > 0 && words.p[n] == ' ' && (here == ' ' || here == '\0')) {
+        if (n > 0 && words.p[n] == ' ' && (current == ' ' || current == '\0')) {
             while (n < words.n && words.p[n] == ' ')
                 n++;
             if (n == words.n || words.p[n] == '\0')
                 break;
             skip_gap(t, p, words.p[n]);
-        } else if (n > 0 && here == '\0' && (words.p[n - 1] == '-' || words.p[n - 1] == '/')) {
+        } else if (n > 0 && current == '\0' && (words.p[n - 1] == '-' || words.p[n - 1] == '/')) {
             skip_gap(t, p, words.p[n]);
         }
         if (text_lower(t->lines[p->last_line].text[p->to]) != text_lower(words.p[n]))
@@ -45,17 +46,17 @@ bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct 
 {
     for (; words.n > 0 && from < t->lines[line].len; from++) {
         *out = (struct rfc_phrase){line, from, line, from};
-        if (extend(t, out, words) == words.n)
+        if (extend_match(t, out, words) == words.n)
             return true;
     }
     return false;
 }
 
 /*
- * Extends p to the end of its sentence or paragraph. The dots in "e.g. this" and "1. This" end
- * nothing.
+ * Extends p to the end of its sentence or paragraph. The dots in "e.g. this" and "1. This" do not
+ * end a sentence.
  */
-static void end_sentence(const struct rfc_text *t, size_t end, struct rfc_phrase *p)
+static void extend_to_sentence_end(const struct rfc_text *t, size_t end, struct rfc_phrase *p)
 {
     for (;;) {
         const struct rfc_line *l = &t->lines[p->last_line];
@@ -71,37 +72,37 @@ static void end_sentence(const struct rfc_text *t, size_t end, struct rfc_phrase
                               l->text[p->to - 1] == '.' && l->text[p->to - 3] != '.';
 
         if (letter == '\0' || next.last_line > p->last_line + 1 || next.last_line >= end ||
-            next.last_line >= p->line + SENTENCE_LINES || (has_stop && !is_lower(letter)))
+            next.last_line >= p->line + SENTENCE_LINES_MAX || (has_stop && !is_lower(letter)))
             return;
         *p = next;
     }
 }
 
-bool rfc_phrase_of_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
-                       struct rfc_phrase *out)
+bool rfc_phrase_find_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
+                         struct rfc_phrase *out)
 {
-    const size_t dots = strlen(DOTS);
+    const size_t dots = strlen(ELLIPSIS);
     const char *gap = memmem(context.p, context.n, RFC_PHRASE_GAP, strlen(RFC_PHRASE_GAP));
-    size_t most = 0;
+    size_t longest = 0;
 
     if (gap != NULL)
         context.n = (size_t)(gap - context.p);
-    if (context.n > dots && memcmp(context.p, DOTS, dots) == 0)
+    if (context.n > dots && memcmp(context.p, ELLIPSIS, dots) == 0)
         context = (struct slice){context.p + dots, context.n - dots};
     while (context.n > 0 && context.p[context.n - 1] == '.')
         context.n--;
-    for (size_t i = first; i < end && most < context.n && !rfc_text_is_cancelled(t, i); i++) {
+    for (size_t i = first; i < end && longest < context.n && !rfc_text_is_cancelled(t, i); i++) {
         for (size_t from = 0; t->lines[i].note == RFC_NOTE_NONE && from < t->lines[i].len; from++) {
-            const size_t n = extend(t, &(struct rfc_phrase){i, from, i, from}, context);
+            const size_t n = extend_match(t, &(struct rfc_phrase){i, from, i, from}, context);
 
-            if (n > most) {
-                most = n;
+            if (n > longest) {
+                longest = n;
                 *out = (struct rfc_phrase){i, from, i, from};
             }
         }
     }
-    if (most == 0 || (most < context.n && most < SURE_BYTES))
+    if (longest == 0 || (longest < context.n && longest < MATCH_BYTES_MIN))
         return false;
-    end_sentence(t, end, out);
+    extend_to_sentence_end(t, end, out);
     return true;
 }

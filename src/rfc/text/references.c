@@ -10,7 +10,10 @@
 
 #define ENTRY_SIZE 2048
 
-/* Reads "[HTTP]", or "12." as old lists have it. Returns its length; 0: there is none. */
+/*
+ * Parses a label such as "[HTTP]", or "12." in old lists. Returns its length, or 0 if there is
+ * none.
+ */
 static size_t scan_label(const char *s, char out[RFC_LABEL_SIZE])
 {
     bool bracket = *s == '[';
@@ -26,7 +29,7 @@ static size_t scan_label(const char *s, char out[RFC_LABEL_SIZE])
 }
 
 /* Returns the kind that a heading names, or `otherwise`. */
-static enum rfc_reference_kind kind_named(const char *title, enum rfc_reference_kind otherwise)
+static enum rfc_reference_kind kind_from_title(const char *title, enum rfc_reference_kind otherwise)
 {
     const char *normative = strcasestr(title, "normative");
     bool informative = strcasestr(title, "informati") != NULL;
@@ -38,7 +41,9 @@ static enum rfc_reference_kind kind_named(const char *title, enum rfc_reference_
     return informative ? RFC_INFORMATIVE : RFC_NORMATIVE;
 }
 
-/* Returns the line behind an entry: an empty one, or one with a label that is not indented more. */
+/*
+ * Returns the line after an entry: an empty line, or one with a label that is not indented further.
+ */
 static size_t entry_end(const struct rfc_text *t, size_t first)
 {
     char label[RFC_LABEL_SIZE];
@@ -48,7 +53,9 @@ static size_t entry_end(const struct rfc_text *t, size_t first)
     for (; end < t->count && t->lines[end].part == RFC_PART_REFERENCES; end++) {
         const struct rfc_line *l = &t->lines[end];
 
-        /* An entry goes on behind an empty line if the text there is indented under the label. */
+        /*
+         * An entry continues after an empty line if the following text is indented under the label.
+         */
         if (l->len == 0 &&
             (end + 1 == t->count || l[1].len == 0 || l[1].indent <= t->lines[first].indent + 1 ||
              !has_label || scan_label(line_words(l + 1), label) > 0))
@@ -59,7 +66,7 @@ static size_t entry_end(const struct rfc_text *t, size_t first)
     return end;
 }
 
-/* Finds the next "RFC n" that is not part of a title. Returns what follows it; NULL: none. */
+/* Finds the next "RFC n" that is not part of a title. Returns the text after it, or NULL. */
 static const char *next_rfc(const char *s, uint32_t *rfc)
 {
     for (; (s = strpbrk(s, "\"R")) != NULL; s++) {
@@ -74,9 +81,9 @@ static const char *next_rfc(const char *s, uint32_t *rfc)
     return NULL;
 }
 
-static enum di_err add(struct rfc_text *t, size_t *cap, const struct rfc_reference *r)
+static enum di_err add_reference(struct rfc_text *t, size_t *cap, const struct rfc_reference *r)
 {
-    enum di_err err = ROOM_UP_TO(REFERENCES_MAX(t), t->references, t->reference_count, *cap);
+    enum di_err err = ARRAY_ROOM_UP_TO(REFERENCES_MAX(t), t->references, t->reference_count, *cap);
 
     if (err == DI_OK)
         t->references[t->reference_count++] = *r;
@@ -100,7 +107,7 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
     if (r.label[0] == '\0' && (r.rfc == 0 || strchr(text, '"') == NULL))
         return DI_OK; /* these lines are a remark, not a reference */
 
-    enum di_err err = add(t, cap, &r);
+    enum di_err err = add_reference(t, cap, &r);
 
     /*
      * An entry may list several RFCs, such as the parts of a standard. Each follows a quoted title.
@@ -110,7 +117,7 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
         if (rfc == r.rfc)
             continue;
         r.rfc = rfc;
-        err = add(t, cap, &r);
+        err = add_reference(t, cap, &r);
     }
     return err;
 }
@@ -119,20 +126,20 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
  * Makes unclassified references informative if the text has a normative list, and otherwise
  * normative.
  */
-static void divide_the_rest(struct rfc_text *t)
+static void classify_remaining(struct rfc_text *t)
 {
     bool has_normative = false;
 
     for (size_t i = 0; i < t->reference_count; i++)
         has_normative |= t->references[i].kind == RFC_NORMATIVE;
     for (size_t i = 0; i < t->reference_count; i++)
-        if (t->references[i].kind == RFC_REFERENCE_UNDIVIDED)
+        if (t->references[i].kind == RFC_REFERENCE_UNCLASSIFIED)
             t->references[i].kind = has_normative ? RFC_INFORMATIVE : RFC_NORMATIVE;
 }
 
 enum di_err references_find(struct rfc_text *t)
 {
-    enum rfc_reference_kind kind = RFC_REFERENCE_UNDIVIDED;
+    enum rfc_reference_kind kind = RFC_REFERENCE_UNCLASSIFIED;
     size_t cap = 0, kind_end = 0;
     enum di_err err = DI_OK;
 
@@ -146,26 +153,26 @@ enum di_err references_find(struct rfc_text *t)
             return DI_CANCELLED;
 
         const struct rfc_section *s = rfc_text_section_at(t, i);
-        /* Some lists are divided by a short line that is no section of its own. */
+        /* Some lists are divided by a short line that is not a section heading. */
         bool is_title = s->line == i || (*line_words(l) != '[' && l->len - l->indent < 32);
-        enum rfc_reference_kind named = kind_named(is_title ? l->text : "", 0);
+        enum rfc_reference_kind named = kind_from_title(is_title ? l->text : "", 0);
 
         if (i >= kind_end)
-            kind = RFC_REFERENCE_UNDIVIDED;
-        if (named != RFC_REFERENCE_UNDIVIDED) {
+            kind = RFC_REFERENCE_UNCLASSIFIED;
+        if (named != RFC_REFERENCE_UNCLASSIFIED) {
             kind = named;
             kind_end = s->end;
-            t->divides_references = true;
+            t->has_split_references = true;
         }
         if (s->line == i) {
             end = i + s->heading_lines;
-        } else if (named == RFC_REFERENCE_UNDIVIDED) {
+        } else if (named == RFC_REFERENCE_UNCLASSIFIED) {
             end = entry_end(t, i);
             err = add_entry(t, &cap, (struct rfc_reference){.kind = kind, .line = i, .end = end});
         }
     }
-    if (t->divides_references)
-        divide_the_rest(t);
+    if (t->has_split_references)
+        classify_remaining(t);
     return err;
 }
 

@@ -1,10 +1,13 @@
-/* Tells the body of a text from its head, abstract, boilerplate, contents and references. Pure. */
+/*
+ * Classifies the lines of a text as body, header, abstract, boilerplate, contents or references.
+ * Pure.
+ */
 #include "p2pdi/rfc/text/parse.h"
 
 #include <string.h>
 
 #define FRONT_LINES_MAX 50 /* the longest abstract or notice in the first half of a text */
-#define PROSE_FROM 45      /* a longer line in a table of contents may be prose */
+#define PROSE_LINE_MIN 45  /* a longer line in a table of contents may be prose */
 /*
  * If no section begins within this many lines, the first page's header ends at the first empty
  * line.
@@ -12,7 +15,7 @@
 #define HEAD_LINES_MAX 60
 
 /* Accepts "Normative References", but not "Relative References" or "Reference Model". */
-bool names_references(const char *title)
+bool is_references_title(const char *title)
 {
     static const char kinds[] =
         "Normative|Non-normative|Informative|Informational|Non-informative|Other|Additional|"
@@ -28,10 +31,10 @@ bool names_references(const char *title)
 }
 
 /*
- * Is it a title such as "Authors' Addresses and Acknowledgments"? All its words must be of that kind:
- * "Acknowledgment Frequency" and "Copyrighted Copies" belong to the subject.
+ * Is it a title such as "Authors' Addresses and Acknowledgments"? Every word must be a boilerplate
+ * word: "Acknowledgment Frequency" and "Copyrighted Copies" are technical content.
  */
-static bool names_boilerplate(const char *title)
+static bool is_boilerplate_title(const char *title)
 {
     static const char beginnings[] =
         "Status of this|Status of Memo|Copyright|Full Copyright|Intellectual Property|"
@@ -60,8 +63,8 @@ static bool names_boilerplate(const char *title)
 }
 
 /*
- * Is a section "Acknowledgments" about a protocol's ACKs? Then its text mentions them twice, and
- * thanks nobody. Thanks are rarely a subsection, so in a subsection one mention is enough.
+ * Is an "Acknowledgments" section about a protocol's ACKs? It is if its text mentions them twice
+ * and thanks nobody. Thanks are rarely a subsection, so there one mention is enough.
  */
 static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_section *s,
                                      size_t end)
@@ -83,24 +86,26 @@ static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_
     return mentions >= needed;
 }
 
-/* Classifies a section, mostly by its title. end: the line of the next heading. */
-static enum rfc_part part_of(const struct rfc_text *t, const struct rfc_section *s, size_t end)
+/* Classifies a section, mostly by its title. `end` is the line of the next heading. */
+static enum rfc_part classify_section(const struct rfc_text *t, const struct rfc_section *s,
+                                      size_t end)
 {
     size_t n = scan_word(s->title, "Abstract|Index|Contents");
-    bool whole = n > 0 && s->title[n + strspn(s->title + n, ".:")] == '\0';
+    bool is_exact_match = n > 0 && s->title[n + strspn(s->title + n, ".:")] == '\0';
 
-    if (names_references(s->title))
+    if (is_references_title(s->title))
         return RFC_PART_REFERENCES;
-    if (whole && text_lower(s->title[0]) == 'a')
+    if (is_exact_match && text_lower(s->title[0]) == 'a')
         return RFC_PART_ABSTRACT;
-    if ((whole && text_lower(s->title[0]) == 'c') || scan_word(s->title, "Table of Contents") > 0)
+    if ((is_exact_match && text_lower(s->title[0]) == 'c') ||
+        scan_word(s->title, "Table of Contents") > 0)
         return RFC_PART_CONTENTS;
-    if (whole || (names_boilerplate(s->title) && !is_about_acknowledgments(t, s, end)))
+    if (is_exact_match || (is_boilerplate_title(s->title) && !is_about_acknowledgments(t, s, end)))
         return RFC_PART_BOILERPLATE;
     return RFC_PART_BODY;
 }
 
-static void mark(struct rfc_text *t, size_t line, size_t end, enum rfc_part part)
+static void mark_lines(struct rfc_text *t, size_t line, size_t end, enum rfc_part part)
 {
     for (; line < end; line++)
         t->lines[line].part = part;
@@ -114,7 +119,7 @@ static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line
     for (size_t i = line, prose = 0; i < next; i++) {
         const struct rfc_line *l = &t->lines[i];
 
-        if (l->len - l->indent > PROSE_FROM && !text_is_digit(l->text[l->len - 1]))
+        if (l->len - l->indent > PROSE_LINE_MIN && !text_is_digit(l->text[l->len - 1]))
             prose++;
         else
             prose = 0;
@@ -131,19 +136,19 @@ void regions_mark(struct rfc_text *t)
     if (head > HEAD_LINES_MAX)
         for (head = 0; head < t->count && head < HEAD_LINES_MAX && t->lines[head].len > 0;)
             head++;
-    mark(t, 0, head, RFC_PART_HEAD);
+    mark_lines(t, 0, head, RFC_PART_HEAD);
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
         size_t next = i + 1 < t->section_count ? s[1].line : t->count;
-        enum rfc_part part = part_of(t, s, next);
+        enum rfc_part part = classify_section(t, s, next);
 
         if (t->lines[s->line].part == RFC_PART_REFERENCES)
-            continue; /* a subsection of the references is marked already */
-        mark(t, s->line, part == RFC_PART_REFERENCES ? s->end : part_end(t, part, s->line, next),
-             part);
+            continue; /* subsections of the references are already marked */
+        mark_lines(t, s->line,
+                   part == RFC_PART_REFERENCES ? s->end : part_end(t, part, s->line, next), part);
         if (part == RFC_PART_BODY)
-            mark(t, s->line, s->line + s->heading_lines, RFC_PART_HEADING);
+            mark_lines(t, s->line, s->line + s->heading_lines, RFC_PART_HEADING);
         else if (part == RFC_PART_ABSTRACT)
-            mark(t, s->line, s->line + s->heading_lines, RFC_PART_BOILERPLATE);
+            mark_lines(t, s->line, s->line + s->heading_lines, RFC_PART_BOILERPLATE);
     }
 }

@@ -1,6 +1,7 @@
 /*
- * Tells tables from drawings, and finds their rows and cells. Pure. A table has a header row, and
- * the same columns in every line. So may a packet diagram, so further evidence is needed.
+ * Distinguishes tables from drawings, and finds their rows and cells. Pure. A table has a header
+ * row, and the same columns on every line. A packet diagram may have these too, so more evidence is
+ * needed.
  */
 #include "p2pdi/rfc/text/table.h"
 
@@ -9,7 +10,7 @@
 #include <string.h>
 
 #define COLUMNS_MAX 16
-#define FULL_WIDTH 70   /* in a narrower table no cell had to be wrapped */
+#define FULL_WIDTH 70   /* a narrower table has no need to wrap cells */
 #define LIST_ROWS_MIN 3 /* this many rows without borders between them are a table, not a diagram */
 
 static bool has_only(const struct rfc_line *l, const char *bytes)
@@ -18,7 +19,7 @@ static bool has_only(const struct rfc_line *l, const char *bytes)
 }
 
 /* Does the line have a "+" or "|" wherever the top border has a "+", and nowhere else? */
-static bool fits_top(const struct rfc_line *l, const struct rfc_line *top)
+static bool aligns_with_top(const struct rfc_line *l, const struct rfc_line *top)
 {
     const char *s = line_words(l), *rule = line_words(top), edge = has_only(l, "+-=") ? '+' : '|';
 
@@ -45,23 +46,24 @@ struct slice rfc_table_cell(const struct rfc_line *l, size_t column)
 bool rfc_table_wraps(const struct rfc_line *l, size_t column)
 {
     const size_t above = rfc_table_cell(l - 1, column).n;
-    const size_t blanks = 4; /* one at each bar, and up to two between the words */
+    const size_t spaces = 4; /* one at each bar, and up to two between the words */
 
-    return above > 0 && above + strcspn(rfc_table_cell(l, column).p, " |") + blanks >
+    return above > 0 && above + strcspn(rfc_table_cell(l, column).p, " |") + spaces >
                             between_bars(l - 1, column).n;
 }
 
-static bool parts_rows(const struct rfc_table *t, const struct rfc_line *l)
+static bool is_row_separator(const struct rfc_table *t, const struct rfc_line *l)
 {
-    return *line_words(l) != '|' || (t->rows == RFC_ROWS_SPACED && has_only(l, "| "));
+    return *line_words(l) != '|' || (t->row_style == RFC_ROWS_SPACED && has_only(l, "| "));
 }
 
-size_t rfc_table_row(const struct rfc_table *t, const struct rfc_line *l)
+size_t rfc_table_row_height(const struct rfc_table *t, const struct rfc_line *l)
 {
-    const bool is_compact = t->rows == RFC_ROWS_COMPACT && l > t->middle;
+    const bool is_compact = t->row_style == RFC_ROWS_COMPACT && l > t->middle;
     size_t n = 0;
 
-    while (!parts_rows(t, l + n) && (n == 0 || !is_compact || rfc_table_cell(l + n, 0).n == 0))
+    while (!is_row_separator(t, l + n) &&
+           (n == 0 || !is_compact || rfc_table_cell(l + n, 0).n == 0))
         n++;
     return n;
 }
@@ -81,7 +83,7 @@ static bool has_layout(const struct rfc_line *l, size_t column)
 static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size_t lines)
 {
     for (const struct rfc_line *l = first; l < first + lines; l++) {
-        size_t filled = 0, wrapped = 0, small = 0;
+        size_t filled = 0, wrapped = 0, lower_case = 0;
 
         for (size_t c = 0; c < t->columns; c++) {
             const struct slice cell = rfc_table_cell(l, c);
@@ -92,21 +94,22 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
                 continue;
             filled++;
             if (is_lower(*cell.p))
-                small++;
+                lower_case++;
             if (*line_words(l - 1) == '|' && rfc_table_wraps(l, c))
                 wrapped++;
         }
         if (l < t->middle)
             continue;
-        /* A further line with text in several cells may be a separate row. */
-        if (l > first && filled > 1 && !t->is_modern && (wrapped < filled || small == 0))
+        /* A continuation line with text in several cells may be a separate row. */
+        if (l > first && filled > 1 && !t->is_xml2rfc_style &&
+            (wrapped < filled || lower_case == 0))
             return false;
         /* This line may only continue the previous row, if that row's first cell was wrapped. */
-        const bool may_go_on =
+        const bool may_continue =
             filled < t->columns || (wrapped == filled && t->top->len >= FULL_WIDTH);
 
-        if (l == first && t->rows == RFC_ROWS_COMPACT && l > t->middle + 1 &&
-            (t->is_modern || (may_go_on && !text_is_digit(*rfc_table_cell(l, 0).p))))
+        if (l == first && t->row_style == RFC_ROWS_COMPACT && l > t->middle + 1 &&
+            (t->is_xml2rfc_style || (may_continue && !text_is_digit(*rfc_table_cell(l, 0).p))))
             return false;
     }
     return true;
@@ -119,14 +122,14 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
 static bool read_grid(struct rfc_table *t, const struct rfc_line *end)
 {
     for (const struct rfc_line *l = t->top + 1; l < end && l->len > 0; t->bottom = l++) {
-        if (!fits_top(l, t->top))
+        if (!aligns_with_top(l, t->top))
             return false;
         if (t->middle == NULL)
             t->middle = *line_words(l) == '+' ? l : NULL;
         else if (*line_words(l - 1) == '+' && l - 1 > t->middle)
-            t->rows = RFC_ROWS_RULED;
-        else if (t->rows == RFC_ROWS_COMPACT && has_only(l, "| "))
-            t->rows = RFC_ROWS_SPACED;
+            t->row_style = RFC_ROWS_RULED;
+        else if (t->row_style == RFC_ROWS_COMPACT && has_only(l, "| "))
+            t->row_style = RFC_ROWS_SPACED;
     }
     return t->middle != NULL && t->bottom > t->middle && *line_words(t->bottom) == '+';
 }
@@ -143,9 +146,9 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
             t->columns++;
     if (t->columns < 2 || t->columns > COLUMNS_MAX || !read_grid(t, end))
         return false;
-    t->is_modern = has_only(top, "+=") && has_only(t->middle, "+=");
+    t->is_xml2rfc_style = has_only(top, "+=") && has_only(t->middle, "+=");
     for (const struct rfc_line *l = top + 1; l < t->bottom;) {
-        const size_t lines = rfc_table_row(t, l);
+        const size_t lines = rfc_table_row_height(t, l);
 
         if (!is_row(t, l, lines))
             return false;
@@ -162,9 +165,9 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
             t->end++;
     if (*below == '|')
         return false;
-    if (scan_word(below, "Table ") > 0 || (t->is_modern && scan_word(below, "Fig") == 0))
+    if (scan_word(below, "Table ") > 0 || (t->is_xml2rfc_style && scan_word(below, "Fig") == 0))
         return true;
-    return t->rows != RFC_ROWS_RULED && rows >= LIST_ROWS_MIN;
+    return t->row_style != RFC_ROWS_RULED && rows >= LIST_ROWS_MIN;
 }
 
 bool rfc_table_has_column(const struct rfc_line *l)

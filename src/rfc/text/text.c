@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES_CUT                                                                                  \
+#define TOO_MANY_LINES_NOTE                                                                        \
     RFC_NOTE_MARK "The rest of this file is not shown because it has too many short lines."
-#define MARKS_CUT                                                                                  \
+#define TOO_MANY_ITEMS_NOTE                                                                        \
     RFC_NOTE_MARK                                                                                  \
     "This file has too many headings or links; some appear as plain text."
 
@@ -19,7 +19,7 @@ static enum di_err add_note(struct rfc_text *t, const char *words)
         return DI_NOMEM;
 
     struct rfc_line note = {.text = "",
-                            .source = t->count > 0 ? lines[t->count - 1].source : 1,
+                            .source_line = t->count > 0 ? lines[t->count - 1].source_line : 1,
                             .part = RFC_PART_BOILERPLATE,
                             .note = RFC_NOTE_LIMIT};
 
@@ -34,34 +34,34 @@ static enum di_err add_note(struct rfc_text *t, const char *words)
     return DI_OK;
 }
 
-/* Turns DI_LIMIT into DI_OK, and then sets *is_cut. */
-static enum di_err unless_limit(enum di_err err, bool *is_cut)
+/* Converts DI_LIMIT to DI_OK, recording it in *is_truncated. */
+static enum di_err tolerate_limit(enum di_err err, bool *is_truncated)
 {
-    *is_cut |= err == DI_LIMIT;
+    *is_truncated |= err == DI_LIMIT;
     return err == DI_LIMIT ? DI_OK : err;
 }
 
-static enum di_err parse(struct rfc_text *t, struct slice bytes)
+static enum di_err parse_text(struct rfc_text *t, struct slice bytes)
 {
-    bool lacks_lines = false, lacks_marks = false;
-    enum di_err err = unless_limit(lines_read(t, bytes), &lacks_lines);
+    bool has_too_many_lines = false, has_too_many_items = false;
+    enum di_err err = tolerate_limit(lines_read(t, bytes), &has_too_many_lines);
 
     if (err == DI_OK)
         err = pages_find(t);
     if (err == DI_OK) {
-        pages_fold(t);
-        err = unless_limit(sections_find(t), &lacks_marks);
+        pages_remove_breaks(t);
+        err = tolerate_limit(sections_find(t), &has_too_many_items);
     }
     if (err == DI_OK) {
         regions_mark(t);
-        err = unless_limit(references_find(t), &lacks_marks);
+        err = tolerate_limit(references_find(t), &has_too_many_items);
     }
     if (err == DI_OK)
-        err = unless_limit(links_find(t), &lacks_marks);
-    if (err == DI_OK && lacks_marks)
-        err = add_note(t, MARKS_CUT);
-    if (err == DI_OK && lacks_lines)
-        err = add_note(t, LINES_CUT);
+        err = tolerate_limit(links_find(t), &has_too_many_items);
+    if (err == DI_OK && has_too_many_items)
+        err = add_note(t, TOO_MANY_ITEMS_NOTE);
+    if (err == DI_OK && has_too_many_lines)
+        err = add_note(t, TOO_MANY_LINES_NOTE);
     return err;
 }
 
@@ -76,7 +76,7 @@ enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rf
     t->rfc = rfc;
     t->cancel = cancel;
 
-    enum di_err err = parse(t, bytes);
+    enum di_err err = parse_text(t, bytes);
 
     if (err == DI_OK)
         *out = t;
@@ -93,11 +93,12 @@ enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out
 enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out)
 {
     struct rfc_text *t = calloc(1, sizeof(*t));
-    bool is_cut = false;
-    const enum di_err err = t == NULL ? DI_NOMEM : unless_limit(lines_read(t, bytes), &is_cut);
+    bool is_truncated = false;
+    const enum di_err err =
+        t == NULL ? DI_NOMEM : tolerate_limit(lines_read(t, bytes), &is_truncated);
 
     if (err == DI_OK)
-        pages_fold(t);
+        pages_remove_breaks(t);
     else
         rfc_text_free(t);
     *out = err == DI_OK ? t : NULL;

@@ -1,12 +1,12 @@
-/* Finds URLs in a text, also those that are broken over lines. Pure. */
+/* Finds URLs in a text, including those that span lines. Pure. */
 #include "p2pdi/rfc/text/url.h"
 
 #include "p2pdi/rfc/text/parse.h"
 
 #include <string.h>
 
-/* Returns how many bytes at s may be part of an address (RFC 3986, section 2). */
-static size_t address_bytes(const char *s)
+/* Returns the number of bytes at s that are valid in a URL (RFC 3986, section 2). */
+static size_t url_span(const char *s)
 {
     size_t n = 0;
 
@@ -16,10 +16,10 @@ static size_t address_bytes(const char *s)
     return n;
 }
 
-/* Does a URL continue in the line `next`? last: the URL's final byte in the line before. */
-static bool goes_on(char last, bool in_brackets, const char *next)
+/* Does a URL continue on the line `next`? `last` is the URL's final byte on the previous line. */
+static bool url_continues(char last, bool in_brackets, const char *next)
 {
-    const size_t n = address_bytes(next);
+    const size_t n = url_span(next);
     bool is_path = false;
 
     if (n == 0 || memmem(next, n, "://", 3) != NULL)
@@ -32,7 +32,7 @@ static bool goes_on(char last, bool in_brackets, const char *next)
 }
 
 /* Returns the length of a URL without trailing punctuation. */
-static size_t without_punctuation(const char *url, size_t n)
+static size_t length_without_punctuation(const char *url, size_t n)
 {
     while (strchr(".,;:!?'*", url[n - 1]) != NULL ||
            (url[n - 1] == ')' && memchr(url, '(', n) == NULL) ||
@@ -41,8 +41,11 @@ static size_t without_punctuation(const char *url, size_t n)
     return n;
 }
 
-/* Reads the address that begins at a->from in a->line. false: it is too long, or a template. */
-static bool read_address(const struct rfc_text *t, struct rfc_url *a)
+/*
+ * Reads the URL that begins at a->from in a->line. Returns false if it is too long, or is a
+ * template.
+ */
+static bool read_url(const struct rfc_text *t, struct rfc_url *a)
 {
     const struct rfc_line *l = &t->lines[a->line];
     const char *s = l->text + a->from;
@@ -50,17 +53,17 @@ static bool read_address(const struct rfc_text *t, struct rfc_url *a)
     size_t len = 0, n;
 
     for (;; s = line_words(++l)) {
-        n = address_bytes(s);
+        n = url_span(s);
         if (len + n >= RFC_URL_SIZE)
             return false;
         memcpy(a->text + len, s, n);
         len += n;
         if (s[n] != '\0' || l + 1 == t->lines + t->count ||
-            !goes_on(s[n - 1], in_brackets, line_words(l + 1)))
+            !url_continues(s[n - 1], in_brackets, line_words(l + 1)))
             break;
     }
 
-    const size_t cut = s[n] == '>' ? 0 : len - without_punctuation(a->text, len);
+    const size_t cut = s[n] == '>' ? 0 : len - length_without_punctuation(a->text, len);
 
     a->text[len - cut] = '\0';
     a->last_line = (size_t)(l - t->lines);
@@ -87,11 +90,11 @@ bool rfc_url_find(const struct rfc_text *t, size_t line, size_t from, struct rfc
         struct rfc_url a = {.line = line, .from = (size_t)(scheme - text)};
 
         if (scan_word(scheme, "http:|https:") > 0 && (is_alnum(s[3]) || s[3] == '[') &&
-            read_address(t, &a)) {
+            read_url(t, &a)) {
             *out = a;
             return true;
         }
-        s += address_bytes(s) - 1;
+        s += url_span(s) - 1;
     }
     return false;
 }

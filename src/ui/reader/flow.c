@@ -343,13 +343,13 @@ static void put_block(struct writer *w, const struct rfc_block *b)
 
     const bool is_underlined_heading = b->kind == RFC_BLOCK_HEADING && !is_prose(last);
 
-    if (has_note || b->kind == RFC_BLOCK_SHAPE || b->kind == RFC_BLOCK_ASIDE ||
+    if (has_note || b->kind == RFC_BLOCK_PREFORMATTED || b->kind == RFC_BLOCK_ASIDE ||
         is_underlined_heading)
         put_shape(w, b);
     else if (b->kind == RFC_BLOCK_HEADING)
         put_words(w, b->line, b->end, b->indent + 3U);
     else if (b->end - b->line == 1)
-        put_words(w, b->line, b->end, (size_t)last->indent + b->marker);
+        put_words(w, b->line, b->end, (size_t)last->indent + b->marker_len);
     else
         put_words(w, b->line, b->end, last->indent);
 }

@@ -322,7 +322,7 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
     if (q->term_count == 0) /* the query has no words, and only names an RFC or a section */
         return;
     search_rarest(r, q, slice_of(context));
-    if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
+    if (!rfc_phrase_find_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
         return;
     r->sentence = p;
     if (p.line > r->at.top + r->page / 2) /* otherwise the heading stays in sight */

@@ -198,7 +198,7 @@ void open_errata(struct app *a)
         app_say(a, "cannot reload RFC %u", old->rfc);
     } else {
         while (at.top + 1 < d->text->count && shown->count > 0 &&
-               d->text->lines[at.top].source < shown->lines[a->reader.at.top].source)
+               d->text->lines[at.top].source_line < shown->lines[a->reader.at.top].source_line)
             at.top++;
         show(a, d, &at);
         app_say(a, "unverified errata: %zu %s", count,

@@ -102,7 +102,7 @@ static char *draw_letter(const struct rfc_text *t, char *bytes)
 {
     const struct rfc_line *l = &t->lines[prng_below(&prng, t->count)];
 
-    for (uint32_t line = 1; line < l->source && *bytes != '\0'; bytes++)
+    for (uint32_t line = 1; line < l->source_line && *bytes != '\0'; bytes++)
         line += *bytes == '\n' ? 1 : 0;
     bytes += prng_below(&prng, strcspn(bytes, "\n") + 1);
     return l->len > 0 && l->part != RFC_PART_CONTENTS && is_lower(*bytes) ? bytes : NULL;

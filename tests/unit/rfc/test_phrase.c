@@ -44,7 +44,7 @@ TEST(words_and_sentences_are_found_across_lines)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct slice words = slice_of(cases[i].words);
         struct rfc_phrase p = {0};
-        bool is_found = cases[i].is_hit && rfc_phrase_of_hit(t, 0, t->count, words, &p);
+        bool is_found = cases[i].is_hit && rfc_phrase_find_hit(t, 0, t->count, words, &p);
 
         for (size_t line = 0; !cases[i].is_hit && !is_found && line < t->count; line++)
             is_found = rfc_phrase_find(t, line, 0, words, &p);

@@ -55,7 +55,7 @@ static void put_sections(struct buf *out, const struct rfc_text *t)
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
 
-        buf_printf(out, "line %-3u %-12s %*s%s|%s\n", t->lines[s->line].source,
+        buf_printf(out, "line %-3u %-12s %*s%s|%s\n", t->lines[s->line].source_line,
                    parts[t->lines[s->line].part], 2 * s->depth, "", s->number, s->title);
     }
 }

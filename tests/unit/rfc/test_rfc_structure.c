@@ -180,14 +180,14 @@ TEXT_TEST(references_are_normative_informative_or_undivided)
 
     see_references("Top\n\n2.  Body" LISTS);
     assert_seen("n HTTP 200;n RFC201 201;i 1 0;i BCP9 202;i BCP9 203;i Err1 0;");
-    assert_true(t->divides_references);
+    assert_true(t->has_split_references);
     assert_true(rfc_text_reference_title(t, 203, title));
     assert_string_equal(title, "Part two");
     assert_false(rfc_text_reference_title(t, 7, title));
 
     see_references("Top\n\nREFERENCES\n\n   1. Doe, J., \"Mail\", RFC-200.\n");
     assert_seen("u 1 200;");
-    assert_false(t->divides_references);
+    assert_false(t->has_split_references);
 }
 
 TEXT_TEST(links_lead_to_documents_and_sections)

@@ -159,7 +159,7 @@ TEST(headers_and_footers_of_any_form_go_if_they_repeat)
 
     assert_int_equal(d->count, 1 + 4 * 4);
     assert_string_equal(d->lines[d->count - 3].text, "4.1  Procedure");
-    assert_int_equal(d->lines[d->count - 3].source, 30);
+    assert_int_equal(d->lines[d->count - 3].source_line, 30);
     rfc_text_free(d);
 }
 

@@ -1,4 +1,4 @@
-/* Finds anchors: the places that the "#..." of a link can name, as on the public RFC sites. Pure. */
+/* Finds anchors: the targets of a URL's "#..." fragment, as used on the public RFC sites. Pure. */
 #ifndef P2PDI_RFC_ANCHOR_H
 #define P2PDI_RFC_ANCHOR_H
 
@@ -8,13 +8,14 @@
 #define RFC_ID_SIZE 52     /* buffer for an anchor that is generated for a text */
 
 /*
- * Reads the number in "4.2", "section-4.2", "section-4.2-3" (a paragraph of it) or "appendix-A".
- * false: the anchor names no number.
+ * Parses the section number in "4.2", "section-4.2", "section-4.2-3" (one of its paragraphs) or
+ * "appendix-A". Returns false if the anchor has no number.
  */
 bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE]);
 /*
  * Finds a section by its number ("section-4.2") or title ("name-freshness", "abstract"). For a
- * figure, table, page or reference, returns the section in which it begins. NULL: not found.
+ * figure, table, page or reference, returns the section in which it begins. Returns NULL if not
+ * found.
  */
 const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor);
 /*
@@ -32,13 +33,16 @@ struct rfc_anchor {
 };
 
 struct rfc_anchors {
-    struct rfc_anchor *at; /* in the order of the text; the caller frees it. No id comes twice. */
+    struct rfc_anchor *at; /* in text order, with unique ids; the caller frees it */
     size_t count;
 };
 
 struct rfc_block;
 
-/* Lists all anchors of a text. blocks: the result of rfc_blocks_find. DI_NOMEM, DI_CANCELLED. */
+/*
+ * Lists all anchors of a text. `blocks` is the result of rfc_blocks_find. Errors: DI_NOMEM,
+ * DI_CANCELLED.
+ */
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out) DI_MUST_CHECK;
 /*
@@ -46,12 +50,21 @@ enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *b
  * must have no inserted notes. DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all) DI_MUST_CHECK;
-/* As rfc_anchor_lines, for many anchors of one text. *all begins empty, and is filled when needed. */
-bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
-                            struct rfc_section *out);
-/* Returns the anchors of a line: *count of them. At a heading, number and name come first. */
+/*
+ * Like rfc_anchor_lines, for repeated lookups in one text. *all starts empty, and is filled on
+ * demand.
+ */
+bool rfc_anchor_lines_cached(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
+                             struct rfc_section *out);
+/*
+ * Returns the anchors of a line, and stores their number in *count. For a heading, its number and
+ * name come first.
+ */
 const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count);
-/* Writes the "name-..." anchor that a title gets unless an earlier title has taken it. May be "". */
+/*
+ * Writes the "name-..." anchor for a title, assuming that no earlier title uses it. The result may
+ * be "".
+ */
 void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE]);
 
 #endif

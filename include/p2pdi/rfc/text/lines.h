@@ -1,4 +1,4 @@
-/* Turns the bytes of a text into clean lines. Pure. */
+/* Splits the bytes of a text into sanitised lines. Pure. */
 #ifndef P2PDI_RFC_LINES_H
 #define P2PDI_RFC_LINES_H
 
@@ -6,50 +6,53 @@
 #include "p2pdi/rfc/text/text.h"
 
 /*
- * Returns a text without its byte-order mark, and decoded if it is UTF-16 or its lines end with CR
- * alone. The result is valid until buf_fini(plain). buf_status(plain) tells a lack of memory.
+ * Strips a text's byte order mark, and decodes the text if it is UTF-16 or its lines end with a
+ * bare CR. The result is valid until buf_fini(plain). buf_status(plain) reports an allocation
+ * failure.
  */
-struct slice lines_plain(struct slice bytes, struct buf *plain);
+struct slice lines_decode(struct slice bytes, struct buf *plain);
 /*
- * Takes the next line of a decoded text, cleans it as for rfc_line.text, and returns its length.
- * Sets *page_ends if the line had a form feed.
+ * Consumes the next line of a decoded text, sanitises it as for rfc_line.text, and returns its
+ * length. Sets *page_ends if the line had a form feed.
  */
 size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends);
 
-/* Until pages_fold has run, this value of rfc_line.part marks a form feed. */
+/* Until pages_remove_breaks has run, this value of rfc_line.part marks a form feed. */
 #define LINE_PAGE_BREAK RFC_PART_HEAD
 
 /*
- * Limits for the arrays of a parsed text. Real RFCs stay far below them. The memory is at most, in
- * multiples of the file's size: 2 for the decoded file while it is read, 2 for the bytes of the
- * lines, 2 for the lines, 1 for the links and 0.5 for the references. The headings take 4 MB at
- * most.
+ * Limits for the arrays of a parsed text. Real RFCs stay far below them. Peak memory, in multiples
+ * of the file's size: 2 for the decoded file while it is read, 2 for the bytes of the lines, 2 for
+ * the lines, 1 for the links and 0.5 for the references. The headings use at most 4 MB.
  */
-#define BYTES_MAX(t) (counted_size(t) * 2)
-#define LINES_MAX(t) (counted_size(t) / 12)
-#define LINKS_MAX(t) (counted_size(t) / 64)
-#define REFERENCES_MAX(t) (counted_size(t) / 144)
+#define BYTES_MAX(t) (size_for_limits(t) * 2)
+#define LINES_MAX(t) (size_for_limits(t) / 12)
+#define LINKS_MAX(t) (size_for_limits(t) / 64)
+#define REFERENCES_MAX(t) (size_for_limits(t) / 144)
 #define HEADINGS_MAX 8192
 
-static inline size_t counted_size(const struct rfc_text *t)
+static inline size_t size_for_limits(const struct rfc_text *t)
 {
     const size_t least = (size_t)1 << 20;
 
     return t->size_bytes > least ? t->size_bytes : least;
 }
 
-/* Makes room for one more item, like ARRAY_ROOM. DI_LIMIT: the array has `most` items. DI_NOMEM. */
-#define ROOM_UP_TO(most, items, count, cap)                                                        \
-    ((count) < (cap) ? DI_OK : grow_up_to(most, (void *)&(items), &(cap), sizeof(*(items))))
-enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size) DI_MUST_CHECK;
+/*
+ * Makes room for one more item, like ARRAY_ROOM. Returns DI_LIMIT if the array already has `most`
+ * items, or DI_NOMEM.
+ */
+#define ARRAY_ROOM_UP_TO(most, items, count, cap)                                                  \
+    ((count) < (cap) ? DI_OK : array_grow_up_to(most, (void *)&(items), &(cap), sizeof(*(items))))
+enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_size) DI_MUST_CHECK;
 
 /*
- * Splits a file into lines: fills size_bytes, lines, count and bytes. DI_LIMIT: only the first
- * lines were stored. DI_NOMEM, DI_CANCELLED.
+ * Splits a file into lines, filling in size_bytes, lines, count and bytes. DI_LIMIT means that only
+ * the first lines were stored. Other errors: DI_NOMEM, DI_CANCELLED.
  */
 enum di_err lines_read(struct rfc_text *t, struct slice bytes) DI_MUST_CHECK;
 
-/* The words of a line, without its indentation. */
+/* Returns the text of a line without its indentation. */
 static inline const char *line_words(const struct rfc_line *l)
 {
     return l->text + l->indent;

@@ -1,7 +1,7 @@
 /*
- * Finds a phrase in a text, however the lines are broken. A blank in the phrase matches any blanks
- * and line ends. ASCII letters match in either case. The time is proportional to the size of the
- * lines times the length of the phrase. Pure.
+ * Finds a phrase in a text, regardless of line breaks. A space in the phrase matches any run of
+ * spaces and line ends. ASCII letters match in either case. The running time is proportional to the
+ * size of the lines times the length of the phrase. Pure.
  */
 #ifndef P2PDI_RFC_PHRASE_H
 #define P2PDI_RFC_PHRASE_H
@@ -20,11 +20,10 @@ bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct 
 #define RFC_PHRASE_GAP " [...] " /* marks omitted sentences in the snippet of a search hit */
 
 /*
- * Finds the sentence with which a search hit's snippet (`context`) begins, in the lines [first,
- * end). The snippet may be cut anywhere. Inserted errata are not searched. Returns false if not
- * found.
+ * Finds the first sentence of a search hit's snippet (`context`) in the lines [first, end). The
+ * snippet may be truncated anywhere. Inserted errata are not searched. Returns false if not found.
  */
-bool rfc_phrase_of_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
-                       struct rfc_phrase *out);
+bool rfc_phrase_find_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
+                         struct rfc_phrase *out);
 
 #endif

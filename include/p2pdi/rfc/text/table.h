@@ -1,4 +1,4 @@
-/* Reads the tables that are drawn with "+---+". In doubt a drawing is no table. Pure. */
+/* Parses ASCII tables drawn with "+---+". Ambiguous drawings are not treated as tables. Pure. */
 #ifndef P2PDI_RFC_TABLE_H
 #define P2PDI_RFC_TABLE_H
 
@@ -9,20 +9,23 @@ struct rfc_table {
     const struct rfc_line *top, *middle, *bottom;
     const struct rfc_line *end; /* the first line after the table and its caption, if any */
     size_t columns;
-    /* What stands between the rows of the body: nothing, a line of empty cells, or a rule. */
-    enum { RFC_ROWS_COMPACT, RFC_ROWS_SPACED, RFC_ROWS_RULED } rows;
-    bool is_modern; /* the header row has borders of "=", as xml2rfc draws them */
+    /* What separates the body's rows: nothing, a line of empty cells, or a rule. */
+    enum { RFC_ROWS_COMPACT, RFC_ROWS_SPACED, RFC_ROWS_RULED } row_style;
+    bool is_xml2rfc_style; /* the header row has borders of "=", as xml2rfc draws them */
 };
 
-/* Does a table begin at top, and end before end? */
+/* Parses a table that begins at `top` and ends before `end`. Returns false if there is none. */
 bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, struct rfc_table *t);
 /* Returns the number of lines in the row that begins at l, or 0 if l only separates two rows. */
-size_t rfc_table_row(const struct rfc_table *t, const struct rfc_line *l);
-/* Returns the words that a line of a row has in a column. */
+size_t rfc_table_row_height(const struct rfc_table *t, const struct rfc_line *l);
+/* Returns the text in one column of a row's line. */
 struct slice rfc_table_cell(const struct rfc_line *l, size_t column);
-/* Was the cell wrapped: did its first word in line l not fit into the line above? */
+/* Was the cell wrapped, because its first word on line l did not fit on the line above? */
 bool rfc_table_wraps(const struct rfc_line *l, size_t column);
-/* Do this line and the next two have a gap that ends at the same column? Not after a full stop. */
+/*
+ * Do this line and the next two have a gap that ends at the same column? Gaps after a full stop do
+ * not count.
+ */
 bool rfc_table_has_column(const struct rfc_line *l);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * The text of an RFC as every reader needs it: lines without page breaks, sections, references and
- * links. The terminal, the web pages and the search use this, and parse nothing themselves. Pure.
+ * The parsed text of an RFC: its lines without page breaks, and its sections, references and links.
+ * The terminal, the web pages and the search all use this, and parse nothing themselves. Pure.
  *
- * Any peer can plant a text. So the work grows with its size and no faster, and parsing takes at
- * most ten times its size in memory; a text below 1 MiB counts as 1 MiB. If a text has more lines,
- * headings, references or links than fit, the rest is left out, and a note at its end says so.
+ * Any peer can supply a malicious text. Parsing therefore takes linear time, and at most ten times
+ * the text's size in memory; a text below 1 MiB counts as 1 MiB. Lines, headings, references or
+ * links that exceed the limits are omitted, and a note at the end of the text reports this.
  */
 #ifndef P2PDI_RFC_TEXT_H
 #define P2PDI_RFC_TEXT_H
@@ -17,12 +17,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RFC_LINE_SIZE 1024  /* with the NUL; a longer line goes on in the next one */
-#define RFC_SECTION_SIZE 24 /* of a section's number, with the NUL */
+#define RFC_LINE_SIZE 1024  /* including the NUL; a longer line is split */
+#define RFC_SECTION_SIZE 24 /* for a section number, including the NUL */
 #define RFC_LABEL_SIZE 48
 
 /*
- * The part of the document that a line is in. Those after RFC_PART_ABSTRACT have no subject matter.
+ * The part of the document that a line belongs to. Parts after RFC_PART_ABSTRACT have no technical
+ * content.
  */
 enum rfc_part {
     RFC_PART_BODY,
@@ -34,10 +35,11 @@ enum rfc_part {
     RFC_PART_REFERENCES,
 };
 
-#define RFC_NOTE_MARK "!! " /* begins each line that is not the RFC's own */
+#define RFC_NOTE_MARK "!! " /* prefix of each inserted line */
 
 /*
- * The kind of inserted note that a line is part of. NONE: the RFC's own text. See rfc_notes_insert.
+ * The kind of inserted note that a line belongs to, or NONE for the RFC's own text. See
+ * rfc_notes_insert.
  */
 enum rfc_note {
     RFC_NOTE_NONE,
@@ -49,40 +51,40 @@ enum rfc_note {
 };
 
 struct rfc_line {
-    const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
-    uint32_t source;  /* the line number in the file, from 1 */
-    uint16_t len;     /* in bytes */
+    const char *text;     /* sanitised UTF-8, without tabs or trailing spaces; never NULL */
+    uint32_t source_line; /* line number in the file, starting at 1 */
+    uint16_t len;         /* in bytes */
     uint16_t indent;
     enum rfc_part part;
     enum rfc_note note;
 };
 
 struct rfc_section {
-    char number[RFC_SECTION_SIZE]; /* "4.2", "A.1", "A"; "" if it has none, as "Abstract" */
+    char number[RFC_SECTION_SIZE]; /* "4.2", "A.1", "A"; "" if unnumbered, like "Abstract" */
     char title[RFC_TITLE_SIZE];    /* without the number; may be "" */
     bool is_appendix;
-    int depth;            /* 0: outermost */
+    int depth;            /* 0 at the top level */
     size_t line;          /* the first line of the heading */
-    size_t heading_lines; /* how many lines the heading takes */
+    size_t heading_lines; /* number of lines in the heading */
     /* Offset of body text that begins in the heading's line; 0 if there is none. */
-    uint16_t text_at;
+    uint16_t body_offset;
     size_t end; /* the first line after the section and its subsections */
 };
 
 /* A page with a numbered footer. The page begins after the previous footer. */
 struct rfc_page {
-    char number[8];  /* "49", "iii" */
-    uint32_t footer; /* the footer's line number in the file */
+    char number[8];       /* "49", "iii" */
+    uint32_t footer_line; /* the footer's line number in the file */
 };
 
-enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
+enum rfc_reference_kind { RFC_REFERENCE_UNCLASSIFIED, RFC_NORMATIVE, RFC_INFORMATIVE };
 
-/* An entry of the lists of references. One that names several RFCs is here once for each. */
+/* An entry in a list of references. An entry that names several RFCs appears once for each. */
 struct rfc_reference {
     char label[RFC_LABEL_SIZE]; /* without brackets: "HTTP", "RFC2119", "12"; "" if it has none */
-    uint32_t rfc;               /* 0 if the entry cites something else than an RFC */
+    uint32_t rfc;               /* 0 if the entry does not cite an RFC */
     enum rfc_reference_kind kind;
-    size_t line, end; /* its first line, and the one behind its last */
+    size_t line, end; /* `end` is exclusive */
 };
 
 enum rfc_link_kind {
@@ -92,25 +94,25 @@ enum rfc_link_kind {
 };
 
 /*
- * "Section 2 of [HTTP]" gives a link of each kind, and both lead to that section. A link into the
- * document itself is only made if its target exists.
+ * "Section 2 of [HTTP]" yields a section link and a citation link, which both point to that
+ * section. A link within the document is created only if its target exists.
  */
 struct rfc_link {
     size_t line;
     uint16_t from, to; /* the link's range of bytes within its line */
     enum rfc_link_kind kind;
-    uint32_t rfc; /* the target RFC; 0: the link leads to target_line of this document */
+    uint32_t rfc;                   /* the target RFC, or 0 for target_line in this document */
     char section[RFC_SECTION_SIZE]; /* "" if the target is a whole RFC, or a reference */
     size_t target_line; /* the line of a heading, a figure, or a reference to a non-RFC */
     const struct rfc_reference *reference; /* the entry that a label like [HTTP] names, or NULL */
 };
 
 struct rfc_cancel {
-    bool (*is_cancelled)(void *arg); /* NULL: the work cannot be cancelled */
+    bool (*is_cancelled)(void *arg); /* NULL if the work cannot be cancelled */
     void *arg;
 };
 
-/* A parsed RFC. The arrays are in the order of the text. */
+/* A parsed RFC. The arrays are in text order. */
 struct rfc_text {
     uint32_t rfc;
     size_t size_bytes; /* the size of the file */
@@ -125,7 +127,7 @@ struct rfc_text {
     size_t page_count;
     struct rfc_reference *references;
     size_t reference_count;
-    bool divides_references; /* the text separates normative from informative references */
+    bool has_split_references; /* the text separates normative from informative references */
     struct rfc_link *links;
     size_t link_count;
     char *bytes; /* storage for the lines' text: consecutive strings, each with its NUL */
@@ -134,38 +136,46 @@ struct rfc_text {
 };
 
 /*
- * Reads the bytes of a file, which may come from outside: UTF-8, Windows-1252 or UTF-16, with any
- * line ends. Copies them. DI_NOMEM.
+ * Parses the untrusted bytes of a file: UTF-8, Windows-1252 or UTF-16, with any line ends. The
+ * bytes are copied. Errors: DI_NOMEM.
  */
 enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 /*
- * Works like rfc_text_new, but may end with DI_CANCELLED. The text stores `cancel`, so later work
- * polls it too: finding blocks, placing errata and writing the web page.
+ * Like rfc_text_new, but may return DI_CANCELLED. The text stores `cancel`, so later work polls it
+ * too: finding blocks, placing errata and rendering the web page.
  */
 enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
                                      struct rfc_text **out) DI_MUST_CHECK;
-/* Reads only the lines, without the page breaks. It finds no pages, sections or links. DI_NOMEM. */
+/*
+ * Parses only the lines, without page breaks; finds no pages, sections or links. Errors: DI_NOMEM.
+ */
 enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 void rfc_text_free(struct rfc_text *t);
 
 #define RFC_CANCEL_STEPS 1024
 
-/* Was the work cancelled? step: the caller's loop count. Polls only every RFC_CANCEL_STEPS steps. */
+/*
+ * Was the work cancelled? `step` is the caller's loop counter; the callback is polled only every
+ * RFC_CANCEL_STEPS steps.
+ */
 static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
 {
     return step % RFC_CANCEL_STEPS == 0 && t->cancel.is_cancelled != NULL &&
            t->cancel.is_cancelled(t->cancel.arg);
 }
 
-/* Does the next line of a paragraph follow this one without a blank, as after "Retry-"? */
+/* Does the next line of a paragraph join this one without a space, as after "Retry-"? */
 bool rfc_line_joins_next(const struct rfc_line *l);
-/* Finds a section by its number, such as "4.2" or "a.1". NULL: there is none. */
+/* Finds a section by its number, such as "4.2" or "a.1". Returns NULL if there is none. */
 const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
-/* Finds the innermost section that has a line. NULL: the line stands before the first. */
+/*
+ * Returns the innermost section that contains a line, or NULL if the line precedes the first
+ * section.
+ */
 const struct rfc_section *rfc_text_section_at(const struct rfc_text *t, size_t line);
-/* Returns the links of a line, from left to right: *count of them. */
+/* Returns the links of a line from left to right, and stores their number in *count. */
 const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count);
-/* Finds the title that the lists of references have for an RFC. false: they have none. */
+/* Looks up an RFC's title in the text's references. Returns false if it is not there. */
 bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 
 #define RFC_HEAD_NUMBERS_MAX 64

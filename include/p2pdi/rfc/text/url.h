@@ -1,4 +1,4 @@
-/* Finds the web addresses in a text: those that begin with "http://" or "https://". Pure. */
+/* Finds the "http://" and "https://" URLs in a text. Pure. */
 #ifndef P2PDI_RFC_URL_H
 #define P2PDI_RFC_URL_H
 

@@ -183,7 +183,7 @@ static void classify_citation(struct cited_rfc *k, const struct rfc_citation *ci
     struct rfc_section place;
     const struct rfc_section *s = NULL;
 
-    if (t != NULL && rfc_anchor_lines_among(t, citation->anchor, &k->anchors, &place))
+    if (t != NULL && rfc_anchor_lines_cached(t, citation->anchor, &k->anchors, &place))
         s = rfc_text_section_at(t, place.line);
     if (k->is_unknown) {
         v->kind = k->doc.info.absence == RFC_NOT_ISSUED ? FINDING_NOT_ISSUED : FINDING_UNKNOWN;
