@@ -1,5 +1,5 @@
 /*
- * Answers multicast discovery queries, on the thread "rs-find". Joins the multicast group again
+ * Responds to multicast discovery queries, on the "rs-find" thread. Rejoins the multicast group
  * when the machine's network changes.
  */
 #include "p2pdi/rs/discovery.h"
@@ -15,33 +15,34 @@
 
 #include <stdlib.h>
 
-/* Size of the longest answer; the rate limit charges it for each answer. */
-#define ANSWER_BYTES UINT64_C(38)
-/* Bytes of answers a second; enough for a class that starts at once. */
-#define RATE (200 * ANSWER_BYTES)
-#define ANSWERED 64
+/* Size of the longest reply; the rate limit charges this for every reply. */
+#define REPLY_BYTES UINT64_C(38)
+/* Reply bytes per second; enough for a whole class starting at once. */
+#define REPLY_RATE (200 * REPLY_BYTES)
+#define RECENT_NONCES 64
 
 struct discovery {
     struct net_multicast *group;
     struct net_monitor *monitor; /* NULL if the system does not report network changes */
-    struct net_waker *end;
+    struct net_waker *stop_waker;
     uint16_t port;
     struct thread thread;
     /* Only the thread "rs-find" uses the fields below. */
     struct bucket bucket;
-    uint64_t answered[ANSWERED]; /* ring of the last answered nonces; 0 is an empty slot */
-    size_t next;
+    uint64_t
+        recent_nonces[RECENT_NONCES]; /* ring of the last answered nonces; 0 is an empty slot */
+    size_t next_slot;
 };
 
 /*
- * Was the query with this nonce answered already? The same query comes by IPv4 and IPv6, and on
- * each link that both machines share. With several answers, the client would take one server for
+ * Was the query with this nonce already answered? The same query arrives over IPv4 and IPv6, and on
+ * each link that both machines share. With several replies, the client would mistake one server for
  * several.
  */
 static bool was_answered(const struct discovery *f, uint64_t nonce)
 {
-    for (size_t i = 0; i < ANSWERED; i++)
-        if (f->answered[i] == nonce)
+    for (size_t i = 0; i < RECENT_NONCES; i++)
+        if (f->recent_nonces[i] == nonce)
             return true;
     return false;
 }
@@ -50,16 +51,16 @@ static bool was_answered(const struct discovery *f, uint64_t nonce)
  * Does the query name our network key, or none if we have none? A server must not attract the
  * clients of another p2pdi network.
  */
-static bool is_for_us(struct slice question)
+static bool is_for_us(struct slice query)
 {
-    struct slice name = wire_find_key_name(question);
+    struct slice name = wire_find_key_name(query);
 
     if (net_keys_are_used())
         return net_keys_have(name);
     return name.n == 0;
 }
 
-static void answer(struct discovery *f, struct slice message, const struct addr *from)
+static void handle_query(struct discovery *f, struct slice message, const struct addr *from)
 {
     char text[WIRE_FIND_SIZE];
     uint64_t nonce = 0;
@@ -67,14 +68,14 @@ static void answer(struct discovery *f, struct slice message, const struct addr 
     if (!wire_find_parse_request(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
         return;
     size_t len = wire_find_format_response(nonce, f->port, text);
-    if (!bucket_take(&f->bucket, ANSWER_BYTES, clock_mono_us()) ||
+    if (!bucket_take(&f->bucket, REPLY_BYTES, clock_mono_us()) ||
         !net_multicast_reply(f->group, from, text, len))
         return;
-    f->answered[f->next] = nonce;
-    f->next = (f->next + 1) % ANSWERED;
+    f->recent_nonces[f->next_slot] = nonce;
+    f->next_slot = (f->next_slot + 1) % RECENT_NONCES;
 }
 
-static void run(void *arg)
+static void run_responder(void *arg)
 {
     struct discovery *f = arg;
     char message[WIRE_FIND_SIZE];
@@ -84,10 +85,10 @@ static void run(void *arg)
         struct addr from;
         size_t got = 0;
 
-        err = net_multicast_receive(f->group, f->end, INT64_MAX, message, sizeof(message), &got,
-                                    &from);
+        err = net_multicast_receive(f->group, f->stop_waker, INT64_MAX, message, sizeof(message),
+                                    &got, &from);
         if (err == DI_OK)
-            answer(f, (struct slice){message, got}, &from);
+            handle_query(f, (struct slice){message, got}, &from);
         else if (err != DI_CANCELLED)
             clock_retry_sleep();
     }
@@ -106,16 +107,16 @@ enum di_err discovery_start(const struct addr *listen, struct discovery **out)
     if (f == NULL)
         return DI_NOMEM;
     f->port = listen->port;
-    bucket_init(&f->bucket, RATE, clock_mono_us());
+    bucket_init(&f->bucket, REPLY_RATE, clock_mono_us());
     bucket_set_burst(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
-    enum di_err err = net_waker_new(&f->end);
+    enum di_err err = net_waker_new(&f->stop_waker);
     if (err == DI_OK)
         err = net_multicast_open(listen, WIRE_FIND_PORT, &f->group);
     if (err == DI_OK) {
         if (net_monitor_start(on_changed, f, &f->monitor) != DI_OK)
             f->monitor = NULL;
         net_multicast_join(f->group);
-        err = thread_start(&f->thread, "rs-find", run, f);
+        err = thread_start(&f->thread, "rs-find", run_responder, f);
     }
     if (err != DI_OK) {
         discovery_stop(f);
@@ -130,10 +131,10 @@ void discovery_stop(struct discovery *f)
     if (f == NULL)
         return;
     net_monitor_free(f->monitor);
-    if (f->end != NULL)
-        net_waker_wake(f->end);
+    if (f->stop_waker != NULL)
+        net_waker_wake(f->stop_waker);
     thread_join(&f->thread);
     net_multicast_close(f->group);
-    net_waker_free(f->end);
+    net_waker_free(f->stop_waker);
     free(f);
 }

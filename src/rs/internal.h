@@ -1,32 +1,32 @@
 /*
- * Declares what the files of the registration server (RS) share. Each calls only those below it:
+ * Internal declarations of the registration server (RS). Each file calls only those below it:
  *
- *   rs.c               builds the rest, and names the handler of each message
- *   pquery.c           PQUERY and its long polls
- *   register.c          REGISTER, LEAVE, KEEP-ALIVE
- *   port_conflict.c    two peers with one address and port
- *   tunnel_requests.c  TUNNEL, and which peers accept tunnels
- *   tunnels.c          joins two connections, and copies their bytes
- *   snapshot.c         what a screen shows
- *   peer_list_text.c   the registered peers, as text
- *   page.c             the page for browsers, and the link to the library
- *   peer_metrics.c     asks the peers what that page shows of them
- *   probes.c           finds out whether others can connect to a peer
- *   liveness.c         finds out whether a peer has ended without leaving
- *   clones.c           finds out whether two peers have the same cookie
- *   registry.c         the records, in memory and on disk
- *   tethers.c          the connections by which peers notice that the RS has ended
+ *    rs.c               setup, and dispatch of each message to its handler
+ *    pquery.c           PQUERY and its long polls
+ *    register.c         REGISTER, LEAVE, KEEP-ALIVE
+ *    port_conflict.c    two peers with one address and port
+ *    tunnel_requests.c  TUNNEL, and which peers accept tunnels
+ *    tunnels.c          joins two connections, and copies their bytes
+ *    snapshot.c         the dashboard's data
+ *    peer_list_text.c   the registered peers, as text
+ *    page.c             the page for browsers, and the link to the library
+ *    peer_metrics.c     scrapes the peers' metrics for that page
+ *    probes.c           checks whether others can connect to a peer
+ *    liveness.c         detects peers that exited without leaving
+ *    clones.c           detects two peers with the same cookie
+ *    registry.c         the records, in memory and on disk
+ *    tethers.c          the connections that let peers notice when the RS exits
  *
- * Lock order: registry.lock, then the lock of the tunnels, then the locks inside the store, the
- * network code and the screen. The cache of lists holds no lock when it calls peer_list_text.c.
+ * Lock order: registry.lock, then the tunnels' lock, then the locks inside the store, the network
+ * code and the dashboard. The list cache holds no lock when it calls peer_list_text.c.
  *
- * No lock is held during I/O on a socket, with these exceptions, none of which blocks:
+ * No lock is held during socket I/O, with these exceptions, none of which blocks:
  *
- *   - tunnels_join sends its answers to both ends under the lock of the tunnels. Under the same
- *     lock, tunnels.c checks and refuses waiting clients, and closes sockets.
- *   - tethers.c checks, rings and closes the tethers under registry.lock.
+ *    - tunnels_join sends its responses to both ends under the tunnels' lock. Under the same
+ *      lock, tunnels.c checks and refuses waiting clients, and closes sockets.
+ *    - tethers.c checks, rings and closes the tethers under registry.lock.
  *
- * The answers of tunnels.c are traced, so rs_config.trace is also called under the tunnels' lock.
+ * The responses of tunnels.c are traced, so rs_config.trace is also called under the tunnels' lock.
  */
 #ifndef P2PDI_RS_INTERNAL_H
 #define P2PDI_RS_INTERNAL_H
@@ -49,30 +49,30 @@
 
 struct probes;
 enum di_err probes_new(struct probes **out) DI_MUST_CHECK;
-/* Completes the waiting probes, ends the threads and frees `p`, which may be NULL. */
+/* Completes the queued probes, stops the threads and frees `p`, which may be NULL. */
 void probes_free(struct probes *p);
 /*
  * Tries to connect to the peer at `at`, and calls `done` once with the result, within a few
  * seconds. `done` runs on a probe thread, or at once if the queue is full. rtt_us is the round-trip
  * time to the peer, or 0 if it is unknown. Any thread.
  */
-void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
-                void (*done)(void *arg, enum wire_reachable r), void *arg);
+void probes_submit(struct probes *p, const struct addr *at, int64_t rtt_us,
+                   void (*done)(void *arg, enum wire_reachable r), void *arg);
 /*
- * Works like probes_ask, for a result that nobody waits for. Reports "unknown" at once if another
- * probe already waits for a busy thread.
+ * Like probes_submit, for a result that nothing is waiting for. Reports "unknown" immediately if
+ * another probe is already waiting for a thread.
  */
-void probes_ask_if_idle(struct probes *p, const struct addr *at,
-                        void (*done)(void *arg, enum wire_reachable r), void *arg);
-/* Works like probes_ask, but the peer that answers must identify itself by this tunnel tag. */
+void probes_submit_if_idle(struct probes *p, const struct addr *at,
+                           void (*done)(void *arg, enum wire_reachable r), void *arg);
+/* Like probes_submit, but the peer must also identify itself with this tunnel tag. */
 void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
                      void (*done)(void *arg, enum wire_reachable r), void *arg);
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
 
 /*
- * The table of tethers. A tether is an idle connection that a peer keeps open, so that each end
- * notices when the other ends. The registry's lock guards the table. To initialize it, zero it and
+ * The table of tethers. A tether is an idle connection that a peer keeps open, so that each side
+ * notices when the other exits. The registry's lock guards the table. To initialise it, zero it and
  * set `poller`.
  */
 struct tethers {
@@ -80,47 +80,47 @@ struct tethers {
     struct tether *to_check; /* closed tethers whose peer may be dead, earliest check first */
     /* Watches the open tethers. One thread may wait on the poller without the lock. */
     struct poller *poller;
-    size_t open;
+    size_t open_count;
 };
 void tethers_free(struct tethers *t);
 /* Sets the gauges in /metrics for open and possible tethers. */
-void tethers_count(const struct tethers *t, struct stats_counters *stats);
+void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats);
 /*
  * Keeps the connection `c` open as the tether of the peer with this cookie, which is listed at
- * `at`. `run` identifies the peer's process. Returns false if there are too many tethers. Only the
- * worker that serves `c` may call this.
+ * `at`. `process_id` identifies the peer's process. Returns false if there are too many tethers.
+ * Only the worker that serves `c` may call this.
  */
-bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                  const struct addr *at, struct server_conn *c);
-/* Notes that the peer's process `run` has registered at the new address `at`. */
-void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+/* Records that the peer's process `process_id` has registered at the new address `at`. */
+void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                   const struct addr *at);
 /*
- * Returns the socket of the cookie's tether if its holder is not the process `run` at the address
- * `at`. Otherwise returns -1. The caller must not close the socket.
+ * Returns the socket of the cookie's tether if its owner is not the process `process_id` at the
+ * address `at`; otherwise returns -1. The caller must not close the socket.
  */
-int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                        const struct addr *at);
-/* Has the peer with this cookie asked for a tether (a standing connection) since it registered? */
+/* Has the peer with this cookie asked for a tether since it registered? */
 bool tethers_has(struct tethers *t, const struct sha256 *cookie);
-/* Has the standing connection of the peer with this cookie closed, with no new one announced? */
+/* Has this peer's tether closed, with no new one announced? */
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie);
-/* Has the peer's tether closed within the last few seconds? A proxy may have cut it. */
+/* Has the peer's tether closed within the last few seconds? A proxy may have dropped it. */
 bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie);
 /*
- * Notes that the peer accepts tunnels. As soon as its new tether is ready, the peer gets `rings`
- * signals, each of which tells it to pick up one waiting tunnel.
+ * Records that the peer accepts tunnels. As soon as its new tether is ready, the peer is sent
+ * `rings` signals, one for each waiting tunnel that it should pick up.
  */
-void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings);
-/* Signals the peer with this cookie, over its standing connection, to pick up a waiting tunnel. */
+void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size_t rings);
+/* Signals the peer with this cookie, over its tether, to pick up a waiting tunnel. */
 void tethers_ring(struct tethers *t, const struct sha256 *cookie);
-/* Closes and forgets the peer's standing connection. A peer that still runs notices that. */
-void tethers_cut(struct tethers *t, const struct sha256 *cookie);
-/* Closes and forgets the standing connections of all peers that have registered at `at`. */
-void tethers_cut_at(struct tethers *t, const struct addr *at);
+/* Closes and removes the peer's tether. A peer that is still running notices this. */
+void tethers_close(struct tethers *t, const struct sha256 *cookie);
+/* Closes and removes the tethers of all peers that have registered at `at`. */
+void tethers_close_at(struct tethers *t, const struct addr *at);
 /*
- * Handles an event of the poller. If the tether has closed, frees its descriptor, and schedules a
- * check for check_us of whether its peer is dead.
+ * Handles a poller event. If the tether has closed, frees its descriptor, and schedules a liveness
+ * check of its peer at check_us.
  */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
 /*
@@ -129,7 +129,7 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
  */
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /* Reschedules the peer's liveness check, at the end of the queue. A check_us of 0 cancels it. */
-void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
+void tethers_schedule_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /*
  * Returns when the next liveness check is due, and sets *cookie to the peer to check. Returns
  * INT64_MAX if no check is scheduled.
@@ -139,8 +139,8 @@ int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie);
 /* ---- registry.c ------------------------------------------------------------------------------ */
 
 /*
- * Called for each record that has changed. The registry's lock is held, so that changes come in
- * their order. The callback must be quick and must not call the registry.
+ * Called for each record that has changed. The registry's lock is held, so changes are reported in
+ * order. The callback must be quick and must not call the registry.
  */
 typedef void registry_changed_fn(void *arg, const struct peer_record *r);
 
@@ -151,17 +151,19 @@ struct registry {
      * The server relays tunnels. Then a peer that accepts tunnels never shares its listed address
      * with another peer (registry_is_shadowed_locked).
      */
-    bool makes_tunnels;
+    bool relays_tunnels;
 
     struct lock lock;
-    /* `lock` guards the rest. Nothing waits under it: calls of the store only queue their work. */
+    /*
+     * `lock` guards the rest. It is never held while blocking: store calls only queue their work.
+     */
     struct peer_index *index;
-    registry_changed_fn *changed; /* may be NULL */
-    void *changed_arg;
-    /* Wall clock minus monotonic clock, as the stored expiry times assume it. */
-    int64_t clock_ahead_s;
-    int64_t swept_s;  /* when old records were last looked for, wall clock */
-    bool has_deleted; /* old records were deleted, and the dashboard may still show them */
+    registry_changed_fn *on_change; /* may be NULL */
+    void *on_change_arg;
+    /* Wall clock minus monotonic clock, as assumed by the stored expiry times. */
+    int64_t clock_offset_s;
+    int64_t last_sweep_s; /* wall-clock time of the last sweep for old records */
+    bool has_deleted;     /* old records were deleted, and the dashboard may still show them */
     struct tethers tethers;
     bool has_shadowed;               /* two running peers have had the same address and port */
     struct stored_record unsaved[3]; /* the changed records that registry_save_locked will store */
@@ -174,7 +176,7 @@ struct registry_time {
 
 /*
  * Opens the store in the directory and restores the records. A records_max of 0 means the default.
- * On failure `why` gets a sentence.
+ * On failure, writes a message to `why`.
  */
 enum di_err registry_open(const char *dir, size_t records_max, struct stats_counters *stats,
                           struct registry **out, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
@@ -184,25 +186,26 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
  */
 void registry_close(struct registry *g);
 /*
- * Deactivates the records whose time is up, and returns the time. Call it before looking at the
- * index. Monotonic time decides, so that nobody drops off the list when the clock is set.
+ * Deactivates the expired records, and returns the current time. Call it before reading the index.
+ * Expiry uses monotonic time, so that no peer drops off the list when the clock is set.
  */
 struct registry_time registry_tick_locked(struct registry *g);
-/* Calls `changed` for each existing record, and from then on for each record that changes. */
-void registry_watch_locked(struct registry *g, registry_changed_fn *changed, void *arg);
+/* Calls on_change for each existing record, and from then on for each record that changes. */
+void registry_watch_locked(struct registry *g, registry_changed_fn *on_change, void *arg);
 
 /*
  * Computes the digest under which the request's cookie is stored. DI_NOT_FOUND: it has no
  * cookie.
  */
-enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out) DI_MUST_CHECK;
+enum di_err registry_cookie_digest(const struct wire_request *w, struct sha256 *out) DI_MUST_CHECK;
 /*
- * Registers a peer. *r holds the cookie and what the request says, and gets the resulting record.
- * `run` identifies the peer's process. With must_exist, an unknown cookie is DI_NOT_FOUND.
- * DI_LIMIT: the registry is full. Call registry_save_locked before releasing the lock.
+ * Registers a peer. *r holds the cookie and the request's fields, and receives the resulting
+ * record. `process_id` identifies the peer's process. With must_exist, an unknown cookie is
+ * DI_NOT_FOUND. DI_LIMIT: the registry is full. Call registry_save_locked before releasing the
+ * lock.
  */
 enum di_err registry_register_locked(struct registry *g, struct peer_record *r, bool must_exist,
-                                     uint32_t run) DI_MUST_CHECK;
+                                     uint32_t process_id) DI_MUST_CHECK;
 /*
  * Deactivates the record with r->cookie, and copies the resulting record to *r. If r->addr.port is
  * neither 0 nor the listed port, an earlier process of the peer sent the request, and the record
@@ -210,7 +213,7 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
  * the lock.
  */
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r) DI_MUST_CHECK;
-/* Notes in the cookie's record whether the server could connect to the peer at `at`. */
+/* Stores in the cookie's record whether the server could connect to the peer at `at`. */
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable);
 /*
@@ -219,10 +222,10 @@ void registry_on_probed(struct registry *g, const struct sha256 *cookie, const s
  */
 bool registry_mark_dead(struct registry *g, const struct peer_record *seen);
 /*
- * Queues the last change of the records for the store. The store's writer calls `durable` when the
- * write has succeeded or failed. If this function fails, `durable` is not called.
+ * Queues the last change to the records for the store. The store's writer calls on_durable when the
+ * write has succeeded or failed. If this function fails, on_durable is not called.
  */
-enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, enum di_err err),
+enum di_err registry_save_locked(struct registry *g, void (*on_durable)(void *arg, enum di_err err),
                                  void *arg) DI_MUST_CHECK;
 /*
  * Restarts the TTL of the record with the request's cookie, and copies the record to *r.
@@ -236,9 +239,9 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
 /*
  * Is the record `r` shadowed, that is, inactive only because another peer has registered at its
  * address? Behind a NAT router two peers may have the same address and port, but only one can be
- * reached there. The shadowed peer is told that it is registered. Otherwise it would register
+ * reached there. The server reports the shadowed peer as registered. Otherwise it would register
  * again, and the two would displace each other for ever. A peer counts as shadowed only if its
- * request comes `from` the same host, and if it has a tether; without one it may have ended.
+ * request comes `from` the same host, and if it has a tether; without one it may have exited.
  */
 bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r,
                                  const struct addr *from);
@@ -246,15 +249,15 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
 /* ---- clones.c -------------------------------------------------------------------------------- */
 
 /*
- * Does another process use the cookie with which the process `run` wants to register `r`? Then one
- * of the two machines is a copy of the other. May wait for a second, so only workers call this.
+ * Does another process use the cookie with which `process_id` wants to register `r`? If so, one of
+ * the two machines is a copy of the other. May block for a second, so only workers call this.
  */
-bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_t run);
+bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_t process_id);
 
 /* ---- liveness.c ------------------------------------------------------------------------------ */
 
 struct liveness;
-/* Creates the detector of dead peers. It checks a peer each interval_us; 0 means the default. */
+/* Creates the dead peer detector. It checks a peer every interval_us; 0 means the default. */
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out) DI_MUST_CHECK;
 /*
  * Schedules a check of each peer that was reachable before the server restarted. Call this once the
@@ -263,22 +266,22 @@ enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **o
 void liveness_resume(struct liveness *l);
 /* Starts the thread that detects dead peers, unless it runs already. Workers call this. */
 void liveness_start(struct liveness *l);
-/* Ends the thread and frees `l`, which may be NULL. Call this after the server has stopped. */
+/* Stops the thread and frees `l`, which may be NULL. Call this after the server has stopped. */
 void liveness_free(struct liveness *l);
 
 /* ---- tunnels.c ------------------------------------------------------------------------------- */
 
 struct tunnels;
-/* Creates a table for `max` tunnels, which share `rate` bytes a second. A rate of 0 is no limit. */
+/* Creates a table for `max` tunnels, which share `rate` bytes per second; 0 means no limit. */
 enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels **out)
     DI_MUST_CHECK;
 /* Closes the tunnels and frees `all`, which may be NULL. Call this after the server has stopped. */
 void tunnels_free(struct tunnels *all);
 /*
- * Lets the client on `fd` wait for a tunnel to the peer with this id. Returns 0 and takes `fd`, or
- * returns the status 503 and sets *fault.
+ * Queues the client on `fd` for a tunnel to the peer with this id. Returns 0 and takes ownership of
+ * `fd`, or returns the status 503 and sets *fault.
  */
-int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *asker,
+int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *client,
                 struct wire_fault *fault);
 /*
  * Joins `fd`, a socket from the peer `r`, with the client that has waited longest for that peer.
@@ -287,8 +290,11 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *a
 bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd);
 size_t tunnels_waiting(struct tunnels *all, uint32_t peer);
 /* Closes all tunnels to the peer with this id. */
-void tunnels_cut(struct tunnels *all, uint32_t peer);
-/* Sends the fault as an error response on a socket from net_tunnel_take, and closes the socket. */
+void tunnels_close_for_peer(struct tunnels *all, uint32_t peer);
+/*
+ * Sends the fault as an error response on a socket from server_tunnel_detach, and closes the
+ * socket.
+ */
 void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wire_fault *fault);
 
 /* ---- tunnel_requests.c, port_conflict.c ------------------------------------------------------ */
@@ -299,46 +305,46 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
  */
 uint64_t rs_tunnel_tag(const struct service_request *q);
 /*
- * Notes whether the peer `r` accepts tunnels. `tag` replaces its tunnel tag; 0 withdraws the
+ * Records whether the peer `r` accepts tunnels. `tag` replaces its tunnel tag; 0 withdraws the
  * consent and closes its tunnels. The caller holds the registry's lock.
  */
-void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
-                            uint64_t tag);
+void rs_set_tunnel_consent_locked(const struct service_request *q, const struct peer_record *r,
+                                  uint64_t tag);
 /*
  * Handles a REGISTER of a peer that accepts tunnels, if another peer is already listed at `at`.
  * Parks the request and returns true. A probe then decides whether the request is refused or served
  * again.
  */
-bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at);
-#define RS_PROVEN_PLACES 64
+bool rs_park_if_port_conflict(struct service_request *q, const struct addr *at);
+#define RS_PROVEN_SLOTS 64
 
 /* ---- peer_metrics.c -------------------------------------------------------------------------- */
 
-#define PEER_METRICS_MAX 256 /* the most peers that are asked for their /metrics */
+#define PEER_METRICS_MAX 256 /* maximum number of peers to scrape */
 
-struct peer_metrics_answers {
-    struct peer_metrics_answer {
+struct peer_metrics_results {
+    struct peer_metrics_result {
         struct addr addr;
         bool on_all_interfaces; /* the peer listens on all addresses of the server's machine */
-        bool has_answered;      /* if false, the fields below are unknown */
+        bool has_responded;     /* if false, the fields below are unknown */
         /* The peer has pages to search and read; older versions only list files. */
         bool has_library;
         enum gate_web web;
         uint32_t documents;
-    } at[PEER_METRICS_MAX];
+    } entries[PEER_METRICS_MAX];
     size_t count;
 };
 
 struct peer_metrics;
 enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out) DI_MUST_CHECK;
-/* Ends the thread and frees `c`, which may be NULL. Call this after the server has stopped. */
+/* Stops the thread and frees `c`, which may be NULL. Call this after the server has stopped. */
 void peer_metrics_free(struct peer_metrics *c);
 /*
  * If the peers' cached metrics are stale, parks the request and returns true. The request is served
- * again once they are fresh. After false the caller uses the cached metrics. Workers call this.
+ * again once they are fresh. Otherwise the caller uses the cached metrics. Called by workers.
  */
-bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q);
-void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out);
+bool peer_metrics_park_if_stale(struct peer_metrics *c, struct service_request *q);
+void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_results *out);
 
 /* ---- page.c ---------------------------------------------------------------------------------- */
 
@@ -346,26 +352,26 @@ void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
 
 /*
  * If the peer runs on the server's machine, replaces its host in *r by `local`, which is the
- * address at which the client has reached this machine (rs_list_local).
+ * address at which the client has reached this machine (rs_list_local_addr).
  */
-void rs_page_place(struct peer_record *r, const struct addr *local);
-/* Writes the server's HTML front page, with the first about->count records of `peers`. */
-void rs_page_write(struct buf *out, struct shared_body_meta *about, const struct rs *rs,
+void rs_rewrite_local_host(struct peer_record *r, const struct addr *local);
+/* Writes the server's HTML front page, with the first meta->count records of `peers`. */
+void rs_page_write(struct buf *out, struct shared_body_meta *meta, const struct rs *rs,
                    const struct addr *local, const struct peer_record *peers);
 /*
- * Does the request ask for /library, or for a path as the public RFC sites have them? Such a
- * request is redirected to a peer.
+ * Is the request for /library, or for a path in the style of the public RFC sites? Such a request
+ * is redirected to a peer.
  */
-bool rs_is_forwarded(const struct wire_request *r);
+bool rs_is_library_request(const struct wire_request *r);
 /* Redirects a browser to the largest library among the peers that allow this browser access. */
-void rs_lead_to_library(struct service_request *q);
+void rs_redirect_to_library(struct service_request *q);
 
 /* ---- peer_list_text.c ------------------------------------------------------------------------ */
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
 
 /* The most rows in a list that is made for a single client, and in a delta. */
-#define RS_OWN_ROWS_MAX 1024
+#define RS_CLIENT_ROWS_MAX 1024
 
 /*
  * Writes the lists of peers for the list cache; the context is the struct rs. Only RS_LIST_ROWS has
@@ -378,18 +384,19 @@ extern const struct list_source rs_lists;
  * listed with that address (struct list_key). Returns all zero if the client is on this machine,
  * too.
  */
-struct addr rs_list_local(struct server_conn *c);
+struct addr rs_list_local_addr(struct server_conn *c);
 /*
- * Makes a list of at most `n` random active peers, without the peer with the id `but`. May fail
- * with DI_NOMEM. With all_holds, the column Holds also has the values of Holds-On-Request.
+ * Builds a list of at most `n` random active peers, excluding the peer except_id. May fail with
+ * DI_NOMEM. With all_holds, the Holds column also has the values of Holds-On-Request.
  */
-enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const struct addr *local,
-                           bool all_holds, struct service_page **out) DI_MUST_CHECK;
+enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
+                           const struct addr *local, bool all_holds, struct service_page **out)
+    DI_MUST_CHECK;
 /*
- * Sets *out to the list's text without the row of the peer with the id `but`; 0 omits no row.
- * Returns the number of rows in *out.
+ * Sets *out to the list's text without the row of the peer except_id; 0 omits no row. Returns the
+ * number of rows in *out.
  */
-size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out);
+size_t rs_list_without(struct service_page *page, uint32_t except_id, struct service_body *out);
 
 /* ---- the server ------------------------------------------------------------------------------ */
 
@@ -398,11 +405,11 @@ struct rs_view;
 struct rs {
     struct service service;
     struct registry *registry;
-    struct quota registrations; /* limits the rate of registrations from each address */
+    struct quota registration_quota; /* limits the rate of registrations from each address */
     struct probes *probes;
     struct tunnels *tunnels; /* NULL if the server refuses tunnels */
-    /* The tunnel tags of peers that have just proved that they answer at a contested port. */
-    _Atomic(uint64_t) proven[RS_PROVEN_PLACES];
+    /* The tunnel tags of peers that have just proved that they listen on a contested port. */
+    _Atomic(uint64_t) proven_tags[RS_PROVEN_SLOTS];
     struct peer_metrics *peer_metrics;
     struct liveness *liveness;
     struct stats_counters stats;
@@ -419,8 +426,8 @@ static inline struct rs *rs_of(const struct service_request *q)
 
 enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg) DI_MUST_CHECK;
 void rs_view_free(struct rs *rs);
-/* Notes a request for the dashboard, after it was answered or parked. */
-void rs_view_note(const struct service_request *q, bool understood);
+/* Records a request for the dashboard, after it has been served or parked. */
+void rs_view_record_request(const struct service_request *q, bool understood);
 
 /* ---- handlers: PROTOCOL.md "Peer to RS", "HTTP" ---------------------------------------------- */
 
@@ -429,10 +436,11 @@ void rs_on_leave(struct service_request *q);
 void rs_on_keep_alive(struct service_request *q);
 void rs_on_tunnel(struct service_request *q);
 void rs_on_pquery(struct service_request *q);
-/* Appends the answer to a request in the original's one-line protocol (docs/ORIGINAL.md). */
-void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie);
-/* Answers a parked long poll for the list of peers (struct service_role). Runs on the listener. */
-bool rs_answer_poll(struct service *s, struct server_token token, const void *request, bool expired,
+/* Appends the response to a request in the original's one-line protocol (docs/ORIGINAL.md). */
+void rs_append_line_response(struct buf *response, const struct service_request *q,
+                             uint64_t cookie);
+/* Responds to a parked long poll for the peer list (struct service_role). Runs on the listener. */
+bool rs_resume_poll(struct service *s, struct server_token token, const void *request, bool expired,
                     int64_t round_us);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * Finds the peers that have ended without a LEAVE, as a failure detector (PROTOCOL.md "Dead
- * peers"). The thread "liveness" sleeps until a peer's standing connection (tether) closes. After
- * an interval it connects to that peer's port. It repeats that until the port refuses, the peer
- * returns or the record expires.
+ * Failure detector for peers that have exited without a LEAVE (PROTOCOL.md "Dead peers"). The
+ * "liveness" thread sleeps until a peer's tether closes. After an interval it connects to that
+ * peer's port, and repeats this until the connection is refused, the peer returns or the record
+ * expires.
  */
 #include "internal.h"
 
@@ -13,18 +13,18 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* The default time before each check of a peer. A peer that only restarts is back by then. */
+/* The default delay before each check of a peer. A peer that is only restarting is back by then. */
 #define INTERVAL_US (40 * CLOCK_US_PER_S)
-#define CONNECT_US (3 * CLOCK_US_PER_S)
-#define SUSPECTS_MAX 64 /* the most peers that are probed at the same time */
+#define CONNECT_TIMEOUT_US (3 * CLOCK_US_PER_S)
+#define SUSPECTS_MAX 64 /* maximum number of concurrent probes */
 
 struct liveness {
     struct rs *rs;
     int64_t interval_us;
     struct thread thread;    /* the registry's lock guards the start of this thread */
-    struct net_waker *waker; /* ends the attempts to connect */
-    _Atomic(bool) stop;
-    struct wake_fd wake_fd; /* wakes the thread when `stop` is set or checks were added */
+    struct net_waker *waker; /* cancels the connection attempts */
+    _Atomic(bool) should_stop;
+    struct wake_fd wake_fd; /* wakes the thread to stop, or when checks were added */
     struct peer_record suspects[SUSPECTS_MAX];
 };
 
@@ -33,7 +33,7 @@ static void check_suspect(void *arg, size_t i)
     const struct liveness *l = arg;
     const struct peer_record *r = &l->suspects[i];
     char at[ADDR_TEXT_SIZE];
-    if (net_probe_port(&r->addr, clock_mono_us() + CONNECT_US, l->waker) != DI_REFUSED ||
+    if (net_probe_port(&r->addr, clock_mono_us() + CONNECT_TIMEOUT_US, l->waker) != DI_REFUSED ||
         !registry_mark_dead(l->rs->registry, r))
         return;
     addr_format(&r->addr, at);
@@ -41,8 +41,8 @@ static void check_suspect(void *arg, size_t i)
               r->peer, at);
 }
 
-/* Fills l->suspects with peers whose check is due, and returns how many they are. */
-static size_t take_suspects_locked(struct liveness *l, struct registry_time t)
+/* Fills l->suspects with peers whose check is due, and returns the count. */
+static size_t collect_suspects_locked(struct liveness *l, struct registry_time t)
 {
     struct registry *g = l->rs->registry;
     struct sha256 cookie;
@@ -51,28 +51,28 @@ static size_t take_suspects_locked(struct liveness *l, struct registry_time t)
         struct peer_record *r = &l->suspects[count];
         const bool was_reached =
             peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->was_reached;
-        tethers_plan_check(&g->tethers, &cookie, was_reached ? t.mono_us + l->interval_us : 0);
+        tethers_schedule_check(&g->tethers, &cookie, was_reached ? t.mono_us + l->interval_us : 0);
         if (was_reached)
             count++;
     }
     return count;
 }
 
-static void run(void *arg)
+static void run_detector(void *arg)
 {
     struct liveness *l = arg;
     struct registry *g = l->rs->registry;
     struct poller_event events[POLLER_EVENTS];
     struct sha256 cookie;
     int timeout_ms = 0;
-    while (!l->stop) {
+    while (!l->should_stop) {
         const int ready = poller_wait(g->tethers.poller, events, timeout_ms);
         wake_fd_clear(l->wake_fd);
         lock_acquire(&g->lock);
         const struct registry_time t = registry_tick_locked(g);
         for (int i = 0; i < ready; i++)
             tethers_on_event(&g->tethers, events[i].id, t.mono_us + l->interval_us);
-        const size_t count = take_suspects_locked(l, t);
+        const size_t count = collect_suspects_locked(l, t);
         const int64_t next_us = tethers_next_check(&g->tethers, &cookie);
         lock_release(&g->lock);
         if (count > 0) {
@@ -90,14 +90,14 @@ static void run(void *arg)
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out)
 {
     struct liveness *l = calloc(1, sizeof(*l));
-    uint32_t memo = 0;
+    uint32_t watched_events = 0;
     if (l == NULL)
         return DI_NOMEM;
     l->rs = rs;
     l->interval_us = interval_us > 0 ? interval_us : INTERVAL_US;
     if (wake_fd_open(&l->wake_fd) != 0 || net_waker_new(&l->waker) != DI_OK ||
         poller_watch(rs->registry->tethers.poller, l->wake_fd.fd, 0,
-                     POLLER_READABLE | POLLER_LEVEL_TRIGGERED, &memo) != 0) {
+                     POLLER_READABLE | POLLER_LEVEL_TRIGGERED, &watched_events) != 0) {
         liveness_free(l);
         return DI_NOMEM;
     }
@@ -110,7 +110,7 @@ void liveness_start(struct liveness *l)
     lock_acquire(&l->rs->registry->lock);
     /* If the thread cannot start, the next call tries again. */
     if (!l->thread.started)
-        (void)!thread_start(&l->thread, "liveness", run, l);
+        (void)!thread_start(&l->thread, "liveness", run_detector, l);
     lock_release(&l->rs->registry->lock);
 }
 
@@ -140,7 +140,7 @@ void liveness_free(struct liveness *l)
     if (l == NULL)
         return;
     if (l->thread.started) {
-        l->stop = true;
+        l->should_stop = true;
         net_waker_wake(l->waker);
         wake_fd_signal(l->wake_fd);
         thread_join(&l->thread);

@@ -17,29 +17,29 @@
  * A list with at least this many rows is written at most once a second, so it may be a second
  * old.
  */
-#define LONG_ROWS 1000
-/* The most rows in a cached delta: one more than in an answer, which omits the client's own row. */
-#define DELTA_ROWS_MAX (RS_OWN_ROWS_MAX + 1)
+#define LONG_LIST_ROWS 1000
+/* Maximum rows in a cached delta: one more than in a response, which omits the client's own row. */
+#define DELTA_ROWS_MAX (RS_CLIENT_ROWS_MAX + 1)
 #define SAMPLE_TEXT_MAX ((size_t)2 << 20)
 
 /* The offset of a peer's row in the text of the list. */
-struct row_at {
+struct row_offset {
     uint32_t peer;
-    uint32_t at;
+    uint32_t offset;
 };
 
-/* A copy of the registry's records, taken at one moment. */
-struct records {
-    struct peer_record *at;
-    size_t count, room;
+/* A point-in-time copy of the registry's records. */
+struct record_copies {
+    struct peer_record *entries;
+    size_t count, cap;
 };
 
 static bool copy_record(void *arg, const struct peer_record *r)
 {
-    struct records *all = arg;
-    if (all->count == all->room)
+    struct record_copies *all = arg;
+    if (all->count == all->cap)
         return false;
-    struct peer_record *copy = &all->at[all->count++];
+    struct peer_record *copy = &all->entries[all->count++];
     *copy = *r;
     if (r->holds != NULL)
         copy->holds = strdup(r->holds);
@@ -48,7 +48,7 @@ static bool copy_record(void *arg, const struct peer_record *r)
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-struct addr rs_list_local(struct server_conn *c)
+struct addr rs_list_local_addr(struct server_conn *c)
 {
     struct addr local = *server_conn_local(c);
     if (addr_same_host(&local, server_conn_remote(c)))
@@ -59,8 +59,8 @@ struct addr rs_list_local(struct server_conn *c)
 }
 
 /*
- * Returns what the list says of the peer's reachability. That is never "no": a firewall may block
- * the server and still admit other peers.
+ * Returns the peer's reachability as listed. That is never "no": a firewall may block the server
+ * and still admit other peers.
  */
 static enum wire_reachable reachable_of(const struct peer_record *r)
 {
@@ -86,28 +86,28 @@ static void write_row(struct buf *b, const struct peer_record *r)
     wire_peer_row_format(b, &row);
 }
 
-static enum di_err write_rows(const struct records *all, struct buf *b,
-                              struct shared_body_meta *about)
+static enum di_err write_rows(const struct record_copies *all, struct buf *b,
+                              struct shared_body_meta *meta)
 {
-    struct row_at *rows = calloc(all->count + 1, sizeof(*rows));
+    struct row_offset *rows = calloc(all->count + 1, sizeof(*rows));
     if (rows == NULL)
         return DI_NOMEM;
-    about->index = rows;
+    meta->index = rows;
     wire_peer_header_format(b);
     for (size_t i = 0; i < all->count; i++) {
-        rows[i] = (struct row_at){all->at[i].peer, (uint32_t)b->len};
-        write_row(b, &all->at[i]);
+        rows[i] = (struct row_offset){all->entries[i].peer, (uint32_t)b->len};
+        write_row(b, &all->entries[i]);
     }
-    rows[all->count].at = (uint32_t)b->len;
+    rows[all->count].offset = (uint32_t)b->len;
     return DI_OK;
 }
 
-static void write_json(const struct records *all, struct buf *b)
+static void write_json(const struct record_copies *all, struct buf *b)
 {
     json_object_begin(b, NULL);
     json_array_begin(b, "peers");
     for (size_t i = 0; i < all->count; i++) {
-        const struct peer_record *r = &all->at[i];
+        const struct peer_record *r = &all->entries[i];
         char host[ADDR_HOST_SIZE];
         char when[TEXT_RFC3339_SIZE];
         addr_format_host(&r->addr, host);
@@ -148,12 +148,12 @@ static enum list_lifetime read_version(void *ctx, const struct list_key *key,
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g);
     peer_index_version(g->index, version);
-    bool is_long = key->since[0] == '\0' && count_locked(g, key->kind) >= LONG_ROWS;
+    bool is_long = key->since[0] == '\0' && count_locked(g, key->kind) >= LONG_LIST_ROWS;
     lock_release(&g->lock);
     return is_long ? LIST_LONG : LIST_WITH_TTLS;
 }
 
-static int by_peer(const void *a, const void *b)
+static int compare_by_peer_id(const void *a, const void *b)
 {
     const struct peer_record *x = a, *y = b;
     if (x->peer == y->peer)
@@ -165,15 +165,16 @@ static int by_peer(const void *a, const void *b)
  * Copies the records for the list `key`. DI_NOT_FOUND: `key` asks for a delta, but its version is
  * unknown, or too much has changed.
  */
-static enum di_err copy_locked(struct registry *g, const struct list_key *key, struct records *all)
+static enum di_err copy_locked(struct registry *g, const struct list_key *key,
+                               struct record_copies *all)
 {
     struct registry_time t = registry_tick_locked(g);
     bool is_delta = key->since[0] != '\0';
-    size_t room = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
+    size_t cap = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
     if (key->kind == RS_LIST_HTML)
-        room = DI_MIN(room, RS_PAGE_ROWS_MAX);
-    *all = (struct records){.at = malloc((room + 1) * sizeof(*all->at)), .room = room};
-    if (all->at == NULL)
+        cap = DI_MIN(cap, RS_PAGE_ROWS_MAX);
+    *all = (struct record_copies){.entries = malloc((cap + 1) * sizeof(*all->entries)), .cap = cap};
+    if (all->entries == NULL)
         return DI_NOMEM;
     if (is_delta) {
         const bool has_delta = peer_index_walk_since(g->index, slice_of(key->since), t.mono_us,
@@ -184,7 +185,7 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key, s
         peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, copy_record, all);
     }
     if (key->kind == RS_LIST_HTML) {
-        qsort(all->at, all->count, sizeof(*all->at), by_peer);
+        qsort(all->entries, all->count, sizeof(*all->entries), compare_by_peer_id);
         peer_index_walk(g->index, PEER_WALK_INACTIVE, t.mono_us, t.wall_s, copy_record, all);
     }
     return DI_OK;
@@ -192,39 +193,39 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key, s
 
 /* Writes the records in the format that key->kind names. */
 static enum di_err write_records(const struct rs *rs, const struct list_key *key,
-                                 struct records *all, struct buf *text,
-                                 struct shared_body_meta *about)
+                                 struct record_copies *all, struct buf *text,
+                                 struct shared_body_meta *meta)
 {
-    about->row_count = all->count;
+    meta->row_count = all->count;
     if (key->kind == RS_LIST_HTML) {
-        rs_page_write(text, about, rs, &key->local, all->at);
+        rs_page_write(text, meta, rs, &key->local, all->entries);
         return DI_OK;
     }
     for (size_t i = 0; i < all->count; i++)
-        rs_page_place(&all->at[i], &key->local);
+        rs_rewrite_local_host(&all->entries[i], &key->local);
     if (key->kind == RS_LIST_ROWS)
-        return write_rows(all, text, about);
+        return write_rows(all, text, meta);
     write_json(all, text);
     return DI_OK;
 }
 
 static enum di_err write_list(void *ctx, const struct list_key *key, struct buf *text,
-                              struct shared_body_meta *about)
+                              struct shared_body_meta *meta)
 {
     struct registry *g = ((const struct rs *)ctx)->registry;
-    struct records all;
+    struct record_copies all;
     lock_acquire(&g->lock);
     enum di_err err = copy_locked(g, key, &all);
-    peer_index_version(g->index, about->version);
+    peer_index_version(g->index, meta->version);
     lock_release(&g->lock);
-    about->row_count = 0;
+    meta->row_count = 0;
     if (err == DI_OK)
-        err = write_records(ctx, key, &all, text, about);
+        err = write_records(ctx, key, &all, text, meta);
     else if (err == DI_NOT_FOUND)
-        err = DI_OK; /* an empty text tells the caller that there is no delta */
+        err = DI_OK; /* an empty text means that there is no delta */
     for (size_t i = 0; i < all.count; i++)
-        free(all.at[i].holds);
-    free(all.at);
+        free(all.entries[i].holds);
+    free(all.entries);
     return err;
 }
 
@@ -242,15 +243,15 @@ static bool add_sampled(void *arg, const struct peer_record *r)
 {
     struct sample *s = arg;
     struct peer_record placed = *r;
-    rs_page_place(&placed, s->local);
+    rs_rewrite_local_host(&placed, s->local);
     if (s->all_holds && r->holds_on_request != NULL)
         placed.holds = r->holds_on_request;
     write_row(&s->text, &placed);
     return true;
 }
 
-enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const struct addr *local,
-                           bool all_holds, struct service_page **out)
+enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
+                           const struct addr *local, bool all_holds, struct service_page **out)
 {
     uint64_t seed = 0;
     struct sample sample = {.local = local, .all_holds = all_holds};
@@ -259,7 +260,7 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
     wire_peer_header_format(&sample.text);
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
-    peer_index_sample(g->index, n, but, seed, t.mono_us, t.wall_s, add_sampled, &sample);
+    peer_index_sample(g->index, n, except_id, seed, t.mono_us, t.wall_s, add_sampled, &sample);
     lock_release(&g->lock);
     *out = NULL;
     if (buf_status(&sample.text) == DI_OK)
@@ -268,19 +269,19 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out)
+size_t rs_list_without(struct service_page *page, uint32_t except_id, struct service_body *out)
 {
-    const struct shared_body_meta *about = shared_body_get_meta(page);
-    const struct row_at *rows = about->index;
+    const struct shared_body_meta *meta = shared_body_get_meta(page);
+    const struct row_offset *rows = meta->index;
     const struct buf *text = shared_body_text(page);
     const char *bytes = buf_bytes(text);
     *out = (struct service_body){.page = page, .part = {{bytes, text->len}}};
-    for (size_t i = 0; but != 0 && i < about->row_count; i++) {
-        if (rows[i].peer != but)
+    for (size_t i = 0; except_id != 0 && i < meta->row_count; i++) {
+        if (rows[i].peer != except_id)
             continue;
-        out->part[0].n = rows[i].at;
-        out->part[1] = (struct slice){bytes + rows[i + 1].at, text->len - rows[i + 1].at};
-        return about->row_count - 1;
+        out->part[0].n = rows[i].offset;
+        out->part[1] = (struct slice){bytes + rows[i + 1].offset, text->len - rows[i + 1].offset};
+        return meta->row_count - 1;
     }
-    return about->row_count;
+    return meta->row_count;
 }

@@ -1,6 +1,7 @@
 /*
  * Scrapes the peers' /metrics, to learn how many documents they hold and who may see their pages.
- * The thread "census" asks only when a browser needs the answers; the request waits meanwhile.
+ * The "metrics-scrape" thread runs only when a browser needs the results; the request is parked
+ * meanwhile.
  */
 #include "internal.h"
 
@@ -12,10 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FRESH_US (2 * CLOCK_US_PER_S) /* how long the peers' metrics are cached */
+#define CACHE_TTL_US (2 * CLOCK_US_PER_S) /* how long the peers' metrics are cached */
 #define WAITING_MAX 64
 
-struct waiting {
+struct parked_request {
     struct server_token token;
     size_t len;
     char message[];
@@ -23,90 +24,91 @@ struct waiting {
 
 struct peer_metrics {
     struct rs *rs;
-    struct oneshot *asker;
+    struct oneshot *client;
 
     struct lock lock; /* guards what follows */
     struct cond wake;
     struct thread thread;
-    struct waiting *waiting[WAITING_MAX];
+    struct parked_request *waiting[WAITING_MAX];
     size_t waiting_count;
-    struct peer_metrics_answers answers;
+    struct peer_metrics_results results;
     int64_t fresh_until_us;
-    bool stop;
+    bool should_stop;
 };
 
-struct round {
-    struct peer_metrics_answers answers;
-    struct oneshot *asker;
+struct scrape_round {
+    struct peer_metrics_results results;
+    struct oneshot *client;
     int64_t deadline_us;
 };
 
 static bool add_peer(void *arg, const struct peer_record *r)
 {
-    struct peer_metrics_answers *a = arg;
+    struct peer_metrics_results *a = arg;
     if (r->reachable && !r->dead)
-        a->at[a->count++] = (struct peer_metrics_answer){.addr = r->addr,
-                                                         .on_all_interfaces = r->on_all_interfaces};
+        a->entries[a->count++] = (struct peer_metrics_result){
+            .addr = r->addr, .on_all_interfaces = r->on_all_interfaces};
     return a->count < PEER_METRICS_MAX;
 }
 
-static void ask(void *arg, size_t i)
+static void scrape_peer(void *arg, size_t i)
 {
-    struct round *r = arg;
-    struct peer_metrics_answer *a = &r->answers.at[i];
+    struct scrape_round *r = arg;
+    struct peer_metrics_result *a = &r->results.entries[i];
     struct oneshot_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
                                  {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
-    if (oneshot_metrics(r->asker, &a->addr, r->deadline_us, m, 2) != DI_OK)
+    if (oneshot_metrics(r->client, &a->addr, r->deadline_us, m, 2) != DI_OK)
         return;
-    a->has_answered = m[0].is_present;
+    a->has_responded = m[0].is_present;
     a->documents = m[0].value;
     a->has_library = m[1].is_present;
     a->web = (enum gate_web)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
 }
 
-static void ask_all(struct peer_metrics *c, struct round *r)
+static void scrape_all(struct peer_metrics *c, struct scrape_round *r)
 {
     struct registry *g = c->rs->registry;
-    *r = (struct round){.asker = c->asker,
-                        .deadline_us = clock_mono_us() + timeout_scaled(WAIT_PROMPT)};
+    *r = (struct scrape_round){.client = c->client,
+                               .deadline_us = clock_mono_us() + timeout_scaled(WAIT_PROMPT)};
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
-    peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);
+    peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->results);
     lock_release(&g->lock);
-    fanout_run(&(struct fanout){.count = r->answers.count, .query = ask, .arg = r});
+    fanout_run(&(struct fanout){.count = r->results.count, .query = scrape_peer, .arg = r});
 }
 
-static void run(void *arg)
+static void run_scraper(void *arg)
 {
     struct peer_metrics *c = arg;
-    struct round round;
+    struct scrape_round round;
     lock_acquire(&c->lock);
-    while (!c->stop) {
+    while (!c->should_stop) {
         if (c->waiting_count == 0) {
             cond_wait(&c->wake, &c->lock);
         } else if (clock_mono_us() < c->fresh_until_us) {
-            struct waiting *w = c->waiting[--c->waiting_count];
+            struct parked_request *w = c->waiting[--c->waiting_count];
             lock_release(&c->lock);
             server_serve_again(c->rs->service.server, w->token, (struct slice){w->message, w->len});
             free(w);
             lock_acquire(&c->lock);
         } else {
             lock_release(&c->lock);
-            ask_all(c, &round);
+            scrape_all(c, &round);
             lock_acquire(&c->lock);
-            c->answers = round.answers;
-            c->fresh_until_us = clock_mono_us() + FRESH_US;
+            c->results = round.results;
+            c->fresh_until_us = clock_mono_us() + CACHE_TTL_US;
         }
     }
     lock_release(&c->lock);
 }
 
-bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q)
+bool peer_metrics_park_if_stale(struct peer_metrics *c, struct service_request *q)
 {
-    struct waiting *w = NULL;
+    struct parked_request *w = NULL;
     lock_acquire(&c->lock);
     const bool should_wait = clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX;
-    if (should_wait && (c->thread.started || thread_start(&c->thread, "census", run, c) == DI_OK))
+    if (should_wait &&
+        (c->thread.started || thread_start(&c->thread, "census", run_scraper, c) == DI_OK))
         w = malloc(sizeof(*w) + q->message.n);
     if (w != NULL) {
         w->len = q->message.n;
@@ -119,10 +121,10 @@ bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q)
     return w != NULL;
 }
 
-void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
+void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_results *out)
 {
     lock_acquire(&c->lock);
-    *out = c->answers;
+    *out = c->results;
     lock_release(&c->lock);
 }
 
@@ -131,7 +133,7 @@ enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out)
     struct peer_metrics *c = calloc(1, sizeof(*c));
     if (c == NULL)
         return DI_NOMEM;
-    enum di_err err = oneshot_new(NULL, NULL, &c->asker);
+    enum di_err err = oneshot_new(NULL, NULL, &c->client);
     if (err != DI_OK) {
         free(c);
         return err;
@@ -147,15 +149,15 @@ void peer_metrics_free(struct peer_metrics *c)
 {
     if (c == NULL)
         return;
-    oneshot_cancel(c->asker);
+    oneshot_cancel(c->client);
     lock_acquire(&c->lock);
-    c->stop = true;
+    c->should_stop = true;
     cond_signal(&c->wake);
     lock_release(&c->lock);
     thread_join(&c->thread);
     for (size_t i = 0; i < c->waiting_count; i++)
         free(c->waiting[i]);
-    oneshot_free(c->asker);
+    oneshot_free(c->client);
     cond_fini(&c->wake);
     lock_fini(&c->lock);
     free(c);

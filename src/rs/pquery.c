@@ -1,7 +1,7 @@
 /*
- * Answers PQUERY with the list of active peers, with a delta since the client's version, or as a
- * long poll (PROTOCOL.md "Changes"). A worker answers at once or parks the connection. The listener
- * answers long polls.
+ * Handles PQUERY with the list of active peers, a delta since the client's version, or a long poll
+ * (PROTOCOL.md "Changes"). A worker responds immediately or parks the connection. The listener
+ * completes long polls.
  */
 #include "internal.h"
 
@@ -12,16 +12,16 @@
 
 #define HEAD_MAX ((size_t)4096)
 /*
- * The most peers in an answer to a client of the original program. More do not fit into the Python
+ * Maximum number of peers sent to a client of the original program. More do not fit into the Python
  * pickle that such a client reads.
  */
-#define LINE_ROWS 64
+#define PICKLE_ROWS_MAX 64
 
-/* What a PQUERY asks for; kept while its connection is parked. */
-struct question {
-    bool close;
-    uint32_t self; /* the client's peer id, or 0 if it sent no cookie */
-    uint16_t port; /* the client's listening port; if 0, the answer has no TTL */
+/* The parameters of a PQUERY, saved while its connection is parked. */
+struct pquery_request {
+    bool should_close;
+    uint32_t client_id; /* the client's peer id, or 0 if it sent no cookie */
+    uint16_t port;      /* the client's listening port; if 0, the response has no TTL */
     struct sha256 cookie;
     uint64_t limit;
     bool all_holds;       /* the client has sent "Holds: all" */
@@ -29,13 +29,13 @@ struct question {
     struct addr remote;
 };
 
-struct answer {
+struct pquery_response {
     int status;
-    uint32_t ttl_s; /* what is left of the client's own registration */
-    size_t active;  /* number of active peers, without the client */
+    uint32_t ttl_s;      /* remaining time of the client's own registration */
+    size_t active_count; /* number of active peers, without the client */
     char version[PAGE_VERSION_SIZE];
-    bool delta;
-    size_t rows;
+    bool is_delta;
+    size_t row_count;
     struct service_body body;
 };
 
@@ -43,91 +43,96 @@ struct answer {
  * Sets three fields of *a from one reading of the registry: the number of other active peers, the
  * client's TTL, and the registry's version.
  */
-static void count(struct rs *rs, const struct question *k, struct answer *a)
+static void read_registry_state(struct rs *rs, const struct pquery_request *k,
+                                struct pquery_response *a)
 {
     struct registry *g = rs->registry;
     struct peer_record self;
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
     peer_index_version(g->index, a->version);
-    a->active = peer_index_active_count(g->index);
-    if (k->self != 0 &&
+    a->active_count = peer_index_active_count(g->index);
+    if (k->client_id != 0 &&
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
         if (self.active)
-            a->active--;
+            a->active_count--;
         if (self.addr.port == k->port)
             a->ttl_s = registry_is_shadowed_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
     }
     lock_release(&g->lock);
 }
 
-static void drop_rows(struct answer *a)
+static void drop_rows(struct pquery_response *a)
 {
     shared_body_unref(a->body.page);
     a->body = (struct service_body){0};
-    a->rows = 0;
+    a->row_count = 0;
 }
 
-/* Sets the answer's body to the cached list or delta for `key`, without the client's own row. */
-static enum di_err get_rows(struct rs *rs, const struct question *k, const struct list_key *key,
-                            int64_t asked_us, struct answer *a)
+/* Sets the response body to the cached list or delta for `key`, without the client's own row. */
+static enum di_err get_rows(struct rs *rs, const struct pquery_request *k,
+                            const struct list_key *key, int64_t requested_us,
+                            struct pquery_response *a)
 {
     drop_rows(a);
-    enum di_err err = list_cache_get(rs->service.lists, key, asked_us, &a->body.page);
+    enum di_err err = list_cache_get(rs->service.lists, key, requested_us, &a->body.page);
     if (err == DI_OK)
-        a->rows = rs_list_without(a->body.page, k->self, &a->body);
+        a->row_count = rs_list_without(a->body.page, k->client_id, &a->body);
     return err;
 }
 
-/* Sets the answer's body to a random sample of the active peers, as the field Limit asks. */
-static enum di_err get_sample(struct rs *rs, const struct question *k, struct answer *a)
+/* Sets the response body to a random sample of the active peers, sized by the Limit field. */
+static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
+                              struct pquery_response *a)
 {
-    const size_t n = (size_t)DI_MIN(k->limit, RS_OWN_ROWS_MAX);
+    const size_t n = (size_t)DI_MIN(k->limit, RS_CLIENT_ROWS_MAX);
     const enum di_err err =
-        rs_list_sample(rs->registry, n, k->self, &k->rows.local, k->all_holds, &a->body.page);
+        rs_list_sample(rs->registry, n, k->client_id, &k->rows.local, k->all_holds, &a->body.page);
     if (err == DI_OK)
-        a->rows = rs_list_without(a->body.page, 0, &a->body);
+        a->row_count = rs_list_without(a->body.page, 0, &a->body);
     return err;
 }
 
 /*
- * Makes the answer to a PQUERY. The status is 304 if nothing has changed that the client may see,
+ * Builds the response to a PQUERY. The status is 304 if nothing visible to the client has changed,
  * and 204 if no other peer is active.
  *
  * The cached list may be older or newer than the count of active peers, so Index-Version is the
- * list's. After a 204 the client forgets all peers, so a 204 has the version in which none was found.
+ * list's. After a 204 the client forgets all peers, so a 204 carries the version in which none was
+ * found.
  */
-static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t asked_us,
-                               struct answer *a)
+static enum di_err build_response(struct rs *rs, const struct pquery_request *k,
+                                  int64_t requested_us, struct pquery_response *a)
 {
-    const struct list_key everybody = {.kind = RS_LIST_ROWS, .local = k->rows.local};
+    const struct list_key full_list = {.kind = RS_LIST_ROWS, .local = k->rows.local};
     enum di_err err = DI_OK;
-    *a = (struct answer){.status = 304};
-    count(rs, k, a);
+    *a = (struct pquery_response){.status = 304};
+    read_registry_state(rs, k, a);
     if (strcmp(k->rows.since, a->version) == 0)
         return DI_OK;
     if (k->rows.since[0] != '\0') {
-        err = get_rows(rs, k, &k->rows, asked_us, a);
+        err = get_rows(rs, k, &k->rows, requested_us, a);
         if (err != DI_OK)
             return err;
-        a->delta = shared_body_text(a->body.page)->len > 0 && a->rows <= RS_OWN_ROWS_MAX;
+        a->is_delta = shared_body_text(a->body.page)->len > 0 && a->row_count <= RS_CLIENT_ROWS_MAX;
     }
-    const bool is_empty_delta = a->delta && a->rows == 0;
-    if (a->active == 0 && !is_empty_delta) {
+    const bool is_empty_delta = a->is_delta && a->row_count == 0;
+    if (a->active_count == 0 && !is_empty_delta) {
         drop_rows(a);
         a->status = 204;
         return DI_OK;
     }
     a->status = is_empty_delta ? 304 : 200;
-    const bool gets_sample = k->limit != 0 && (k->limit <= RS_OWN_ROWS_MAX || k->limit < a->active);
+    const bool gets_sample =
+        k->limit != 0 && (k->limit <= RS_CLIENT_ROWS_MAX || k->limit < a->active_count);
     if (gets_sample)
         return get_sample(rs, k, a);
-    if (!a->delta) {
-        err = get_rows(rs, k, &everybody, asked_us, a);
+    if (!a->is_delta) {
+        err = get_rows(rs, k, &full_list, requested_us, a);
         if (err != DI_OK)
             return err;
-        a->active = a->rows;
-        a->status = a->active == 0 ? 204 : 200;
+        a->active_count = a->row_count;
+        a->status = a->active_count == 0 ? 204 : 200;
     }
     memcpy(a->version, shared_body_get_meta(a->body.page)->version, sizeof(a->version));
     if (a->status != 200)
@@ -135,53 +140,54 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
     return DI_OK;
 }
 
-static void head_make(const struct question *k, const struct answer *a, struct buf *head)
+static void format_head(const struct pquery_request *k, const struct pquery_response *a,
+                        struct buf *head)
 {
     buf_init(head, HEAD_MAX);
     wire_head_begin(head, WIRE_FRAMED, a->status);
-    if (k->self != 0 && k->port != 0)
+    if (k->client_id != 0 && k->port != 0)
         wire_head_field_u64(head, "TTL", a->ttl_s);
-    wire_head_field_u64(head, "Active-Peers", a->active);
+    wire_head_field_u64(head, "Active-Peers", a->active_count);
     wire_head_field(head, "Index-Version", a->version);
     if (a->status == 200) {
-        if (a->delta)
+        if (a->is_delta)
             wire_head_field(head, "Delta", "yes");
         wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
         wire_head_field_u64(head, "Content-Length", a->body.part[0].n + a->body.part[1].n);
     }
-    service_head_end(head, k->close);
+    service_head_end(head, k->should_close);
 }
 
 /*
  * Parks the connection until the list differs from the version `seen`, or for at most wait_s.
  * Returns false if memory runs out.
  */
-static bool wait_for_news(struct service_request *q, const struct question *k, const char *seen,
-                          unsigned wait_s)
+static bool wait_for_change(struct service_request *q, const struct pquery_request *k,
+                            const char *seen, unsigned wait_s)
 {
-    struct answer now;
+    struct pquery_response now;
     if (!service_park(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
         return false;
     /*
      * The list may have changed just before we parked the connection. Wake the listener only in
      * that case, since it then checks all long polls.
      */
-    count(rs_of(q), k, &now);
+    read_registry_state(rs_of(q), k, &now);
     if (strcmp(now.version, seen) != 0)
         server_wake(q->service->server);
     return true;
 }
 
 /*
- * Answers a client of the original program, with the peers as a Python pickle. The list includes
- * the client itself, and the client needs no cookie of this server.
+ * Responds to a client of the original program, with the peers as a Python pickle. The list
+ * includes the client itself, and the client needs no cookie from this server.
  */
 static void send_pickle(struct service_request *q)
 {
     struct service_page *page = NULL;
     struct buf head, pickle;
-    const struct addr local = rs_list_local(q->conn);
-    enum di_err err = rs_list_sample(rs_of(q)->registry, LINE_ROWS, 0, &local, false, &page);
+    const struct addr local = rs_list_local_addr(q->conn);
+    enum di_err err = rs_list_sample(rs_of(q)->registry, PICKLE_ROWS_MAX, 0, &local, false, &page);
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
@@ -189,7 +195,7 @@ static void send_pickle(struct service_request *q)
     const struct buf *rows = shared_body_text(page);
     buf_init(&head, HEAD_MAX);
     buf_init(&pickle, (size_t)2 * WIRE_LINE_PEERS_MAX);
-    rs_line_answer(&head, q, 0);
+    rs_append_line_response(&head, q, 0);
     wire_pickle_peers(&pickle, buf_slice(rows));
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&pickle),
                   pickle.len, NULL, 0);
@@ -205,12 +211,12 @@ static void send_pickle(struct service_request *q)
 void rs_on_pquery(struct service_request *q)
 {
     const struct wire_request *w = q->wire;
-    struct question k = {
-        .close = w->should_close,
+    struct pquery_request k = {
+        .should_close = w->should_close,
         .limit = w->limit,
         .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
         .port = w->has_port ? w->port : 0,
-        .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local(q->conn)},
+        .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local_addr(q->conn)},
         .remote = *server_conn_remote(q->conn),
     };
     changes_copy_version(k.rows.since, w->since); /* a version that is too long cannot be ours */
@@ -221,7 +227,7 @@ void rs_on_pquery(struct service_request *q)
             service_send_failure(q, err);
             return;
         }
-        q->peer = k.self = self.peer;
+        q->peer = k.client_id = self.peer;
         k.cookie = self.cookie;
     }
     if (w->form == WIRE_LINE) {
@@ -230,8 +236,8 @@ void rs_on_pquery(struct service_request *q)
         return;
     }
 
-    struct answer a;
-    enum di_err err = answer_make(rs_of(q), &k, q->now_us, &a);
+    struct pquery_response a;
+    enum di_err err = build_response(rs_of(q), &k, q->now_us, &a);
     if (err != DI_OK) {
         shared_body_unref(a.body.page);
         service_send_failure(q, err);
@@ -240,9 +246,9 @@ void rs_on_pquery(struct service_request *q)
     STATS_ADD(q->service->stats, pquery_total, 1);
     q->status = a.status;
     const bool should_wait = a.status == 304 && w->wait_s != 0;
-    if (!should_wait || !wait_for_news(q, &k, a.version, w->wait_s)) {
+    if (!should_wait || !wait_for_change(q, &k, a.version, w->wait_s)) {
         struct buf head;
-        head_make(&k, &a, &head);
+        format_head(&k, &a, &head);
         service_send(q, &head, &a.body);
     }
     shared_body_unref(a.body.page);
@@ -250,18 +256,18 @@ void rs_on_pquery(struct service_request *q)
 
 /* ---- long polls ------------------------------------------------------------------------------ */
 
-bool rs_answer_poll(struct service *s, struct server_token token, const void *request, bool expired,
+bool rs_resume_poll(struct service *s, struct server_token token, const void *request, bool expired,
                     int64_t round_us)
 {
-    const struct question *k = request;
-    struct answer a;
+    const struct pquery_request *k = request;
+    struct pquery_response a;
     struct buf head;
-    enum di_err err = answer_make(s->owner, k, round_us, &a);
+    enum di_err err = build_response(s->owner, k, round_us, &a);
     bool is_ready = expired || err != DI_OK || a.status != 304;
     if (err != DI_OK) {
         service_respond_failure(s, token, &k->remote, err);
     } else if (is_ready) {
-        head_make(k, &a, &head);
+        format_head(k, &a, &head);
         service_respond(s, token, &k->remote, &head, &a.body);
     }
     shared_body_unref(a.body.page);

@@ -1,8 +1,8 @@
 /*
  * Handles REGISTER, LEAVE and KEEP-ALIVE (PROTOCOL.md "Peer to RS"). Runs on worker threads.
  *
- * REGISTER and LEAVE are answered once their record is on disk: the worker parks the connection,
- * and the store's writer answers it.
+ * REGISTER and LEAVE get their response once the record is on disk: the worker parks the
+ * connection, and the store's writer responds.
  */
 #include "internal.h"
 
@@ -31,150 +31,152 @@ static const struct quota_rate registration_rate = {.burst = 1000, .per_s = 50};
 struct probe {
     struct registry *registry;
     struct sha256 cookie;
-    struct addr at;
+    struct addr addr;
 };
 
-/* An answer that waits until the record is on the disk, and until the peer's port was probed. */
-struct pending_answer {
+/* A response that is held until the record is on disk and the peer's port has been probed. */
+struct pending_response {
     struct rs *rs;
     struct server_token token;
     struct addr remote;
     enum wire_form form;
-    struct buf answer; /* if the peer is probed, the header's last fields are still missing */
+    struct buf response; /* if is_probed, the last header fields are still missing */
     bool is_probed;
     struct probe probe;
-    _Atomic(int) waits; /* unfinished steps: the write to the disk, and the probe */
-    enum di_err stored;
+    _Atomic(int) pending_steps; /* unfinished steps: the write to the disk, and the probe */
+    enum di_err store_err;
     enum wire_reachable reachable;
-    bool close;
+    bool should_close;
 };
 
-static void answer_end(struct buf *answer, bool close)
+static void end_response(struct buf *response, bool close)
 {
-    wire_head_field_u64(answer, "Content-Length", 0);
-    service_head_end(answer, close);
+    wire_head_field_u64(response, "Content-Length", 0);
+    service_head_end(response, close);
 }
 
 /*
- * Replaces the answer by an error, since the record could not be stored. The peer stays listed in
- * memory, but the server forgets it at a restart.
+ * Replaces the response with an error, since the record could not be stored. The peer stays listed
+ * in memory until the server restarts.
  */
-static void answer_failure(struct pending_answer *o)
+static void set_store_error(struct pending_response *o)
 {
     struct wire_fault fault;
-    wire_fault_set(&fault, 500, "cannot store the registration record: %s", di_err_text(o->stored));
-    buf_clear(&o->answer);
-    wire_error_format(&o->answer, o->form, &fault);
+    wire_fault_set(&fault, 500, "cannot store the registration record: %s",
+                   di_err_text(o->store_err));
+    buf_clear(&o->response);
+    wire_error_format(&o->response, o->form, &fault);
     STATS_ADD(&o->rs->stats, request_errors_total, 1);
-    log_write(LOG_ERROR, "rs: cannot store a registration record: %s", di_err_text(o->stored));
+    log_write(LOG_ERROR, "rs: cannot store a registration record: %s", di_err_text(o->store_err));
 }
 
-/* Counts one step as finished. After the last step, sends the answer and frees `o`. */
-static void settle(struct pending_answer *o)
+/* Marks one step as finished. After the last step, sends the response and frees `o`. */
+static void finish_step(struct pending_response *o)
 {
-    if (atomic_fetch_sub(&o->waits, 1) > 1)
+    if (atomic_fetch_sub(&o->pending_steps, 1) > 1)
         return;
-    if (o->stored != DI_OK) {
-        answer_failure(o);
+    if (o->store_err != DI_OK) {
+        set_store_error(o);
     } else if (o->is_probed) {
-        wire_head_field(&o->answer, "Reachable", wire_reachable_name(o->reachable));
-        answer_end(&o->answer, o->close);
+        wire_head_field(&o->response, "Reachable", wire_reachable_name(o->reachable));
+        end_response(&o->response, o->should_close);
     }
-    service_respond(&o->rs->service, o->token, &o->remote, &o->answer, NULL);
+    service_respond(&o->rs->service, o->token, &o->remote, &o->response, NULL);
     free(o);
 }
 
 static void on_probed(void *arg, enum wire_reachable reachable)
 {
-    struct pending_answer *o = arg;
-    registry_on_probed(o->probe.registry, &o->probe.cookie, &o->probe.at, reachable);
+    struct pending_response *o = arg;
+    registry_on_probed(o->probe.registry, &o->probe.cookie, &o->probe.addr, reachable);
     o->reachable = reachable;
-    settle(o);
+    finish_step(o);
 }
 
 /* Called on the store's writer thread when the record was written, or the write has failed. */
 static void on_durable(void *arg, enum di_err err)
 {
-    struct pending_answer *o = arg;
-    o->stored = err;
-    settle(o);
+    struct pending_response *o = arg;
+    o->store_err = err;
+    finish_step(o);
 }
 
-void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie)
+void rs_append_line_response(struct buf *response, const struct service_request *q, uint64_t cookie)
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(server_conn_local(q->conn), host);
-    wire_line_format_response(answer, q->wire->method, cookie, host);
+    wire_line_format_response(response, q->wire->method, cookie, host);
 }
 
-static void format_answer(struct buf *answer, const struct service_request *q, uint64_t cookie,
-                          const struct peer_record *r)
+static void format_response(struct buf *response, const struct service_request *q, uint64_t cookie,
+                            const struct peer_record *r)
 {
     if (q->wire->form == WIRE_LINE) {
-        rs_line_answer(answer, q, cookie);
+        rs_append_line_response(response, q, cookie);
         return;
     }
-    wire_head_begin(answer, q->wire->form, 200);
+    wire_head_begin(response, q->wire->form, 200);
     if (q->wire->method == WIRE_REGISTER) {
-        wire_head_field_u64(answer, "Cookie", cookie);
-        wire_head_field_u64(answer, "Peer", r->peer);
-        wire_head_field_u64(answer, "TTL", r->ttl_s);
+        wire_head_field_u64(response, "Cookie", cookie);
+        wire_head_field_u64(response, "Peer", r->peer);
+        wire_head_field_u64(response, "TTL", r->ttl_s);
         if (rs_tunnel_tag(q) != 0)
-            wire_head_field_u64(answer, "Tunnel", rs_tunnel_tag(q));
-        buf_printf(answer, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
-        return; /* settle() ends the header after the probe */
+            wire_head_field_u64(response, "Tunnel", rs_tunnel_tag(q));
+        buf_printf(response, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
+        return; /* finish_step() ends the header after the probe */
     }
-    answer_end(answer, q->wire->should_close);
+    end_response(response, q->wire->should_close);
 }
 
 /*
  * Returns a number that identifies the sender's process: the hash of its Nonce, or 0 without
  * one.
  */
-static uint32_t run_of(const struct service_request *q)
+static uint32_t sender_process_id(const struct service_request *q)
 {
     struct slice nonce = q->wire->nonce;
     return nonce.n > 0 ? hash_bytes(nonce.p, nonce.n) : 0;
 }
 
-/* Registers the peer or lets it leave, in memory only, and updates its tunnels. */
+/* Applies a REGISTER or LEAVE, in memory only, and updates the peer's tunnels. */
 static enum di_err apply_locked(struct service_request *q, bool must_exist, struct peer_record *r)
 {
     struct rs *rs = rs_of(q);
     if (q->wire->method == WIRE_REGISTER) {
-        const enum di_err err = registry_register_locked(rs->registry, r, must_exist, run_of(q));
+        const enum di_err err =
+            registry_register_locked(rs->registry, r, must_exist, sender_process_id(q));
         if (err != DI_OK)
             return err;
-        rs_note_consent_locked(q, r, rs_tunnel_tag(q));
+        rs_set_tunnel_consent_locked(q, r, rs_tunnel_tag(q));
         peer_index_set_holds(rs->registry->index, &r->cookie, SLICE(""), q->wire->holds_on_request);
         return DI_OK;
     }
     const enum di_err err = registry_leave_locked(rs->registry, r);
     if (err == DI_OK && !r->active && rs->tunnels != NULL)
-        tunnels_cut(rs->tunnels, r->peer);
+        tunnels_close_for_peer(rs->tunnels, r->peer);
     return err;
 }
 
 /*
- * Registers the peer `r` or lets it leave, and answers once the record is on the disk. With
- * must_exist, only a known cookie registers. After an error nothing has changed.
+ * Applies a REGISTER or LEAVE for the peer `r`, and responds once the record is on disk. With
+ * must_exist, only a known cookie can register. On error nothing is changed.
  */
-static enum di_err change(struct service_request *q, uint64_t cookie, bool must_exist,
-                          struct peer_record *r)
+static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie, bool must_exist,
+                                     struct peer_record *r)
 {
     struct registry *g = rs_of(q)->registry;
     int64_t rtt_us = server_conn_rtt_us(q->conn);
     const bool is_probed = q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE;
-    struct pending_answer *o = malloc(sizeof(*o));
+    struct pending_response *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
-    *o = (struct pending_answer){.rs = rs_of(q),
-                                 .remote = *server_conn_remote(q->conn),
-                                 .form = q->wire->form,
-                                 .is_probed = is_probed,
-                                 .waits = 1,
-                                 .close = q->wire->should_close};
-    buf_init(&o->answer, HEAD_MAX);
+    *o = (struct pending_response){.rs = rs_of(q),
+                                   .remote = *server_conn_remote(q->conn),
+                                   .form = q->wire->form,
+                                   .is_probed = is_probed,
+                                   .pending_steps = 1,
+                                   .should_close = q->wire->should_close};
+    buf_init(&o->response, HEAD_MAX);
     lock_acquire(&g->lock);
     const enum di_err err = apply_locked(q, must_exist, r);
     if (err != DI_OK) {
@@ -182,20 +184,20 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
         free(o);
         return err;
     }
-    format_answer(&o->answer, q, cookie, r);
+    format_response(&o->response, q, cookie, r);
     if (is_probed) {
         o->probe = (struct probe){g, r->cookie, r->addr};
-        o->waits++;
+        o->pending_steps++;
     }
     service_close_if_requested(q->conn, q->wire);
     o->token = server_conn_park(q->conn);
-    const enum di_err stored = registry_save_locked(g, on_durable, o);
+    const enum di_err store_err = registry_save_locked(g, on_durable, o);
     lock_release(&g->lock);
 
     if (is_probed) /* the probe runs while the record is written */
-        probes_ask(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
-    if (stored != DI_OK)
-        on_durable(o, stored);
+        probes_submit(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
+    if (store_err != DI_OK)
+        on_durable(o, store_err);
     q->peer = r->peer;
     server_wake(q->service->server);
     return DI_OK;
@@ -220,12 +222,12 @@ static enum di_err register_peer(struct service_request *q, const uint64_t *cook
         known.cookie = *cookie;
     else
         known.cookie = random_cookie();
-    enum di_err err = registry_cookie(&known, &r->cookie);
+    enum di_err err = registry_cookie_digest(&known, &r->cookie);
     if (err != DI_OK)
         return err;
-    if (cookie != NULL && registry_has_clone(rs_of(q)->registry, r, run_of(q)))
+    if (cookie != NULL && registry_has_clone(rs_of(q)->registry, r, sender_process_id(q)))
         return DI_EXISTS;
-    return change(q, known.cookie, cookie != NULL, r);
+    return apply_and_persist(q, known.cookie, cookie != NULL, r);
 }
 
 void rs_on_register(struct service_request *q)
@@ -236,14 +238,14 @@ void rs_on_register(struct service_request *q)
         return;
     }
     struct peer_record r = {.addr = *server_conn_remote(q->conn)};
-    if (!quota_take(&rs_of(q)->registrations, registration_rate, &r.addr, q->now_us)) {
+    if (!quota_take(&rs_of(q)->registration_quota, registration_rate, &r.addr, q->now_us)) {
         STATS_ADD(q->service->stats, registrations_limited_total, 1);
         service_send_error(q, 429,
                            "too many registrations from your address; try again in a second");
         return;
     }
     r.addr.port = w->port;
-    if (rs_conflict_makes_wait(q, &r.addr))
+    if (rs_park_if_port_conflict(q, &r.addr))
         return;
     (void)text_clean(r.name, sizeof(r.name), w->host);
     (void)text_clean(r.os, sizeof(r.os), w->os);
@@ -272,9 +274,9 @@ void rs_on_register(struct service_request *q)
 void rs_on_leave(struct service_request *q)
 {
     struct peer_record r = {.addr.port = q->wire->has_port ? q->wire->port : 0};
-    enum di_err err = registry_cookie(q->wire, &r.cookie);
+    enum di_err err = registry_cookie_digest(q->wire, &r.cookie);
     if (err == DI_OK)
-        err = change(q, 0, true, &r);
+        err = apply_and_persist(q, 0, true, &r);
     if (err == DI_OK) {
         STATS_ADD(q->service->stats, leave_total, 1);
         log_peer(r.active
@@ -287,32 +289,34 @@ void rs_on_leave(struct service_request *q)
 }
 
 /*
- * Keeps the connection open as a tether, by which each end notices when the other ends. Does so
- * only if the peer asks for it and a descriptor is left.
+ * Keeps the connection open as a tether, so that each side notices when the other exits. Does so
+ * only if the peer asks for it and a descriptor is available.
  */
-static void offer_tether(struct service_request *q, const struct peer_record *r, struct buf *answer)
+static void offer_tether(struct service_request *q, const struct peer_record *r,
+                         struct buf *response)
 {
     struct registry *g = rs_of(q)->registry;
     char nonce[NONCE_SIZE];
     lock_acquire(&g->lock);
-    const bool is_kept = q->wire->nonce.n > 0 && !q->wire->should_close &&
-                         tethers_add(&g->tethers, &r->cookie, run_of(q), &r->addr, q->conn);
+    const bool is_kept =
+        q->wire->nonce.n > 0 && !q->wire->should_close &&
+        tethers_add(&g->tethers, &r->cookie, sender_process_id(q), &r->addr, q->conn);
     const uint64_t tag = is_kept ? rs_tunnel_tag(q) : 0;
-    rs_note_consent_locked(q, r, tag);
+    rs_set_tunnel_consent_locked(q, r, tag);
     lock_release(&g->lock);
     if (!is_kept)
         return;
     (void)text_clean(nonce, sizeof(nonce), q->wire->nonce);
-    wire_head_field(answer, "Nonce", nonce);
+    wire_head_field(response, "Nonce", nonce);
     if (tag != 0)
-        wire_head_field_u64(answer, "Tunnel", tag);
+        wire_head_field_u64(response, "Tunnel", tag);
     liveness_start(rs_of(q)->liveness);
 }
 
 static void on_probed_again(void *arg, enum wire_reachable reachable)
 {
     struct probe *p = arg;
-    registry_on_probed(p->registry, &p->cookie, &p->at, reachable);
+    registry_on_probed(p->registry, &p->cookie, &p->addr, reachable);
     free(p);
 }
 
@@ -328,7 +332,7 @@ static void probe_again(struct rs *rs, const struct peer_record *r)
     if (p == NULL)
         return;
     *p = (struct probe){rs->registry, r->cookie, r->addr};
-    probes_ask_if_idle(rs->probes, &p->at, on_probed_again, p);
+    probes_submit_if_idle(rs->probes, &p->addr, on_probed_again, p);
 }
 
 void rs_on_keep_alive(struct service_request *q)
@@ -341,20 +345,20 @@ void rs_on_keep_alive(struct service_request *q)
         service_send_failure(q, err);
         return;
     }
-    struct buf answer;
-    buf_init(&answer, HEAD_MAX);
+    struct buf response;
+    buf_init(&response, HEAD_MAX);
     if (q->wire->form == WIRE_LINE) {
-        rs_line_answer(&answer, q, 0);
+        rs_append_line_response(&response, q, 0);
     } else {
-        wire_head_begin(&answer, q->wire->form, 200);
-        wire_head_field_u64(&answer, "TTL", r.ttl_s);
+        wire_head_begin(&response, q->wire->form, 200);
+        wire_head_field_u64(&response, "TTL", r.ttl_s);
         if (r.reachable) /* the peer's port may have been opened after it registered */
-            wire_head_field(&answer, "Reachable", wire_reachable_name(WIRE_REACHABLE_YES));
-        offer_tether(q, &r, &answer);
-        answer_end(&answer, q->wire->should_close);
+            wire_head_field(&response, "Reachable", wire_reachable_name(WIRE_REACHABLE_YES));
+        offer_tether(q, &r, &response);
+        end_response(&response, q->wire->should_close);
     }
     STATS_ADD(q->service->stats, keepalive_total, 1);
-    service_send(q, &answer, NULL);
+    service_send(q, &response, NULL);
     if (q->wire->form != WIRE_LINE)
         probe_again(rs_of(q), &r);
 }

@@ -1,9 +1,9 @@
 /*
- * Keeps the peers' records as leases with a TTL, in an index in memory and in a store on the disk.
+ * Maintains the peers' records as leases with a TTL, in an in-memory index and an on-disk store.
  * Any thread.
  *
- * Each change is queued for the store under the lock, so that the store sees changes in their
- * order. Renewals are written later, by store_renewal_locked.
+ * Each change is queued for the store under the lock, so that the store sees changes in order.
+ * Renewals are written later, by store_renewal_locked.
  */
 #include "internal.h"
 
@@ -19,48 +19,48 @@
 #include <string.h>
 
 /* The timeout for connecting to a loopback port. Only a firewall delays such a connection. */
-#define LOOPBACK_US (200 * CLOCK_US_PER_MS)
+#define LOOPBACK_TIMEOUT_US (200 * CLOCK_US_PER_MS)
 #define RECORDS_MAX_DEFAULT 1000000
-#define SWEEP_S 600
+#define SWEEP_INTERVAL_S 600
 /*
  * The most records that one sweep deletes, so that the store's queue keeps room for
  * registrations.
  */
-#define DELETED_MAX 10000
+#define SWEEP_DELETE_MAX 10000
 /*
- * The smallest jump of the wall clock after which expiry times are stored anew. A smaller jump
- * hardly matters to a TTL of two hours.
+ * The smallest wall-clock jump that causes expiry times to be rewritten. A smaller jump hardly
+ * matters to a TTL of two hours.
  */
-#define CORRECTION_S 60
+#define CLOCK_JUMP_MIN_S 60
 
 /* ---- opening and closing --------------------------------------------------------------------- */
 
-struct restoring {
-    struct registry *g;
-    size_t left_out;
+struct restore_state {
+    struct registry *registry;
+    size_t skipped;
 };
 
 /*
- * Puts a stored record into the index. If the index is full, the record is left out. Its peer
- * learns that with its next request, and registers again.
+ * Puts a stored record into the index. If the index is full, the record is skipped. Its peer finds
+ * out on its next request, and registers again.
  */
 static enum di_err restore_record(void *arg, const struct stored_record *r)
 {
-    struct restoring *a = arg;
-    enum di_err err =
-        peer_index_restore(a->g->index, &r->record, r->stamps, r->stamp_count, clock_mono_us());
+    struct restore_state *a = arg;
+    enum di_err err = peer_index_restore(a->registry->index, &r->record, r->stamps, r->stamp_count,
+                                         clock_mono_us());
     if (err == DI_OK && strcmp(r->record.os, WIRE_LINE_VERSION) == 0)
-        peer_index_set_version(a->g->index, &r->record.cookie, WIRE_LINE_VERSION);
+        peer_index_set_version(a->registry->index, &r->record.cookie, WIRE_LINE_VERSION);
     if (err != DI_LIMIT)
         return err;
-    a->left_out++;
+    a->skipped++;
     return DI_OK;
 }
 
 static enum di_err open_store(struct registry *g, const char *dir, size_t records_max,
                               char why[DI_WHY_SIZE])
 {
-    struct restoring restoring = {.g = g};
+    struct restore_state restoring = {.registry = g};
     char path[4096];
     int n = snprintf(path, sizeof(path), "%s/records.db", dir);
     if (n < 0 || (size_t)n >= sizeof(path)) {
@@ -73,9 +73,9 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
     err = record_store_load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
     if (err != DI_OK)
         snprintf(why, DI_WHY_SIZE, "cannot read the registration records: %s", di_err_text(err));
-    else if (restoring.left_out > 0)
+    else if (restoring.skipped > 0)
         log_write(LOG_WARN, "rs: the registry is full; %zu stored records were not loaded",
-                  restoring.left_out);
+                  restoring.skipped);
     return err;
 }
 
@@ -91,7 +91,7 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
     if (g == NULL)
         return DI_NOMEM;
     g->stats = stats;
-    g->clock_ahead_s = clock_wall_s() - clock_mono_us() / CLOCK_US_PER_S;
+    g->clock_offset_s = clock_wall_s() - clock_mono_us() / CLOCK_US_PER_S;
     lock_init(&g->lock);
     g->tethers.poller = poller_new();
     enum di_err err = DI_NOMEM;
@@ -125,62 +125,62 @@ void registry_close(struct registry *g)
 
 /* ---- expiring and watching records ----------------------------------------------------------- */
 
-struct storing {
-    struct registry *g;
+struct expiry_writer {
+    struct registry *registry;
     int64_t wall_s;
 };
 
 static bool store_expiry(void *arg, const struct peer_record *r)
 {
-    const struct storing *to = arg;
+    const struct expiry_writer *to = arg;
     /* If this fails, the peer's next renewal stores the expiry time. */
-    return record_store_renew(to->g->store, &r->cookie, to->wall_s + r->ttl_s - PEER_TTL_S) ==
-           DI_OK;
+    return record_store_renew(to->registry->store, &r->cookie,
+                              to->wall_s + r->ttl_s - PEER_TTL_S) == DI_OK;
 }
 
 /*
- * Stores all expiry times anew if somebody has set the wall clock, so that the next start finds the
- * same peers active. An expired record is stored as expiring at this moment. Otherwise a clock that
- * was set back would put its expiry into the future.
+ * Rewrites all stored expiry times if the wall clock has been set, so that the next start finds the
+ * same peers active. An expired record is stored as expiring at the current time. Otherwise a clock
+ * that was set back would put its expiry in the future.
  */
-static void follow_clock_locked(struct registry *g, const struct registry_time *t)
+static void handle_clock_jump_locked(struct registry *g, const struct registry_time *t)
 {
     int64_t ahead_s = t->wall_s - t->mono_us / CLOCK_US_PER_S;
     lock_assert_held(&g->lock);
-    if (llabs(ahead_s - g->clock_ahead_s) < CORRECTION_S)
+    if (llabs(ahead_s - g->clock_offset_s) < CLOCK_JUMP_MIN_S)
         return;
-    g->clock_ahead_s = ahead_s;
-    struct storing to = {.g = g, .wall_s = t->wall_s};
+    g->clock_offset_s = ahead_s;
+    struct expiry_writer to = {.registry = g, .wall_s = t->wall_s};
     peer_index_walk(g->index, PEER_WALK_ALL, t->mono_us, t->wall_s, store_expiry, &to);
 }
 
 /*
- * Call this when the address `at` has become free. Closes the standing connections of the peers
- * that were displaced from that address, so that they register again.
+ * Call this when the address `at` has become free. Closes the tethers of the peers that were
+ * displaced from that address, so that they register again.
  */
 static void unshadow_locked(struct registry *g, const struct addr *at)
 {
     lock_assert_held(&g->lock);
     if (g->has_shadowed)
-        tethers_cut_at(&g->tethers, at);
+        tethers_close_at(&g->tethers, at);
 }
 
 /*
- * Closes the standing connection of a peer whose record has expired. If the peer only slept too
- * long to renew, it notices that and registers again.
+ * Closes the tether of a peer whose record has expired. If the peer merely slept too long to renew,
+ * it notices this and registers again.
  */
 static void on_expired(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
-    tethers_cut(&g->tethers, &r->cookie);
+    tethers_close(&g->tethers, &r->cookie);
     unshadow_locked(g, &r->addr);
-    if (g->changed != NULL)
-        g->changed(g->changed_arg, r);
+    if (g->on_change != NULL)
+        g->on_change(g->on_change_arg, r);
 }
 
 struct sweep {
-    struct registry *g;
-    size_t room;
+    struct registry *registry;
+    size_t deletes_left;
 };
 
 /*
@@ -191,21 +191,23 @@ struct sweep {
 static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest)
 {
     struct sweep *s = arg;
-    if (s->room == 0 || tethers_has(&s->g->tethers, cookie))
+    if (s->deletes_left == 0 || tethers_has(&s->registry->tethers, cookie))
         return false;
     const struct stored_record gone = {.forgotten = true, .record.cookie = *cookie};
-    s->room--;
+    s->deletes_left--;
     if (is_newest)
         return true;
-    return record_store_put(s->g->store, &gone, 1, s->g->swept_s, NULL, NULL) == DI_OK;
+    return record_store_put(s->registry->store, &gone, 1, s->registry->last_sweep_s, NULL, NULL) ==
+           DI_OK;
 }
 
 static void delete_old_locked(struct registry *g, int64_t wall_s)
 {
-    if (llabs(wall_s - g->swept_s) < SWEEP_S)
+    if (llabs(wall_s - g->last_sweep_s) < SWEEP_INTERVAL_S)
         return;
-    g->swept_s = wall_s;
-    if (peer_index_delete_old(g->index, wall_s, delete_stored, &(struct sweep){g, DELETED_MAX}) > 0)
+    g->last_sweep_s = wall_s;
+    if (peer_index_delete_old(g->index, wall_s, delete_stored,
+                              &(struct sweep){g, SWEEP_DELETE_MAX}) > 0)
         g->has_deleted = true;
 }
 
@@ -213,7 +215,7 @@ struct registry_time registry_tick_locked(struct registry *g)
 {
     struct registry_time t = {clock_mono_us(), clock_wall_s()};
     lock_assert_held(&g->lock);
-    follow_clock_locked(g, &t);
+    handle_clock_jump_locked(g, &t);
     /* An expiry needs no write to the disk, since the store has the expiry times already. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
     delete_old_locked(g, t.wall_s);
@@ -222,22 +224,22 @@ struct registry_time registry_tick_locked(struct registry *g)
     return t;
 }
 
-static bool show_one(void *arg, const struct peer_record *r)
+static bool report_record(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
-    g->changed(g->changed_arg, r);
+    g->on_change(g->on_change_arg, r);
     return true;
 }
 
-void registry_watch_locked(struct registry *g, registry_changed_fn *changed, void *arg)
+void registry_watch_locked(struct registry *g, registry_changed_fn *on_change, void *arg)
 {
-    g->changed = changed;
-    g->changed_arg = arg;
+    g->on_change = on_change;
+    g->on_change_arg = arg;
     struct registry_time t = registry_tick_locked(g);
-    peer_index_walk(g->index, PEER_WALK_ALL, t.mono_us, t.wall_s, show_one, g);
+    peer_index_walk(g->index, PEER_WALK_ALL, t.mono_us, t.wall_s, report_record, g);
 }
 
-enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out)
+enum di_err registry_cookie_digest(const struct wire_request *w, struct sha256 *out)
 {
     char digits[24];
     int len = snprintf(digits, sizeof(digits), "%" PRIu64, w->cookie);
@@ -250,24 +252,24 @@ enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out)
 
 /* ---- changing records ------------------------------------------------------------------------ */
 
-static void changed_locked(struct registry *g, const struct peer_record *r)
+static void stage_change_locked(struct registry *g, const struct peer_record *r)
 {
     struct stored_record *to = &g->unsaved[g->unsaved_count++];
     lock_assert_held(&g->lock);
-    if (g->changed != NULL)
-        g->changed(g->changed_arg, r);
+    if (g->on_change != NULL)
+        g->on_change(g->on_change_arg, r);
     to->forgotten = false;
     to->record = *r;
     to->stamp_count = peer_index_stamps(g->index, &r->cookie, to->stamps);
 }
 
 /*
- * Notes the records that a registration has displaced. `rival` is the record that had the same
- * address, or NULL. A full index may also have dropped a record, which can be the rival. The store
- * must learn of both, or the rival would be active again after a restart. They are stored in one
- * transaction with the new record, so that an unacknowledged registration displaces no peer.
+ * Records which entries a registration has displaced. `rival` is the record that had the same
+ * address, or NULL. A full index may also have evicted a record, which can be the rival. Both must
+ * be stored, or the rival would be active again after a restart. They are stored in one transaction
+ * with the new record, so that an unacknowledged registration displaces no peer.
  */
-static void displaced_locked(struct registry *g, struct peer_record *rival)
+static void stage_displaced_locked(struct registry *g, struct peer_record *rival)
 {
     struct sha256 cookie;
     lock_assert_held(&g->lock);
@@ -280,19 +282,19 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
     if (rival == NULL)
         return;
     if (rival->tunnel_tag != 0) /* a rival that accepts tunnels will register under another port */
-        tethers_cut(&g->tethers, &rival->cookie);
+        tethers_close(&g->tethers, &rival->cookie);
     rival->active = rival->reachable = rival->dead = false;
     rival->tunnel_tag = 0;
     rival->ttl_s = 0;
     rival->expires_us = 0;
     if (!dropped || !sha256_equal(&cookie, &rival->cookie))
-        changed_locked(g, rival);
-    else if (g->changed != NULL)
-        g->changed(g->changed_arg, rival);
+        stage_change_locked(g, rival);
+    else if (g->on_change != NULL)
+        g->on_change(g->on_change_arg, rival);
 }
 
-/* Notes in *r and in the index which version of the program the peer says that it runs. */
-static void note_version_locked(struct registry *g, const char *version, struct peer_record *r)
+/* Stores the program version that the peer reports, in *r and in the index. */
+static void set_version_locked(struct registry *g, const char *version, struct peer_record *r)
 {
     lock_assert_held(&g->lock);
     if (version[0] == '\0' || strcmp(version, r->version) == 0)
@@ -302,7 +304,7 @@ static void note_version_locked(struct registry *g, const char *version, struct 
 }
 
 enum di_err registry_register_locked(struct registry *g, struct peer_record *r, bool must_exist,
-                                     uint32_t run)
+                                     uint32_t process_id)
 {
     const struct peer_record wanted = *r;
     struct peer_record rival;
@@ -318,11 +320,11 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
                                   t.mono_us, t.wall_s, r);
     if (err != DI_OK)
         return err;
-    tethers_move(&g->tethers, &r->cookie, run, &r->addr);
-    note_version_locked(g, wanted.version, r);
+    tethers_move(&g->tethers, &r->cookie, process_id, &r->addr);
+    set_version_locked(g, wanted.version, r);
     const bool displaces = has_rival && rival.peer != r->peer;
-    displaced_locked(g, displaces ? &rival : NULL);
-    changed_locked(g, r);
+    stage_displaced_locked(g, displaces ? &rival : NULL);
+    stage_change_locked(g, r);
     return DI_OK;
 }
 
@@ -336,14 +338,14 @@ static bool is_on_all_interfaces(const struct addr *at)
     if (addr_is_ipv4(at))
         loopback = addr_ipv4(127, 0, 0, 1, at->port);
     return !addr_is_loopback(at) && net_is_own_address(at) &&
-           net_probe_port(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
+           net_probe_port(&loopback, clock_mono_us() + LOOPBACK_TIMEOUT_US, NULL) == DI_OK;
 }
 
-/* Queues the record for the store after its peer was found reachable or dead. Does not wait. */
-static void store_finding_locked(struct registry *g, const struct peer_record *r)
+/* Queues the record for the store after its peer was found reachable or dead. Does not block. */
+static void store_status_locked(struct registry *g, const struct peer_record *r)
 {
     g->unsaved_count = 0;
-    changed_locked(g, r);
+    stage_change_locked(g, r);
     (void)!registry_save_locked(g, NULL, NULL);
 }
 
@@ -362,9 +364,9 @@ void registry_on_probed(struct registry *g, const struct sha256 *cookie, const s
     const bool is_known =
         peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK;
     if (is_known && r.was_reached != was_reached)
-        store_finding_locked(g, &r);
-    else if (is_known && g->changed != NULL)
-        g->changed(g->changed_arg, &r);
+        store_status_locked(g, &r);
+    else if (is_known && g->on_change != NULL)
+        g->on_change(g->on_change_arg, &r);
     lock_release(&g->lock);
 }
 
@@ -377,10 +379,10 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
         r.expires_us == seen->expires_us && r.registrations == seen->registrations;
     if (is_dead) {
         peer_index_set_dead(g->index, &r.cookie);
-        tethers_cut(&g->tethers, &r.cookie);
+        tethers_close(&g->tethers, &r.cookie);
         unshadow_locked(g, &r.addr);
         r.dead = r.active;
-        store_finding_locked(g, &r);
+        store_status_locked(g, &r);
     }
     lock_release(&g->lock);
     return is_dead;
@@ -396,24 +398,25 @@ enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)
     if (err == DI_OK && (port == 0 || port == r->addr.port))
         err = peer_index_leave(g->index, &cookie, t.mono_us, t.wall_s, r);
     if (err == DI_OK && !r->active) {
-        tethers_cut(&g->tethers, &r->cookie);
+        tethers_close(&g->tethers, &r->cookie);
         unshadow_locked(g, &r->addr);
     }
     if (err == DI_OK)
-        changed_locked(g, r);
+        stage_change_locked(g, r);
     return err;
 }
 
-enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, enum di_err err),
+enum di_err registry_save_locked(struct registry *g, void (*on_durable)(void *arg, enum di_err err),
                                  void *arg)
 {
     lock_assert_held(&g->lock);
-    return record_store_put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), durable, arg);
+    return record_store_put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), on_durable,
+                            arg);
 }
 
 /*
- * Does the request come from another host than the listed one? A change between IPv4 and IPv6 does
- * not count, since one host may use both by turns.
+ * Does the request come from a different host than the listed one? A change between IPv4 and IPv6
+ * does not count, since one host may alternate between them.
  */
 static bool has_moved(const struct addr *from, const struct addr *listed)
 {
@@ -434,9 +437,9 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
 }
 
 /*
- * Queues a renewal for the store. A peer with a tether (a standing connection) notices when the
- * server ends, and renews as soon as the server is back. So that peer's renewals may be written
- * late, and the disk can sleep.
+ * Queues a renewal for the store. A peer with a tether notices when the server exits, and renews as
+ * soon as the server is back. So that peer's renewals may be written late, which lets the disk
+ * sleep.
  */
 static enum di_err store_renewal_locked(struct registry *g, const struct sha256 *cookie,
                                         int64_t wall_s)
@@ -447,7 +450,7 @@ static enum di_err store_renewal_locked(struct registry *g, const struct sha256 
     return record_store_renew(g->store, cookie, wall_s);
 }
 
-/* Restarts the TTL of the record *r in memory, if the request fits its address. Else DI_CLOSED. */
+/* Restarts the TTL of *r in memory. Returns DI_CLOSED if the request does not match its address. */
 static enum di_err restart_ttl_locked(struct registry *g, const struct wire_request *w,
                                       const struct addr *from, struct registry_time t,
                                       struct peer_record *r)
@@ -457,7 +460,7 @@ static enum di_err restart_ttl_locked(struct registry *g, const struct wire_requ
         return DI_CLOSED;
     if (from != NULL && has_moved(from, &r->addr))
         return DI_CLOSED;
-    const bool uses_tunnels = w->has_tunnel_field && g->makes_tunnels;
+    const bool uses_tunnels = w->has_tunnel_field && g->relays_tunnels;
     if (from != NULL && !uses_tunnels && registry_is_shadowed_locked(g, r, from)) {
         r->ttl_s = PEER_TTL_S;
         return DI_OK;
@@ -469,7 +472,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r)
 {
     struct sha256 cookie;
-    enum di_err err = registry_cookie(w, &cookie);
+    enum di_err err = registry_cookie_digest(w, &cookie);
     if (err != DI_OK)
         return err;
     lock_acquire(&g->lock);
@@ -484,9 +487,9 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     /* The peer's version is not stored, so a restarted server learns it from renewals. */
     char version[PEER_VERSION_SIZE];
     wire_parse_version(w->user_agent, version);
-    note_version_locked(g, version, r);
-    if (g->changed != NULL)
-        g->changed(g->changed_arg, r);
+    set_version_locked(g, version, r);
+    if (g->on_change != NULL)
+        g->on_change(g->on_change_arg, r);
     if (w->method == WIRE_KEEP_ALIVE)
         peer_index_set_holds(g->index, &cookie, w->holds, w->holds_on_request);
     if (r->active)

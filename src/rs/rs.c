@@ -1,4 +1,4 @@
-/* Starts and stops the registration server, and names the handler of each message. */
+/* Starts and stops the registration server, and maps each message to its handler. */
 #include "internal.h"
 
 #include "p2pdi/common/server/tunnel.h"
@@ -6,12 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define IDLE_US (300 * CLOCK_US_PER_S)
+#define IDLE_TIMEOUT_US (300 * CLOCK_US_PER_S)
 #define STOP_GRACE_US CLOCK_US_PER_S
 
 /*
- * Answers a browser, a script or Prometheus (PROTOCOL.md "HTTP"). No page reveals a peer's
- * cookie.
+ * Serves a browser, a script or Prometheus (PROTOCOL.md "HTTP"). No page reveals a peer's cookie.
  */
 static void on_http(struct service_request *q)
 {
@@ -20,24 +19,24 @@ static void on_http(struct service_request *q)
         {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/peers.json", RS_LIST_JSON, "application/json"},
     };
-    const bool is_forwarded = rs_is_forwarded(q->wire);
-    const bool needs_metrics = is_forwarded || slice_equal(q->wire->target, SLICE("/"));
-    if (needs_metrics && peer_metrics_makes_wait(rs_of(q)->peer_metrics, q))
+    const bool is_library_request = rs_is_library_request(q->wire);
+    const bool needs_metrics = is_library_request || slice_equal(q->wire->target, SLICE("/"));
+    if (needs_metrics && peer_metrics_park_if_stale(rs_of(q)->peer_metrics, q))
         return;
-    const struct addr local = rs_list_local(q->conn);
+    const struct addr local = rs_list_local_addr(q->conn);
     struct registry *g = rs_of(q)->registry;
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g); /* updates the count of active peers for /metrics */
-    tethers_count(&g->tethers, g->stats);
+    tethers_update_gauges(&g->tethers, g->stats);
     lock_release(&g->lock);
     STATS_ADD(q->service->stats, http_total, 1);
-    if (is_forwarded)
-        rs_lead_to_library(q);
+    if (is_library_request)
+        rs_redirect_to_library(q);
     else
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
 }
 
-static void add_fault(struct wire_fault *fault, enum di_err err)
+static void map_error_to_fault(struct wire_fault *fault, enum di_err err)
 {
     if (err == DI_NOT_FOUND)
         wire_fault_set(
@@ -74,10 +73,10 @@ static const struct service_role role = {
                 [WIRE_HTTP_GET] = on_http,
                 [WIRE_HTTP_HEAD] = on_http},
     .wrong_role_text = "this is a registration server; send this request to a peer",
-    .customise_fault = add_fault,
-    .on_served = rs_view_note,
+    .customise_fault = map_error_to_fault,
+    .on_served = rs_view_record_request,
     .tick = on_tick,
-    .complete_poll = rs_answer_poll,
+    .complete_poll = rs_resume_poll,
     .list_level = CODING_LEVEL_FAST,
 };
 
@@ -92,11 +91,12 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
     rs->tracer.arg = cfg->trace_arg;
     rs->started_us = clock_mono_us();
 
-    enum di_err err = registry_open(cfg->state, cfg->records_max, &rs->stats, &rs->registry, why);
+    enum di_err err =
+        registry_open(cfg->state_dir, cfg->records_max, &rs->stats, &rs->registry, why);
     if (err == DI_OK)
         err = probes_new(&rs->probes);
     if (err == DI_OK && !cfg->refuses_tunnels) {
-        rs->registry->makes_tunnels = true;
+        rs->registry->relays_tunnels = true;
         err = tunnels_new(rs, server_tunnels_max(), cfg->tunnel_rate, &rs->tunnels);
     }
     if (err == DI_OK)
@@ -107,14 +107,14 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
         (struct service){.role = &role, .owner = rs, .stats = &rs->stats, .tracer = &rs->tracer};
     if (err == DI_OK)
         err = service_init(&rs->service, &rs_lists);
-    if (err == DI_OK && cfg->news != NULL)
+    if (err == DI_OK && cfg->on_change != NULL)
         err = rs_view_start(rs, cfg);
     if (err == DI_OK)
         err = service_start(&rs->service,
                             (struct server_config){.listen = cfg->listen,
                                                    .listen_failed = cfg->listen_failed,
                                                    .workers = cfg->workers,
-                                                   .idle_timeout_us = IDLE_US},
+                                                   .idle_timeout_us = IDLE_TIMEOUT_US},
                             why);
     if (err != DI_OK) {
         rs_stop(rs);
@@ -130,8 +130,8 @@ void rs_stop(struct rs *rs)
     if (rs == NULL)
         return;
     /*
-     * The store's writer answers parked requests until the store is closed. The stopped server
-     * discards those answers.
+     * The store's writer responds to parked requests until the store is closed. The stopped server
+     * discards those responses.
      */
     service_stop(&rs->service, STOP_GRACE_US);
     tunnels_free(rs->tunnels);
@@ -152,7 +152,7 @@ const struct addr *rs_addr(const struct rs *rs)
 
 void rs_adopt(struct rs *rs, struct server_conn *c)
 {
-    /* The connection counts in our limit for its address, not the other server's. */
+    /* The connection counts against our per-address limit, not the other server's. */
     server_conn_exempt_from_quota(c);
     server_conn_hand_over(c, rs->service.server);
 }

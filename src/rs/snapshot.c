@@ -15,39 +15,42 @@
 #include <string.h>
 
 #define NO_ROW UINT32_MAX
-#define OUTSIDERS_US (60 * CLOCK_US_PER_S) /* a refused peer tries again within this time */
+#define OUTSIDERS_US (60 * CLOCK_US_PER_S) /* a refused peer retries within this time */
 
 struct rs_view {
-    void (*news)(void *arg);
-    void *news_arg;
-    _Atomic(bool) told;    /* news() was called since the last snapshot */
-    _Atomic(bool) watched; /* a dashboard is open: from the first snapshot until rs_snapshot_end */
+    void (*on_change)(void *arg);
+    void *on_change_arg;
+    _Atomic(bool) is_notified; /* on_change() was called since the last snapshot */
+    _Atomic(bool)
+        is_watched; /* a dashboard is open: from the first snapshot until rs_snapshot_end */
 
     struct lock lock; /* guards all below */
     struct snap_board board;
-    uint32_t *row_of; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
-    size_t row_of_count, row_of_room;
-    int64_t second_us, minute_us; /* when the current per-second and per-minute samples began */
+    uint32_t *row_by_peer; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
+    size_t row_by_peer_count, row_by_peer_cap;
+    int64_t second_start_us,
+        minute_start_us; /* when the current per-second and per-minute samples began */
     int64_t sampled[SNAP_REQUEST_KINDS], sampled_errors;
     int64_t registrations_before; /* total registrations before the current minute */
-    int64_t outsiders;            /* how many refusals of a key the log has reported */
-    int64_t outsiders_due_us;     /* when the log may report further ones */
+    int64_t refusals_logged;      /* key refusals already reported in the log */
+    int64_t refusals_log_due_us;  /* when the log may report further ones */
 };
 
-static void wake_screen(struct rs_view *v)
+static void notify_dashboard(struct rs_view *v)
 {
-    if (!atomic_load_explicit(&v->told, memory_order_relaxed) && !atomic_exchange(&v->told, true))
-        v->news(v->news_arg);
+    if (!atomic_load_explicit(&v->is_notified, memory_order_relaxed) &&
+        !atomic_exchange(&v->is_notified, true))
+        v->on_change(v->on_change_arg);
 }
 
 /* ---- records --------------------------------------------------------------------------------- */
 
-static bool make_room(struct rs_view *v, uint32_t peer)
+static bool grow_row_map(struct rs_view *v, uint32_t peer)
 {
-    while (v->row_of_count <= peer) {
-        if (!ARRAY_ROOM(v->row_of, v->row_of_count, v->row_of_room))
+    while (v->row_by_peer_count <= peer) {
+        if (!ARRAY_ROOM(v->row_by_peer, v->row_by_peer_count, v->row_by_peer_cap))
             return false;
-        v->row_of[v->row_of_count++] = NO_ROW;
+        v->row_by_peer[v->row_by_peer_count++] = NO_ROW;
     }
     return true;
 }
@@ -63,13 +66,13 @@ static void set_text(struct shared_text **t, const char *text)
 }
 
 /* Adds or updates the record's row in the dashboard. If memory runs out, nothing changes. */
-static void put_locked(struct rs_view *v, const struct peer_record *r)
+static void update_row_locked(struct rs_view *v, const struct peer_record *r)
 {
     struct rows *rows = &v->board.content.records;
     lock_assert_held(&v->lock);
-    if (r->peer > UINT32_MAX / 8 || !make_room(v, r->peer))
+    if (r->peer > UINT32_MAX / 8 || !grow_row_map(v, r->peer))
         return;
-    uint32_t *at = &v->row_of[r->peer];
+    uint32_t *at = &v->row_by_peer[r->peer];
     struct snap_record *row;
     if (*at == NO_ROW)
         row = rows_append(rows);
@@ -101,21 +104,21 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
 static void on_changed(void *arg, const struct peer_record *r)
 {
     struct rs_view *v = arg;
-    if (!atomic_load(&v->watched))
+    if (!atomic_load(&v->is_watched))
         return;
     lock_acquire(&v->lock);
-    put_locked(v, r);
+    update_row_locked(v, r);
     lock_release(&v->lock);
-    wake_screen(v);
+    notify_dashboard(v);
 }
 
-/* Shows all records in the dashboard, and follows their changes. Needs the registry's lock. */
-static void fill(struct registry *g, struct rs_view *v)
+/* Loads all records into the dashboard, and subscribes to changes. Needs the registry's lock. */
+static void reload_records(struct registry *g, struct rs_view *v)
 {
     lock_acquire(&v->lock);
     rows_clear(&v->board.content.records);
-    for (size_t i = 0; i < v->row_of_count; i++)
-        v->row_of[i] = NO_ROW;
+    for (size_t i = 0; i < v->row_by_peer_count; i++)
+        v->row_by_peer[i] = NO_ROW;
     lock_release(&v->lock);
     g->has_deleted = false;
     registry_watch_locked(g, on_changed, v);
@@ -123,7 +126,7 @@ static void fill(struct registry *g, struct rs_view *v)
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static const enum snap_request_kind kind_of[WIRE_METHOD_COUNT] = {
+static const enum snap_request_kind request_kinds[WIRE_METHOD_COUNT] = {
     [WIRE_REGISTER] = SNAP_REQUEST_REGISTER,    [WIRE_LEAVE] = SNAP_REQUEST_LEAVE,
     [WIRE_KEEP_ALIVE] = SNAP_REQUEST_KEEPALIVE, [WIRE_PQUERY] = SNAP_REQUEST_PQUERY,
     [WIRE_HTTP_GET] = SNAP_REQUEST_HTTP,        [WIRE_HTTP_HEAD] = SNAP_REQUEST_HTTP,
@@ -132,10 +135,10 @@ static const enum snap_request_kind kind_of[WIRE_METHOD_COUNT] = {
     [WIRE_TUNNEL] = SNAP_REQUEST_OTHER,
 };
 
-void rs_view_note(const struct service_request *q, bool understood)
+void rs_view_record_request(const struct service_request *q, bool understood)
 {
     struct rs_view *v = rs_of(q)->view;
-    if (v == NULL || !atomic_load_explicit(&v->watched, memory_order_relaxed))
+    if (v == NULL || !atomic_load_explicit(&v->is_watched, memory_order_relaxed))
         return;
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
     if (understood && q->wire->method == WIRE_TUNNEL && q->status == 200)
@@ -147,13 +150,13 @@ void rs_view_note(const struct service_request *q, bool understood)
             .at_s = clock_wall_s(),
             .peer = q->peer,
             .addr = *server_conn_remote(q->conn),
-            .kind = understood ? kind_of[q->wire->method] : SNAP_REQUEST_OTHER,
+            .kind = understood ? request_kinds[q->wire->method] : SNAP_REQUEST_OTHER,
             .status = q->status,
         };
         rows_drop_front(&v->board.content.requests, SNAP_REQUESTS_MAX);
     }
     lock_release(&v->lock);
-    wake_screen(v);
+    notify_dashboard(v);
 }
 
 void rs_view_log(struct rs *rs, int level, struct slice line)
@@ -162,12 +165,12 @@ void rs_view_log(struct rs *rs, int level, struct slice line)
     lock_acquire(&v->lock);
     snap_board_log(&v->board, (enum snap_level)level, clock_wall_s(), line);
     lock_release(&v->lock);
-    wake_screen(v);
+    notify_dashboard(v);
 }
 
 /* ---- counters and rates ---------------------------------------------------------------------- */
 
-static int64_t take_increase(int64_t *before, int64_t now)
+static int64_t take_delta(int64_t *before, int64_t now)
 {
     int64_t more = now - *before;
     *before = now;
@@ -182,31 +185,31 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
 {
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
-    v->second_us = DI_MAX(v->second_us, now_us - SNAP_SAMPLES * CLOCK_US_PER_S);
-    while (now_us - v->second_us >= 2 * CLOCK_US_PER_S) {
-        v->second_us += CLOCK_US_PER_S;
+    v->second_start_us = DI_MAX(v->second_start_us, now_us - SNAP_SAMPLES * CLOCK_US_PER_S);
+    while (now_us - v->second_start_us >= 2 * CLOCK_US_PER_S) {
+        v->second_start_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
             snap_history_push(&s->rate[k], 0);
         snap_history_push(&s->error_rate, 0);
     }
-    if (now_us - v->second_us >= CLOCK_US_PER_S) {
-        v->second_us += CLOCK_US_PER_S;
+    if (now_us - v->second_start_us >= CLOCK_US_PER_S) {
+        v->second_start_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k], take_increase(&v->sampled[k], s->requests[k]));
-        snap_history_push(&s->error_rate, take_increase(&v->sampled_errors, s->errors));
+            snap_history_push(&s->rate[k], take_delta(&v->sampled[k], s->requests[k]));
+        snap_history_push(&s->error_rate, take_delta(&v->sampled_errors, s->errors));
     }
     /*
      * Registrations are sampled by the minute. The last sample is the current minute, and still
      * grows.
      */
     struct snap_history *h = &s->registrations;
-    if (now_us - v->minute_us >= 60 * CLOCK_US_PER_S) {
+    if (now_us - v->minute_start_us >= 60 * CLOCK_US_PER_S) {
         if (h->count == 60) {
             memmove(h->sample, h->sample + 1, 59 * sizeof(h->sample[0]));
             h->count--;
         }
         v->registrations_before = s->requests[SNAP_REQUEST_REGISTER];
-        v->minute_us = now_us;
+        v->minute_start_us = now_us;
         snap_history_push(h, 0);
     }
     h->sample[h->count - 1] = s->requests[SNAP_REQUEST_REGISTER] - v->registrations_before;
@@ -233,19 +236,19 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
  * Starts collecting records and requests for the dashboard. The caller holds the registry's
  * lock.
  */
-static void watch(struct rs *rs, struct rs_view *v)
+static void start_watching(struct rs *rs, struct rs_view *v)
 {
     struct snap_rs_status *s = &v->board.content.rs;
-    atomic_store(&v->watched, true);
-    fill(rs->registry, v);
+    atomic_store(&v->is_watched, true);
+    reload_records(rs->registry, v);
     lock_acquire(&v->lock);
     read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
     memcpy(v->sampled, s->requests, sizeof(v->sampled));
     v->sampled_errors = s->errors;
-    v->outsiders = count_outsiders(rs);
+    v->refusals_logged = count_outsiders(rs);
     const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
     v->registrations_before = is_first_hour ? 0 : s->requests[SNAP_REQUEST_REGISTER];
-    v->second_us = v->minute_us = clock_mono_us();
+    v->second_start_us = v->minute_start_us = clock_mono_us();
     s->registrations.count = 0;
     snap_history_push(&s->registrations, 0);
     lock_release(&v->lock);
@@ -259,19 +262,19 @@ static void report_outsiders_locked(const struct rs *rs, struct rs_view *v, int6
 {
     struct shared_text **notice = &v->board.content.peer.rs_error;
     char line[100];
-    if (now_us < v->outsiders_due_us || !net_keys_are_used())
+    if (now_us < v->refusals_log_due_us || !net_keys_are_used())
         return;
-    const long long count = take_increase(&v->outsiders, count_outsiders(rs));
+    const long long count = take_delta(&v->refusals_logged, count_outsiders(rs));
     set_text(notice, count > 0 ? "a client has a wrong or missing network key" : "");
     if (count == 0)
         return;
-    v->outsiders_due_us = now_us + OUTSIDERS_US;
+    v->refusals_log_due_us = now_us + OUTSIDERS_US;
     snprintf(line, sizeof(line), "refused %lld connection%s with a wrong or missing network key",
              count, count == 1 ? "" : "s");
     snap_board_log(&v->board, SNAP_WARN, clock_wall_s(), slice_of(line));
 }
 
-static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes)
+static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes)
 {
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
@@ -292,7 +295,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
 struct snapshot *rs_snapshot(struct rs *rs)
 {
     struct rs_view *v = rs->view;
-    atomic_store(&v->told, false);
+    atomic_store(&v->is_notified, false);
 
     lock_acquire(&rs->registry->lock);
     (void)registry_tick_locked(rs->registry);
@@ -303,15 +306,15 @@ struct snapshot *rs_snapshot(struct rs *rs)
      */
     const bool has_stale_rows =
         rs->registry->has_deleted || v->board.content.records.count > known + known / 64 + 16;
-    if (!atomic_load(&v->watched))
-        watch(rs, v);
+    if (!atomic_load(&v->is_watched))
+        start_watching(rs, v);
     else if (has_stale_rows)
-        fill(rs->registry, v);
+        reload_records(rs->registry, v);
     lock_release(&rs->registry->lock);
 
     uint64_t store_bytes = record_store_size_bytes(rs->registry->store);
     lock_acquire(&v->lock);
-    status_locked(rs, v, store_bytes);
+    update_status_locked(rs, v, store_bytes);
     struct snapshot *s = snap_board_snapshot(&v->board);
     lock_release(&v->lock);
     return s;
@@ -321,7 +324,7 @@ void rs_snapshot_end(struct rs *rs)
 {
     struct rs_view *v = rs->view;
     lock_acquire(&rs->registry->lock);
-    atomic_store(&v->watched, false);
+    atomic_store(&v->is_watched, false);
     lock_acquire(&v->lock);
     rows_clear(&v->board.content.records);
     rows_clear(&v->board.content.requests);
@@ -337,13 +340,13 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     char raw[128], store[160];
     if (v == NULL)
         return DI_NOMEM;
-    v->news = cfg->news;
-    v->news_arg = cfg->news_arg;
-    v->second_us = v->minute_us = clock_mono_us();
+    v->on_change = cfg->on_change;
+    v->on_change_arg = cfg->on_change_arg;
+    v->second_start_us = v->minute_start_us = clock_mono_us();
     lock_init(&v->lock);
     snap_board_init(&v->board);
     v->board.content.rs.start_us = rs->started_us;
-    snprintf(raw, sizeof(raw), "%s", cfg->state);
+    snprintf(raw, sizeof(raw), "%s", cfg->state_dir);
     (void)text_clean(store, sizeof(store), slice_of(raw));
     v->board.content.rs.store = shared_text_new(slice_of(store));
     rs->view = v;
@@ -357,7 +360,7 @@ void rs_view_free(struct rs *rs)
         return;
     rs->view = NULL;
     snap_board_fini(&v->board);
-    free(v->row_of);
+    free(v->row_by_peer);
     lock_fini(&v->lock);
     free(v);
 }

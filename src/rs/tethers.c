@@ -1,8 +1,8 @@
 /*
- * Keeps the tethers: idle persistent connections by which a peer and the server each notice when
- * the other ends (PROTOCOL.md "KEEP-ALIVE"). The server also rings a peer on its tether: it sends
- * one byte for each tunnel that the peer should pick up. A record has at most one tether, whose
- * entry outlasts the connection. Callers hold the registry's lock.
+ * Maintains the tethers: idle persistent connections that let a peer and the server each notice
+ * when the other exits (PROTOCOL.md "KEEP-ALIVE"). The server also rings a peer on its tether: it
+ * sends one byte for each tunnel that the peer should pick up. A record has at most one tether,
+ * whose entry outlives the connection. Callers hold the registry's lock.
  */
 #include "internal.h"
 
@@ -15,24 +15,25 @@
 #include <utlist.h>
 
 /*
- * How long the server expects a peer back after its standing connection has closed. A peer that
- * depends on tunnels reconnects after about a second.
+ * How long the server expects a peer to return after its tether has closed. A peer that depends on
+ * tunnels reconnects after about a second.
  */
-#define RETURN_US (5 * CLOCK_US_PER_S)
+#define RECONNECT_GRACE_US (5 * CLOCK_US_PER_S)
 
 struct tether {
     struct sha256 cookie; /* the first 8 bytes are the hash key, and the id in the poller */
-    uint32_t run; /* identifies the peer's process; 0 if the entry was restored after a restart */
-    struct addr at, before; /* the peer's listed address, and its previous address */
-    int fd;                 /* -1: the connection has closed */
-    int64_t closed_us;      /* when the connection was last found closed; 0: never */
-    uint32_t watched;       /* poller_watch's own note of the events that it watches on fd */
-    int64_t check_us;       /* when to check whether the peer is dead; 0 if no check is queued */
+    uint32_t
+        process_id; /* identifies the peer's process; 0 if the entry was restored after a restart */
+    struct addr addr, previous_addr; /* the peer's listed address, and its previous address */
+    int fd;                          /* -1: the connection has closed */
+    int64_t closed_us;               /* when the connection was last found closed; 0: never */
+    uint32_t watched_events;         /* the events that poller_watch has registered for fd */
+    int64_t check_us; /* when to check whether the peer is dead; 0 if no check is queued */
     /*
      * Whether the server may ring, that is, send a byte that announces a tunnel. That byte must not
-     * overtake the answer to KEEP-ALIVE, so the peer says when it is ready.
+     * overtake the KEEP-ALIVE response, so the peer signals when it is ready.
      */
-    enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } rings;
+    enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } ring_state;
     size_t rings_due;
     struct tether *prev, *next;
     UT_hash_handle hh;
@@ -51,13 +52,13 @@ void tethers_free(struct tethers *t)
     poller_free(t->poller);
 }
 
-void tethers_count(const struct tethers *t, struct stats_counters *stats)
+void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats)
 {
-    STATS_SET(stats, tethers_held, (int64_t)t->open);
+    STATS_SET(stats, tethers_held, (int64_t)t->open_count);
     STATS_SET(stats, tethers_possible, (int64_t)server_tethers_max());
 }
 
-static void plan_check(struct tethers *t, struct tether *e, int64_t check_us)
+static void schedule_check(struct tethers *t, struct tether *e, int64_t check_us)
 {
     if (e->check_us != 0)
         DL_DELETE(t->to_check, e);
@@ -68,19 +69,19 @@ static void plan_check(struct tethers *t, struct tether *e, int64_t check_us)
 
 static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
 {
-    plan_check(t, e, check_us);
-    e->rings = RINGS_NEVER;
+    schedule_check(t, e, check_us);
+    e->ring_state = RINGS_NEVER;
     if (e->fd < 0)
         return;
     poller_forget(t->poller, e->fd);
     server_tether_close(e->fd);
     e->fd = -1;
-    t->open--;
+    t->open_count--;
 }
 
 static void drop(struct tethers *t, struct tether *e)
 {
-    /* The analyzer does not see that uthash takes e out, and warns of its next use. */
+    /* The analyser does not see that uthash unlinks e, and warns about its next use. */
     // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
     HASH_DELETE(hh, t->by_cookie, e);
     disconnect(t, e, 0);
@@ -88,33 +89,30 @@ static void drop(struct tethers *t, struct tether *e)
 }
 
 /*
- * Is there room for another open tether? Drops all entries of closed tethers once they are as many
- * as the limit for open ones.
+ * Is there room for another open tether? Drops all entries of closed tethers once their number
+ * reaches the limit for open ones.
  */
 static bool has_room(struct tethers *t)
 {
     const size_t max = server_tethers_max();
     struct tether *e = NULL, *next = NULL;
-    if (HASH_COUNT(t->by_cookie) - t->open >= max) {
+    if (HASH_COUNT(t->by_cookie) - t->open_count >= max) {
         HASH_ITER (hh, t->by_cookie, e, next)
             if (e->fd < 0)
                 drop(t, e);
     }
-    return t->open < max;
+    return t->open_count < max;
 }
 
-/*
- * Finds a tether by the first 8 bytes of `key`, which is a cookie's digest or an id of the
- * poller.
- */
-static struct tether *find(struct tethers *t, const void *key)
+/* Finds a tether by the first 8 bytes of `key`, which is a cookie's digest or a poller id. */
+static struct tether *find_tether(struct tethers *t, const void *key)
 {
     struct tether *e = NULL;
     HASH_FIND(hh, t->by_cookie, key, sizeof(uint64_t), e);
     return e;
 }
 
-static struct tether *add(struct tethers *t, const struct sha256 *cookie)
+static struct tether *add_tether(struct tethers *t, const struct sha256 *cookie)
 {
     if (!has_room(t))
         return NULL;
@@ -131,69 +129,69 @@ static struct tether *add(struct tethers *t, const struct sha256 *cookie)
     return NULL;
 }
 
-static void move(struct tether *e, uint32_t run, const struct addr *at)
+static void set_location(struct tether *e, uint32_t process_id, const struct addr *at)
 {
-    if (e->run != run)
-        e->before = (struct addr){0};
-    else if (!addr_equal(&e->at, at))
-        e->before = e->at;
-    e->run = run;
-    e->at = *at;
+    if (e->process_id != process_id)
+        e->previous_addr = (struct addr){0};
+    else if (!addr_equal(&e->addr, at))
+        e->previous_addr = e->addr;
+    e->process_id = process_id;
+    e->addr = *at;
 }
 
-void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                   const struct addr *at)
 {
-    struct tether *e = find(t, cookie);
-    if (e != NULL && e->run == run)
-        move(e, run, at);
+    struct tether *e = find_tether(t, cookie);
+    if (e != NULL && e->process_id == process_id)
+        set_location(e, process_id, at);
 }
 
-bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                  const struct addr *at, struct server_conn *c)
 {
-    struct tether *e = find(t, cookie);
+    struct tether *e = find_tether(t, cookie);
     if (e != NULL)
         disconnect(t, e, 0);
     else
-        e = add(t, cookie);
+        e = add_tether(t, cookie);
     if (e == NULL)
         return false;
-    if (t->open < server_tethers_max())
+    if (t->open_count < server_tethers_max())
         e->fd = server_tether_new(c);
     if (e->fd < 0) {
         drop(t, e);
         return false;
     }
-    t->open++;
-    move(e, run, at);
+    t->open_count++;
+    set_location(e, process_id, at);
 
     uint64_t id = 0;
-    e->watched = 0;
+    e->watched_events = 0;
     memcpy(&id, cookie, sizeof(id));
     /* If the socket cannot be watched, the server just never notices that this peer has died. */
-    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched_events);
     return true;
 }
 
 static void ring_if_ready(struct tether *e)
 {
-    for (; e->rings == RINGS_READY && e->rings_due > 0; e->rings_due--)
+    for (; e->ring_state == RINGS_READY && e->rings_due > 0; e->rings_due--)
         net_tunnel_send_raw(e->fd, SLICE("\n"));
 }
 
-void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings)
+void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size_t rings)
 {
-    struct tether *e = find(t, cookie);
-    if (e == NULL || e->rings == RINGS_READY)
+    struct tether *e = find_tether(t, cookie);
+    if (e == NULL || e->ring_state == RINGS_READY)
         return;
-    e->rings = RINGS_SOON;
+    e->ring_state = RINGS_SOON;
     e->rings_due = rings;
 }
 
 void tethers_ring(struct tethers *t, const struct sha256 *cookie)
 {
-    struct tether *e = find(t, cookie);
+    struct tether *e = find_tether(t, cookie);
     if (e == NULL)
         return;
     e->rings_due++;
@@ -202,51 +200,51 @@ void tethers_ring(struct tethers *t, const struct sha256 *cookie)
 
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie)
 {
-    const struct tether *e = find(t, cookie);
-    return e != NULL && e->run != 0 && e->fd < 0 && e->rings == RINGS_NEVER;
+    const struct tether *e = find_tether(t, cookie);
+    return e != NULL && e->process_id != 0 && e->fd < 0 && e->ring_state == RINGS_NEVER;
 }
 
 bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie)
 {
-    const struct tether *e = find(t, cookie);
-    return e != NULL && e->closed_us != 0 && clock_mono_us() < e->closed_us + RETURN_US;
+    const struct tether *e = find_tether(t, cookie);
+    return e != NULL && e->closed_us != 0 && clock_mono_us() < e->closed_us + RECONNECT_GRACE_US;
 }
 
 /* The event may stem from an earlier connection of the same peer, so check the socket itself. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
-    struct tether *e = find(t, &id);
+    struct tether *e = find_tether(t, &id);
     if (e == NULL || e->fd < 0 || server_tether_is_open(e->fd))
         return;
-    const bool has_become_ready =
-        e->rings == RINGS_SOON && server_tunnel_is_ready(e->fd) && server_tether_is_open(e->fd);
+    const bool has_become_ready = e->ring_state == RINGS_SOON && server_tunnel_is_ready(e->fd) &&
+                                  server_tether_is_open(e->fd);
     if (!has_become_ready) {
         disconnect(t, e, check_us);
         e->closed_us = clock_mono_us();
         return;
     }
-    e->rings = RINGS_READY;
+    e->ring_state = RINGS_READY;
     ring_if_ready(e);
-    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched_events);
 }
 
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
 {
     if (HASH_COUNT(t->by_cookie) + 1 >= server_tethers_max())
         return false;
-    if (find(t, cookie) != NULL)
+    if (find_tether(t, cookie) != NULL)
         return true;
-    struct tether *e = add(t, cookie);
+    struct tether *e = add_tether(t, cookie);
     if (e != NULL)
-        plan_check(t, e, check_us);
+        schedule_check(t, e, check_us);
     return true;
 }
 
-void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
+void tethers_schedule_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
 {
-    struct tether *e = find(t, cookie);
+    struct tether *e = find_tether(t, cookie);
     if (e != NULL)
-        plan_check(t, e, check_us);
+        schedule_check(t, e, check_us);
 }
 
 int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie)
@@ -259,45 +257,45 @@ int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie)
 
 bool tethers_has(struct tethers *t, const struct sha256 *cookie)
 {
-    const struct tether *e = find(t, cookie);
-    return e != NULL && e->run != 0;
+    const struct tether *e = find_tether(t, cookie);
+    return e != NULL && e->process_id != 0;
 }
 
-void tethers_cut(struct tethers *t, const struct sha256 *cookie)
+void tethers_close(struct tethers *t, const struct sha256 *cookie)
 {
-    struct tether *e = find(t, cookie);
+    struct tether *e = find_tether(t, cookie);
     if (e != NULL)
         drop(t, e);
 }
 
-void tethers_cut_at(struct tethers *t, const struct addr *at)
+void tethers_close_at(struct tethers *t, const struct addr *at)
 {
     struct tether *e = NULL, *next = NULL;
     HASH_ITER (hh, t->by_cookie, e, next)
-        if (addr_equal(&e->at, at))
+        if (addr_equal(&e->addr, at))
             drop(t, e);
 }
 
 /*
- * Is the process `run`, which registers at `at`, another process than the holder of this tether?
+ * Is `process_id`, which is registering at `at`, a different process from this tether's owner?
  *
- * If a machine was copied with its memory, both processes have the same `run`. The clone first
- * looks like a move. It shows when the displaced process registers again from the previous address,
- * since a process that has really moved is no longer there. A change between IPv4 and IPv6 proves
+ * If a machine was copied with its memory, both processes have the same id. The clone first looks
+ * like a move. It is revealed when the displaced process registers again from the previous address,
+ * since a process that had really moved would not be there. A change between IPv4 and IPv6 proves
  * nothing.
  */
-static bool is_other(const struct tether *e, uint32_t run, const struct addr *at)
+static bool is_other_process(const struct tether *e, uint32_t process_id, const struct addr *at)
 {
-    if (e->run != run)
-        return !addr_equal(&e->at, at);
-    return addr_equal(&e->before, at) && addr_is_ipv4(&e->at) == addr_is_ipv4(at);
+    if (e->process_id != process_id)
+        return !addr_equal(&e->addr, at);
+    return addr_equal(&e->previous_addr, at) && addr_is_ipv4(&e->addr) == addr_is_ipv4(at);
 }
 
-int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                        const struct addr *at)
 {
-    const struct tether *e = find(t, cookie);
-    if (e == NULL || e->fd < 0 || !is_other(e, run, at))
+    const struct tether *e = find_tether(t, cookie);
+    if (e == NULL || e->fd < 0 || !is_other_process(e, process_id, at))
         return -1;
     return server_tether_is_open(e->fd) ? e->fd : -1;
 }

@@ -1,6 +1,6 @@
 /*
  * Handles TUNNEL requests, the rendezvous of a client with a peer behind NAT. Also handles the
- * field Tunnel, by which a peer accepts tunnels (PROTOCOL.md, "Tunnels"). Runs on workers.
+ * Tunnel field, with which a peer accepts tunnels (PROTOCOL.md, "Tunnels"). Runs on workers.
  */
 #include "internal.h"
 
@@ -15,8 +15,8 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
     return wire_tunnel_tag(w->nonce);
 }
 
-void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
-                            uint64_t tag)
+void rs_set_tunnel_consent_locked(const struct service_request *q, const struct peer_record *r,
+                                  uint64_t tag)
 {
     struct rs *rs = rs_of(q);
     struct registry *g = rs->registry;
@@ -24,20 +24,20 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
     struct peer_record changed;
 
     peer_index_set_tunnel(g->index, &r->cookie, tag, (uint32_t)rtt_us);
-    if (tag != r->tunnel_tag && g->changed != NULL &&
+    if (tag != r->tunnel_tag && g->on_change != NULL &&
         peer_index_find(g->index, &r->cookie, q->now_us, clock_wall_s(), &changed) == DI_OK)
-        g->changed(g->changed_arg, &changed);
+        g->on_change(g->on_change_arg, &changed);
     if (tag == 0 && r->tunnel_tag != 0)
-        tunnels_cut(rs->tunnels, r->peer);
+        tunnels_close_for_peer(rs->tunnels, r->peer);
     /* Announce all waiting tunnels again, in case the peer's last connection lost the signals. */
     if (tag != 0)
-        tethers_expect(&g->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
+        tethers_expect_tunnels(&g->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
 }
 
 /*
- * Can the server announce a tunnel to this peer, at present or in a moment? If the peer's idle
- * connection to the server has just closed, a TCP proxy may have cut it, and the peer will reconnect.
- * A peer whose port the server could connect to is not behind a proxy, so that peer has probably ended.
+ * Can the server announce a tunnel to this peer, immediately or very soon? If the peer's tether has
+ * just closed, a TCP proxy may have dropped it, and the peer will reconnect. A peer whose port the
+ * server could connect to is not behind a proxy, so it has probably exited.
  */
 static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
 {
@@ -47,10 +47,10 @@ static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
 }
 
 /*
- * Lets a client wait for its tunnel, and tells the peer to pick it up. Returns an error status, or
- * returns 0 and takes `fd`.
+ * Queues a client for a tunnel, and signals the peer to pick it up. Returns an error status, or
+ * returns 0 and takes ownership of `fd`.
  */
-static int ask(const struct service_request *q, int fd, struct wire_fault *fault)
+static int request_tunnel(const struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_of(q)->registry;
     struct peer_record r;
@@ -58,9 +58,9 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
     lock_acquire(&g->lock);
     const bool is_found =
         peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
-    const bool lives = is_found && r.active && !r.dead;
+    const bool is_alive = is_found && r.active && !r.dead;
     const bool serves_by_tunnel =
-        lives && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
+        is_alive && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!serves_by_tunnel)
         return wire_fault_set(fault, 404,
@@ -74,7 +74,7 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
 }
 
 /* Joins a peer to the client that has waited longest. Returns an error status, or 0 and takes fd. */
-static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
+static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_of(q)->registry;
     struct peer_record r;
@@ -82,7 +82,7 @@ static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
 
     lock_acquire(&g->lock);
     const bool is_known =
-        registry_cookie(q->wire, &cookie) == DI_OK &&
+        registry_cookie_digest(q->wire, &cookie) == DI_OK &&
         peer_index_find(g->index, &cookie, q->now_us, clock_wall_s(), &r) == DI_OK;
     lock_release(&g->lock);
     if (!is_known)
@@ -100,9 +100,9 @@ void rs_on_tunnel(struct service_request *q)
     int status;
 
     if (q->wire->has_cookie)
-        status = pick_up(q, fd, &fault);
+        status = pick_up_tunnel(q, fd, &fault);
     else
-        status = ask(q, fd, &fault);
+        status = request_tunnel(q, fd, &fault);
     /*
      * Tunnels have limits of their own, so they do not count in the limit of connections from one
      * address. Otherwise they could keep a classroom behind one NAT router from registering.

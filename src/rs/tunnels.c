@@ -1,9 +1,8 @@
 /*
  * Relays TCP connections to peers that cannot be reached directly (PROTOCOL.md, "Tunnels"). A
- * client, the asker, waits in a table until the peer picks up, that is, connects to the server too.
- * A worker then joins the two sockets. The thread "tunnels" copies the bytes in round-robin order,
- * limited by a token bucket. Only that thread closes a joined tunnel, so it copies without the
- * lock.
+ * client waits in a table until the peer picks up, that is, also connects to the server. A worker
+ * then joins the two sockets. The "tunnels" thread copies the bytes in round-robin order, limited
+ * by a token bucket. Only that thread closes a joined tunnel, so it copies without the lock.
  */
 #include "internal.h"
 
@@ -15,33 +14,33 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define FOR_PEER_MAX 256
+#define PER_PEER_MAX 256
 /* An idle tunnel is closed after this time, which is twice the longest long poll. */
-#define IDLE_US (120 * CLOCK_US_PER_S)
+#define IDLE_TIMEOUT_US (120 * CLOCK_US_PER_S)
 #define SWEEP_US (250 * CLOCK_US_PER_MS)
-#define PORTION_MIN 1400
+#define CHUNK_MIN 1400
 /* The poller's id for wake_fd; a tunnel's id is its index in the table. */
 #define WAKE_FD UINT64_MAX
 
 /* The two ends of a tunnel: the client that has asked for it, and the peer that it leads to. */
-enum { ASKER, PEER };
+enum { CLIENT, PEER };
 
 static int other_end(int end)
 {
-    return end == ASKER ? PEER : ASKER;
+    return end == CLIENT ? PEER : CLIENT;
 }
 
 struct tunnel {
     /* The table's lock guards the next four fields. */
     uint32_t peer; /* id of the peer that the tunnel leads to; 0 if this slot is free */
-    struct addr asker;
+    struct addr client;
     int fd[2]; /* the sockets of both ends; fd[PEER] is -1 until the peer has connected */
-    bool is_cut;
+    bool is_aborted;
 
     /* Once both ends are joined, only the thread "tunnels" uses the fields below. */
-    int64_t until_us;
-    enum server_copy from[2];
-    uint32_t watched[2];
+    int64_t deadline_us;
+    enum server_copy copy_state[2];
+    uint32_t watched_events[2];
     /* Links in the queue of tunnels that have bytes to copy. prev is NULL outside that queue. */
     struct tunnel *prev, *next;
 };
@@ -50,7 +49,7 @@ struct tunnels {
     struct rs *rs;
     struct poller *poller;
     struct wake_fd wake_fd;
-    _Atomic(bool) stop;
+    _Atomic(bool) should_stop;
 
     /* Only the thread "tunnels" uses the next three fields. */
     struct bucket bucket;
@@ -59,48 +58,48 @@ struct tunnels {
 
     struct lock lock; /* guards all below */
     struct thread thread;
-    int64_t sweep_us; /* when to look for tunnels that have timed out */
-    size_t open, max;
-    size_t used; /* the slots from at[used] on were never taken */
-    struct tunnel at[];
+    int64_t next_sweep_us; /* when to check for tunnels that have timed out */
+    size_t open_count, max;
+    size_t slots_used; /* slots from this index on have never been used */
+    struct tunnel slots[];
 };
 
-static void send_answer(struct rs *rs, int fd, const struct addr *to, struct buf *answer)
+static void send_response(struct rs *rs, int fd, const struct addr *to, struct buf *response)
 {
-    service_trace(&rs->tracer, false, to, buf_bytes(answer), answer->len, NULL, 0);
-    net_tunnel_send_raw(fd, buf_slice(answer));
-    buf_fini(answer);
+    service_trace(&rs->tracer, false, to, buf_bytes(response), response->len, NULL, 0);
+    net_tunnel_send_raw(fd, buf_slice(response));
+    buf_fini(response);
 }
 
 void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wire_fault *fault)
 {
-    struct buf answer;
+    struct buf response;
 
-    buf_init(&answer, WIRE_HEAD_MAX);
-    service_error_format(&answer, &(struct wire_request){.should_close = true}, fault);
+    buf_init(&response, WIRE_HEAD_MAX);
+    service_error_format(&response, &(struct wire_request){.should_close = true}, fault);
     if (fault->status == 503)
         STATS_ADD(&rs->stats, tunnels_refused_total, 1);
-    send_answer(rs, fd, to, &answer);
+    send_response(rs, fd, to, &response);
     server_tunnel_close(fd);
 }
 
-static void agree(struct rs *rs, int fd, const struct addr *to, const struct addr *other)
+static void send_accept(struct rs *rs, int fd, const struct addr *to, const struct addr *other)
 {
     char text[ADDR_TEXT_SIZE];
-    struct buf answer;
+    struct buf response;
 
     addr_format(other, text);
-    buf_init(&answer, WIRE_HEAD_MAX);
-    wire_head_begin(&answer, WIRE_FRAMED, 200);
-    wire_head_field(&answer, "Location", text);
-    wire_head_field_u64(&answer, "Content-Length", 0);
-    wire_head_end(&answer);
-    send_answer(rs, fd, to, &answer);
+    buf_init(&response, WIRE_HEAD_MAX);
+    wire_head_begin(&response, WIRE_FRAMED, 200);
+    wire_head_field(&response, "Location", text);
+    wire_head_field_u64(&response, "Content-Length", 0);
+    wire_head_end(&response);
+    send_response(rs, fd, to, &response);
 }
 
 static bool is_waiting(const struct tunnel *t, uint32_t peer)
 {
-    return t->peer == peer && t->fd[PEER] < 0 && !t->is_cut;
+    return t->peer == peer && t->fd[PEER] < 0 && !t->is_aborted;
 }
 
 /* ---- the thread ------------------------------------------------------------------------------ */
@@ -122,90 +121,92 @@ static void dequeue(struct tunnels *all, struct tunnel *t)
     all->queued--;
 }
 
-static void end_locked(struct tunnels *all, struct tunnel *t)
+static void close_tunnel_locked(struct tunnels *all, struct tunnel *t)
 {
     static const struct wire_fault unanswered = {404, "the peer did not accept the tunnel"};
 
     if (t->fd[PEER] < 0) {
-        tunnel_refuse(all->rs, t->fd[ASKER], &t->asker, &unanswered);
+        tunnel_refuse(all->rs, t->fd[CLIENT], &t->client, &unanswered);
     } else {
-        for (int i = ASKER; i <= PEER; i++) {
+        for (int i = CLIENT; i <= PEER; i++) {
             poller_forget(all->poller, t->fd[i]);
             server_tunnel_close(t->fd[i]);
         }
     }
     dequeue(all, t);
     t->peer = 0;
-    all->open--;
-    STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open);
+    all->open_count--;
+    STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open_count);
 }
 
 /*
- * Lets the poller watch the tunnel's sockets. Returns false if that fails, or if both directions
- * have ended.
+ * Registers the tunnel's sockets with the poller. Returns false if that fails, or if both
+ * directions have ended.
  */
-static bool watch(struct tunnels *all, struct tunnel *t)
+static bool watch_sockets(struct tunnels *all, struct tunnel *t)
 {
-    for (int i = ASKER; i <= PEER; i++) {
+    for (int i = CLIENT; i <= PEER; i++) {
         unsigned wants = 0;
-        if (t->from[i] == SERVER_COPY_WANTS_READ)
+        if (t->copy_state[i] == SERVER_COPY_WANTS_READ)
             wants |= POLLER_READABLE;
-        if (t->from[other_end(i)] == SERVER_COPY_WANTS_WRITE)
+        if (t->copy_state[other_end(i)] == SERVER_COPY_WANTS_WRITE)
             wants |= POLLER_WRITABLE;
-        if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->at), wants,
-                                       &t->watched[i]) != 0)
+        if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->slots), wants,
+                                       &t->watched_events[i]) != 0)
             return false;
     }
-    return t->from[ASKER] != SERVER_COPY_DONE || t->from[PEER] != SERVER_COPY_DONE;
+    return t->copy_state[CLIENT] != SERVER_COPY_DONE || t->copy_state[PEER] != SERVER_COPY_DONE;
 }
 
 /*
- * Copies one portion of bytes in each direction. Under a rate limit the portions shrink as the
- * queue grows, so that no tunnel waits long for its turn.
+ * Copies one chunk in each direction. Under a rate limit the chunks shrink as the queue grows, so
+ * that no tunnel waits long for its turn.
  */
-static void copy_portion(struct tunnels *all, struct tunnel *t, int64_t now_us)
+static void copy_chunk(struct tunnels *all, struct tunnel *t, int64_t now_us)
 {
-    size_t portion = SIZE_MAX;
+    size_t chunk = SIZE_MAX;
     size_t moved = 0;
 
     if (all->bucket.rate != 0)
-        portion = PORTION_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
+        chunk = CHUNK_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
     dequeue(all, t);
-    for (int i = ASKER; i <= PEER; i++)
-        if (t->from[i] != SERVER_COPY_DONE)
-            t->from[i] = server_tunnel_copy(t->fd[i], t->fd[other_end(i)], portion, &moved);
+    for (int i = CLIENT; i <= PEER; i++)
+        if (t->copy_state[i] != SERVER_COPY_DONE)
+            t->copy_state[i] = server_tunnel_copy(t->fd[i], t->fd[other_end(i)], chunk, &moved);
     bucket_spend(&all->bucket, moved, now_us);
     STATS_ADD(&all->rs->stats, tunnel_bytes_total, (int64_t)moved);
     stats_window_add(&all->rs->stats.tunnelled, moved);
     if (moved > 0)
-        t->until_us = now_us + IDLE_US;
-    if (t->from[ASKER] == SERVER_COPY_MORE || t->from[PEER] == SERVER_COPY_MORE) {
+        t->deadline_us = now_us + IDLE_TIMEOUT_US;
+    if (t->copy_state[CLIENT] == SERVER_COPY_MORE || t->copy_state[PEER] == SERVER_COPY_MORE) {
         enqueue(all, t);
-    } else if (!watch(all, t)) {
+    } else if (!watch_sockets(all, t)) {
         lock_acquire(&all->lock);
-        end_locked(all, t);
+        close_tunnel_locked(all, t);
         lock_release(&all->lock);
     }
 }
 
-/* Was the tunnel cut, has it timed out, or has its client hung up while waiting for the peer? */
-static bool is_over(const struct tunnel *t, int64_t now_us)
+/*
+ * Was the tunnel aborted, has it timed out, or has its client hung up while waiting for the peer?
+ */
+static bool is_finished(const struct tunnel *t, int64_t now_us)
 {
-    if (t->is_cut || now_us >= t->until_us)
+    if (t->is_aborted || now_us >= t->deadline_us)
         return true;
-    return t->fd[PEER] < 0 && !server_tether_is_open(t->fd[ASKER]);
+    return t->fd[PEER] < 0 && !server_tether_is_open(t->fd[CLIENT]);
 }
 
 static void sweep_locked(struct tunnels *all, int64_t now_us)
 {
-    for (struct tunnel *t = all->at; t < all->at + all->used; t++)
-        if (t->peer != 0 && is_over(t, now_us))
-            end_locked(all, t);
-    all->sweep_us = all->open > 0 ? now_us + SWEEP_US : INT64_MAX;
+    for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++)
+        if (t->peer != 0 && is_finished(t, now_us))
+            close_tunnel_locked(all, t);
+    all->next_sweep_us = all->open_count > 0 ? now_us + SWEEP_US : INT64_MAX;
 }
 
 /*
- * Waits for the sockets, at most until until_us, and queues the tunnels that are ready. Returns
+ * Waits for the sockets, at most until deadline_us, and queues the tunnels that are ready. Returns
  * when the timeouts have to be checked next.
  */
 static int64_t await_events(struct tunnels *all, int64_t until_us)
@@ -225,26 +226,26 @@ static int64_t await_events(struct tunnels *all, int64_t until_us)
             wake_fd_clear(all->wake_fd);
             continue;
         }
-        struct tunnel *t = &all->at[events[i].id];
+        struct tunnel *t = &all->slots[events[i].id];
         if (t->peer != 0 && t->fd[PEER] >= 0)
             enqueue(all, t);
     }
-    if (clock_mono_us() >= all->sweep_us)
+    if (clock_mono_us() >= all->next_sweep_us)
         sweep_locked(all, clock_mono_us());
-    until_us = all->sweep_us;
+    until_us = all->next_sweep_us;
     lock_release(&all->lock);
     return until_us;
 }
 
-static void run(void *arg)
+static void run_relay(void *arg)
 {
     struct tunnels *all = arg;
 
-    for (int64_t until_us = 0; !all->stop;) {
+    for (int64_t until_us = 0; !all->should_stop;) {
         until_us = await_events(all, until_us);
         const int64_t now_us = clock_mono_us();
         for (size_t n = all->queued; n > 0 && bucket_ready_time(&all->bucket, 0) <= now_us; n--)
-            copy_portion(all, all->queue, now_us);
+            copy_chunk(all, all->queue, now_us);
         if (all->queued > 0)
             until_us = DI_MIN(until_us, bucket_ready_time(&all->bucket, 0));
     }
@@ -254,7 +255,7 @@ static void run(void *arg)
 
 static void sweep_soon_locked(struct tunnels *all)
 {
-    all->sweep_us = 0;
+    all->next_sweep_us = 0;
     wake_fd_signal(all->wake_fd);
 }
 
@@ -277,13 +278,13 @@ static int check_limit(size_t taken, size_t own, size_t max, const char *whose,
     return 0;
 }
 
-static int check_limits_locked(const struct tunnels *all, uint32_t peer, const struct addr *asker,
+static int check_limits_locked(const struct tunnels *all, uint32_t peer, const struct addr *client,
                                struct wire_fault *fault)
 {
     size_t own = 0, to_peer = 0, own_to_peer = 0;
 
-    for (const struct tunnel *t = all->at; t < all->at + all->used; t++) {
-        const bool is_own = t->peer != 0 && quota_is_shared(&t->asker, asker);
+    for (const struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++) {
+        const bool is_own = t->peer != 0 && quota_is_shared(&t->client, client);
         if (is_own)
             own++;
         if (t->peer == peer)
@@ -291,33 +292,33 @@ static int check_limits_locked(const struct tunnels *all, uint32_t peer, const s
         if (is_own && t->peer == peer)
             own_to_peer++;
     }
-    if (check_limit(all->open, own, all->max, "on this server", fault) != 0)
+    if (check_limit(all->open_count, own, all->max, "on this server", fault) != 0)
         return fault->status;
-    return check_limit(to_peer, own_to_peer, FOR_PEER_MAX, "to this peer", fault);
+    return check_limit(to_peer, own_to_peer, PER_PEER_MAX, "to this peer", fault);
 }
 
-int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *asker,
+int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *client,
                 struct wire_fault *fault)
 {
-    struct tunnel *t = all->at;
+    struct tunnel *t = all->slots;
 
     lock_acquire(&all->lock);
-    int status = check_limits_locked(all, peer, asker, fault);
-    if (!all->thread.started && thread_start(&all->thread, "tunnels", run, all) != DI_OK)
+    int status = check_limits_locked(all, peer, client, fault);
+    if (!all->thread.started && thread_start(&all->thread, "tunnels", run_relay, all) != DI_OK)
         status = wire_fault_set(fault, 503, "the server has reached its thread limit");
     if (status == 0) {
         while (t->peer != 0)
             t++;
         *t = (struct tunnel){.peer = peer,
-                             .asker = *asker,
+                             .client = *client,
                              .fd = {fd, -1},
-                             .until_us = clock_mono_us() + SERVER_PICK_UP_US,
-                             .from = {SERVER_COPY_WANTS_READ, SERVER_COPY_WANTS_READ}};
-        if (t == all->at + all->used)
-            all->used++;
-        all->open++;
-        STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open);
-        if (all->sweep_us == INT64_MAX)
+                             .deadline_us = clock_mono_us() + SERVER_PICK_UP_US,
+                             .copy_state = {SERVER_COPY_WANTS_READ, SERVER_COPY_WANTS_READ}};
+        if (t == all->slots + all->slots_used)
+            all->slots_used++;
+        all->open_count++;
+        STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open_count);
+        if (all->next_sweep_us == INT64_MAX)
             sweep_soon_locked(all);
     }
     lock_release(&all->lock);
@@ -329,20 +330,20 @@ bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd)
     struct tunnel *oldest = NULL;
 
     lock_acquire(&all->lock);
-    for (struct tunnel *t = all->at; t < all->at + all->used; t++) {
+    for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++) {
         if (!is_waiting(t, r->peer))
             continue;
-        const bool is_older = oldest == NULL || t->until_us < oldest->until_us;
-        if (is_older && server_tether_is_open(t->fd[ASKER]))
+        const bool is_older = oldest == NULL || t->deadline_us < oldest->deadline_us;
+        if (is_older && server_tether_is_open(t->fd[CLIENT]))
             oldest = t;
     }
     if (oldest != NULL) {
         oldest->fd[PEER] = fd;
-        oldest->until_us = clock_mono_us() + IDLE_US;
+        oldest->deadline_us = clock_mono_us() + IDLE_TIMEOUT_US;
         STATS_ADD(&all->rs->stats, tunnels_total, 1);
-        agree(all->rs, fd, &r->addr, &oldest->asker);
-        agree(all->rs, oldest->fd[ASKER], &oldest->asker, &r->addr);
-        oldest->is_cut = !watch(all, oldest);
+        send_accept(all->rs, fd, &r->addr, &oldest->client);
+        send_accept(all->rs, oldest->fd[CLIENT], &oldest->client, &r->addr);
+        oldest->is_aborted = !watch_sockets(all, oldest);
     }
     lock_release(&all->lock);
     return oldest != NULL;
@@ -353,20 +354,20 @@ size_t tunnels_waiting(struct tunnels *all, uint32_t peer)
     size_t count = 0;
 
     lock_acquire(&all->lock);
-    for (const struct tunnel *t = all->at; t < all->at + all->used; t++)
+    for (const struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++)
         if (is_waiting(t, peer))
             count++;
     lock_release(&all->lock);
     return count;
 }
 
-void tunnels_cut(struct tunnels *all, uint32_t peer)
+void tunnels_close_for_peer(struct tunnels *all, uint32_t peer)
 {
     lock_acquire(&all->lock);
-    for (struct tunnel *t = all->at; t < all->at + all->used; t++)
+    for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++)
         if (t->peer == peer)
-            t->is_cut = true;
-    if (all->open > 0)
+            t->is_aborted = true;
+    if (all->open_count > 0)
         sweep_soon_locked(all);
     lock_release(&all->lock);
 }
@@ -375,7 +376,7 @@ void tunnels_cut(struct tunnels *all, uint32_t peer)
 
 enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels **out)
 {
-    struct tunnels *all = calloc(1, sizeof(*all) + max * sizeof(all->at[0]));
+    struct tunnels *all = calloc(1, sizeof(*all) + max * sizeof(all->slots[0]));
 
     if (all == NULL)
         return DI_NOMEM;
@@ -400,7 +401,7 @@ void tunnels_free(struct tunnels *all)
 {
     if (all == NULL)
         return;
-    all->stop = true;
+    all->should_stop = true;
     if (all->thread.started)
         wake_fd_signal(all->wake_fd);
     thread_join(&all->thread);

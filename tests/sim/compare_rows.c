@@ -90,8 +90,10 @@ static void ignore_change(void *arg)
 
 static void start_server(void *arg)
 {
-    const struct rs_config cfg = {
-        .listen = scene_addr(SERVER), .state = "/state", .workers = 2, .news = ignore_change};
+    const struct rs_config cfg = {.listen = scene_addr(SERVER),
+                                  .state_dir = "/state",
+                                  .workers = 2,
+                                  .on_change = ignore_change};
     char why[DI_WHY_SIZE];
 
     (void)arg;

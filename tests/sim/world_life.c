@@ -63,7 +63,7 @@ static void rs_main(void *arg)
     char why[256] = "";
     struct rs *rs = NULL;
     struct rs_config cfg = {
-        .listen = p->host->ip, .state = "/state", .workers = (unsigned)between(1, 3)};
+        .listen = p->host->ip, .state_dir = "/state", .workers = (unsigned)between(1, 3)};
 
     cfg.listen.port = RS_PORT;
 

@@ -123,7 +123,7 @@ static void run_rs(struct proc *p)
 {
     char why[256] = "";
     struct rs_config cfg = {
-        .listen = addr_ipv4(0, 0, 0, 0, RS_PORT), .state = "/state", .workers = 2};
+        .listen = addr_ipv4(0, 0, 0, 0, RS_PORT), .state_dir = "/state", .workers = 2};
     enum di_err err = rs_start(&cfg, &p->rs, why);
 
     CHECK(err == DI_OK, "the RS does not start: %s", why);

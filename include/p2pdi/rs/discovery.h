@@ -1,5 +1,5 @@
 /*
- * Answers the multicast queries by which programs find a server (PROTOCOL.md "Finding a
+ * Responds to the multicast queries with which programs find a server (PROTOCOL.md "Finding a
  * server").
  */
 #ifndef P2PDI_RS_DISCOVERY_H
@@ -11,11 +11,11 @@
 struct discovery;
 
 /*
- * Starts the thread that answers. `listen` is the server's address; queries are received over the
- * IP versions that it covers.
+ * Starts the responder thread. `listen` is the server's address; queries are received over the IP
+ * versions that it covers.
  */
 enum di_err discovery_start(const struct addr *listen, struct discovery **out) DI_MUST_CHECK;
-/* Stops answering queries and frees `f`, which may be NULL. */
+/* Stops the responder and frees `f`, which may be NULL. */
 void discovery_stop(struct discovery *f);
 
 #endif

@@ -18,43 +18,46 @@ struct rs;
 struct snapshot;
 
 /*
- * Sees each message that is received or sent, with the values of cookies masked. Any thread, one
- * call at a time.
+ * Receives each incoming and outgoing message, with cookie values masked. Any thread, one call at a
+ * time.
  */
 typedef void rs_trace_fn(void *arg, bool received, const struct addr *remote, const char *bytes,
                          size_t len);
 
 struct rs_config {
-    struct addr listen;  /* default port 65423 */
-    bool *listen_failed; /* rs_start sets it to true if the port cannot be opened; may be NULL */
-    const char *state;   /* the state directory, which the caller has created and locked */
-    unsigned workers;    /* number of worker threads; 0 for the default */
-    size_t records_max;  /* the most peer records to keep; 0 for the default of 1,000,000 */
+    struct addr listen;    /* default port 65423 */
+    bool *listen_failed;   /* rs_start sets it to true if the port cannot be opened; may be NULL */
+    const char *state_dir; /* the state directory, which the caller has created and locked */
+    unsigned workers;      /* number of worker threads; 0 for the default */
+    size_t records_max;    /* the most peer records to keep; 0 for the default of 1,000,000 */
     /*
-     * How long after a peer's standing connection (tether) has closed the server checks whether the
+     * How long after a peer's tether (idle connection) has closed the server checks whether the
      * peer is dead. 0 for the default of 40 s.
      */
     int64_t dead_after_us;
     bool refuses_tunnels;
-    uint64_t tunnel_rate; /* bytes a second through all tunnels together; 0: no limit */
-    rs_trace_fn *trace;   /* sees each message; NULL if nothing is traced */
+    uint64_t tunnel_rate; /* total bytes per second through all tunnels; 0: no limit */
+    rs_trace_fn *trace;   /* NULL disables tracing */
     void *trace_arg;
     /*
      * Called when a snapshot would show something new, at most once between two snapshots. Any
      * thread may call it. It must be quick and must not call the server. If it is NULL, there is no
      * dashboard, and rs_snapshot must not be called.
      */
-    void (*news)(void *arg);
-    void *news_arg;
+    void (*on_change)(void *arg);
+    void *on_change_arg;
 };
 
-/* Opens the store, restores the records and starts listening. On failure `why` gets a sentence. */
+/*
+ * Opens the store, restores the records and starts listening. On failure, writes a message to
+ * `why`.
+ */
 enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
-/* Answers the requests that are being served, commits the records, and frees the server. */
+/* Finishes the requests in progress, commits the records, and frees the server. */
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);
-/* Takes over a connection that another server of this process is serving: see net_conn_pass. */
+/* Takes over a connection from another server in this process: see server_conn_hand_over. */
 void rs_adopt(struct rs *rs, struct server_conn *c);
 /*
  * Returns a snapshot for the dashboard (stats/snapshot.h), or NULL if memory runs out. The caller
@@ -62,8 +65,8 @@ void rs_adopt(struct rs *rs, struct server_conn *c);
  */
 struct snapshot *rs_snapshot(struct rs *rs);
 /*
- * Stops collecting data for the dashboard until the next rs_snapshot. Call this when nobody
- * watches, from the thread that calls rs_snapshot.
+ * Stops collecting data for the dashboard until the next rs_snapshot. Call this when no dashboard
+ * is attached, from the thread that calls rs_snapshot.
  */
 void rs_snapshot_end(struct rs *rs);
 /* Adds a line to the dashboard's log. `level` is an enum snap_level. Any thread. */

@@ -21,10 +21,10 @@ static void (*on_news)(void *arg); /* NULL: the server has no screen */
 static inline void restart(size_t records_max)
 {
     struct rs_config cfg = {.listen = addr_ipv4(127, 0, 0, 1, 0),
-                            .state = dir,
+                            .state_dir = dir,
                             .workers = 2,
                             .dead_after_us = 20 * CLOCK_US_PER_MS,
-                            .news = on_news,
+                            .on_change = on_news,
                             .records_max = records_max};
     char why[256] = "";
     rs_stop(rs);
