@@ -193,7 +193,7 @@ static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest
     struct sweep *s = arg;
     if (s->deletes_left == 0 || tethers_has(&s->registry->tethers, cookie))
         return false;
-    const struct stored_record gone = {.forgotten = true, .record.cookie = *cookie};
+    const struct stored_record gone = {.is_deleted = true, .record.cookie = *cookie};
     s->deletes_left--;
     if (is_newest)
         return true;
@@ -258,7 +258,7 @@ static void stage_change_locked(struct registry *g, const struct peer_record *r)
     lock_assert_held(&g->lock);
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
-    to->forgotten = false;
+    to->is_deleted = false;
     to->record = *r;
     to->stamp_count = peer_index_stamps(g->index, &r->cookie, to->stamps);
 }
@@ -276,7 +276,7 @@ static void stage_displaced_locked(struct registry *g, struct peer_record *rival
     bool dropped = peer_index_pop_evicted(g->index, &cookie);
     if (dropped) {
         struct stored_record *gone = &g->unsaved[g->unsaved_count++];
-        gone->forgotten = true;
+        gone->is_deleted = true;
         gone->record.cookie = cookie;
     }
     if (rival == NULL)

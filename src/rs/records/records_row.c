@@ -26,11 +26,11 @@ static uint64_t load_number(const uint8_t *from, size_t bytes)
 
 struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s)
 {
-    const size_t count = r->forgotten ? 0 : r->stamp_count;
+    const size_t count = r->is_deleted ? 0 : r->stamp_count;
     struct record_row *row = calloc(1, sizeof *row + count * STAMP_BYTES);
     if (row == NULL)
         return NULL;
-    row->forgotten = r->forgotten;
+    row->is_deleted = r->is_deleted;
     row->record = r->record;
     row->expires_s = r->record.active ? wall_s + r->record.ttl_s : wall_s;
     row->stamps_bytes = count * STAMP_BYTES;
@@ -44,9 +44,9 @@ struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s)
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
 {
     const struct peer_record *r = &row->record;
-    sqlite3_stmt *stmt = row->forgotten ? forget : put;
+    sqlite3_stmt *stmt = row->is_deleted ? forget : put;
     (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
-    if (row->forgotten)
+    if (row->is_deleted)
         return sqlite_step(stmt);
     (void)sqlite3_bind_int64(stmt, 2, r->peer);
     (void)sqlite3_bind_blob(stmt, 3, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
@@ -64,7 +64,7 @@ enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row)
 {
     const struct peer_record *r = &row->record;
-    const bool is_reached = !row->forgotten && r->active && r->was_reached;
+    const bool is_reached = !row->is_deleted && r->active && r->was_reached;
     sqlite3_stmt *stmt = is_reached ? put : forget;
     (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
     if (is_reached) {
@@ -129,7 +129,7 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     struct peer_record *r = &out->record;
     int64_t peer = 0, port = 0, active = 0, expires_s = 0, dead_until_s = 0;
     memset(r, 0, sizeof *r);
-    out->forgotten = false;
+    out->is_deleted = false;
     const bool has_identity = read_blob(row, 0, &r->cookie, sizeof r->cookie) &&
                               read_number(row, 1, UINT32_MAX, &peer) && peer != 0;
     if (!has_identity)

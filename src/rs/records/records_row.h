@@ -29,7 +29,7 @@
     "CREATE TABLE IF NOT EXISTS reached (cookie BLOB PRIMARY KEY, ip BLOB NOT NULL,"               \
     "port INTEGER NOT NULL, dead_until_s INTEGER NOT NULL) WITHOUT ROWID"
 #define REACHED_PUT "INSERT OR REPLACE INTO reached VALUES (?1,?2,?3,?4)"
-#define REACHED_FORGET "DELETE FROM reached WHERE cookie = ?1"
+#define REACHED_DELETE "DELETE FROM reached WHERE cookie = ?1"
 #define REACHED_DELETE_OLD                                                                         \
     "DELETE FROM reached WHERE NOT EXISTS (SELECT 1 FROM peer WHERE cookie = reached.cookie"       \
     " AND active = 1 AND expires_s > ?1)"
@@ -37,29 +37,29 @@
  * The condition for deleting a record at the time ?1. The record with the highest id must stay, or
  * the server would give that id to another peer after a restart.
  */
-#define RECORDS_MAY_GO "(active = 0 OR expires_s <= ?1) AND peer < (SELECT max(peer) FROM peer)"
+#define RECORDS_DELETABLE "(active = 0 OR expires_s <= ?1) AND peer < (SELECT max(peer) FROM peer)"
 #define RECORDS_DELETE_OLD                                                                         \
-    "DELETE FROM peer WHERE " RECORDS_MAY_GO " AND max(expires_s, last_registered_s) <= ?2"
-#define RECORDS_DELETE_MORE                                                                        \
-    "DELETE FROM peer WHERE cookie IN (SELECT cookie FROM peer WHERE " RECORDS_MAY_GO              \
+    "DELETE FROM peer WHERE " RECORDS_DELETABLE " AND max(expires_s, last_registered_s) <= ?2"
+#define RECORDS_DELETE_EXCESS                                                                      \
+    "DELETE FROM peer WHERE cookie IN (SELECT cookie FROM peer WHERE " RECORDS_DELETABLE           \
     " ORDER BY peer LIMIT max(0, (SELECT count(*) FROM peer) - ?2))"
 /* Selects all records in ascending order of peer id, as peer_index_restore needs them. */
 #define RECORDS_SELECT                                                                             \
     "SELECT cookie, peer, ip, port, active, expires_s, last_registered_s, name, os, stamps, "      \
     "dead_until_s FROM peer LEFT JOIN reached USING (cookie, ip, port) ORDER BY peer"
 #define RECORDS_PUT "INSERT OR REPLACE INTO peer VALUES (?1,?2,?3,?4,?5,?6,?7,?8,?9,?10)"
-/* Corrects times that a wrong clock set too far in the future. */
+/* Clamps expiry times that a wrong clock set too far in the future. */
 #define RECORDS_CLAMP "UPDATE peer SET expires_s = ?1 WHERE active = 1 AND expires_s > ?1"
-#define RECORDS_FORGET "DELETE FROM peer WHERE cookie = ?1"
+#define RECORDS_DELETE "DELETE FROM peer WHERE cookie = ?1"
 #define RECORDS_RENEW "UPDATE peer SET expires_s = ?2 WHERE cookie = ?1 AND active = 1"
 
-/* A record that waits to be written. Unlike a stored_record, it has no room for unused stamps. */
+/* A record waiting to be written. Unlike a stored_record, it has no room for unused stamps. */
 struct record_row {
     struct record_row *prev, *next;
     /* Called after the transaction that writes this row. May be NULL. */
-    void (*durable)(void *arg, enum di_err err);
+    void (*on_durable)(void *arg, enum di_err err);
     void *arg;
-    bool forgotten; /* delete the stored record with this cookie */
+    bool is_deleted; /* delete the stored record with this cookie */
     struct peer_record record;
     int64_t expires_s;
     size_t stamps_bytes;
@@ -70,13 +70,13 @@ struct record_row {
 struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s);
 /*
  * Writes the row to the table `peer`, or deletes it there. `put` and `forget` are the prepared
- * statements RECORDS_PUT and RECORDS_FORGET.
+ * statements RECORDS_PUT and RECORDS_DELETE.
  */
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
     DI_MUST_CHECK;
 /*
  * Writes the row to the table `reached`, or deletes it there. `put` and `forget` are the prepared
- * statements REACHED_PUT and REACHED_FORGET.
+ * statements REACHED_PUT and REACHED_DELETE.
  */
 enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row) DI_MUST_CHECK;

@@ -1,13 +1,13 @@
 /*
- * Stores the registration server's records in SQLite, by group commit. Callers queue their changes.
- * The thread "records" writes all queued changes in one transaction, and then tells the callers. A
- * change is durable when the write-ahead log is synced (WAL, synchronous = FULL).
+ * Stores the registration server's records in SQLite, using group commit. Callers queue their
+ * changes. The "records" thread writes all queued changes in one transaction, and then notifies the
+ * callers. A change is durable when the write-ahead log is synced (WAL, synchronous = FULL).
  *
  * A change is a put, which writes a whole record, or a renewal, which only moves the expiry. If a
- * transaction fails, the callers of its puts are told. Its renewals are lost, but the peers renew
- * again soon.
+ * transaction fails, the callers of its puts are notified. Its renewals are lost, but the peers
+ * renew again soon.
  *
- * A put removes waiting renewals of the same cookie. So the renewals in a batch are newer than the
+ * A put removes pending renewals of the same cookie. So the renewals in a batch are newer than the
  * puts, and are written after them.
  */
 #include "p2pdi/rs/records/records.h"
@@ -39,8 +39,8 @@
 #define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
 /*
- * The largest file, in bytes, that gets SQLite's quick_check when it is opened. A larger file goes
- * without, since loading the records reads every page as well.
+ * The largest file, in bytes, that gets SQLite's quick_check when it is opened. Larger files skip
+ * it, since loading the records reads every page anyway.
  */
 #define QUICK_CHECK_MAX ((uint64_t)16 << 20)
 
@@ -69,18 +69,18 @@ struct record_store {
     /* Only the writer thread uses the database. Before the first put, the loading thread does. */
     sqlite3 *db;
     sqlite3_stmt *put, *put_reached;
-    sqlite3_stmt *forget, *forget_reached;
+    sqlite3_stmt *delete_record, *delete_reached;
     sqlite3_stmt *renew;
-    bool failing; /* the last transaction failed, and that was logged */
+    bool is_failing; /* the last transaction failed, and that was logged */
 
     struct lock lock;
     /* guarded by lock */
-    struct cond work;
+    struct cond wake;
     struct record_row *puts; /* the records to write, oldest first */
     size_t put_count;
     struct waiting_renewal *renewals; /* hash table, keyed by cookie */
-    int64_t renew_us;                 /* when the waiting renewals must be written */
-    bool closing;
+    int64_t renew_due_us;             /* when the waiting renewals must be written */
+    bool is_closing;
 };
 
 /* ---- callers -------------------------------------------------------------------------------- */
@@ -105,7 +105,7 @@ static void free_puts(struct record_row *puts)
 /* Records that are queued together are in the same batch, and so in the same transaction. */
 enum di_err record_store_put(struct record_store *s, const struct stored_record *records,
                              size_t count, int64_t wall_s,
-                             void (*durable)(void *arg, enum di_err err), void *arg)
+                             void (*on_durable)(void *arg, enum di_err err), void *arg)
 {
     struct record_row *puts = NULL;
     assert(count > 0);
@@ -117,7 +117,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
         }
         DL_APPEND(puts, row);
     }
-    puts->prev->durable = durable; /* The list's last row carries the callback. */
+    puts->prev->on_durable = on_durable; /* The list's last row carries the callback. */
     puts->prev->arg = arg;
 
     lock_acquire(&s->lock);
@@ -128,7 +128,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
         DL_CONCAT(s->puts, puts);
         s->put_count += count;
         if (s->put_count == count)
-            cond_signal(&s->work);
+            cond_signal(&s->wake);
     }
     lock_release(&s->lock);
     if (full) {
@@ -138,7 +138,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
     return DI_OK;
 }
 
-/* Adds a waiting renewal for the cookie. Returns NULL if the table or the memory is full. */
+/* Adds a pending renewal for the cookie. Returns NULL if the table is full or memory ran out. */
 static struct waiting_renewal *add_renewal_locked(struct record_store *s,
                                                   const struct sha256 *cookie)
 {
@@ -161,9 +161,9 @@ static enum di_err queue_renewal(struct record_store *s, const struct sha256 *co
 {
     struct waiting_renewal *w = NULL;
     lock_acquire(&s->lock);
-    if (s->renewals == NULL || due_us < s->renew_us) {
-        s->renew_us = due_us;
-        cond_signal(&s->work);
+    if (s->renewals == NULL || due_us < s->renew_due_us) {
+        s->renew_due_us = due_us;
+        cond_signal(&s->wake);
     }
     HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
     if (w == NULL)
@@ -205,13 +205,13 @@ uint64_t record_store_size_bytes(struct record_store *s)
 static bool take_batch(struct record_store *s, struct batch *out)
 {
     lock_acquire(&s->lock);
-    while (s->puts == NULL && !s->closing) {
+    while (s->puts == NULL && !s->is_closing) {
         if (s->renewals == NULL)
-            cond_wait(&s->work, &s->lock);
-        else if (!cond_wait_until(&s->work, &s->lock, s->renew_us))
+            cond_wait(&s->wake, &s->lock);
+        else if (!cond_wait_until(&s->wake, &s->lock, s->renew_due_us))
             break;
     }
-    bool due = s->closing || (s->renewals != NULL && clock_mono_us() >= s->renew_us);
+    bool due = s->is_closing || (s->renewals != NULL && clock_mono_us() >= s->renew_due_us);
     *out = (struct batch){.puts = s->puts};
     s->puts = NULL;
     s->put_count = 0;
@@ -219,7 +219,7 @@ static bool take_batch(struct record_store *s, struct batch *out)
         out->renewals = s->renewals;
         s->renewals = NULL;
     }
-    bool more = !s->closing || out->puts != NULL || out->renewals != NULL;
+    bool more = !s->is_closing || out->puts != NULL || out->renewals != NULL;
     lock_release(&s->lock);
     return more;
 }
@@ -235,9 +235,9 @@ static enum di_err write_batch(struct record_store *s, const struct batch *b)
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
     for (const struct record_row *row = b->puts; row != NULL && err == DI_OK; row = row->next) {
-        err = record_row_write(s->put, s->forget, row);
+        err = record_row_write(s->put, s->delete_record, row);
         if (err == DI_OK)
-            err = record_row_write_reached(s->put_reached, s->forget_reached, row);
+            err = record_row_write_reached(s->put_reached, s->delete_reached, row);
     }
     for (const struct waiting_renewal *w = b->renewals; w != NULL && err == DI_OK; w = w->hh.next)
         err = write_renewal(s, w);
@@ -248,25 +248,25 @@ static void finish_batch(struct batch *b, enum di_err err)
 {
     const struct record_row *row = NULL;
     DL_FOREACH (b->puts, row)
-        if (row->durable != NULL)
-            row->durable(row->arg, err);
+        if (row->on_durable != NULL)
+            row->on_durable(row->arg, err);
     free_puts(b->puts);
     HASH_FREE_ALL(waiting_renewal, b->renewals);
 }
 
 /* Logs the first failure, and the first success after it. */
-static void report(struct record_store *s, enum di_err err)
+static void log_write_result(struct record_store *s, enum di_err err)
 {
-    if (err != DI_OK && !s->failing)
+    if (err != DI_OK && !s->is_failing)
         log_write(LOG_ERROR,
                   "cannot write the registration records to %s: %s (%s); will keep trying", s->path,
                   di_err_text(err), sqlite3_errmsg(s->db));
-    else if (err == DI_OK && s->failing)
+    else if (err == DI_OK && s->is_failing)
         log_recovery("resumed writing the registration records to %s", s->path);
-    s->failing = err != DI_OK;
+    s->is_failing = err != DI_OK;
 }
 
-static void run(void *arg)
+static void run_writer(void *arg)
 {
     struct record_store *s = arg;
     struct batch b;
@@ -274,27 +274,27 @@ static void run(void *arg)
         if (b.puts == NULL && b.renewals == NULL)
             continue;
         enum di_err err = write_batch(s, &b);
-        report(s, err);
+        log_write_result(s, err);
         finish_batch(&b, err);
     }
 }
 
 /* ---- opening, loading, closing -------------------------------------------------------------- */
 
-/* fish has another form of loop, so sh runs this one. */
+/* The loop is run by sh, because fish has a different loop syntax. */
 #define DAMAGED_FORMAT                                                                             \
     "%.30s is damaged or not a p2pdi file. To rename it, run: cd %s && sh -c 'for f in "           \
     "%.30s*; do mv $f damaged-$f; done'"
 
 /*
- * Writes to `why` that the file is damaged, with a shell command that sets the file and its log
+ * Writes to `why` that the file is damaged, with a shell command that moves the file and its log
  * aside.
  */
-static void say_damaged(const char *path, char why[DI_WHY_SIZE])
+static void format_damaged_error(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
-    char dir[SHELL_WORD_SIZE + 1] = "."; /* a name that is cut here is too long for shell_path */
+    char dir[SHELL_WORD_SIZE + 1] = "."; /* a truncated name is too long for shell_path anyway */
     if (slash != NULL)
         (void)snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path), path);
     const struct shell_word quoted = shell_path(dir, "DIR");
@@ -320,7 +320,7 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
  * Corrects stored expiry times that lie too far ahead, and deletes old records. Otherwise each
  * start would grant a whole TTL again, and would read records that nobody needs.
  */
-static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
+static enum di_err clamp_and_prune(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
     enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
     if (err == DI_OK)
@@ -329,7 +329,7 @@ static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
     if (err == DI_OK)
         err = run_once(s->db, RECORDS_DELETE_OLD, wall_s, wall_s - PEER_WINDOW_S);
     if (err == DI_OK)
-        err = run_once(s->db, RECORDS_DELETE_MORE, wall_s, (int64_t)keep_max);
+        err = run_once(s->db, RECORDS_DELETE_EXCESS, wall_s, (int64_t)keep_max);
     int gone = sqlite3_total_changes(s->db) - before;
     if (err == DI_OK && gone > 0)
         log_write(LOG_INFO, "deleted old records of inactive peers: %d", gone);
@@ -367,7 +367,7 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
     if (err == DI_OK)
-        err = tidy(s, wall_s, keep_max);
+        err = clamp_and_prune(s, wall_s, keep_max);
     if (err == DI_OK)
         err = read_all(s, wall_s, visit, arg);
     err = sqlite_end_transaction(s->db, err);
@@ -380,7 +380,7 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
         (void)sqlite3_wal_checkpoint(s->db, NULL);
     if (err == DI_CORRUPT) {
         char why[DI_WHY_SIZE];
-        say_damaged(s->path, why);
+        format_damaged_error(s->path, why);
         log_write(LOG_ERROR, "%s", why);
     }
     return err;
@@ -389,12 +389,12 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
 static void store_free(struct record_store *s)
 {
     (void)sqlite3_finalize(s->put);
-    (void)sqlite3_finalize(s->forget);
+    (void)sqlite3_finalize(s->delete_record);
     (void)sqlite3_finalize(s->put_reached);
-    (void)sqlite3_finalize(s->forget_reached);
+    (void)sqlite3_finalize(s->delete_reached);
     (void)sqlite3_finalize(s->renew);
     (void)sqlite3_close_v2(s->db);
-    cond_fini(&s->work);
+    cond_fini(&s->wake);
     lock_fini(&s->lock);
     free(s->path);
     free(s->wal_path);
@@ -404,8 +404,8 @@ static void store_free(struct record_store *s)
 void record_store_close(struct record_store *s)
 {
     lock_acquire(&s->lock);
-    s->closing = true;
-    cond_signal(&s->work);
+    s->is_closing = true;
+    cond_signal(&s->wake);
     lock_release(&s->lock);
     thread_join(&s->thread);
     store_free(s);
@@ -419,8 +419,7 @@ static enum di_err open_db(struct record_store *s)
         err = sqlite_run(s->db, "PRAGMA synchronous = FULL; PRAGMA busy_timeout = 2000;"
                                 "PRAGMA journal_size_limit = 67108864");
     /*
-     * Pass no error limit to pragma_quick_check: SQLite 3.46 takes that argument for a table's
-     * name.
+     * Pass no error limit to pragma_quick_check: SQLite 3.46 treats that argument as a table name.
      */
     if (err == DI_OK && file_size(s->path) <= QUICK_CHECK_MAX)
         err = sqlite_query_int(s->db, "SELECT quick_check = 'ok' FROM pragma_quick_check", &good);
@@ -429,7 +428,7 @@ static enum di_err open_db(struct record_store *s)
     if (err == DI_OK)
         err = sqlite_prepare(s->db, RECORDS_PUT, &s->put);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, RECORDS_FORGET, &s->forget);
+        err = sqlite_prepare(s->db, RECORDS_DELETE, &s->delete_record);
     if (err == DI_OK)
         err = sqlite_prepare(s->db, RECORDS_RENEW, &s->renew);
     if (err == DI_OK)
@@ -437,7 +436,7 @@ static enum di_err open_db(struct record_store *s)
     if (err == DI_OK)
         err = sqlite_prepare(s->db, REACHED_PUT, &s->put_reached);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, REACHED_FORGET, &s->forget_reached);
+        err = sqlite_prepare(s->db, REACHED_DELETE, &s->delete_reached);
     return err;
 }
 
@@ -449,16 +448,16 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
         return DI_NOMEM;
     }
     lock_init(&s->lock);
-    cond_init(&s->work);
+    cond_init(&s->wake);
     s->path = strdup(path);
     enum di_err err = DI_NOMEM;
     if (s->path != NULL && asprintf(&s->wal_path, "%s-wal", path) >= 0)
         err = open_db(s);
     if (err == DI_OK)
-        err = thread_start(&s->thread, "records", run, s);
+        err = thread_start(&s->thread, "records", run_writer, s);
     if (err != DI_OK) {
         if (err == DI_CORRUPT)
-            say_damaged(path, why);
+            format_damaged_error(path, why);
         else
             (void)snprintf(why, DI_WHY_SIZE, "cannot open the registration database %.160s: %s",
                            path, di_err_text(err));

@@ -236,7 +236,7 @@ TEST_WITH(a_record_is_deleted_together_with_other_changes, records_make_dir, NUL
     struct record_store *s = records_open();
     assert_int_equal(records_put_all(s, r, 2), DI_OK);
     assert_int_equal(record_store_renew(s, &r[1].record.cookie, NOW_S), DI_OK);
-    r[1].forgotten = true;
+    r[1].is_deleted = true;
     assert_int_equal(records_put_all(s, r + 1, 2), DI_OK);
     assert_int_equal(records_put(s, &r[1]), DI_OK); /* a second time does no harm */
     record_store_close(s);
@@ -272,7 +272,7 @@ static enum di_err put_group(struct record_store *s, uint32_t peer)
 {
     static struct stored_record group[GROUP];
     for (size_t i = 0; i < GROUP - 1; i++)
-        group[i].forgotten = true;
+        group[i].is_deleted = true;
     records_make(&group[GROUP - 1], peer);
     return record_store_put(s, group, GROUP, NOW_S, count_written, NULL);
 }

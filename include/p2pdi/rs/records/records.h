@@ -11,7 +11,7 @@
 /* A peer's record, and the times when the peer registered. */
 struct stored_record {
     /* For record_store_put: delete the record with this cookie, and ignore the other fields. */
-    bool forgotten;
+    bool is_deleted;
     struct peer_record record;
     struct peer_stamp stamps[PEER_STAMPS_MAX];
     size_t stamp_count;
@@ -20,8 +20,8 @@ struct stored_record {
 struct record_store;
 
 /*
- * Opens or creates the SQLite file at `path`. A damaged file is refused and never emptied. `why`
- * then has a shell command that sets the file aside.
+ * Opens or creates the SQLite file at `path`. A corrupt file is rejected, never emptied; `why` then
+ * contains a shell command that moves the file aside.
  */
 enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
@@ -39,13 +39,13 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
                               void *arg) DI_MUST_CHECK;
 /*
  * Queues copies of the records (at least one) and returns. The records are stored or deleted
- * together, or not at all. Then the writer thread calls durable(arg, err), unless `durable` is
- * NULL. After DI_NOMEM or DI_LIMIT (the queue is full) nothing is queued, and `durable` is not
- * called.
+ * atomically. The writer thread then calls on_durable(arg, err), unless it is NULL. After DI_NOMEM
+ * or DI_LIMIT (the queue is full) nothing is queued, and on_durable is not called.
  */
 enum di_err record_store_put(struct record_store *s, const struct stored_record *records,
                              size_t count, int64_t wall_s,
-                             void (*durable)(void *arg, enum di_err err), void *arg) DI_MUST_CHECK;
+                             void (*on_durable)(void *arg, enum di_err err), void *arg)
+    DI_MUST_CHECK;
 /*
  * Restarts the TTL of the cookie's record at wall_s, after KEEP-ALIVE or PQUERY. Only the newest
  * renewal of a cookie is written, up to a second later. DI_LIMIT: the queue or the memory is full,
