@@ -1,4 +1,4 @@
-/* Makes and frees the documents that the reader shows. In the thread of tui_run. */
+/* Creates and frees the documents that the reader shows. UI thread only. */
 #include "p2pdi/ui/reader/document.h"
 
 #include <stdlib.h>

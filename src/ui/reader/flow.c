@@ -1,5 +1,5 @@
 /*
- * Wraps the prose of an RFC for a narrow screen, and shifts its diagrams, tables and code left.
+ * Wraps the prose of an RFC for a narrow terminal, and shifts its diagrams, tables and code left.
  * Pure.
  */
 #include "p2pdi/ui/reader/flow.h"
@@ -16,68 +16,71 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CELLS_MIN 24  /* on a narrower screen it is easier to scroll sideways */
-#define CELLS_WIDE 80 /* from this width on, the lines of RFCs and errata fit as they are */
-#define PAGE 72       /* the width for which RFCs are written */
-#define FILLED 64     /* a line counts as full if the next word would bring it to this length */
+#define CELLS_MIN 24      /* below this width, scrolling sideways is easier */
+#define CELLS_WIDE 80     /* from this width on, the lines of RFCs and errata fit as they are */
+#define RFC_PAGE_WIDTH 72 /* the width for which RFCs are formatted */
+#define FULL_LINE_LEN 64  /* a line counts as full if the next word would bring it to this length */
 #define MARK_LEN (sizeof(RFC_NOTE_MARK) - 1)
 
-struct writer {
-    const struct rfc_text *from;
-    struct flow *to;
+struct flow_writer {
+    const struct rfc_text *source;
+    struct flow *flow;
     int cells;
-    struct buf bytes; /* the text of all rows, each with its NUL */
+    struct buf bytes; /* the text of all rows, each NUL-terminated */
     struct buf marks; /* a change mark for each byte of `bytes`, up to the last erratum */
-    size_t lines_cap, spots_cap;
-    size_t start; /* the offset of the last row in `bytes` */
-    int used;     /* the cells that the last row takes so far */
+    size_t lines_cap, positions_cap;
+    size_t row_start; /* the offset of the last row in `bytes` */
+    int row_cells;    /* cells used so far in the last row */
     bool failed;
 };
 
-static size_t spot_of(size_t line, size_t byte)
+static size_t make_position(size_t line, size_t byte)
 {
     return line * RFC_LINE_SIZE + byte;
 }
 
-static void end_row(struct writer *w)
+static void end_row(struct flow_writer *w)
 {
-    struct rfc_text *t = &w->to->text;
+    struct rfc_text *t = &w->flow->text;
 
     if (t->count == 0 || w->failed)
         return;
-    t->lines[t->count - 1].len = (uint16_t)(w->bytes.len - w->start);
+    t->lines[t->count - 1].len = (uint16_t)(w->bytes.len - w->row_start);
     buf_append_char(&w->bytes, '\0');
 }
 
-/* Begins a row with RFC_NOTE_MARK if has_mark is set, and then `indent` blanks. */
-static void begin_row(struct writer *w, size_t line, size_t byte, bool has_mark, int indent)
+/* Begins a row with RFC_NOTE_MARK if has_mark is set, followed by `indent` spaces. */
+static void begin_row(struct flow_writer *w, size_t line, size_t byte, bool has_mark, int indent)
 {
-    struct rfc_text *t = &w->to->text;
+    struct rfc_text *t = &w->flow->text;
 
     end_row(w);
     w->failed = w->failed || !ARRAY_ROOM(t->lines, t->count, w->lines_cap) ||
-                !ARRAY_ROOM(w->to->spots, t->count, w->spots_cap);
+                !ARRAY_ROOM(w->flow->positions, t->count, w->positions_cap);
     if (w->failed)
         return;
-    w->to->spots[t->count] = spot_of(line, byte);
-    t->lines[t->count++] = w->from->lines[line];
-    w->start = w->bytes.len;
+    w->flow->positions[t->count] = make_position(line, byte);
+    t->lines[t->count++] = w->source->lines[line];
+    w->row_start = w->bytes.len;
     buf_printf(&w->bytes, "%s%*s", has_mark ? RFC_NOTE_MARK : "", indent, "");
-    w->used = (int)(w->bytes.len - w->start);
+    w->row_cells = (int)(w->bytes.len - w->row_start);
 }
 
-static void pad_marks(struct writer *w)
+static void pad_marks(struct flow_writer *w)
 {
     buf_printf(&w->marks, "%*s", (int)(w->bytes.len - w->marks.len), "");
 }
 
-/* Appends bytes of a line to the last row, and moves their marks and the links that begin there. */
-static void put(struct writer *w, size_t line, size_t from, size_t to)
+/*
+ * Appends part of a line to the last row, along with its change marks and the links that start in
+ * it.
+ */
+static void append_span(struct flow_writer *w, size_t line, size_t from, size_t to)
 {
-    struct rfc_text *t = &w->to->text;
-    size_t count = 0, at = w->bytes.len - w->start;
-    const struct rfc_link *links = rfc_text_links(w->from, line, &count);
-    const char *marks = rfc_notes_marks(w->from, line);
+    struct rfc_text *t = &w->flow->text;
+    size_t count = 0, at = w->bytes.len - w->row_start;
+    const struct rfc_link *links = rfc_text_links(w->source, line, &count);
+    const char *marks = rfc_notes_marks(w->source, line);
 
     for (size_t i = 0; i < count && !w->failed; i++) {
         struct rfc_link link = links[i];
@@ -93,13 +96,13 @@ static void put(struct writer *w, size_t line, size_t from, size_t to)
         pad_marks(w);
         buf_append(&w->marks, marks + from, to - from);
     }
-    buf_append(&w->bytes, w->from->lines[line].text + from, to - from);
+    buf_append(&w->bytes, w->source->lines[line].text + from, to - from);
 }
 
 /* ---- prose ----------------------------------------------------------------------------------- */
 
-/* Returns the byte at which the words of a line begin. */
-static size_t words_at(const struct rfc_line *l)
+/* Returns the offset of the first word in a line. */
+static size_t first_word_offset(const struct rfc_line *l)
 {
     size_t mark = l->note != RFC_NOTE_NONE && l->len > MARK_LEN ? MARK_LEN : 0;
 
@@ -120,47 +123,47 @@ static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
 }
 
 /* Limits an indentation to a fifth of the width, to leave room for the words. */
-static int narrowed(const struct writer *w, size_t indent)
+static int clamp_indent(const struct flow_writer *w, size_t indent)
 {
     return (int)DI_MIN(indent, (size_t)w->cells / 5);
 }
 
 /* Fills rows with the words of some lines. `indent` applies to all rows but the first. */
-static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
+static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_t indent)
 {
-    const struct rfc_line *lines = w->from->lines;
+    const struct rfc_line *lines = w->source->lines;
     const bool is_note = lines[first].note != RFC_NOTE_NONE;
     const size_t mark = is_note ? MARK_LEN : 0;
-    const int room = w->cells - (int)mark - narrowed(w, indent - mark);
+    const int room = w->cells - (int)mark - clamp_indent(w, indent - mark);
     char word[RFC_LINE_SIZE];
     int gap = 0;
 
-    begin_row(w, first, 0, is_note, narrowed(w, words_at(&lines[first]) - mark));
+    begin_row(w, first, 0, is_note, clamp_indent(w, first_word_offset(&lines[first]) - mark));
     for (size_t line = first; line < end; line++) {
         const char *text = lines[line].text;
 
-        for (size_t from = words_at(&lines[line]); from < lines[line].len;) {
-            snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->from, line, from) - from),
+        for (size_t from = first_word_offset(&lines[line]); from < lines[line].len;) {
+            snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->source, line, from) - from),
                      text + from);
             word[text_fit(word, room)] = '\0'; /* a long URL takes several rows */
 
             const size_t to = from + strlen(word);
-            const size_t blanks = strspn(text + to, " ");
+            const size_t spaces = strspn(text + to, " ");
             const int cells = text_cells(word);
-            const bool is_first = line == first && from == words_at(&lines[first]);
-            /* Some characters take no cell, so the bytes have a limit, too. */
-            const bool is_row_full =
-                w->used + gap + cells > w->cells || w->bytes.len - w->start >= RFC_LINE_SIZE;
+            const bool is_first = line == first && from == first_word_offset(&lines[first]);
+            /* Zero-width characters take no cells, so limit the bytes too. */
+            const bool is_row_full = w->row_cells + gap + cells > w->cells ||
+                                     w->bytes.len - w->row_start >= RFC_LINE_SIZE;
 
             if (is_row_full && !is_first) {
-                begin_row(w, line, from, is_note, narrowed(w, indent - mark));
+                begin_row(w, line, from, is_note, clamp_indent(w, indent - mark));
                 gap = 0;
             }
             buf_printf(&w->bytes, "%*s", gap, "");
-            put(w, line, from, to);
-            w->used += gap + cells;
-            gap = DI_MIN((int)blanks, 2);
-            from = to + blanks;
+            append_span(w, line, from, to);
+            w->row_cells += gap + cells;
+            gap = DI_MIN((int)spaces, 2);
+            from = to + spaces;
         }
         gap = rfc_line_joins_next(&lines[line]) ? 0 : 1;
     }
@@ -170,7 +173,7 @@ static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
 static bool is_prose(const struct rfc_line *l)
 {
     static const char *const layout_signs[] = {"    ", "---", "+-", ". . .", "...."};
-    const char *words = l->text + words_at(l);
+    const char *words = l->text + first_word_offset(l);
 
     if (l->len == 0 || (l->note != RFC_NOTE_NONE && l->len <= MARK_LEN))
         return false;
@@ -184,60 +187,62 @@ static bool is_prose(const struct rfc_line *l)
 
 /* ---- diagrams, tables and code --------------------------------------------------------------- */
 
-static int excess_of(const struct writer *w, size_t line)
+static int excess_cells(const struct flow_writer *w, size_t line)
 {
-    return text_cells(w->from->lines[line].text) - w->cells;
+    return text_cells(w->source->lines[line].text) - w->cells;
 }
 
-/* Copies a line, and drops up to `excess` of the blanks that begin at the byte gap_at. */
-static void put_line(struct writer *w, size_t line, size_t gap_at, int excess)
+/* Copies a line, dropping up to `excess` of the spaces that start at offset gap_at. */
+static void write_line(struct flow_writer *w, size_t line, size_t gap_at, int excess)
 {
-    const struct rfc_line *l = &w->from->lines[line];
-    const int kept = gap_at > 0 ? 2 : 0; /* two blanks stay between columns */
+    const struct rfc_line *l = &w->source->lines[line];
+    const int kept = gap_at > 0 ? 2 : 0; /* keep two spaces between columns */
     const int dropped = DI_MIN((int)strspn(l->text + gap_at, " ") - kept, excess);
 
     begin_row(w, line, 0, false, 0);
-    put(w, line, 0, gap_at);
-    put(w, line, gap_at + (size_t)DI_MAX(dropped, 0), l->len);
+    append_span(w, line, 0, gap_at);
+    append_span(w, line, gap_at + (size_t)DI_MAX(dropped, 0), l->len);
 }
 
 /*
  * Fits a line of the RFC's first-page header, with two columns or a centred title, by dropping
- * blanks.
+ * spaces.
  */
-static void put_head(struct writer *w, size_t line)
+static void write_header_line(struct flow_writer *w, size_t line)
 {
-    const struct rfc_line *l = &w->from->lines[line];
+    const struct rfc_line *l = &w->source->lines[line];
     const char *gap = strstr(l->text + l->indent, "  ");
     const size_t gap_at = gap != NULL ? (size_t)(gap - l->text) : 0;
-    const int blanks = (int)strspn(l->text + gap_at, " ");
-    const int excess = excess_of(w, line);
-    const char *right = l->text + gap_at + blanks;
+    const int spaces = (int)strspn(l->text + gap_at, " ");
+    const int excess = excess_cells(w, line);
+    const char *right = l->text + gap_at + spaces;
     const int spare = w->cells - text_cells(right);
-    const bool is_centred = l->indent > 0 && abs(l->indent + l->len - PAGE) <= PAGE / 8;
+    const bool is_centred =
+        l->indent > 0 && abs(l->indent + l->len - RFC_PAGE_WIDTH) <= RFC_PAGE_WIDTH / 8;
 
     if (spare < 0 || gap_at > (size_t)w->cells) {
-        put_words(w, line, line + 1, 2);
+        write_wrapped(w, line, line + 1, 2);
     } else if (gap == NULL && is_centred) {
-        put_line(w, line, 0, blanks - spare / 2);
-    } else if (gap == NULL || excess <= blanks - 2) {
-        put_line(w, line, gap_at, excess);
+        write_line(w, line, 0, spaces - spare / 2);
+    } else if (gap == NULL || excess <= spaces - 2) {
+        write_line(w, line, gap_at, excess);
     } else {
         begin_row(w, line, 0, false, 0);
-        put(w, line, 0, gap_at);
+        append_span(w, line, 0, gap_at);
         begin_row(w, line, gap_at, false, spare);
-        put(w, line, (size_t)(right - l->text), l->len);
+        append_span(w, line, (size_t)(right - l->text), l->len);
     }
 }
 
 /* Is `next` the continuation of l, in the same paragraph? Only a full line is continued. */
 static bool is_continued(const struct rfc_line *l, const struct rfc_line *next)
 {
-    const size_t next_word = strcspn(next->text + words_at(next), " ");
+    const size_t next_word = strcspn(next->text + first_word_offset(next), " ");
 
-    if (l->len + next_word < FILLED || l->part == RFC_PART_CONTENTS)
+    if (l->len + next_word < FULL_LINE_LEN || l->part == RFC_PART_CONTENTS)
         return false;
-    return is_prose(next) && next->note == l->note && words_at(next) == words_at(l);
+    return is_prose(next) && next->note == l->note &&
+           first_word_offset(next) == first_word_offset(l);
 }
 
 /* Returns the line after the paragraph that begins at `first`, but at most `end`. */
@@ -259,12 +264,12 @@ static bool is_all_prose(const struct rfc_line *lines, size_t first, size_t end)
 }
 
 /*
- * Puts a run of lines between two empty lines. If all are prose, they are wrapped. Otherwise only the
- * prose of notes is wrapped, and the other lines move left by `shift`.
+ * Writes a run of lines between two empty lines. If all are prose, they are wrapped. Otherwise only
+ * the prose of notes is wrapped, and the other lines move left by `shift`.
  */
-static void put_run(struct writer *w, size_t first, size_t end, int shift)
+static void write_run(struct flow_writer *w, size_t first, size_t end, int shift)
 {
-    const struct rfc_line *lines = w->from->lines;
+    const struct rfc_line *lines = w->source->lines;
     const bool are_prose = is_all_prose(lines, first, end);
     size_t line = first;
 
@@ -274,31 +279,31 @@ static void put_run(struct writer *w, size_t first, size_t end, int shift)
         size_t next = line + 1;
 
         if (l->part == RFC_PART_HEAD && !is_note) {
-            put_head(w, line);
+            write_header_line(w, line);
         } else if (are_prose || (is_note && is_prose(l))) {
-            size_t indent = words_at(l);
+            size_t indent = first_word_offset(l);
 
             next = paragraph_end(lines, line, end);
             /* A single line among others, as in a list, gets a hanging indent. */
             if (next == line + 1 && end - first > 1 && !is_note)
                 indent += 2;
-            put_words(w, line, next, indent);
+            write_wrapped(w, line, next, indent);
         } else {
-            put_line(w, line, 0, shift);
+            write_line(w, line, 0, shift);
         }
         line = next;
     }
 }
 
 /* Returns how far a block moves left: until its widest line fits, or a line reaches the margin. */
-static int shift_of(const struct writer *w, const struct rfc_block *b)
+static int block_shift(const struct flow_writer *w, const struct rfc_block *b)
 {
     int needed = 0, possible = INT_MAX;
 
     for (size_t line = b->line; line < b->end; line++) {
-        const struct rfc_line *l = &w->from->lines[line];
+        const struct rfc_line *l = &w->source->lines[line];
 
-        needed = DI_MAX(needed, excess_of(w, line));
+        needed = DI_MAX(needed, excess_cells(w, line));
         if (l->len > 0 && l->note == RFC_NOTE_NONE)
             possible = DI_MIN(possible, l->indent);
     }
@@ -317,25 +322,25 @@ static size_t run_end(const struct rfc_line *lines, size_t first, size_t end)
     return line;
 }
 
-/* Puts a diagram, a table or code. All its lines move left together, so it keeps its shape. */
-static void put_shape(struct writer *w, const struct rfc_block *b)
+/* Writes a diagram, a table or code. All its lines move left together, so it keeps its shape. */
+static void write_preformatted(struct flow_writer *w, const struct rfc_block *b)
 {
-    const int shift = shift_of(w, b);
+    const int shift = block_shift(w, b);
     size_t line = b->line;
 
     while (line < b->end) {
-        const size_t end = run_end(w->from->lines, line, b->end);
+        const size_t end = run_end(w->source->lines, line, b->end);
 
-        put_run(w, line, end, shift);
+        write_run(w, line, end, shift);
         line = end;
     }
 }
 
 /* ---- the whole text -------------------------------------------------------------------------- */
 
-static void put_block(struct writer *w, const struct rfc_block *b)
+static void write_block(struct flow_writer *w, const struct rfc_block *b)
 {
-    const struct rfc_line *lines = w->from->lines, *last = &lines[b->end - 1];
+    const struct rfc_line *lines = w->source->lines, *last = &lines[b->end - 1];
     bool has_note = false;
 
     for (size_t line = b->line; line < b->end; line++)
@@ -345,16 +350,16 @@ static void put_block(struct writer *w, const struct rfc_block *b)
 
     if (has_note || b->kind == RFC_BLOCK_PREFORMATTED || b->kind == RFC_BLOCK_ASIDE ||
         is_underlined_heading)
-        put_shape(w, b);
+        write_preformatted(w, b);
     else if (b->kind == RFC_BLOCK_HEADING)
-        put_words(w, b->line, b->end, b->indent + 3U);
+        write_wrapped(w, b->line, b->end, b->indent + 3U);
     else if (b->end - b->line == 1)
-        put_words(w, b->line, b->end, (size_t)last->indent + b->marker_len);
+        write_wrapped(w, b->line, b->end, (size_t)last->indent + b->marker_len);
     else
-        put_words(w, b->line, b->end, last->indent);
+        write_wrapped(w, b->line, b->end, last->indent);
 }
 
-static void finish(struct flow *f, const char *bytes)
+static void fix_up_references(struct flow *f, const char *bytes)
 {
     struct rfc_text *t = &f->text;
 
@@ -365,11 +370,11 @@ static void finish(struct flow *f, const char *bytes)
     for (struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
         l->target_line = flow_row_of_line(f, l->target_line);
     for (struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
-        const size_t last = flow_row(f, spot_of(s->line + s->heading_lines, 0) - 1);
+        const size_t last = flow_row(f, make_position(s->line + s->heading_lines, 0) - 1);
 
         s->line = flow_row_of_line(f, s->line);
         s->heading_lines = last + 1 - s->line;
-        s->end = flow_row(f, spot_of(s->end, 0) - 1) + 1;
+        s->end = flow_row(f, make_position(s->end, 0) - 1) + 1;
     }
 }
 
@@ -380,7 +385,7 @@ bool flow_is_needed(int cells)
 
 enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells)
 {
-    struct writer w = {.from = original, .to = f, .cells = cells};
+    struct flow_writer w = {.source = original, .flow = f, .cells = cells};
     struct rfc_block *blocks = NULL;
     size_t count = 0, len = 0;
     char *bytes = NULL;
@@ -401,10 +406,10 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     buf_init(&w.marks, INT_MAX);
     for (size_t line = 0, i = 0; line < original->count;) {
         if (i < count && blocks[i].line == line) {
-            put_block(&w, &blocks[i]);
+            write_block(&w, &blocks[i]);
             line = blocks[i++].end;
         } else {
-            put_line(&w, line++, 0, 0);
+            write_line(&w, line++, 0, 0);
         }
     }
     end_row(&w);
@@ -417,7 +422,7 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     f->text.note_bytes = buf_detach(&w.bytes, &bytes, &len);
     if (w.failed)
         return DI_NOMEM;
-    finish(f, bytes);
+    fix_up_references(f, bytes);
     return DI_OK;
 }
 
@@ -428,27 +433,27 @@ void flow_fini(struct flow *f)
     free(f->text.links);
     free(f->text.note_bytes);
     free(f->text.note_marks);
-    free(f->spots);
+    free(f->positions);
     *f = (struct flow){0};
 }
 
-size_t flow_spot(const struct flow *f, size_t row)
+size_t flow_position(const struct flow *f, size_t row)
 {
     if (f->text.count == 0)
-        return spot_of(row, 0);
-    return f->spots[DI_MIN(row, f->text.count - 1)];
+        return make_position(row, 0);
+    return f->positions[DI_MIN(row, f->text.count - 1)];
 }
 
-size_t flow_row(const struct flow *f, size_t spot)
+size_t flow_row(const struct flow *f, size_t position)
 {
     size_t low = 0, high = f->text.count;
 
     if (f->text.count == 0)
-        return spot / RFC_LINE_SIZE;
+        return position / RFC_LINE_SIZE;
     while (high - low > 1) {
         size_t middle = (low + high) / 2;
 
-        if (f->spots[middle] <= spot)
+        if (f->positions[middle] <= position)
             low = middle;
         else
             high = middle;
@@ -458,5 +463,5 @@ size_t flow_row(const struct flow *f, size_t spot)
 
 size_t flow_row_of_line(const struct flow *f, size_t line)
 {
-    return flow_row(f, spot_of(line, 0));
+    return flow_row(f, make_position(line, 0));
 }

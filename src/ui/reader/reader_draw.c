@@ -1,4 +1,4 @@
-/* Draws the reader, and finds what a click has hit. In the thread of tui_run. */
+/* Draws the reader, and handles mouse clicks. UI thread only. */
 #include "reader_impl.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -9,26 +9,26 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WIDE 72 /* from this width on, the header spells out the status */
+#define WIDE_HEADER_CELLS 72 /* from this width on, the header spells out the status */
 
-/* Returns the cell of the body in which a byte of a line stands. */
-static int cell_of(const struct reader *r, const char *text, size_t byte)
+/* Returns the screen column, relative to the body, of a byte in a line. */
+static int byte_to_column(const struct reader *r, const char *text, size_t byte)
 {
     char before[1024];
 
     snprintf(before, sizeof(before), "%.*s", (int)byte, text);
-    return text_cells(before) - r->shift;
+    return text_cells(before) - r->scroll_x;
 }
 
 bool reader_click(struct reader *r, int y, int x)
 {
-    size_t row = (size_t)(y - r->body.y), line = r->at.top + row;
+    size_t row = (size_t)(y - r->body.y), line = r->location.top + row;
 
     if (y < r->body.y || y >= r->body.y + r->body.h)
         return false;
-    if (r->contents) {
+    if (r->is_contents_open) {
         if (r->contents_top + row < r->text->section_count) {
-            r->contents_at = r->contents_top + row;
+            r->contents_cursor = r->contents_top + row;
             reader_key(r, KEY_DO_FOLLOW);
         }
         return false;
@@ -40,30 +40,30 @@ bool reader_click(struct reader *r, int y, int x)
     const struct rfc_link *links = rfc_text_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        int at = r->body.x + cell_of(r, r->text->lines[line].text, links[i].from);
+        int at = r->body.x + byte_to_column(r, r->text->lines[line].text, links[i].from);
 
         if (x < at || x >= at + (int)(links[i].to - links[i].from))
             continue;
-        r->at.has_link = true;
-        r->at.link_line = line;
-        r->at.link_index = i;
+        r->location.has_link = true;
+        r->location.link_line = line;
+        r->location.link_index = i;
         return true;
     }
     return false;
 }
 
-/* Draws some bytes of a line again, in another style. */
+/* Redraws part of a line in another style. */
 static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
 {
     const char *text = r->text->lines[line].text;
-    const int cell = cell_of(r, text, from);
+    const int cell = byte_to_column(r, text, from);
     const int x = DI_MAX(cell, 0);
     char part[RFC_LINE_SIZE];
 
     (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
     if (reader_is_visible(r, line))
-        draw_text_from(r->body.y + (int)(line - r->at.top), r->body.x + x, r->body.w - x, style,
-                       part, x - cell, NULL);
+        draw_text_from(r->body.y + (int)(line - r->location.top), r->body.x + x, r->body.w - x,
+                       style, part, x - cell, NULL);
 }
 
 static void draw_links(const struct reader *r, size_t line)
@@ -72,9 +72,11 @@ static void draw_links(const struct reader *r, size_t line)
     const struct rfc_link *links = rfc_text_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        bool chosen = r->at.has_link && r->at.link_line == line && r->at.link_index == i;
+        bool is_selected =
+            r->location.has_link && r->location.link_line == line && r->location.link_index == i;
 
-        draw_part(r, line, links[i].from, links[i].to, STYLE_LINK | (chosen ? STYLE_REVERSE : 0));
+        draw_part(r, line, links[i].from, links[i].to,
+                  STYLE_LINK | (is_selected ? STYLE_REVERSE : 0));
     }
 }
 
@@ -93,17 +95,17 @@ static void draw_changes(const struct reader *r, size_t line, unsigned style)
     }
 }
 
-static unsigned style_of(const struct reader *r, size_t line)
+static unsigned line_style(const struct reader *r, size_t line)
 {
-    static const unsigned of_note[] = {
+    static const unsigned note_styles[] = {
         [RFC_NOTE_NONE] = STYLE_TEXT,       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
         [RFC_NOTE_EDITORIAL] = STYLE_DIM,   [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
         [RFC_NOTE_SUCCESSORS] = STYLE_BUSY, [RFC_NOTE_LIMIT] = STYLE_BUSY};
     const struct document *d = r->document;
     const struct rfc_section *s = rfc_text_section_at(r->text, line);
     unsigned style =
-        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[r->text->lines[line].note];
-    const bool is_match = r->search[0] != '\0' && r->has_found && r->found_line == line;
+        d->styles != NULL ? (unsigned char)d->styles[line] : note_styles[r->text->lines[line].note];
+    const bool is_match = r->search[0] != '\0' && r->has_match && r->match_line == line;
     const bool begins_sentence = r->sentence.to != 0 && r->sentence.line == line;
 
     if (s != NULL && line < s->line + s->heading_lines)
@@ -119,7 +121,7 @@ static void draw_phrase(const struct reader *r, const struct rfc_phrase *p, unsi
         const struct rfc_line *l = &r->text->lines[line];
         const size_t from = line == p->line ? p->from : strspn(l->text, " ");
         const size_t to = line == p->last_line ? p->to : l->len;
-        const unsigned emphasis = style_of(r, line) & (STYLE_BOLD | STYLE_UNDERLINE);
+        const unsigned emphasis = line_style(r, line) & (STYLE_BOLD | STYLE_UNDERLINE);
 
         draw_part(r, line, from, to, style | emphasis);
     }
@@ -127,12 +129,12 @@ static void draw_phrase(const struct reader *r, const struct rfc_phrase *p, unsi
 
 static void draw_document(const struct reader *r, struct rect body)
 {
-    const size_t top = r->at.top;
-    const size_t end = DI_MIN(top + r->page, r->text->count);
+    const size_t top = r->location.top;
+    const size_t end = DI_MIN(top + r->page_lines, r->text->count);
 
     for (size_t line = top; line < end; line++)
-        draw_text_from(body.y + (int)(line - top), body.x, body.w, style_of(r, line),
-                       r->text->lines[line].text, r->shift, NULL);
+        draw_text_from(body.y + (int)(line - top), body.x, body.w, line_style(r, line),
+                       r->text->lines[line].text, r->scroll_x, NULL);
     draw_phrase(r, &r->sentence, STYLE_BOLD);
     for (size_t line = top; line < end; line++) {
         struct rfc_phrase p = {.last_line = line};
@@ -140,7 +142,7 @@ static void draw_document(const struct reader *r, struct rect body)
         while (p.last_line == line && reader_find(r, line, p.to, &p) != 0)
             draw_phrase(r, &p, STYLE_MATCH);
         draw_links(r, line);
-        draw_changes(r, line, style_of(r, line));
+        draw_changes(r, line, line_style(r, line));
     }
 }
 
@@ -150,24 +152,24 @@ static void draw_contents(struct reader *r, struct rect body)
     size_t page = (size_t)body.h;
     char row[ROW_SIZE];
 
-    if (r->contents_at < r->contents_top)
-        r->contents_top = r->contents_at;
-    if (r->contents_at >= r->contents_top + page)
-        r->contents_top = r->contents_at - page + 1;
+    if (r->contents_cursor < r->contents_top)
+        r->contents_top = r->contents_cursor;
+    if (r->contents_cursor >= r->contents_top + page)
+        r->contents_top = r->contents_cursor - page + 1;
     for (size_t i = 0; i < page && r->contents_top + i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[r->contents_top + i];
-        bool chosen = r->contents_top + i == r->contents_at;
-        unsigned style = STYLE_TEXT | (chosen ? STYLE_REVERSE : 0);
+        bool is_selected = r->contents_top + i == r->contents_cursor;
+        unsigned style = STYLE_TEXT | (is_selected ? STYLE_REVERSE : 0);
         int indent = 1 + 2 * s->depth;
 
         draw_blank(body.y + (int)i, body.x, body.w, style);
         draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style,
-                       reader_row_of(s, row), 0, r->search);
+                       reader_format_contents_row(s, row), 0, r->search);
     }
 }
 
 /* Writes the RFC's name, year and status for a header of w cells. */
-static void format_facts(const struct reader *r, int w, char out[ROW_SIZE])
+static void format_header_text(const struct reader *r, int w, char out[ROW_SIZE])
 {
     const struct document *d = r->document;
     const char *status = "";
@@ -176,13 +178,13 @@ static void format_facts(const struct reader *r, int w, char out[ROW_SIZE])
     if (d->notes.year != 0)
         snprintf(year, sizeof(year), "  %u", d->notes.year);
     if (d->notes.status != RFC_STATUS_UNKNOWN)
-        status =
-            w < WIDE ? rfc_status_abbreviation(d->notes.status) : rfc_status_text(d->notes.status);
+        status = w < WIDE_HEADER_CELLS ? rfc_status_abbreviation(d->notes.status)
+                                       : rfc_status_text(d->notes.status);
 
     const char *gap = *status != '\0' ? "  " : "";
     const char *unchecked = d->is_unchecked ? "  (unchecked)" : "";
-    const char *contents = r->contents ? "  contents" : "";
-    const char *unknown = d->lacks_standing ? "  " RFC_UNKNOWN_BRIEF : "";
+    const char *contents = r->is_contents_open ? "  contents" : "";
+    const char *unknown = d->is_standing_unknown ? "  " RFC_UNKNOWN_BRIEF : "";
 
     snprintf(out, ROW_SIZE, " %s%s%s%s%s%s%s", rfc_name(d->rfc).text, year, gap, status, unchecked,
              contents, unknown);
@@ -197,28 +199,29 @@ static void draw_header(const struct reader *r, struct rect header)
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
         draw_text(header.y, header.x, header.w, style,
-                  header.w < WIDE ? " P2P-DI: help  (q to close)"
-                                  : " P2P-DI: help    (Esc or q to close, / to search)");
+                  header.w < WIDE_HEADER_CELLS
+                      ? " P2P-DI: help  (q to close)"
+                      : " P2P-DI: help    (Esc or q to close, / to search)");
         return;
     }
-    format_facts(r, header.w, text);
+    format_header_text(r, header.w, text);
 
     int n = draw_text(header.y, header.x, header.w, style, text);
     const struct rfc_section *s = reader_section(r);
 
-    if (s != NULL && !r->contents)
+    if (s != NULL && !r->is_contents_open)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
-                       reader_row_of(s, text));
-    if (d->waiting)
+                       reader_format_contents_row(s, text));
+    if (d->is_placeholder)
         return;
     snprintf(text, sizeof(text), " %3zu%% ",
-             reader_last_top(r) > 0 ? r->at.top * 100 / reader_last_top(r) : 100);
+             reader_max_top(r) > 0 ? r->location.top * 100 / reader_max_top(r) : 100);
     if (header.w > n + 8)
         draw_text(header.y, header.x + header.w - 6, 6, style, text);
 }
 
-/* Draws the fixed line which says that the RFC is obsolete or updated, or that its status is old. */
-static void draw_standing(const struct document *d, struct rect line)
+/* Draws the banner that marks the RFC as obsolete or updated, or its status as out of date. */
+static void draw_status_banner(const struct document *d, struct rect line)
 {
     const struct rfc_notes *notes = &d->notes;
     const bool is_obsolete = rfc_notes_standing(notes) == RFC_STANDING_OBSOLETE;
@@ -227,8 +230,9 @@ static void draw_standing(const struct document *d, struct rect line)
     char date[48];
     struct buf text;
 
-    snprintf(date, sizeof(date), " %sas of %s ", line.w < WIDE ? "" : "status ", d->old_index);
-    if (!is_obsolete && d->old_index[0] != '\0') {
+    snprintf(date, sizeof(date), " %sas of %s ", line.w < WIDE_HEADER_CELLS ? "" : "status ",
+             d->stale_index_date);
+    if (!is_obsolete && d->stale_index_date[0] != '\0') {
         line.w -= text_cells(date);
         draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
     }
@@ -243,14 +247,14 @@ static void draw_standing(const struct document *d, struct rect line)
     buf_fini(&text);
 }
 
-static unsigned hints_of(const struct reader *r)
+static unsigned footer_hints(const struct reader *r)
 {
     const struct rfc_notes *notes = &r->document->notes;
     const size_t unverified = rfc_notes_count_unverified(notes);
-    const size_t hidden = r->at.all_errata ? 0 : unverified;
+    const size_t hidden = r->location.all_errata ? 0 : unverified;
     unsigned hints = HINTS_READER;
 
-    if (r->contents)
+    if (r->is_contents_open)
         return HINTS_CONTENTS;
     if (unverified > 0)
         hints |= HINTS_UNVERIFIED;
@@ -259,34 +263,34 @@ static unsigned hints_of(const struct reader *r)
     return hints;
 }
 
-void reader_draw(struct reader *r, struct rect all)
+void reader_draw(struct reader *r, struct rect area)
 {
     const struct document *d = r->document;
-    /* The help and the page about a download name their keys themselves. */
-    bool has_keys = d->rfc != 0 && !d->waiting;
-    bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
-    bool has_notice = all.h >= 5 && (rfc_notes_standing(&d->notes) >= RFC_STANDING_UPDATED ||
-                                     d->old_index[0] != '\0');
+    /* The help and the download page describe their own keys. */
+    bool has_keys = d->rfc != 0 && !d->is_placeholder;
+    bool has_header = area.h >= 3, has_footer = area.h >= 4 && has_keys;
+    bool has_notice = area.h >= 5 && (rfc_notes_standing(&d->notes) >= RFC_STANDING_UPDATED ||
+                                      d->stale_index_date[0] != '\0');
     int above = 0;
 
     if (has_header)
         above++;
     if (has_notice)
         above++;
-    r->body = (struct rect){all.y + above, all.x, all.h - above, all.w};
+    r->body = (struct rect){area.y + above, area.x, area.h - above, area.w};
     if (has_footer)
         r->body.h--;
-    r->page = (size_t)DI_MAX(r->body.h, 1);
-    reader_fit(r, all.w);
-    r->at.top = DI_MIN(r->at.top, reader_last_top(r));
+    r->page_lines = (size_t)DI_MAX(r->body.h, 1);
+    reader_reflow(r, area.w);
+    r->location.top = DI_MIN(r->location.top, reader_max_top(r));
     if (has_header)
-        draw_header(r, (struct rect){all.y, all.x, 1, all.w});
+        draw_header(r, (struct rect){area.y, area.x, 1, area.w});
     if (has_notice)
-        draw_standing(d, (struct rect){all.y + 1, all.x, 1, all.w});
-    if (r->contents)
+        draw_status_banner(d, (struct rect){area.y + 1, area.x, 1, area.w});
+    if (r->is_contents_open)
         draw_contents(r, r->body);
     else
         draw_document(r, r->body);
     if (has_footer)
-        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w}, hints_of(r), NULL);
+        hints_draw((struct rect){area.y + area.h - 1, area.x, 1, area.w}, footer_hints(r), NULL);
 }

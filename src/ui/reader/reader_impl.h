@@ -1,4 +1,4 @@
-/* What reader_draw.c needs of reader.c. In the thread of tui_run. */
+/* Internals of reader.c that reader_draw.c uses. UI thread only. */
 #ifndef P2PDI_READER_READER_IMPL_H
 #define P2PDI_READER_READER_IMPL_H
 
@@ -6,10 +6,10 @@
 
 #define ROW_SIZE (RFC_TITLE_SIZE + RFC_SECTION_SIZE + 16)
 
-size_t reader_last_top(const struct reader *r);
+size_t reader_max_top(const struct reader *r);
 bool reader_is_visible(const struct reader *r, size_t line);
-/* Writes the row of the contents for a section, and returns it. */
-const char *reader_row_of(const struct rfc_section *s, char out[ROW_SIZE]);
+/* Formats a section's row in the table of contents, and returns `out`. */
+const char *reader_format_contents_row(const struct rfc_section *s, char out[ROW_SIZE]);
 /*
  * Finds the next match that begins in a line. Returns a bit for each query term that it matches,
  * all bits for a typed search, and 0 if there is no match.

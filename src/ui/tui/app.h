@@ -15,9 +15,9 @@
 /* The document whose download is shown in the reader (open.h). */
 struct wanted {
     int64_t since_us;
-    struct reader_place at; /* where the document opens once it has arrived */
-    bool over;              /* the download has failed */
-    bool offered;           /* another peer offered the document at the last check */
+    struct reader_location at; /* where the document opens once it has arrived */
+    bool over;                 /* the download has failed */
+    bool offered;              /* another peer offered the document at the last check */
     char title[RFC_TITLE_SIZE];
     uint32_t left; /* an RFC that was still being downloaded when the user left its page; 0: none */
 };

@@ -22,7 +22,7 @@
 #define BRIEF_US (200 * CLOCK_US_PER_MS)
 
 /* Reads an RFC with its notes. DI_NOT_FOUND: the library lacks it. Other errors: it is unreadable. */
-static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
+static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_location *at,
                                  struct document **out)
 {
     struct lookup_rfc doc = {.rfc = rfc};
@@ -41,8 +41,8 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     /* The last sentence about gaps gives the date of an old index, which the reader shows anyway. */
     if (doc.gaps.count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
         app_say(a, "%s", doc.gaps.sentences[0]);
-    memcpy((*out)->old_index, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
-    (*out)->lacks_standing = doc.gaps.is_standing_unknown;
+    memcpy((*out)->stale_index_date, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
+    (*out)->is_standing_unknown = doc.gaps.is_standing_unknown;
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken the notes */
@@ -55,13 +55,13 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
 }
 
 /* Takes the document, and shows it in place of the one that is open. */
-static void show(struct app *a, struct document *d, const struct reader_place *at)
+static void show(struct app *a, struct document *d, const struct reader_location *at)
 {
     const struct search_hit *hit = hits_chosen(&a->hits);
 
-    if (!reader_show_again(&a->reader, d, at) && !d->waiting)
+    if (!reader_replace(&a->reader, d, at) && !d->is_placeholder)
         app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
-    if (!at->is_hit || d->waiting || hit == NULL || hit->rfc != d->rfc)
+    if (!at->is_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
         return;
     reader_draw(&a->reader, terminal_begin()); /* drawing tells the reader its size */
 
@@ -74,7 +74,7 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
 
 static bool shows_download(const struct app *a)
 {
-    return a->reader.document != NULL && a->reader.document->waiting;
+    return a->reader.document != NULL && a->reader.document->is_placeholder;
 }
 
 bool open_is_waiting(const struct app *a)
@@ -116,7 +116,8 @@ static bool tell_if_absent(struct app *a, uint32_t rfc)
 }
 
 /* Starts the download, and returns the page about it. NULL: that is impossible; a message says why. */
-static struct document *fetch_document(struct app *a, uint32_t rfc, const struct reader_place *at)
+static struct document *fetch_document(struct app *a, uint32_t rfc,
+                                       const struct reader_location *at)
 {
     struct tui_fetch f = {.rfc = rfc};
     struct document *page = NULL;
@@ -143,7 +144,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc, const struct
 }
 
 /* Returns the document, or a page about its download; NULL: the screen says what is wrong. */
-static struct document *get_document(struct app *a, uint32_t rfc, const struct reader_place *at)
+static struct document *get_document(struct app *a, uint32_t rfc, const struct reader_location *at)
 {
     struct document *d = NULL;
     enum di_err err = read_document(a, rfc, at, &d);
@@ -159,7 +160,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
 void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
     /* An RFC that is opened from the search results opens at the chosen hit. */
-    struct reader_place at = {.is_hit = app_context(a) == KEY_IN_HITS};
+    struct reader_location at = {.is_hit = app_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
 
@@ -167,7 +168,7 @@ void open_rfc(struct app *a, uint32_t rfc, const char *section)
 
     if (d == NULL)
         return;
-    reader_remember(&a->reader);
+    reader_push_history(&a->reader);
     show(a, d, &at);
 }
 
@@ -178,7 +179,7 @@ bool open_link(struct app *a)
     if (link != NULL && link->rfc != 0) {
         open_rfc(a, link->rfc, link->section);
     } else if (link != NULL) {
-        reader_remember(&a->reader);
+        reader_push_history(&a->reader);
         reader_jump(&a->reader, link->target_line);
     }
     return link != NULL;
@@ -188,7 +189,7 @@ void open_errata(struct app *a)
 {
     const struct document *old = a->reader.document;
     const struct rfc_text *shown = a->reader.text;
-    struct reader_place at = {.all_errata = !a->reader.at.all_errata};
+    struct reader_location at = {.all_errata = !a->reader.location.all_errata};
     size_t count = rfc_notes_count_unverified(&old->notes);
     struct document *d = NULL;
 
@@ -198,7 +199,8 @@ void open_errata(struct app *a)
         app_say(a, "cannot reload RFC %u", old->rfc);
     } else {
         while (at.top + 1 < d->text->count && shown->count > 0 &&
-               d->text->lines[at.top].source_line < shown->lines[a->reader.at.top].source_line)
+               d->text->lines[at.top].source_line <
+                   shown->lines[a->reader.location.top].source_line)
             at.top++;
         show(a, d, &at);
         app_say(a, "unverified errata: %zu %s", count,
@@ -208,12 +210,12 @@ void open_errata(struct app *a)
 
 bool open_last(struct app *a)
 {
-    struct reader_place place;
+    struct reader_location place;
 
     if (!reader_back(&a->reader, &place))
         return false;
     if (!shows_download(a) && place.rfc == a->reader.document->rfc &&
-        place.all_errata == a->reader.at.all_errata) {
+        place.all_errata == a->reader.location.all_errata) {
         reader_go(&a->reader, &place);
         return true;
     }
@@ -265,7 +267,7 @@ bool open_update(struct app *a)
         return true;
 
     uint32_t rfc = a->reader.document->rfc;
-    struct reader_place at = a->wanted.at;
+    struct reader_location at = a->wanted.at;
 
     /* Asks before reading. Otherwise a download that ends in between would look like a failure. */
     a->cfg->fetched(a->cfg->ctx, rfc, &f);
@@ -275,7 +277,7 @@ bool open_update(struct app *a)
     if (err != DI_OK) {
         if (!f.over && clock_mono_us() - a->wanted.since_us < BRIEF_US)
             return false;
-        at = a->reader.at;
+        at = a->reader.location;
         err = renew_page(a, &f, err, &d);
     }
     if (err == DI_OK)
@@ -354,7 +356,8 @@ void open_pager(struct app *a)
 {
     terminal_leave();
 
-    enum di_err err = pager_run(a->reader.text, a->reader.at.top, a->cfg->stopping, a->cfg->ctx);
+    enum di_err err =
+        pager_run(a->reader.text, a->reader.location.top, a->cfg->stopping, a->cfg->ctx);
 
     terminal_return();
     if (err != DI_OK)

@@ -119,7 +119,7 @@ static void tell_log(struct app *a)
     a->log_seen = end + 1;
     if (follows_log(a) && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
-    if (a->reader.document != NULL && a->reader.document->waiting)
+    if (a->reader.document != NULL && a->reader.document->is_placeholder)
         return; /* the page about the download shows the problem itself */
     for (uint64_t i = DI_MAX(seen, log->first); i < end; i++) {
         const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
@@ -145,12 +145,12 @@ static unsigned message_style(enum snap_level level)
 /* Returns the reader's row for the cursor: the chosen section, link or match, or else row 0. */
 static size_t chosen_line(const struct reader *r)
 {
-    if (r->contents)
-        return r->contents_at - r->contents_top;
-    if (r->at.has_link && r->at.link_line >= r->at.top)
-        return r->at.link_line - r->at.top;
-    if (r->has_found && r->found_line >= r->at.top)
-        return r->found_line - r->at.top;
+    if (r->is_contents_open)
+        return r->contents_cursor - r->contents_top;
+    if (r->location.has_link && r->location.link_line >= r->location.top)
+        return r->location.link_line - r->location.top;
+    if (r->has_match && r->match_line >= r->location.top)
+        return r->match_line - r->location.top;
     return 0;
 }
 
@@ -170,7 +170,7 @@ void app_draw(struct app *a)
     if (document != NULL) {
         reader_draw(document, all);
         size_t line = chosen_line(document);
-        terminal_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
+        terminal_cursor(document->body.y + (int)(line < document->page_lines ? line : 0), all.x);
     } else if (a->hits.is_open)
         hits_draw(&a->hits, all, &a->moment, &a->briefs, a->cfg->kind == TUI_PEER);
     else if (a->cfg->kind == TUI_DEMO)

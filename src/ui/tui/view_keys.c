@@ -57,7 +57,7 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
 
     if ((key->contexts & context) == 0)
         return NULL;
-    if (context == KEY_IN_READER && a->reader.document->waiting)
+    if (context == KEY_IN_READER && a->reader.document->is_placeholder)
         return describe_while_waiting(a, key);
     if (is_in(key, KEYS_PEER) && (!runs_commands || context == KEY_IN_READER))
         return NULL;

@@ -136,6 +136,6 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
     enum di_err err = document_new_styled(f->rfc, &p.text, &p.styles, out);
 
     if (err == DI_OK)
-        (*out)->waiting = true;
+        (*out)->is_placeholder = true;
     return err;
 }

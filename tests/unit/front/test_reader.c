@@ -26,7 +26,7 @@ static void show(const char *text, size_t page)
     reader_init(&r);
     assert_int_equal(document_new(1, text, strlen(text), &d), DI_OK);
     reader_show(&r, d);
-    r.page = page;
+    r.page_lines = page;
 }
 
 static uint32_t chosen(void)
@@ -46,12 +46,12 @@ READER_TEST(an_empty_document_can_be_read)
     show("", 5);
     for (size_t i = 0; i < keys_count; i++)
         reader_key(&r, keys[i].action);
-    assert_int_equal(r.at.top, 0);
-    assert_false(r.contents);
+    assert_int_equal(r.location.top, 0);
+    assert_false(r.is_contents_open);
     assert_int_equal(chosen(), 0);
     snprintf(r.search, sizeof(r.search), "x");
     assert_false(reader_search(&r, false, false));
-    reader_matches(&r, &at, &of);
+    reader_count_matches(&r, &at, &of);
     assert_int_equal(of, 0);
 }
 
@@ -96,10 +96,10 @@ READER_TEST(keys_move_within_the_text_and_the_contents)
         show(cases[i].text, cases[i].page);
         for (size_t k = 0; cases[i].keys[k] != KEY_NONE; k++)
             assert_true(reader_key(&r, cases[i].keys[k]));
-        if (r.at.top != cases[i].top || r.contents_at != cases[i].heading ||
-            chosen() != cases[i].link || r.contents)
-            fail_msg("case %zu: line %zu, heading %zu, RFC %u", i, r.at.top, r.contents_at,
-                     chosen());
+        if (r.location.top != cases[i].top || r.contents_cursor != cases[i].heading ||
+            chosen() != cases[i].link || r.is_contents_open)
+            fail_msg("case %zu: line %zu, heading %zu, RFC %u", i, r.location.top,
+                     r.contents_cursor, chosen());
     }
 }
 
@@ -116,14 +116,14 @@ READER_TEST(a_search_starts_from_the_visible_lines)
     snprintf(r.search, sizeof(r.search), "N");
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         assert_true(reader_search(&r, steps[i].forward, steps[i].from_here));
-        assert_int_equal(r.found_line, steps[i].line);
+        assert_int_equal(r.match_line, steps[i].line);
     }
-    reader_matches(&r, &at, &of);
+    reader_count_matches(&r, &at, &of);
     assert_int_equal(at, 4);
     assert_int_equal(of, 4);
     reader_key(&r, KEY_DO_TOP); /* the line found last is hidden: on from the top */
     assert_true(reader_search(&r, true, false));
-    assert_int_equal(r.found_line, 6);
+    assert_int_equal(r.match_line, 6);
     snprintf(r.search, sizeof(r.search), "eleven");
     assert_false(reader_search(&r, true, false));
 }
@@ -136,22 +136,22 @@ READER_TEST(after_a_hit_the_search_is_for_a_word_of_its_context)
     assert_int_equal(query_parse(SLICE("post owls"), &q), DI_OK);
     reader_show_hit(&r, &q, "Owls hunt.");
     assert_true(reader_search(&r, true, false));
-    assert_string_equal(r.text->lines[r.found_line].text, "Owls sleep.");
+    assert_string_equal(r.text->lines[r.match_line].text, "Owls sleep.");
 }
 
 READER_TEST(the_way_back_has_a_limit)
 {
-    struct reader_place place;
+    struct reader_location place;
     struct document *d;
 
     show(TEN, 4);
-    for (uint32_t rfc = 2; rfc <= READER_STACK + 3; rfc++) {
+    for (uint32_t rfc = 2; rfc <= READER_HISTORY_MAX + 3; rfc++) {
         assert_int_equal(document_new(rfc, TEN, strlen(TEN), &d), DI_OK);
         reader_show(&r, d);
     }
-    for (uint32_t i = 0; i < READER_STACK; i++) {
+    for (uint32_t i = 0; i < READER_HISTORY_MAX; i++) {
         assert_true(reader_back(&r, &place));
-        assert_int_equal(place.rfc, READER_STACK + 2 - i);
+        assert_int_equal(place.rfc, READER_HISTORY_MAX + 2 - i);
     }
     assert_false(reader_back(&r, &place));
 }

@@ -37,7 +37,7 @@ static int start(void **state)
     if (document_new(10, text, strlen(text), &d) != DI_OK)
         return -1;
     reader_show(&r, d);
-    r.page = 3;
+    r.page_lines = 3;
     return 0;
 }
 
@@ -83,7 +83,7 @@ FLOW_TEST(prose_flows_and_a_drawing_keeps_its_shape)
         "| Leg                        | Ring                          |",
     };
 
-    reader_fit(&r, 50);
+    reader_reflow(&r, 50);
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
         assert_string_equal(r.text->lines[i].text, rows[i]);
 }
@@ -94,7 +94,7 @@ FLOW_TEST(no_width_loses_a_character_or_a_link)
 
     squeeze(r.document->text, whole);
     for (int cells = 1; cells <= 81; cells++) {
-        reader_fit(&r, cells);
+        reader_reflow(&r, cells);
         squeeze(r.text, shown);
         assert_string_equal(shown, whole);
         for (size_t i = 0; i < r.text->count && flow_is_needed(cells); i++)
@@ -113,18 +113,18 @@ FLOW_TEST(no_width_loses_a_character_or_a_link)
 
 FLOW_TEST(the_place_stays_when_the_width_changes)
 {
-    struct reader_place before;
+    struct reader_location before;
 
     r.body.w = 30;
-    reader_fit(&r, 30);
+    reader_reflow(&r, 30);
     reader_jump(&r, r.text->sections[1].line);
-    reader_remember(&r);
-    reader_fit(&r, 100);
-    assert_string_equal(r.text->lines[r.at.top].text, "2.  Lofts");
+    reader_push_history(&r);
+    reader_reflow(&r, 100);
+    assert_string_equal(r.text->lines[r.location.top].text, "2.  Lofts");
     reader_jump(&r, 0);
     r.body.w = 50;
     assert_true(reader_back(&r, &before));
     reader_go(&r, &before);
-    assert_int_equal(r.at.cells, 50);
-    assert_string_equal(r.text->lines[r.at.top].text, "2.  Lofts");
+    assert_int_equal(r.location.cells, 50);
+    assert_string_equal(r.text->lines[r.location.top].text, "2.  Lofts");
 }

@@ -1,31 +1,34 @@
 /*
- * Breaks the lines of a text anew for a narrow screen. Prose flows; diagrams, tables and code keep
- * their shape. The new lines are called rows. Pure.
+ * Reflows a text for a narrow terminal. Prose is rewrapped; diagrams, tables and code keep their
+ * shape. The resulting lines are called rows. Pure.
  */
 #ifndef P2PDI_READER_FLOW_H
 #define P2PDI_READER_FLOW_H
 
 #include "p2pdi/rfc/text/text.h"
 
-/* A text that is wrapped for a narrow screen. A zeroed flow is empty. */
+/* A text reflowed for a narrow terminal. A zeroed struct is empty. */
 struct flow {
-    /* Has the rows (in note_bytes), the sections and the links. It borrows from the original. */
+    /* Holds the rows (in note_bytes), the sections and the links. Borrows from the original. */
     struct rfc_text text;
-    size_t *spots; /* where each row begins in the original */
+    size_t *positions; /* where each row begins in the original */
 };
 
-/* Must an RFC be wrapped anew on a screen of this width? */
+/* Does an RFC need reflowing at this terminal width? */
 bool flow_is_needed(int cells);
-/* Fills an empty flow. Call flow_fini in any case, and before the original is freed. DI_NOMEM. */
+/*
+ * Reflows `original` into an empty flow. May fail with DI_NOMEM. Always call flow_fini, and do so
+ * before the original is freed.
+ */
 enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells) DI_MUST_CHECK;
 void flow_fini(struct flow *f);
 
 /*
- * Convert between rows and spots. A spot is a place in the original text, so it stays valid when
- * the width changes. With an empty flow, the rows are the lines of the original.
+ * Convert between rows and positions in the original text, which stay valid when the width changes.
+ * With an empty flow, the rows are the lines of the original.
  */
-size_t flow_spot(const struct flow *f, size_t row);
-size_t flow_row(const struct flow *f, size_t spot);
+size_t flow_position(const struct flow *f, size_t row);
+size_t flow_row(const struct flow *f, size_t position);
 /* Returns the row in which a line of the original begins. */
 size_t flow_row_of_line(const struct flow *f, size_t line);
 

@@ -1,4 +1,4 @@
-/* The help, as a document for the reader. */
+/* Generates the help as a document for the reader. */
 #ifndef P2PDI_READER_KEY_HELP_H
 #define P2PDI_READER_KEY_HELP_H
 
@@ -12,13 +12,13 @@ struct help_request {
     const char *(*describe)(const void *arg, const struct key_row *key);
     const void *arg;
     const char *pane;               /* the name of the pane in focus */
-    const struct table_type *table; /* the table that the help explains; NULL: none */
-    int cells;                      /* the width of the screen */
+    const struct table_type *table; /* the table to explain; may be NULL */
+    int cells;                      /* terminal width */
 };
 
 /*
- * Explains the states and columns of a pane, and lists the keys that work in the view, the main
- * ones first. DI_NOMEM.
+ * Creates a help page that explains a pane's states and columns, and lists the keys that work in
+ * the view, the main ones first. May fail with DI_NOMEM.
  */
 enum di_err help_new(const struct help_request *request, struct document **out) DI_MUST_CHECK;
 
