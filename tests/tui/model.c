@@ -195,7 +195,7 @@ static void child_find(void *library, const struct search_query *q, bool asks_pe
     answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;
 }
 
-static bool child_found(void *library, struct tui_found *out)
+static bool child_found(void *library, struct tui_search_status *out)
 {
     static const struct search_hit hits[] = {
         {.rfc = 8600,
@@ -223,7 +223,7 @@ static bool child_found(void *library, struct tui_found *out)
     memcpy(out->results.hits, hits, sizeof(hits));
     out->results.count = sizeof(hits) / sizeof(hits[0]);
     out->results.query = answers.query;
-    out->is_over = true;
+    out->is_done = true;
     answers.has_hits = false;
     return true;
 }
@@ -254,21 +254,22 @@ static void child_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     int fetch = atomic_load(&((struct child *)ctx)->shared->fetch);
 
     *out = (struct tui_fetch){.rfc = rfc,
-                              .over = fetch >= FETCH_FAILS,
-                              .comes = fetch == FETCH_COMES,
+                              .is_done = fetch >= FETCH_FAILS,
+                              .is_receiving = fetch == FETCH_COMES,
                               .from = addr_ipv4(192, 168, 1, 47, 40007),
                               .size_bytes = 110000,
                               .have_bytes = 47000};
     if (fetch == FETCH_FAILS) {
         snprintf(out->why, sizeof(out->why), "No peer has this RFC as plain text.");
-        out->asked[0] = (struct tui_asked){out->from, "does not have it"};
-        out->asked[1] = (struct tui_asked){addr_ipv4(192, 168, 1, 49, 40009), "no answer in time"};
-        out->asked_count = 2;
+        out->tried[0] = (struct tui_tried_peer){out->from, "does not have it"};
+        out->tried[1] =
+            (struct tui_tried_peer){addr_ipv4(192, 168, 1, 49, 40009), "no answer in time"};
+        out->tried_count = 2;
     }
 }
 
 /* MODEL_KEPT in the environment is "name = value" lines. */
-static void child_kept(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
+static void child_kept(void *ctx, const char *name, char value[TUI_SETTING_SIZE])
 {
     const char *kept = getenv("MODEL_KEPT");
     const char *at = kept == NULL ? NULL : strstr(kept, name);
@@ -276,7 +277,7 @@ static void child_kept(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
     (void)ctx;
     value[0] = '\0';
     if (at != NULL)
-        snprintf(value, TUI_KEPT_SIZE, "%.*s", (int)strcspn(at + strlen(name) + 3, "\n"),
+        snprintf(value, TUI_SETTING_SIZE, "%.*s", (int)strcspn(at + strlen(name) + 3, "\n"),
                  at + strlen(name) + 3);
 }
 
@@ -327,25 +328,25 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .out_fd = STDOUT_FILENO,
         .wake_fd = wake_fd,
         .is_nested = getenv("MODEL_NESTED") != NULL,
-        .bell = true,
+        .should_ring_bell = true,
         .ctx = &child,
         .snapshot = child_snapshot,
-        .stopping = child_stopping,
-        .read_line = screen_classify_line,
+        .should_stop = child_stopping,
+        .classify_line = screen_classify_line,
         .command = child_command,
         .cancel = child_cancel,
-        .choose = child_choose,
+        .select_peer = child_choose,
         .show_server = scene == SCENE_OUTSIDE || kind != TUI_PEER ? NULL : child_show_server,
         .open = child_open,
         .look_up = child_look_up,
-        .briefs = child_briefs,
-        .find = child_find,
-        .found = child_found,
+        .poll_briefs = child_briefs,
+        .start_search = child_find,
+        .poll_search = child_found,
         .fetch = child_fetch,
-        .fetched = child_fetched,
-        .keeper = &child,
-        .kept = child_kept,
-        .keep = child_keep,
+        .fetch_status = child_fetched,
+        .settings_ctx = &child,
+        .load_setting = child_kept,
+        .save_setting = child_keep,
         .commands = commands,
         .arguments = arguments,
         .mono_us = child_clock,
@@ -353,7 +354,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
     };
 
     if (scene == SCENE_OUTSIDE)
-        cfg.find = NULL;
+        cfg.start_search = NULL;
 
     enum di_err err = tui_run(&cfg, why);
 

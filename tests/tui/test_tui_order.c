@@ -67,7 +67,7 @@ TEST(every_column_sorts_as_qsort_does)
         const struct table_type *type;
         const struct rows *rows;
     } tables[] = {
-        {&view_peers, &peer.content.peers},         {&view_peers_outside, &peer.content.peers},
+        {&view_peers, &peer.content.peers},         {&view_remote_peers, &peer.content.peers},
         {&view_index, &peer.content.rfcs},          {&view_library, &peer.content.rfcs},
         {&view_transfers, &peer.content.transfers}, {&view_log, &peer.content.log},
         {&view_records, &rs.content.records},       {&view_requests, &rs.content.requests},

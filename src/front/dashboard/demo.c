@@ -195,7 +195,7 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
     d->kind = kind;
     d->out = out;
     d->why = why;
-    tui.goes_on = should_continue;
+    tui.should_continue = should_continue;
     (void)wake_fd_open(&d->interrupt);
     experiment_set_observer(runner, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);

@@ -59,9 +59,9 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
     struct fetch_slot *t = find_slot(f, ev->rfc);
     if (t != NULL) {
         snprintf(t->local_why, sizeof(t->local_why), "%s", ev->why != NULL ? ev->why : "");
-        t->status.asked_count = DI_MIN(ev->count, (size_t)TUI_ASKED_MAX);
-        for (size_t i = 0; i < t->status.asked_count; i++) {
-            struct tui_asked *to = &t->status.asked[i];
+        t->status.tried_count = DI_MIN(ev->count, (size_t)TUI_TRIED_MAX);
+        for (size_t i = 0; i < t->status.tried_count; i++) {
+            struct tui_tried_peer *to = &t->status.tried[i];
 
             to->addr = ev->tried[i].holder;
             snprintf(to->why, sizeof(to->why), "%s", sched_why_text(ev->tried[i].why));
@@ -125,9 +125,9 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
     lock_acquire(&t->owner->lock);
     status = t->status;
     lock_release(&t->owner->lock);
-    for (size_t i = 0; i < status.asked_count && i < FORMAT_QUERY_PEERS_MAX && err != DI_CANCELLED;
+    for (size_t i = 0; i < status.tried_count && i < FORMAT_QUERY_PEERS_MAX && err != DI_CANCELLED;
          i++)
-        err = oneshot_index(t->owner->client, &status.asked[i].addr, deadline_us, visit_remote_row,
+        err = oneshot_index(t->owner->client, &status.tried[i].addr, deadline_us, visit_remote_row,
                             c);
 }
 
@@ -143,11 +143,11 @@ static void explain_locked(struct fetch_slot *t, const struct peer_result *r,
     } else if (r->local_error_count > 0) {
         snprintf(why, size, "This RFC could not be saved%s%s.", t->local_why[0] != '\0' ? ": " : "",
                  t->local_why);
-        t->status.asked_count = 0; /* the peers are not at fault, so they are not listed */
+        t->status.tried_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->no_holder_count == 0) {
         snprintf(why, size, "This RFC could not be downloaded.");
     } else {
-        const char *no_peers = t->status.asked_count == 0 ? " No other peers are active." : "";
+        const char *no_peers = t->status.tried_count == 0 ? " No other peers are active." : "";
         const char *heading = c->len > 0 ? "\n\n"
                                            "You can open these formats in a browser or viewer:"
                                          : "";
@@ -201,7 +201,7 @@ static void fetch_main(void *arg)
         explain_locked(t, &result, &copies);
     else
         explain_no_server_locked(t, &status.rs, err);
-    t->status.over = true;
+    t->status.is_done = true;
     lock_release(&t->owner->lock);
 }
 
@@ -214,7 +214,7 @@ static struct fetch_slot *find_free_locked(struct reader_fetch *f)
 
     lock_assert_held(&f->lock);
     for (size_t i = 0; t == NULL && i < READER_FETCH_MAX; i++)
-        if (f->slots[i].status.over)
+        if (f->slots[i].status.is_done)
             t = &f->slots[i];
     return t;
 }
@@ -225,11 +225,11 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
     lock_acquire(&f->lock);
     struct fetch_slot *t = find_slot(f, rfc);
     /* The thread of a cancelled download is still running, so use another slot. */
-    if (t != NULL && !t->status.over && is_cancelled) {
+    if (t != NULL && !t->status.is_done && is_cancelled) {
         t->status.rfc = UINT32_MAX;
         t = NULL;
     }
-    bool is_running = t != NULL && !t->status.over;
+    bool is_running = t != NULL && !t->status.is_done;
     if (t == NULL)
         t = find_free_locked(f);
     lock_release(&f->lock);
@@ -247,7 +247,7 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
     if (err != DI_OK) {
         snprintf(t->status.why, sizeof(t->status.why), "Cannot download this RFC: %s.",
                  di_err_text(err));
-        t->status.over = true;
+        t->status.is_done = true;
     }
     lock_release(&f->lock);
 }
@@ -258,7 +258,7 @@ static bool visit_transfer(void *arg, const struct peer_transfer *t)
 
     if (t->rfc != out->rfc || t->is_done)
         return true;
-    out->comes = true;
+    out->is_receiving = true;
     out->from = t->holder;
     out->size_bytes = t->size_bytes;
     out->have_bytes = t->have_bytes;
@@ -297,7 +297,7 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
 
 void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out)
 {
-    *out = (struct tui_fetch){.rfc = rfc, .over = true};
+    *out = (struct tui_fetch){.rfc = rfc, .is_done = true};
     lock_acquire(&f->lock);
     const struct fetch_slot *t = find_slot(f, rfc);
     if (t != NULL)
@@ -308,10 +308,10 @@ void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch 
                  "first.",
                  READER_FETCH_MAX);
     lock_release(&f->lock);
-    if (out->over)
+    if (out->is_done)
         return;
     peer_walk_transfers(f->peer, visit_transfer, out);
-    snprintf(out->why, sizeof(out->why), "%s", describe_wait(f->peer, rfc, out->comes));
+    snprintf(out->why, sizeof(out->why), "%s", describe_wait(f->peer, rfc, out->is_receiving));
 }
 
 /* ---- setup and teardown ---------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void load_setting(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
+static void load_setting(void *ctx, const char *name, char value[TUI_SETTING_SIZE])
 {
     const struct saved_settings *k = ctx;
     struct slice rest = slice_of(k->text == NULL ? "" : k->text), key, set;
@@ -15,7 +15,7 @@ static void load_setting(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
     value[0] = '\0';
     while (screen_file_next(&rest, &key, &set))
         if (slice_equal(key, slice_of(name)))
-            snprintf(value, TUI_KEPT_SIZE, "%.*s", (int)set.n, set.p);
+            snprintf(value, TUI_SETTING_SIZE, "%.*s", (int)set.n, set.p);
 }
 
 static void save_setting(void *ctx, const char *name, const char *value)
@@ -38,9 +38,9 @@ void saved_settings_open(struct saved_settings *k, const char *root, struct tui_
     if (err != DI_OK && err != DI_NOT_FOUND)
         log_write(LOG_WARN, "cannot read %s/screen: %s; using the default dashboard settings", root,
                   di_err_text(err));
-    cfg->kept = load_setting;
-    cfg->keep = save_setting;
-    cfg->keeper = k;
+    cfg->load_setting = load_setting;
+    cfg->save_setting = save_setting;
+    cfg->settings_ctx = k;
 }
 
 void saved_settings_close(struct saved_settings *k)

@@ -240,10 +240,10 @@ static const struct tui_config peer_config = {.kind = TUI_PEER,
                                               .command = on_command,
                                               .cancel = on_cancel,
                                               .show_server = on_show_server,
-                                              .choose = on_choose,
+                                              .select_peer = on_choose,
                                               .open = on_open,
                                               .fetch = on_fetch,
-                                              .fetched = on_fetch_status,
+                                              .fetch_status = on_fetch_status,
                                               .commands = peer_commands,
                                               .arguments = arguments};
 
@@ -264,7 +264,7 @@ struct tui_line screen_classify_line(const char *line)
     while (batch_iter_next(&text, &rest)) {
         enum batch_verb v = batch_parse_verb(&rest);
         if (v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS)
-            out.prints = true;
+            out.prints_table = true;
     }
     rest = slice_of(line); /* start again, keeping "#" comments: a filter may be "#8609" */
     enum batch_verb verb = batch_parse_verb(&rest);
@@ -306,7 +306,7 @@ enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *r
 
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
-    cfg->read_line = screen_classify_line;
+    cfg->classify_line = screen_classify_line;
     saved_settings_open(&saved_settings, root, cfg);
     enum di_err err = tui_run(cfg, why);
     saved_settings_close(&saved_settings);
@@ -324,8 +324,8 @@ static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *ca
 
     cfg.wake_fd = s->wake.fd;
     cfg.ctx = s;
-    cfg.stopping = is_stopping;
-    cfg.bell = s->should_ring_bell;
+    cfg.should_stop = is_stopping;
+    cfg.should_ring_bell = s->should_ring_bell;
     const struct search_worker_config worker_config = {.state = s->state_root,
                                                        .library = s->library,
                                                        .has_index = s->has_index,

@@ -30,7 +30,7 @@ struct search_worker {
     struct search_query query;
     bool should_query_peers;
     bool has_found; /* `found` has not been collected yet */
-    struct tui_found found;
+    struct tui_search_status found;
     size_t documents, documents_at_lookup; /* document count: current, and at the last lookup */
     bool has_briefs;                       /* `briefs` has not been collected yet */
     struct briefs briefs;
@@ -124,7 +124,7 @@ static void refresh_briefs(struct search_worker *l)
 }
 
 /* Publishes the search status to the dashboard. Takes ownership of the hits in `f`. */
-static void publish(struct search_worker *l, const struct tui_found *f)
+static void publish(struct search_worker *l, const struct tui_search_status *f)
 {
     lock_acquire(&l->lock);
     free(l->found.results.hits);
@@ -136,7 +136,7 @@ static void publish(struct search_worker *l, const struct tui_found *f)
 
 static void on_index_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
-    struct tui_found f = {0};
+    struct tui_search_status f = {0};
     (void)bytes;
     (void)snprintf(f.note, sizeof f.note, "building the search index: %zu of %zu", done, total);
     if (done % 64 == 63)
@@ -145,12 +145,12 @@ static void on_index_progress(void *arg, size_t done, size_t total, uint64_t byt
 
 static void on_waiting(void *arg, const char *sentence)
 {
-    struct tui_found f = {0};
+    struct tui_search_status f = {0};
     (void)snprintf(f.note, sizeof f.note, "%s", sentence);
     publish(arg, &f);
 }
 
-static void format_search_note(const struct lookup_gaps *gaps, struct tui_found *f)
+static void format_search_note(const struct lookup_gaps *gaps, struct tui_search_status *f)
 {
     const char *note = gaps->has_asked_peers ? "" : "local library only";
     if (gaps->count > 0)
@@ -181,7 +181,7 @@ static void search_texts(struct search_worker *l, const struct search_query *q,
                          bool should_query_peers)
 {
     struct search_request request = {.query = *q, .limit = HITS_MAX};
-    struct tui_found f = {.is_over = true};
+    struct tui_search_status f = {.is_done = true};
     struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
@@ -255,11 +255,11 @@ static void on_find(void *arg, const struct search_query *q, bool should_query_p
     l->has_query = true;
     l->has_found = !wake_locked(l);
     if (l->has_found)
-        l->found = (struct tui_found){.is_over = true, .note = "cannot start a thread"};
+        l->found = (struct tui_search_status){.is_done = true, .note = "cannot start a thread"};
     lock_release(&l->lock);
 }
 
-static bool on_found(void *arg, struct tui_found *out)
+static bool on_found(void *arg, struct tui_search_status *out)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
@@ -321,9 +321,9 @@ struct search_worker *search_worker_new(const struct search_worker_config *confi
     cond_init(&l->changed);
     cfg->library = l;
     cfg->look_up = on_look_up;
-    cfg->briefs = on_briefs;
-    cfg->find = on_find;
-    cfg->found = on_found;
+    cfg->poll_briefs = on_briefs;
+    cfg->start_search = on_find;
+    cfg->poll_search = on_found;
     return l;
 }
 

@@ -74,7 +74,7 @@ void top_screen_configure(struct top_screen *s, struct tui_config *cfg)
     cfg->wake_fd = s->wake.fd;
     cfg->ctx = s;
     cfg->snapshot = get_snapshot;
-    cfg->stopping = is_stopping;
+    cfg->should_stop = is_stopping;
 }
 
 enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_config *cfg)
@@ -86,7 +86,7 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
     enum cli_exit code = CLI_EXIT_OK;
 
     top_screen_configure(s, cfg);
-    cfg->elsewhere = true;
+    cfg->is_attached = true;
     cfg->is_nested = getenv(SCREEN_NESTED_ENV) != NULL;
     screen_set_completions(cfg);
     signals_notify(on_signal, s);

@@ -135,7 +135,7 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
     } else if (m->request == VIEWER_COMMAND && m->len > 0 && body[m->len - 1] == '\0') {
         screen->command(screen->ctx, body);
     } else if (m->request == VIEWER_CHOOSE) {
-        screen->choose(screen->ctx, m->number);
+        screen->select_peer(screen->ctx, m->number);
     } else if (m->request == VIEWER_FETCH) {
         screen->fetch(screen->ctx, m->number);
     } else if (m->request == VIEWER_CANCEL) {
@@ -145,7 +145,7 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
     } else if (m->request == VIEWER_FETCH_STATUS) {
         struct tui_fetch fetch;
 
-        screen->fetched(screen->ctx, m->number, &fetch);
+        screen->fetch_status(screen->ctx, m->number, &fetch);
         respond(w, m, DI_OK, &fetch, sizeof(fetch));
     }
 }

@@ -238,8 +238,8 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
     enum di_err err = round_trip(ctx, VIEWER_FETCH_STATUS, rfc, NULL, 0, &bytes, &len);
     /* Validate the two bool members before copying: a byte other than 0 or 1 would be invalid. */
     if (err == DI_OK && len == sizeof(*out) &&
-        (bytes[offsetof(struct tui_fetch, over)] & ~1) == 0 &&
-        (bytes[offsetof(struct tui_fetch, comes)] & ~1) == 0)
+        (bytes[offsetof(struct tui_fetch, is_done)] & ~1) == 0 &&
+        (bytes[offsetof(struct tui_fetch, is_receiving)] & ~1) == 0)
         memcpy(out, bytes, sizeof(*out));
     out->why[sizeof(out->why) - 1] = '\0';
     free(bytes);
@@ -266,10 +266,10 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
     struct tui_config cfg = {.kind = daemon->is_rs ? TUI_RS : TUI_PEER,
                              .command = on_command,
                              .cancel = on_cancel,
-                             .choose = on_choose,
+                             .select_peer = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetch_status};
+                             .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (d == NULL)

@@ -380,7 +380,7 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
     struct top_remote *f = ctx;
 
     lock_acquire(&f->screen.lock);
-    *out = (struct tui_fetch){.rfc = rfc, .over = f->document.is_done || f->document.rfc != rfc};
+    *out = (struct tui_fetch){.rfc = rfc, .is_done = f->document.is_done || f->document.rfc != rfc};
     if (f->document.rfc != rfc)
         snprintf(out->why, sizeof(out->why), "Another document was opened in the meantime.");
     else if (f->document.err == DI_NOT_FOUND)
@@ -478,10 +478,10 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     struct top_remote *f = calloc(1, sizeof(*f));
     struct tui_config cfg = {.command = on_command,
                              .cancel = on_cancel,
-                             .choose = on_choose,
+                             .select_peer = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetch_status};
+                             .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (f == NULL)

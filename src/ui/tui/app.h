@@ -1,7 +1,7 @@
 /*
- * The state of the screen. Its layers are, from the back: a dashboard or the demo, the hits of a
- * search, a document, and the help. A message or a prompt is at the bottom. In the thread of
- * tui_run.
+ * The state of the user interface. Its layers are, from back to front: a dashboard or the demo,
+ * search results, a document, and the help. A message or a prompt appears at the bottom. UI thread
+ * only.
  */
 #ifndef P2PDI_TUI_APP_H
 #define P2PDI_TUI_APP_H
@@ -13,75 +13,75 @@
 #include "p2pdi/ui/widget/prompt.h"
 
 /* The document whose download is shown in the reader (open.h). */
-struct wanted {
+struct pending_document {
     int64_t since_us;
-    struct reader_location at; /* where the document opens once it has arrived */
-    bool over;                 /* the download has failed */
-    bool offered;              /* another peer offered the document at the last check */
+    struct reader_location location; /* where the document opens once it has arrived */
+    bool has_failed;
+    bool is_offered; /* another peer offered the document at the last check */
     char title[RFC_TITLE_SIZE];
-    uint32_t left; /* an RFC that was still being downloaded when the user left its page; 0: none */
+    uint32_t background_rfc; /* an RFC still downloading when the user left its page; 0: none */
 };
 
-#define KEPT_SETTINGS 9 /* the number of saved settings in settings.c */
+#define SETTING_COUNT 9 /* the number of saved settings in settings.c */
 
 struct app {
     const struct tui_config *cfg;
     struct snapshot *snapshot;
-    struct draw_context moment;
+    struct draw_context draw_ctx;
     struct dash dash;
     struct demo demo;
-    struct briefs briefs;          /* the years and statuses of the RFCs in the index */
-    struct hits hits, hits_before; /* hits_before comes back if the user cancels a new search */
+    struct briefs briefs;            /* the years and statuses of the RFCs in the index */
+    struct hits hits, previous_hits; /* previous_hits is restored if a new search is cancelled */
     struct reader reader, help;
-    struct wanted wanted; /* what the reader waits for */
+    struct pending_document pending;
 
     struct prompt prompt;
-    char *on_yes;           /* the commands that a question is about, a line each; NULL: quit */
-    char on_yes_doing[128]; /* the message that is shown when the commands in on_yes start */
-    bool can_undo;          /* the last key has cancelled downloads, so `d` restores them */
-    char before[128];     /* the search or filter that comes back if the user cancels the prompt */
-    unsigned term_before; /* the reader's search term before the prompt was opened */
-    size_t place_before;  /* the position in the table or text before the prompt was opened */
+    char *on_yes;             /* the commands to confirm, one per line; NULL: quit */
+    char on_yes_message[128]; /* shown when the commands in on_yes start */
+    bool can_undo;            /* the last key cancelled downloads, so `d` restores them */
+    char previous_text[128];  /* the search or filter to restore if the prompt is cancelled */
+    unsigned previous_term;   /* the reader's search term before the prompt was opened */
+    size_t previous_position; /* the position in the table or text before the prompt was opened */
 
     char message[1024];
     enum snap_level message_level;
-    bool message_waits;       /* the message is provisional: the answer to a command replaces it */
-    int64_t message_us;       /* how long the message is shown */
-    int64_t message_drawn_us; /* when the message was first drawn; 0: not yet */
-    uint64_t log_seen;        /* lines of the log that were looked at, plus one; 0: none yet */
+    bool is_message_provisional; /* a command's result replaces the message */
+    int64_t message_duration_us; /* how long the message is shown */
+    int64_t message_drawn_us;    /* when the message was first drawn; 0: not yet */
+    uint64_t log_seen;           /* log lines already examined, plus one; 0: none yet */
 
-    char kept[KEPT_SETTINGS][TUI_KEPT_SIZE]; /* the value of each setting when it was last saved */
+    char saved_settings[SETTING_COUNT][TUI_SETTING_SIZE]; /* each setting's value when last saved */
 
-    bool pauses;             /* the last press of P asked to pause, not to resume */
-    int64_t pauses_until_us; /* until this time, the snapshot may not show the last press of P */
+    bool is_pause_requested;    /* the last press of P was a pause, not a resume */
+    int64_t pause_lag_until_us; /* until then, snapshots may not reflect the last press of P */
 
-    bool dirty;       /* the screen must be drawn again */
-    bool over;        /* the user quits */
-    bool interrupted; /* the user has pressed ^C to quit */
+    bool dirty; /* needs a redraw */
+    bool should_quit;
+    bool is_interrupted; /* the user pressed ^C */
 
-    bool pasting;    /* keys are pasted text */
-    int64_t keys_us; /* when the last key was handled */
+    bool is_pasting;     /* inside a bracketed paste */
+    int64_t last_key_us; /* when the last key was handled */
 
-    bool mouse;
-    int64_t click_us; /* when and where the mouse was pressed last */
+    bool is_mouse_enabled;
+    int64_t click_us; /* time and position of the last click */
     int click_y, click_x;
 };
 
-/* Returns the view that gets the keys. */
+/* Returns the view that receives key presses. */
 enum key_context app_context(const struct app *a);
-/* The document on top: the help, or the one that is read; NULL: neither is open. */
-struct reader *app_document(struct app *a);
-/* Says something at the bottom, for a few seconds. */
-void app_say(struct app *a, const char *fmt, ...) DI_PRINTF(2, 3);
-/* Shows a message like app_say, but an answer from the peer replaces it. */
-void app_expect(struct app *a, const char *text);
+/* Returns the topmost reader: the help or the open document; NULL if neither is open. */
+struct reader *app_top_reader(struct app *a);
+/* Shows a message at the bottom for a few seconds. */
+void app_show_message(struct app *a, const char *fmt, ...) DI_PRINTF(2, 3);
+/* Like app_show_message, but the peer's next result replaces the message. */
+void app_show_provisional(struct app *a, const char *text);
 /* Shows a long line at the bottom until the next key. */
 void app_show_line(struct app *a, enum snap_level level, const char *text);
 /*
- * Asks a yes/no question. Yes runs the commands in `lines` and shows `doing`, or quits if lines is
- * NULL.
+ * Asks a yes/no question. On yes, runs the commands in `lines` and shows `message`, or quits if
+ * `lines` is NULL.
  */
-void app_ask(struct app *a, const char *lines, const char *doing, const char *fmt, ...)
+void app_confirm(struct app *a, const char *lines, const char *message, const char *fmt, ...)
     DI_PRINTF(4, 5);
 void app_draw(struct app *a);
 

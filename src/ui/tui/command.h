@@ -1,21 +1,21 @@
-/* Lines of the batch language, from `:` or from a key. In the thread of tui_run. */
+/* Runs batch commands that are typed after `:` or bound to a key. UI thread only. */
 #ifndef P2PDI_TUI_COMMAND_H
 #define P2PDI_TUI_COMMAND_H
 
 #include "app.h"
 
-/* Runs a typed line: shows the pane that it asks for, or hands it to the caller of tui_run. */
+/* Runs a typed line: shows the pane that it asks for, or passes it to the `command` callback. */
 void command_run(struct app *a, const char *line);
-/* Hands command lines to the caller of tui_run, and shows `doing` as a message. */
-void command_send(struct app *a, const char *lines, const char *doing);
-/* The user has said yes to a question. */
+/* Passes command lines to the `command` callback, and shows `message`. */
+void command_send(struct app *a, const char *lines, const char *message);
+/* Performs the pending action after the user has confirmed it. */
 void command_confirmed(struct app *a);
 /*
- * Completes the line after `:` for the prompt; arg: the app. The first word is a command, the
- * others are arguments, peers or RFCs.
+ * Returns completion candidate i for the `:` prompt; `arg` is the app. The first word is a command;
+ * the others are arguments, peers or RFCs.
  */
-const char *command_word(void *arg, const char *before, size_t i);
-/* Runs the command of a key on a peer's dashboard. false: the key has no command. */
+const char *command_complete(void *arg, const char *before, size_t i);
+/* Runs the command bound to a key on a peer's dashboard. Returns false if there is none. */
 bool command_key(struct app *a, enum key_action action);
 
 #endif

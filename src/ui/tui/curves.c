@@ -1,7 +1,4 @@
-/*
- * Computes and draws a peer's download curves, and the request rates of the RS. In the thread of
- * tui_run.
- */
+/* Computes and draws a peer's download curves, and the request rates of the RS. UI thread only. */
 #include "curves.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -45,7 +42,7 @@ static int compare_arrivals(const void *pa, const void *pb)
     return order != 0 ? order : compare_numbers(a->us, b->us);
 }
 
-static void name_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE])
+static void format_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE])
 {
     char name[CELL_SIZE];
 
@@ -72,8 +69,8 @@ static int compare_labels(const void *pa, const void *pb)
     return order != 0 ? order : strcmp(a->label, b->label);
 }
 
-/* Adds the curve of all sources together. Its values follow those of the other curves in c->values. */
-static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, size_t n)
+/* Adds the total curve. Its values follow those of the other curves in c->values. */
+static void add_total_curve(struct curves *c, const struct arrival *arrivals, size_t n)
 {
     int64_t *values = c->values + n;
 
@@ -96,13 +93,14 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 {
     const struct rows *rows = &s->transfers;
     int64_t begin = s->peer.run_start_us, started = clock_mono_us();
-    struct curves next = {.version = rows->version, .start_us = begin, .made_at_us = now_us};
+    struct curves next = {.version = rows->version, .start_us = begin, .computed_at_us = now_us};
     struct arrival *arrivals;
     size_t n = 0;
 
     if (c->version == rows->version && c->start_us == begin)
         return;
-    if (c->start_us == begin && !rows_is_pass_due(rows->count, now_us - c->made_at_us, c->cost_us))
+    if (c->start_us == begin &&
+        !rows_is_pass_due(rows->count, now_us - c->computed_at_us, c->cost_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
     next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
@@ -123,7 +121,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
             if (next.count == CURVES_MAX)
                 break;
             next.curves[next.count] = (struct plot_curve){.values_us = next.values + i};
-            name_source(arrivals[i].row, next.curves[next.count++].label);
+            format_source(arrivals[i].row, next.curves[next.count++].label);
         }
         next.values[i] = arrivals[i].us;
         next.curves[next.count - 1].count++;
@@ -131,7 +129,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
     qsort(next.curves, next.count, sizeof(next.curves[0]), compare_labels);
     /* The demo, whose rows have no port, has a curve for each receiver, and shows no sum. */
     if (next.count > 1 && arrivals[0].row->addr.port != 0)
-        add_curve_of_all(&next, arrivals, n);
+        add_total_curve(&next, arrivals, n);
     free(arrivals);
     curves_fini(c);
     *c = next;
@@ -140,7 +138,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 
 /* ---- drawing --------------------------------------------------------------------------------- */
 
-static int64_t latest(const struct snap_history *h)
+static int64_t latest_sample(const struct snap_history *h)
 {
     return h->count > 0 ? DI_MAX(h->sample[h->count - 1], 0) : 0;
 }
@@ -201,7 +199,7 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_c
 static void draw_rate(struct rect r, const char *name, const struct snap_history *h, int64_t total,
                       unsigned style)
 {
-    long long now = latest(h);
+    long long now = latest_sample(h);
     char text[80];
 
     if (r.w >= 60)

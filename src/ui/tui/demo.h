@@ -5,17 +5,17 @@
 #include "curves.h"
 #include "p2pdi/ui/widget/keys.h"
 
-/* The state of the demo's screen. It starts zeroed. */
+/* The state of the demo's screen. Zero-initialise it. */
 struct demo {
-    bool goes_on; /* Enter ends the demo and starts a peer for the user */
-    int top;      /* the first visible line of the table or, at the end, of the comparison */
-    int page;     /* lines that a page key moves */
-    bool over;
+    bool can_continue; /* Enter ends the demo and starts a peer for the user */
+    int top;           /* the first visible line of the table or, at the end, of the comparison */
+    int page_lines;    /* lines scrolled by a page key */
+    bool is_finished;
 };
 
-/* Scrolls by a key. */
+/* Handles a scrolling key. */
 void demo_key(struct demo *d, enum key_action action);
-void demo_draw(struct demo *d, struct rect all, const struct curves *c,
+void demo_draw(struct demo *d, struct rect area, const struct curves *c,
                const struct draw_context *m);
 
 #endif

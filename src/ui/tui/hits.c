@@ -1,7 +1,7 @@
 /*
  * Draws the results of a full-text search. A hit has a row for the RFC, one for its best section,
  * up to two for the snippet, one for the updates of that section, one for each further section, and
- * an empty one. In the thread of tui_run.
+ * an empty one. UI thread only.
  */
 #include "hits.h"
 
@@ -20,13 +20,13 @@
 
 void hits_close(struct hits *h)
 {
-    free(h->found.results.hits);
+    free(h->status.results.hits);
     *h = (struct hits){0};
 }
 
-const struct search_hit *hits_chosen(const struct hits *h)
+const struct search_hit *hits_selected(const struct hits *h)
 {
-    return h->at < h->found.results.count ? &h->found.results.hits[h->at] : NULL;
+    return h->cursor < h->status.results.count ? &h->status.results.hits[h->cursor] : NULL;
 }
 
 /* Skips the first words of a snippet, so that a word of the query is within its first `cells`. */
@@ -35,37 +35,37 @@ static const char *visible_part(const struct hits *h, const struct hit_section *
     const char *text = s->text + s->best.offset;
     struct slice rest = slice_of(text), found;
 
-    if (query_find(&h->found.results.query, &rest, &found) == 0 || rest.p - text <= cells)
+    if (query_find(&h->status.results.query, &rest, &found) == 0 || rest.p - text <= cells)
         return text;
     while (found.p - text > LEAD_MAX) {
-        const char *blank = strchr(text, ' ');
+        const char *space = strchr(text, ' ');
 
-        if (blank == NULL || blank >= found.p)
+        if (space == NULL || space >= found.p)
             break;
-        text = blank + 1;
+        text = space + 1;
     }
     return text;
 }
 
-static const char *snippet_of(const struct hits *h, const struct search_hit *hit)
+static const char *best_snippet(const struct hits *h, const struct search_hit *hit)
 {
     return visible_part(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
 }
 
 /* Returns the row, counted from the top of the hit, of its second-best section. */
-static int further_row(const struct hits *h, const struct search_hit *hit)
+static int second_section_row(const struct hits *h, const struct search_hit *hit)
 {
-    const int row = text_cells(snippet_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+    const int row = text_cells(best_snippet(h, hit)) > h->body.w - MARGIN ? 4 : 3;
 
     return hit->sections[0].update_count > 0 ? row + 1 : row;
 }
 
-/* Returns the rows that hit i takes, without the empty row after it. */
-static int rows_of(const struct hits *h, size_t i)
+/* Returns the height of hit i, excluding the empty row after it. */
+static int hit_height(const struct hits *h, size_t i)
 {
-    const struct search_hit *hit = &h->found.results.hits[i];
+    const struct search_hit *hit = &h->status.results.hits[i];
 
-    return further_row(h, hit) + DI_MAX((int)hit->section_count - 1, 0);
+    return second_section_row(h, hit) + DI_MAX((int)hit->section_count - 1, 0);
 }
 
 /* Counts the hits from `first` on that fit on the screen. Returns at least 1. */
@@ -73,15 +73,15 @@ static size_t count_fitting(const struct hits *h, size_t first)
 {
     size_t end = first;
 
-    for (int y = 0; end < h->found.results.count && y + rows_of(h, end) <= h->body.h; end++)
-        y += rows_of(h, end) + 1;
+    for (int y = 0; end < h->status.results.count && y + hit_height(h, end) <= h->body.h; end++)
+        y += hit_height(h, end) + 1;
     return end > first ? end - first : 1;
 }
 
 bool hits_key(struct hits *h, enum key_action action)
 {
-    const struct search_hit *hit = hits_chosen(h);
-    const size_t count = h->found.results.count, before = h->at;
+    const struct search_hit *hit = hits_selected(h);
+    const size_t count = h->status.results.count, before = h->cursor;
 
     if (action == KEY_DO_LEFT || action == KEY_DO_RIGHT) {
         const size_t sections = hit != NULL && hit->section_count > 0 ? hit->section_count : 1;
@@ -90,9 +90,9 @@ bool hits_key(struct hits *h, enum key_action action)
         return true;
     }
 
-    const bool is_move = keys_move(action, h->page, count > 0 ? count - 1 : 0, &h->at);
+    const bool is_move = keys_move(action, h->page_size, count > 0 ? count - 1 : 0, &h->cursor);
 
-    if (h->at != before)
+    if (h->cursor != before)
         h->section = 0;
     return is_move;
 }
@@ -101,11 +101,13 @@ bool hits_click(struct hits *h, int y)
 {
     int row = y - h->body.y;
 
-    for (size_t i = h->top; row >= 0 && i < h->top + h->page && i < h->found.results.count; i++) {
-        const int rows = rows_of(h, i), further = further_row(h, &h->found.results.hits[i]);
+    for (size_t i = h->top; row >= 0 && i < h->top + h->page_size && i < h->status.results.count;
+         i++) {
+        const int rows = hit_height(h, i),
+                  further = second_section_row(h, &h->status.results.hits[i]);
 
         if (row <= rows) {
-            h->at = i;
+            h->cursor = i;
             h->section = row >= further && row < rows ? (size_t)(row - further) + 1 : 0;
             return true;
         }
@@ -114,8 +116,8 @@ bool hits_click(struct hits *h, int y)
     return false;
 }
 
-/* Draws the text from x on, with the words of the query marked. */
-static void draw_marked(const struct hits *h, int y, int x, unsigned style, const char *text)
+/* Draws text at x, highlighting the words of the query. */
+static void draw_highlighted(const struct hits *h, int y, int x, unsigned style, const char *text)
 {
     struct slice rest = slice_of(text), found;
     int w = h->body.x + h->body.w - x;
@@ -124,7 +126,7 @@ static void draw_marked(const struct hits *h, int y, int x, unsigned style, cons
     if (y >= h->body.y + h->body.h || w <= 0)
         return;
     draw_text(y, x, w, style, text);
-    while (query_find(&h->found.results.query, &rest, &found) != 0) {
+    while (query_find(&h->status.results.query, &rest, &found) != 0) {
         snprintf(part, sizeof(part), "%.*s", (int)(found.p - text), text);
 
         int before = text_cells(part);
@@ -135,21 +137,21 @@ static void draw_marked(const struct hits *h, int y, int x, unsigned style, cons
     }
 }
 
-/* Draws the number and the title. Returns how many cells they take. */
+/* Draws a section's number and title. Returns their width in cells. */
 static int draw_section(const struct hits *h, int y, int x, const struct search_hit *hit, size_t i)
 {
     const struct hit_section *s = &hit->sections[i];
-    const bool is_chosen = hit == hits_chosen(h) && i == h->section && hit->section_count > 1;
+    const bool is_chosen = hit == hits_selected(h) && i == h->section && hit->section_count > 1;
     char text[CELL_SIZE];
 
     snprintf(text, sizeof(text), "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
-    draw_marked(h, y, x, STYLE_TEXT, text);
+    draw_highlighted(h, y, x, STYLE_TEXT, text);
     if (is_chosen && y < h->body.y + h->body.h)
         draw_text(y, h->body.x + MARGIN - 2, 1, STYLE_TEXT | STYLE_BOLD, ">");
     return text_cells(text);
 }
 
-/* Draws which RFCs update the section. Returns the cells that this takes, with a gap. */
+/* Draws which RFCs update the section. Returns the width used, including a gap. */
 static int draw_updates(const struct hits *h, int y, int x, const struct hit_section *s)
 {
     const int w = h->body.x + h->body.w - x;
@@ -167,29 +169,30 @@ static int draw_updates(const struct hits *h, int y, int x, const struct hit_sec
 
 static void draw_snippets(const struct hits *h, int y, const struct search_hit *hit)
 {
-    const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = further_row(h, hit);
-    const char *text = snippet_of(h, hit);
+    const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = second_section_row(h, hit);
+    const char *text = best_snippet(h, hit);
     const size_t len = text_fit(text, w);
     const char *rest = text + len;
     char line[CELL_SIZE];
 
     snprintf(line, sizeof(line), "%.*s", (int)slice_trim((struct slice){text, len}).n, text);
-    draw_marked(h, y + 2, x, STYLE_TEXT, line);
+    draw_highlighted(h, y + 2, x, STYLE_TEXT, line);
     if (*rest == ' ')
         rest++;
-    draw_marked(h, y + 3, x, STYLE_TEXT, rest);
+    draw_highlighted(h, y + 3, x, STYLE_TEXT, rest);
     (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
         const int row = y + further + (int)i - 1;
         int taken = draw_section(h, row, x, hit, i) + 2;
 
         taken += draw_updates(h, row, x + taken, &hit->sections[i]);
-        draw_marked(h, row, x + taken, STYLE_DIM, visible_part(h, &hit->sections[i], w - taken));
+        draw_highlighted(h, row, x + taken, STYLE_DIM,
+                         visible_part(h, &hit->sections[i], w - taken));
     }
 }
 
-static void draw_facts(const struct hits *h, int y, const struct search_hit *hit,
-                       const struct briefs *b)
+static void draw_metadata(const struct hits *h, int y, const struct search_hit *hit,
+                          const struct briefs *b)
 {
     enum rfc_status status = briefs_better_status(hit->status, briefs_get(b, hit->rfc).status);
     int x = h->body.x + MARGIN, end = h->body.x + h->body.w;
@@ -218,11 +221,11 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
 static void draw_hit(const struct hits *h, int y, size_t i, const struct draw_context *m,
                      const struct briefs *b)
 {
-    const struct search_hit *hit = &h->found.results.hits[i];
+    const struct search_hit *hit = &h->status.results.hits[i];
     const struct snap_rfc *row = view_index_row(m, hit->rfc);
     const struct column *state = &view_index.columns[0];
     int x = h->body.x;
-    unsigned chosen = i == h->at && !h->is_typed ? STYLE_REVERSE : 0;
+    unsigned chosen = i == h->cursor && !h->is_typing ? STYLE_REVERSE : 0;
     char text[CELL_SIZE];
 
     snprintf(text, sizeof(text), "%*u  %s", MARGIN - 2, hit->rfc, hit->title);
@@ -231,56 +234,56 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct draw_co
         column_format(state, m, row, text);
         draw_text(y, x, 1, state->style(row) | chosen, text);
     }
-    if (i == h->at)
+    if (i == h->cursor)
         terminal_cursor(y, x);
     if (h->body.h < 2)
         return;
-    draw_facts(h, y + 1, hit, b);
+    draw_metadata(h, y + 1, hit, b);
     draw_snippets(h, y, hit);
 }
 
 static void draw_header(const struct hits *h, struct rect r)
 {
-    const struct search_results *results = &h->found.results;
+    const struct search_results *results = &h->status.results;
     struct fitted_line p = {0};
 
     fitted_line_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s",
                     (int)text_fit(h->query.typed, r.w / 2), h->query.typed);
-    if (results->count > 0 && h->found.note[0] != '\0')
-        fitted_line_add(&p, 6, STYLE_BUSY, "%s", h->found.note);
+    if (results->count > 0 && h->status.note[0] != '\0')
+        fitted_line_add(&p, 6, STYLE_BUSY, "%s", h->status.note);
     if (results->count > 0)
-        fitted_line_add(&p, PART_RIGHT + 8, STYLE_TEXT, "%zu/%zu", h->at + 1, results->count);
+        fitted_line_add(&p, PART_RIGHT + 8, STYLE_TEXT, "%zu/%zu", h->cursor + 1, results->count);
     fitted_line_draw(&p, r, 2);
 }
 
-void hits_draw(struct hits *h, struct rect all, const struct draw_context *m,
+void hits_draw(struct hits *h, struct rect area, const struct draw_context *m,
                const struct briefs *b, bool has_peer)
 {
-    const struct tui_found *f = &h->found;
-    const struct rect footer = {all.y + all.h - 1, all.x, 1, all.w};
-    int y = all.y + 2;
+    const struct tui_search_status *f = &h->status;
+    const struct rect footer = {area.y + area.h - 1, area.x, 1, area.w};
+    int y = area.y + 2;
 
-    h->body = (struct rect){y, all.x, all.h - 3, all.w};
-    if (h->at < h->top)
-        h->top = h->at;
-    while (h->at >= h->top + count_fitting(h, h->top))
+    h->body = (struct rect){y, area.x, area.h - 3, area.w};
+    if (h->cursor < h->top)
+        h->top = h->cursor;
+    while (h->cursor >= h->top + count_fitting(h, h->top))
         h->top++;
-    h->page = count_fitting(h, h->top);
-    draw_header(h, (struct rect){all.y, all.x, 1, all.w});
-    draw_text(all.y + 1, all.x, all.w, STYLE_BUSY, f->results.remark);
-    for (size_t i = h->top; i < f->results.count && i < h->top + h->page; i++) {
+    h->page_size = count_fitting(h, h->top);
+    draw_header(h, (struct rect){area.y, area.x, 1, area.w});
+    draw_text(area.y + 1, area.x, area.w, STYLE_BUSY, f->results.remark);
+    for (size_t i = h->top; i < f->results.count && i < h->top + h->page_size; i++) {
         draw_hit(h, y, i, m, b);
-        y += rows_of(h, i) + 1;
+        y += hit_height(h, i) + 1;
     }
     if (query_is_empty(&h->query)) {
-        draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_DIM,
+        draw_text(h->body.y, area.x + 2, area.w - 2, STYLE_DIM,
                   "Type words, a question, a \"phrase\", a name like Retry-After, or 9110#8.3.");
     } else if (f->results.count == 0) {
-        draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
-                  f->is_over ? "No results found." : "Searching ...");
-        draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
+        draw_text(h->body.y, area.x + 2, area.w - 2, STYLE_TEXT,
+                  f->is_done ? "No results found." : "Searching ...");
+        draw_text(h->body.y + 1, area.x + 2, area.w - 2, STYLE_DIM, f->note);
     }
-    if (h->is_typed)
+    if (h->is_typing)
         hints_draw(footer, has_peer ? HINTS_TYPING_PEER : HINTS_TYPING, NULL);
     else
         hints_draw(footer, HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);

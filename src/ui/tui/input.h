@@ -1,12 +1,12 @@
-/* What each key does. In the thread of tui_run. */
+/* Dispatches key presses. UI thread only. */
 #ifndef P2PDI_TUI_INPUT_H
 #define P2PDI_TUI_INPUT_H
 
 #include "app.h"
 
-/* Carries out a key as terminal_key returns it. */
+/* Handles a key, as returned by terminal_key. */
 void input_key(struct app *a, int key, uint32_t ch);
-/* Stops the process until the shell continues it. */
+/* Suspends the process until the shell resumes it. */
 void input_suspend(struct app *a);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Where the panes are at each size of the screen. Panes stand in the order of their numbers, from
- * top to bottom and from left to right. A small screen shows one at a time. Pure.
+ * Computes the position of each pane for a given terminal size. Panes appear in numerical order,
+ * from top to bottom and from left to right. A small terminal shows one at a time. Pure.
  */
 #ifndef P2PDI_TUI_LAYOUT_H
 #define P2PDI_TUI_LAYOUT_H
@@ -17,7 +17,7 @@ enum pane {
     PANE_TRANSFERS,
     PANE_LOG,
     PANE_PLOT,
-    PANES,
+    PANE_COUNT,
     /* An RS has two other panes between its peers and its log. */
     PANE_RATES = PANE_INDEX,
     PANE_REQUESTS = PANE_TRANSFERS,
@@ -27,32 +27,33 @@ enum pane {
 
 struct layout {
     struct rect header, footer;
-    struct rect load;        /* the line about threads and rates; h == 0: there is none */
-    struct rect last_line;   /* the line for a message or the last request; h == 0: none */
-    struct rect summary;     /* sums up the downloads while their pane is hidden; h == 0: none */
-    struct rect pane[PANES]; /* with their frames; h == 0: hidden */
-    struct rect message;     /* the rows that layout_needs.message_rows has asked for */
-    bool framed;             /* is there room for frames and titles? */
-    bool joined;             /* panes 2 and 3 share their upper edge with the pane above */
-    bool alone;              /* only the pane in focus is shown */
+    struct rect load;             /* the line with threads and rates; h == 0: none */
+    struct rect last_line;        /* the line for a message or the last request; h == 0: none */
+    struct rect summary;          /* download summary while their pane is hidden; h == 0: none */
+    struct rect pane[PANE_COUNT]; /* including frames; h == 0: hidden */
+    struct rect message;          /* the rows reserved by layout_params.message_rows */
+    bool has_frames;              /* there is room for frames and titles */
+    bool has_shared_borders;      /* panes 2 and 3 share their top border with the pane above */
+    bool is_single_pane;          /* only the focused pane is shown */
 };
 
-/* What a layout depends on besides the size. */
-struct layout_needs {
+/* The inputs of a layout, other than the terminal size. */
+struct layout_params {
     enum pane focus;
-    bool alone;                             /* the user wants to see only the pane in focus */
-    bool working;                           /* downloads are under way */
+    bool is_zoomed; /* the user wants only the focused pane */
+    bool is_downloading;
     size_t peers, rfcs, downloads, uploads; /* the number of rows in each table */
-    int message_rows; /* rows above the footer that the panes leave free for a message */
-    bool has_log;     /* the log pane exists; only layout_outside reads this */
+    int message_rows;                       /* rows to reserve above the footer for a message */
+    bool has_log;                           /* the log pane exists; only layout_remote reads this */
 };
 
-/* Cuts h rows off the top, or as many as there are, and returns them. */
+/* Removes up to h rows from the top of *from, and returns them. */
 struct rect cut_top(struct rect *from, int h);
 
-void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);
-void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n);
-/* Lays out a library, or a remote peer or RS. index: pane 2 lists documents. */
-void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index);
+void layout_peer(struct layout *l, int rows, int cols, const struct layout_params *n);
+void layout_rs(struct layout *l, int rows, int cols, const struct layout_params *n);
+/* Lays out a library, or a remote peer or RS. has_index: pane 2 lists documents. */
+void layout_remote(struct layout *l, int rows, int cols, const struct layout_params *n,
+                   bool has_index);
 
 #endif

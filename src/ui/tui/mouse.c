@@ -1,4 +1,4 @@
-/* What clicks and the wheel do. In the thread of tui_run. */
+/* Handles clicks and the mouse wheel. UI thread only. */
 #include "mouse.h"
 
 #include "open.h"
@@ -8,23 +8,23 @@
 #define DOUBLE_CLICK_US (400 * CLOCK_US_PER_MS)
 #define WHEEL_ROWS 3
 
-void mouse_switch(struct app *a)
+void mouse_toggle(struct app *a)
 {
-    bool wanted = !a->mouse;
+    bool wanted = !a->is_mouse_enabled;
 
-    a->mouse = terminal_set_mouse(wanted);
-    if (a->mouse)
-        app_say(a, "mouse on");
+    a->is_mouse_enabled = terminal_set_mouse(wanted);
+    if (a->is_mouse_enabled)
+        app_show_message(a, "mouse on");
     else if (wanted)
-        app_say(a, "this terminal does not support the mouse");
+        app_show_message(a, "this terminal does not support the mouse");
     else
-        app_say(a, "mouse off");
+        app_show_message(a, "mouse off");
 }
 
-static void wheel(struct app *a, struct grid *under, bool up)
+static void handle_wheel(struct app *a, struct grid *hovered, bool up)
 {
     enum key_action action = up ? KEY_DO_UP : KEY_DO_DOWN;
-    struct reader *document = app_document(a);
+    struct reader *document = app_top_reader(a);
 
     if (app_context(a) == KEY_IN_HITS) {
         (void)hits_key(&a->hits, action);
@@ -35,25 +35,25 @@ static void wheel(struct app *a, struct grid *under, bool up)
             reader_key(document, action);
         else if (a->cfg->kind == TUI_DEMO)
             demo_key(&a->demo, action);
-        else if (under != NULL)
-            grid_move(under, up ? -1 : 1);
+        else if (hovered != NULL)
+            grid_move(hovered, up ? -1 : 1);
 }
 
 static bool is_double_click(struct app *a, const struct mouse_press *ev)
 {
     int64_t now_us = clock_mono_us();
-    bool again =
+    bool is_double =
         now_us - a->click_us < DOUBLE_CLICK_US && ev->y == a->click_y && ev->x == a->click_x;
 
-    a->click_us = again ? 0 : now_us;
+    a->click_us = is_double ? 0 : now_us;
     a->click_y = ev->y;
     a->click_x = ev->x;
-    return again;
+    return is_double;
 }
 
 static void click_in_document(struct app *a, const struct mouse_press *ev)
 {
-    /* Ignores the second click of a double click: the first may have opened another text. */
+    /* Ignore the second click of a double click: the first may have opened another document. */
     if (a->help.document == NULL && !is_double_click(a, ev) &&
         reader_click(&a->reader, ev->y, ev->x))
         open_link(a);
@@ -64,17 +64,17 @@ void mouse_event(struct app *a)
     const struct mouse_press ev = terminal_mouse_press();
     size_t position;
 
-    /* During a prompt a click could change what the prompt is about. */
+    /* Ignore the mouse during a prompt: a click could change what the prompt refers to. */
     if (a->prompt.kind != PROMPT_CLOSED)
         return;
 
     enum pane p = dash_pane_at(&a->dash, ev.y, ev.x);
-    struct grid *t = dash_table_of(&a->dash, p);
+    struct grid *t = dash_pane_table(&a->dash, p);
 
     a->message[0] = '\0';
     if (ev.button != MOUSE_LEFT) {
-        wheel(a, t, ev.button == MOUSE_WHEEL_UP);
-    } else if (app_document(a) != NULL) {
+        handle_wheel(a, t, ev.button == MOUSE_WHEEL_UP);
+    } else if (app_top_reader(a) != NULL) {
         click_in_document(a, &ev);
     } else if (a->hits.is_open) {
         if (hits_click(&a->hits, ev.y) && is_double_click(a, &ev))
@@ -83,7 +83,10 @@ void mouse_event(struct app *a)
         a->dash.focus = p;
         if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
             return;
-        /* A double click opens the row that its first click chose, since the rows may have moved. */
+        /*
+         * A double click opens the row that its first click selected, since the rows may have
+         * moved.
+         */
         if (is_double_click(a, &ev))
             open_row(a);
         else

@@ -1,7 +1,4 @@
-/*
- * Opens documents, links, search hits and the help, and fetches missing RFCs. In the thread of
- * tui_run.
- */
+/* Opens documents, links, search hits and the help, and fetches missing RFCs. UI thread only. */
 #include "open.h"
 
 #include "command.h"
@@ -18,10 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The page about a download appears only after this time. Most documents have arrived by then. */
-#define BRIEF_US (200 * CLOCK_US_PER_MS)
+/* The download page appears only after this delay. Most documents have arrived by then. */
+#define DOWNLOAD_PAGE_DELAY_US (200 * CLOCK_US_PER_MS)
 
-/* Reads an RFC with its notes. DI_NOT_FOUND: the library lacks it. Other errors: it is unreadable. */
+/*
+ * Reads an RFC with its notes. DI_NOT_FOUND: it is not in the library. Other errors: it is
+ * unreadable.
+ */
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_location *at,
                                  struct document **out)
 {
@@ -38,14 +38,14 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     doc.shown = (*out)->text;
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, LOOKUP_FINDINGS, &doc);
-    /* The last sentence about gaps gives the date of an old index, which the reader shows anyway. */
+    /* The last warning gives the date of a stale index, which the reader shows anyway. */
     if (doc.gaps.count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
-        app_say(a, "%s", doc.gaps.sentences[0]);
+        app_show_message(a, "%s", doc.gaps.sentences[0]);
     memcpy((*out)->stale_index_date, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
     (*out)->is_standing_unknown = doc.gaps.is_standing_unknown;
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
-    doc.notes = (struct rfc_notes){0}; /* the document has taken the notes */
+    doc.notes = (struct rfc_notes){0}; /* the document owns the notes */
     lookup_close(&doc);
     if (err != DI_OK) {
         document_free(*out);
@@ -54,32 +54,32 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     return err;
 }
 
-/* Takes the document, and shows it in place of the one that is open. */
-static void show(struct app *a, struct document *d, const struct reader_location *at)
+/* Shows the document instead of the open one, taking ownership. */
+static void show_document(struct app *a, struct document *d, const struct reader_location *at)
 {
-    const struct search_hit *hit = hits_chosen(&a->hits);
+    const struct search_hit *hit = hits_selected(&a->hits);
 
     if (!reader_replace(&a->reader, d, at) && !d->is_placeholder)
-        app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
+        app_show_message(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
     if (!at->is_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
         return;
-    reader_draw(&a->reader, terminal_begin()); /* drawing tells the reader its size */
+    reader_draw(&a->reader, terminal_begin()); /* the reader learns its size by drawing */
 
     const struct hit_section *s = &hit->sections[a->hits.section];
 
-    reader_show_hit(&a->reader, &a->hits.found.results.query, s->text + s->best.offset);
+    reader_show_hit(&a->reader, &a->hits.status.results.query, s->text + s->best.offset);
 }
 
-/* ---- a document that is not here ------------------------------------------------------------- */
+/* ---- documents that are not in the library --------------------------------------------------- */
 
-static bool shows_download(const struct app *a)
+static bool is_download_page(const struct app *a)
 {
     return a->reader.document != NULL && a->reader.document->is_placeholder;
 }
 
 bool open_is_waiting(const struct app *a)
 {
-    return shows_download(a) && !a->wanted.over;
+    return is_download_page(a) && !a->pending.has_failed;
 }
 
 /*
@@ -88,62 +88,64 @@ bool open_is_waiting(const struct app *a)
  */
 static bool find_title_and_offer(struct app *a, uint32_t rfc)
 {
-    const struct snap_rfc *r = view_index_row(&a->moment, rfc);
-    char *title = a->wanted.title;
+    const struct snap_rfc *r = view_index_row(&a->draw_ctx, rfc);
+    char *title = a->pending.title;
 
     if (r != NULL)
         snprintf(title, RFC_TITLE_SIZE, "%s", shared_text_str(r->title));
-    else if (a->reader.document != NULL && !shows_download(a) &&
+    else if (a->reader.document != NULL && !is_download_page(a) &&
              !rfc_text_reference_title(a->reader.document->text, rfc, title))
         title[0] = '\0';
     return r != NULL && r->holder_count > 0;
 }
 
 /* Is the RFC known to have no text at all? If so, shows the reason as a message. */
-static bool tell_if_absent(struct app *a, uint32_t rfc)
+static bool report_if_absent(struct app *a, uint32_t rfc)
 {
     struct lookup_rfc doc = {.rfc = rfc};
 
-    if (a->cfg->look_up != NULL && view_index_row(&a->moment, rfc) == NULL)
+    if (a->cfg->look_up != NULL && view_index_row(&a->draw_ctx, rfc) == NULL)
         a->cfg->look_up(a->cfg->library, LOOKUP_ABSENCE, &doc);
 
     const enum rfc_absence absence = doc.info.absence;
 
     if (absence != RFC_NOT_ABSENT)
-        app_say(a, "RFC %u %s", rfc, rfc_absence_text(absence));
+        app_show_message(a, "RFC %u %s", rfc, rfc_absence_text(absence));
     lookup_close(&doc);
     return absence != RFC_NOT_ABSENT;
 }
 
-/* Starts the download, and returns the page about it. NULL: that is impossible; a message says why. */
+/*
+ * Starts the download, and returns its progress page. On failure, shows a message and returns NULL.
+ */
 static struct document *fetch_document(struct app *a, uint32_t rfc,
                                        const struct reader_location *at)
 {
     struct tui_fetch f = {.rfc = rfc};
     struct document *page = NULL;
 
-    if (tell_if_absent(a, rfc))
+    if (report_if_absent(a, rfc))
         return NULL;
     if (a->cfg->fetch == NULL) {
-        app_say(a, "RFC %u is not in the library", rfc);
+        app_show_message(a, "RFC %u is not in the library", rfc);
         return NULL;
     }
-    a->wanted.title[0] = '\0';
-    a->wanted.offered = find_title_and_offer(a, rfc);
-    if (waiting_new(&f, a->wanted.title, 0, &a->moment.content->peers, terminal_width(), &page) !=
-        DI_OK) {
-        app_say(a, "out of memory");
+    a->pending.title[0] = '\0';
+    a->pending.is_offered = find_title_and_offer(a, rfc);
+    if (download_page_new(&f, a->pending.title, 0, &a->draw_ctx.content->peers, terminal_width(),
+                          &page) != DI_OK) {
+        app_show_message(a, "out of memory");
         return NULL;
     }
-    a->wanted.since_us = clock_mono_us();
-    a->wanted.at = *at;
-    a->wanted.over = false;
-    a->wanted.left = 0;
+    a->pending.since_us = clock_mono_us();
+    a->pending.location = *at;
+    a->pending.has_failed = false;
+    a->pending.background_rfc = 0;
     a->cfg->fetch(a->cfg->ctx, rfc);
     return page;
 }
 
-/* Returns the document, or a page about its download; NULL: the screen says what is wrong. */
+/* Returns the document, or its download page. On failure, shows a message and returns NULL. */
 static struct document *get_document(struct app *a, uint32_t rfc, const struct reader_location *at)
 {
     struct document *d = NULL;
@@ -153,13 +155,13 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     if (err == DI_NOT_FOUND || err == DI_IN_USE)
         return fetch_document(a, rfc, at);
     if (err != DI_OK)
-        app_say(a, "cannot read RFC %u: %s", rfc, di_err_text(err));
+        app_show_message(a, "cannot read RFC %u: %s", rfc, di_err_text(err));
     return d;
 }
 
 void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
-    /* An RFC that is opened from the search results opens at the chosen hit. */
+    /* An RFC that is opened from the search results opens at the selected hit. */
     struct reader_location at = {.is_hit = app_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
@@ -169,7 +171,7 @@ void open_rfc(struct app *a, uint32_t rfc, const char *section)
     if (d == NULL)
         return;
     reader_push_history(&a->reader);
-    show(a, d, &at);
+    show_document(a, d, &at);
 }
 
 bool open_link(struct app *a)
@@ -185,7 +187,7 @@ bool open_link(struct app *a)
     return link != NULL;
 }
 
-void open_errata(struct app *a)
+void open_toggle_errata(struct app *a)
 {
     const struct document *old = a->reader.document;
     const struct rfc_text *shown = a->reader.text;
@@ -194,27 +196,27 @@ void open_errata(struct app *a)
     struct document *d = NULL;
 
     if (count == 0) {
-        app_say(a, "this RFC has no known unverified errata");
+        app_show_message(a, "this RFC has no known unverified errata");
     } else if (read_document(a, old->rfc, &at, &d) != DI_OK) {
-        app_say(a, "cannot reload RFC %u", old->rfc);
+        app_show_message(a, "cannot reload RFC %u", old->rfc);
     } else {
         while (at.top + 1 < d->text->count && shown->count > 0 &&
                d->text->lines[at.top].source_line <
                    shown->lines[a->reader.location.top].source_line)
             at.top++;
-        show(a, d, &at);
-        app_say(a, "unverified errata: %zu %s", count,
-                at.all_errata ? "shown; press E to go to the next erratum" : "hidden");
+        show_document(a, d, &at);
+        app_show_message(a, "unverified errata: %zu %s", count,
+                         at.all_errata ? "shown; press E to go to the next erratum" : "hidden");
     }
 }
 
-bool open_last(struct app *a)
+bool open_previous(struct app *a)
 {
     struct reader_location place;
 
     if (!reader_back(&a->reader, &place))
         return false;
-    if (!shows_download(a) && place.rfc == a->reader.document->rfc &&
+    if (!is_download_page(a) && place.rfc == a->reader.document->rfc &&
         place.all_errata == a->reader.location.all_errata) {
         reader_go(&a->reader, &place);
         return true;
@@ -223,90 +225,93 @@ bool open_last(struct app *a)
     struct document *d = get_document(a, place.rfc, &place);
 
     if (d != NULL)
-        show(a, d, &place);
+        show_document(a, d, &place);
     return true;
 }
 
 /* Announces the arrival of an RFC whose download page the user has left. Failures are in the log. */
-static void tell_left(struct app *a)
+static void report_background_download(struct app *a)
 {
     struct tui_fetch f;
 
-    a->cfg->fetched(a->cfg->ctx, a->wanted.left, &f);
-    if (!f.over)
+    a->cfg->fetch_status(a->cfg->ctx, a->pending.background_rfc, &f);
+    if (!f.is_done)
         return;
     if (f.why[0] == '\0')
-        app_say(a, "RFC %u has been downloaded", a->wanted.left);
-    a->wanted.left = 0;
+        app_show_message(a, "RFC %u has been downloaded", a->pending.background_rfc);
+    a->pending.background_rfc = 0;
 }
 
-/* Makes the page about the download anew. Restarts a failed download as soon as a holder appears. */
-static enum di_err renew_page(struct app *a, struct tui_fetch *f, enum di_err why,
-                              struct document **out)
+/* Regenerates the download page. Restarts a failed download as soon as a holder appears. */
+static enum di_err refresh_download_page(struct app *a, struct tui_fetch *f, enum di_err why,
+                                         struct document **out)
 {
-    bool was_offered = a->wanted.offered;
+    bool was_offered = a->pending.is_offered;
 
-    a->wanted.offered = find_title_and_offer(a, f->rfc);
-    a->wanted.over = f->over;
-    if (f->over && a->wanted.offered && !was_offered)
+    a->pending.is_offered = find_title_and_offer(a, f->rfc);
+    a->pending.has_failed = f->is_done;
+    if (f->is_done && a->pending.is_offered && !was_offered)
         a->cfg->fetch(a->cfg->ctx, f->rfc);
-    else if (f->over && f->why[0] == '\0')
+    else if (f->is_done && f->why[0] == '\0')
         snprintf(f->why, sizeof(f->why), "Cannot read this RFC: %s.", di_err_text(why));
-    return waiting_new(f, a->wanted.title, clock_mono_us() - a->wanted.since_us,
-                       &a->moment.content->peers, terminal_width(), out);
+    return download_page_new(f, a->pending.title, clock_mono_us() - a->pending.since_us,
+                             &a->draw_ctx.content->peers, terminal_width(), out);
 }
 
-bool open_update(struct app *a)
+bool open_poll_download(struct app *a)
 {
     struct tui_fetch f = {0};
     struct document *d = NULL;
 
-    if (a->wanted.left != 0)
-        tell_left(a);
-    if (!shows_download(a))
+    if (a->pending.background_rfc != 0)
+        report_background_download(a);
+    if (!is_download_page(a))
         return true;
 
     uint32_t rfc = a->reader.document->rfc;
-    struct reader_location at = a->wanted.at;
+    struct reader_location at = a->pending.location;
 
-    /* Asks before reading. Otherwise a download that ends in between would look like a failure. */
-    a->cfg->fetched(a->cfg->ctx, rfc, &f);
+    /*
+     * Get the status before reading. Otherwise a download that ends in between would look like a
+     * failure.
+     */
+    a->cfg->fetch_status(a->cfg->ctx, rfc, &f);
 
     enum di_err err = read_document(a, rfc, &at, &d);
 
     if (err != DI_OK) {
-        if (!f.over && clock_mono_us() - a->wanted.since_us < BRIEF_US)
+        if (!f.is_done && clock_mono_us() - a->pending.since_us < DOWNLOAD_PAGE_DELAY_US)
             return false;
         at = a->reader.location;
-        err = renew_page(a, &f, err, &d);
+        err = refresh_download_page(a, &f, err, &d);
     }
     if (err == DI_OK)
-        show(a, d, &at);
+        show_document(a, d, &at);
     return true;
 }
 
-/* Goes back to the document before if that is wanted and there is one, else to the dashboard. */
+/* Returns to the previous document if `back` is set and there is one, or else to the dashboard. */
 static void leave_page(struct app *a, bool back)
 {
-    a->wanted.left = a->wanted.over ? 0 : a->reader.document->rfc;
-    if (!back || !open_last(a))
+    a->pending.background_rfc = a->pending.has_failed ? 0 : a->reader.document->rfc;
+    if (!back || !open_previous(a))
         reader_close(&a->reader);
 }
 
-bool open_key(struct app *a, enum key_action action)
+bool open_download_page_key(struct app *a, enum key_action action)
 {
-    if (a->help.document != NULL || !shows_download(a))
+    if (a->help.document != NULL || !is_download_page(a))
         return false;
 
     uint32_t rfc = a->reader.document->rfc;
 
     switch (action) {
     case KEY_DO_FOLLOW:
-        if (a->wanted.over) {
-            a->wanted.since_us = clock_mono_us();
+        if (a->pending.has_failed) {
+            a->pending.since_us = clock_mono_us();
             a->cfg->fetch(a->cfg->ctx, rfc);
         }
-        a->wanted.over = false;
+        a->pending.has_failed = false;
         return true;
     case KEY_DO_PAGER: /* there is no text yet, so P means what it does on the dashboard */
         return command_key(a, KEY_DO_PAUSE);
@@ -324,14 +329,14 @@ bool open_key(struct app *a, enum key_action action)
     }
 }
 
-/* ---- other texts ----------------------------------------------------------------------------- */
+/* ---- help, pager and server view ------------------------------------------------------------- */
 
 /* Returns the table that the help explains; NULL while a document or the hits cover the panes. */
 static const struct table_type *table_for_help(struct app *a)
 {
-    const struct grid *t = dash_table(&a->dash);
+    const struct grid *t = dash_focused_table(&a->dash);
 
-    if (app_document(a) != NULL || a->hits.is_open)
+    if (app_top_reader(a) != NULL || a->hits.is_open)
         return NULL;
     return t != NULL ? t->type : &view_rates;
 }
@@ -349,7 +354,7 @@ void open_help(struct app *a)
     if (help_new(&request, &d) == DI_OK)
         reader_show(&a->help, d);
     else
-        app_say(a, "out of memory");
+        app_show_message(a, "out of memory");
 }
 
 void open_pager(struct app *a)
@@ -357,11 +362,11 @@ void open_pager(struct app *a)
     terminal_leave();
 
     enum di_err err =
-        pager_run(a->reader.text, a->reader.location.top, a->cfg->stopping, a->cfg->ctx);
+        pager_run(a->reader.text, a->reader.location.top, a->cfg->should_stop, a->cfg->ctx);
 
     terminal_return();
     if (err != DI_OK)
-        app_say(a, "cannot run $PAGER");
+        app_show_message(a, "cannot run $PAGER");
 }
 
 void open_server(struct app *a)
@@ -375,21 +380,21 @@ void open_server(struct app *a)
         terminal_return();
     }
     if (!was_shown)
-        app_say(a, "cannot open the server's dashboard: %s", why);
+        app_show_message(a, "cannot open the server's dashboard: %s", why);
 }
 
-/* ---- a search of the texts ------------------------------------------------------------------- */
+/* ---- full-text search ------------------------------------------------------------------------ */
 
-static const struct hits no_hits = {.is_open = true, .is_typed = true, .found.is_over = true};
+static const struct hits no_hits = {.is_open = true, .is_typing = true, .status.is_done = true};
 
 void open_find(struct app *a)
 {
-    a->hits_before = a->hits;
+    a->previous_hits = a->hits;
     a->hits = no_hits;
     prompt_open(&a->prompt, PROMPT_FIND, "full-text search: ");
 }
 
-void open_hits(struct app *a, enum prompt_outcome outcome)
+void open_update_search(struct app *a, enum prompt_outcome outcome)
 {
     struct hits *h = &a->hits;
     struct search_query q;
@@ -397,33 +402,36 @@ void open_hits(struct app *a, enum prompt_outcome outcome)
     const bool has_words = outcome != PROMPT_DROPPED && fits && !query_is_empty(&q);
 
     if (outcome == PROMPT_DONE && !fits)
-        app_say(a, "the query is longer than %d bytes", QUERY_BYTES_MAX);
+        app_show_message(a, "the query is longer than %d bytes", QUERY_BYTES_MAX);
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
-        app_say(a, "the query must contain letters or digits");
-    /* Hits of the shorter query stay visible during typing, but go before the user can choose one. */
-    if (!has_words || (outcome == PROMPT_DONE && !h->found.is_over)) {
+        app_show_message(a, "the query must contain letters or digits");
+    /*
+     * Hits of the shorter query stay visible during typing, but are cleared before one can be
+     * selected.
+     */
+    if (!has_words || (outcome == PROMPT_DONE && !h->status.is_done)) {
         hits_close(h);
         *h = no_hits;
-        h->found.is_over = !has_words;
+        h->status.is_done = !has_words;
     }
     if (has_words) {
         h->query = q;
         if (outcome == PROMPT_CHANGED || a->cfg->kind == TUI_PEER)
-            h->found.is_over = false;
-        h->is_typed = outcome == PROMPT_CHANGED;
+            h->status.is_done = false;
+        h->is_typing = outcome == PROMPT_CHANGED;
     } else if (outcome != PROMPT_CHANGED) {
-        *h = a->hits_before;
-        a->hits_before.found.results.hits = NULL;
+        *h = a->previous_hits;
+        a->previous_hits.status.results.hits = NULL;
     }
-    if (!h->is_typed)
-        hits_close(&a->hits_before);
-    if (h->is_open && !h->found.is_over)
-        a->cfg->find(a->cfg->library, &h->query, !h->is_typed);
+    if (!h->is_typing)
+        hits_close(&a->previous_hits);
+    if (h->is_open && !h->status.is_done)
+        a->cfg->start_search(a->cfg->library, &h->query, !h->is_typing);
 }
 
 void open_hit(struct app *a)
 {
-    const struct search_hit *hit = hits_chosen(&a->hits);
+    const struct search_hit *hit = hits_selected(&a->hits);
 
     if (hit == NULL)
         return;
@@ -435,40 +443,40 @@ void open_hit(struct app *a)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-/* Shows in the index what is known of that peer's documents, and asks it for the rest. */
+/* Filters the index to this peer's known documents, and asks the peer for the rest. */
 static void open_peer(struct app *a, uint32_t peer)
 {
     char line[48];
 
     snprintf(line, sizeof(line), "rfcquery %u", peer);
-    if (!a->moment.content->peer.is_remote_view)
+    if (!a->draw_ctx.content->peer.is_remote_view)
         command_send(a, line, "requesting the peer's index");
-    a->cfg->choose(a->cfg->ctx, peer);
+    a->cfg->select_peer(a->cfg->ctx, peer);
     a->dash.focus = PANE_INDEX;
-    grid_set_filter(dash_table(&a->dash), "");
-    grid_set_argument(dash_table(&a->dash), peer);
+    grid_set_filter(dash_focused_table(&a->dash), "");
+    grid_set_argument(dash_focused_table(&a->dash), peer);
 }
 
 static void open_log_line(struct app *a, const struct snap_line *line)
 {
-    char when[FORMAT_SIZE], whole[sizeof(a->message)];
+    char when[FORMAT_SIZE], text[sizeof(a->message)];
 
     format_clock(when, line->at_s, true);
-    snprintf(whole, sizeof(whole), "%s %s", when, shared_text_str(line->text));
-    app_show_line(a, line->level, whole);
+    snprintf(text, sizeof(text), "%s %s", when, shared_text_str(line->text));
+    app_show_line(a, line->level, text);
 }
 
 void open_row(struct app *a)
 {
-    struct grid *t = dash_table(&a->dash);
+    struct grid *t = dash_focused_table(&a->dash);
     const void *row = t == NULL ? NULL : grid_selected(t);
 
     if (row == NULL) {
-        app_say(a, "nothing to open: this pane has no rows");
+        app_show_message(a, "nothing to open: this pane has no rows");
     } else if (a->dash.focus == PANE_LOG) {
         open_log_line(a, row);
     } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_PEERS) {
-        /* Shows the last requests of that peer. */
+        /* Show that peer's recent requests. */
         grid_set_argument(&a->dash.table[PANE_REQUESTS], ((const struct snap_record *)row)->peer);
         a->dash.focus = PANE_REQUESTS;
     } else if (a->cfg->kind == TUI_RS) {

@@ -1,44 +1,49 @@
-/* Opens what is at the cursor: a document, a peer's index, a log line. In the thread of tui_run. */
+/* Opens the item at the cursor: a document, a peer's index or a log line. UI thread only. */
 #ifndef P2PDI_TUI_OPEN_H
 #define P2PDI_TUI_OPEN_H
 
 #include "app.h"
 
-/* Opens the row in focus. */
+/* Opens the selected row of the focused pane. */
 void open_row(struct app *a);
 /*
- * Reads an RFC from a section on; "": from the top. One that is not here is downloaded first:
- * meanwhile the reader shows how far it is.
+ * Opens an RFC at a section ("": the top). A missing RFC is downloaded first, while the reader
+ * shows the progress.
  */
 void open_rfc(struct app *a, uint32_t rfc, const char *section);
-/* Follows the link that is chosen in the reader. false: none is. */
+/* Follows the link selected in the reader. Returns false if there is none. */
 bool open_link(struct app *a);
-/* Shows the errata that are not verified, or hides them again. */
-void open_errata(struct app *a);
-/* Handles a key on the page about a download. false: no such page is open, or it ignores the key. */
-bool open_key(struct app *a, enum key_action action);
+/* Toggles the display of unverified errata. */
+void open_toggle_errata(struct app *a);
 /*
- * Opens the document that the reader waits for if it has arrived, or else shows its progress.
- * false: the caller should not draw yet, since the document may come in a moment.
+ * Handles a key on the download page. Returns false if that page is not open, or ignores the key.
  */
-bool open_update(struct app *a);
-/* Does the reader wait for a document that is on its way? */
+bool open_download_page_key(struct app *a, enum key_action action);
+/*
+ * Opens the document that the reader is waiting for if it has arrived, or else shows its progress.
+ * Returns false if the caller should not draw yet, since the document may be about to arrive.
+ */
+bool open_poll_download(struct app *a);
+/* Is the reader waiting for a download? */
 bool open_is_waiting(const struct app *a);
-/* Goes back to the previous place, or stays if its RFC cannot be read. false: the history is empty. */
-bool open_last(struct app *a);
+/*
+ * Goes back to the previous location, unless its RFC cannot be read. Returns false if the history
+ * is empty.
+ */
+bool open_previous(struct app *a);
 /* Shows an empty page of search results, with the prompt for the query. */
 void open_find(struct app *a);
 /*
- * Searches for the prompt's text after each key. Asks other peers only when the user closes the
+ * Searches for the prompt's text after each key. Queries other peers only when the user closes the
  * prompt.
  */
-void open_hits(struct app *a, enum prompt_outcome outcome);
-/* Reads the chosen hit, from its sentence on. */
+void open_update_search(struct app *a, enum prompt_outcome outcome);
+/* Opens the selected hit at the matching sentence. */
 void open_hit(struct app *a);
 void open_help(struct app *a);
 /* Shows the open document in $PAGER. */
 void open_pager(struct app *a);
-/* Leaves the terminal to the server's dashboard for a while. */
+/* Hands the terminal to the server's dashboard until the user quits it. */
 void open_server(struct app *a);
 
 #endif

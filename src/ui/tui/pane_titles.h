@@ -1,6 +1,6 @@
 /*
- * Writes the header of a dashboard, and the titles of its panes. On a narrow screen, titles drop
- * words and keep numbers. In the thread of tui_run.
+ * Formats the header of a dashboard, and the titles of its panes. On a narrow terminal, titles drop
+ * words and keep numbers. UI thread only.
  */
 #ifndef P2PDI_TUI_PANE_TITLES_H
 #define P2PDI_TUI_PANE_TITLES_H
@@ -11,11 +11,11 @@
 
 #define TITLE_SIZE 1024
 
-/* Writes the longest title of the pane that fits into w cells. t: its table, or NULL. */
+/* Formats the longest title of the pane that fits into w cells. `t` is its table, or NULL. */
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t,
                   const struct draw_context *m, int w, char out[TITLE_SIZE]);
 
-/* Draws the first line. */
+/* These draw the first header line. */
 void header_draw_peer(struct rect r, const struct draw_context *m);
 void header_draw_library(struct rect r, const char *title);
 void header_draw_rs(struct rect r, const struct draw_context *m, bool is_nested);

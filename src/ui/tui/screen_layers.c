@@ -1,4 +1,4 @@
-/* Draws the topmost layer of the screen, and the messages and questions. In the thread of tui_run. */
+/* Draws the topmost layer of the user interface, and its messages and questions. UI thread only. */
 #include "app.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -27,7 +27,7 @@ enum key_context app_context(const struct app *a)
     return contexts[a->cfg->kind];
 }
 
-struct reader *app_document(struct app *a)
+struct reader *app_top_reader(struct app *a)
 {
     if (a->help.document != NULL)
         return &a->help;
@@ -36,7 +36,7 @@ struct reader *app_document(struct app *a)
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-void app_say(struct app *a, const char *fmt, ...)
+void app_show_message(struct app *a, const char *fmt, ...)
 {
     va_list ap;
 
@@ -44,26 +44,26 @@ void app_say(struct app *a, const char *fmt, ...)
     vsnprintf(a->message, sizeof(a->message), fmt, ap);
     va_end(ap);
     a->message_level = SNAP_RESULT;
-    a->message_waits = false;
-    a->message_us = MESSAGE_US;
+    a->is_message_provisional = false;
+    a->message_duration_us = MESSAGE_US;
     a->message_drawn_us = 0;
     a->dirty = true;
 }
 
-void app_expect(struct app *a, const char *text)
+void app_show_provisional(struct app *a, const char *text)
 {
-    app_say(a, "%s", text);
-    a->message_waits = true;
+    app_show_message(a, "%s", text);
+    a->is_message_provisional = true;
 }
 
 void app_show_line(struct app *a, enum snap_level level, const char *text)
 {
-    app_say(a, "%s", text);
+    app_show_message(a, "%s", text);
     a->message_level = level;
-    a->message_us = INT64_MAX;
+    a->message_duration_us = INT64_MAX;
 }
 
-void app_ask(struct app *a, const char *lines, const char *doing, const char *fmt, ...)
+void app_confirm(struct app *a, const char *lines, const char *message, const char *fmt, ...)
 {
     char question[sizeof(a->prompt.label) - sizeof(" (y/n) ")];
     va_list ap;
@@ -73,9 +73,9 @@ void app_ask(struct app *a, const char *lines, const char *doing, const char *fm
     va_end(ap);
     free(a->on_yes);
     a->on_yes = lines != NULL ? strdup(lines) : NULL;
-    snprintf(a->on_yes_doing, sizeof(a->on_yes_doing), "%s", doing);
+    snprintf(a->on_yes_message, sizeof(a->on_yes_message), "%s", message);
     if (lines != NULL && a->on_yes == NULL)
-        app_say(a, "out of memory");
+        app_show_message(a, "out of memory");
     else
         prompt_open(&a->prompt, PROMPT_QUESTION, question);
 }
@@ -83,7 +83,8 @@ void app_ask(struct app *a, const char *lines, const char *doing, const char *fm
 static bool has_message(const struct app *a)
 {
     return a->message[0] != '\0' &&
-           (a->message_drawn_us == 0 || a->moment.now_us - a->message_drawn_us < a->message_us);
+           (a->message_drawn_us == 0 ||
+            a->draw_ctx.now_us - a->message_drawn_us < a->message_duration_us);
 }
 
 /* May a log line replace the message? It must be more severe, or as severe as a provisional one. */
@@ -91,7 +92,7 @@ static bool replaces_message(const struct app *a, enum snap_level level)
 {
     if (!has_message(a) || level < a->message_level)
         return true;
-    return a->message_waits && level == a->message_level;
+    return a->is_message_provisional && level == a->message_level;
 }
 
 /* Does the log have the focus, and does it show each new line? */
@@ -103,36 +104,36 @@ static bool follows_log(const struct app *a)
 }
 
 /*
- * Shows new warnings, errors and answers to commands at the bottom, unless the user follows the log.
- * In the log pane, other lines may push them out of sight at once.
+ * Shows new warnings, errors and command results at the bottom, unless the user is following the
+ * log. In the log pane, other lines may scroll them out of sight immediately.
  */
-static void tell_log(struct app *a)
+static void show_new_log_lines(struct app *a)
 {
-    const struct rows *log = &a->moment.content->log;
+    const struct rows *log = &a->draw_ctx.content->log;
     const uint64_t end = log->first + log->count;
     const uint64_t seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
-    /* Of what was logged before there was a screen, only problems are of interest. */
+    /* Of the lines logged before the dashboard started, only problems are of interest. */
     bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
     const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_RESULT;
-    const struct snap_line *told = NULL;
+    const struct snap_line *worst = NULL;
 
     a->log_seen = end + 1;
     if (follows_log(a) && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->is_placeholder)
-        return; /* the page about the download shows the problem itself */
+        return; /* the download page shows the problem itself */
     for (uint64_t i = DI_MAX(seen, log->first); i < end; i++) {
         const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
 
-        if (line->level <= mildest && (told == NULL || line->level <= told->level))
-            told = line;
+        if (line->level <= mildest && (worst == NULL || line->level <= worst->level))
+            worst = line;
     }
-    if (told == NULL || !replaces_message(a, told->level))
+    if (worst == NULL || !replaces_message(a, worst->level))
         return;
-    app_expect(a, shared_text_str(told->text));
-    a->message_level = told->level;
-    if (told->level <= SNAP_WARN)
-        a->message_us = 2 * MESSAGE_US;
+    app_show_provisional(a, shared_text_str(worst->text));
+    a->message_level = worst->level;
+    if (worst->level <= SNAP_WARN)
+        a->message_duration_us = 2 * MESSAGE_US;
 }
 
 static unsigned message_style(enum snap_level level)
@@ -142,8 +143,8 @@ static unsigned message_style(enum snap_level level)
     return level == SNAP_WARN ? STYLE_BUSY : STYLE_TEXT | STYLE_BOLD;
 }
 
-/* Returns the reader's row for the cursor: the chosen section, link or match, or else row 0. */
-static size_t chosen_line(const struct reader *r)
+/* Returns the reader's cursor row: the selected section, link or match, or else row 0. */
+static size_t cursor_row(const struct reader *r)
 {
     if (r->is_contents_open)
         return r->contents_cursor - r->contents_top;
@@ -157,28 +158,28 @@ static size_t chosen_line(const struct reader *r)
 void app_draw(struct app *a)
 {
     struct rect all = terminal_begin();
-    struct reader *document = app_document(a);
+    struct reader *document = app_top_reader(a);
 
-    dash_update(&a->dash, &a->moment);
-    tell_log(a);
+    dash_update(&a->dash, &a->draw_ctx);
+    show_new_log_lines(a);
 
     const char *message = a->prompt.kind == PROMPT_CLOSED && has_message(a) ? a->message : NULL;
     const unsigned style = message_style(a->message_level);
 
     if (message != NULL && a->message_drawn_us == 0)
-        a->message_drawn_us = a->moment.now_us;
+        a->message_drawn_us = a->draw_ctx.now_us;
     if (document != NULL) {
         reader_draw(document, all);
-        size_t line = chosen_line(document);
+        size_t line = cursor_row(document);
         terminal_cursor(document->body.y + (int)(line < document->page_lines ? line : 0), all.x);
     } else if (a->hits.is_open)
-        hits_draw(&a->hits, all, &a->moment, &a->briefs, a->cfg->kind == TUI_PEER);
+        hits_draw(&a->hits, all, &a->draw_ctx, &a->briefs, a->cfg->kind == TUI_PEER);
     else if (a->cfg->kind == TUI_DEMO)
-        demo_draw(&a->demo, all, &a->dash.curves, &a->moment);
+        demo_draw(&a->demo, all, &a->dash.curves, &a->draw_ctx);
     else
-        dash_draw(&a->dash, all, &a->moment, message, style);
+        dash_draw(&a->dash, all, &a->draw_ctx, message, style);
     if (a->prompt.kind != PROMPT_CLOSED)
-        prompt_draw(&a->prompt, a->hits.is_typed ? 0 : all.h - 1, all.w);
+        prompt_draw(&a->prompt, a->hits.is_typing ? 0 : all.h - 1, all.w);
     else if (message != NULL && (app_context(a) & KEY_IN_TABLE) == 0)
         draw_at_bottom(all.h, all.w, style, message);
     terminal_show();

@@ -1,6 +1,6 @@
 /*
- * Loads and saves the user's settings of the screen. Names and values are words, so that a later
- * version with other columns can read them. In the thread of tui_run.
+ * Loads and saves the user's dashboard settings. Names and values are words, so that a later
+ * version with different columns can read them. UI thread only.
  */
 #include "settings.h"
 
@@ -11,25 +11,25 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REVERSED " reversed"
+#define REVERSED_SUFFIX " reversed"
 
 /* The saved settings. Each applies only to dashboards with its table. An empty value is the default. */
 static const struct {
     const char *name;
     const struct table_type *table;
-    enum { ORDER, FILTER, THEME, MOUSE } what;
+    enum { SETTING_ORDER, SETTING_FILTER, SETTING_THEME, SETTING_MOUSE } kind;
 } settings[] = {
-    {"peers.order", &view_peers, ORDER},
-    {"index.order", &view_index, ORDER},
-    {"index.filter", &view_index, FILTER},
-    {"transfers.order", &view_transfers, ORDER},
-    {"records.order", &view_records, ORDER},
-    {"records.filter", &view_records, FILTER},
-    {"requests.order", &view_requests, ORDER},
-    {"theme", &view_log, THEME},
-    {"mouse", &view_log, MOUSE},
+    {"peers.order", &view_peers, SETTING_ORDER},
+    {"index.order", &view_index, SETTING_ORDER},
+    {"index.filter", &view_index, SETTING_FILTER},
+    {"transfers.order", &view_transfers, SETTING_ORDER},
+    {"records.order", &view_records, SETTING_ORDER},
+    {"records.filter", &view_records, SETTING_FILTER},
+    {"requests.order", &view_requests, SETTING_ORDER},
+    {"theme", &view_log, SETTING_THEME},
+    {"mouse", &view_log, SETTING_MOUSE},
 };
-_Static_assert(sizeof(settings) / sizeof(settings[0]) == KEPT_SETTINGS, "app.h has their number");
+_Static_assert(sizeof(settings) / sizeof(settings[0]) == SETTING_COUNT, "app.h has their number");
 
 static const char *column_name(const struct table_type *type, size_t column)
 {
@@ -40,34 +40,34 @@ static const char *column_name(const struct table_type *type, size_t column)
     return strcmp(title, "held by") == 0 ? "peers" : title;
 }
 
-static void format(const struct app *a, const struct grid *t, size_t setting,
-                   char value[TUI_KEPT_SIZE])
+static void format_setting(const struct app *a, const struct grid *t, size_t setting,
+                           char value[TUI_SETTING_SIZE])
 {
     const char *text = "", *end = "";
 
-    switch (settings[setting].what) {
-    case ORDER:
+    switch (settings[setting].kind) {
+    case SETTING_ORDER:
         if (t->by.sort != t->type->sort || t->by.reverse)
             text = column_name(t->type, t->by.sort);
-        end = t->by.reverse ? REVERSED : "";
+        end = t->by.reverse ? REVERSED_SUFFIX : "";
         break;
-    case FILTER:
+    case SETTING_FILTER:
         text = t->by.filter;
         break;
-    case THEME:
+    case SETTING_THEME:
         text = cells_theme() != THEME_DARK ? cells_theme_name(cells_theme()) : "";
         break;
-    case MOUSE:
-        text = a->mouse ? "on" : "";
+    case SETTING_MOUSE:
+        text = a->is_mouse_enabled ? "on" : "";
         break;
     }
-    snprintf(value, TUI_KEPT_SIZE, "%s%s", text, end);
+    snprintf(value, TUI_SETTING_SIZE, "%s%s", text, end);
 }
 
 static void set_order(struct grid *t, const char *value)
 {
-    size_t n = strlen(value), end = sizeof(REVERSED) - 1;
-    bool reverse = n > end && strcmp(value + n - end, REVERSED) == 0;
+    size_t n = strlen(value), end = sizeof(REVERSED_SUFFIX) - 1;
+    bool reverse = n > end && strcmp(value + n - end, REVERSED_SUFFIX) == 0;
 
     if (reverse)
         n -= end;
@@ -93,38 +93,38 @@ static void offer_filter(struct app *a, const struct grid *t, const char *value)
 }
 
 /* Applies a saved value. Ignores values that this dashboard does not know. */
-static void set(struct app *a, struct grid *t, size_t setting, const char *value)
+static void apply_setting(struct app *a, struct grid *t, size_t setting, const char *value)
 {
-    switch (settings[setting].what) {
-    case ORDER:
+    switch (settings[setting].kind) {
+    case SETTING_ORDER:
         set_order(t, value);
         break;
-    case FILTER:
+    case SETTING_FILTER:
         offer_filter(a, t, value);
         break;
-    case THEME:
+    case SETTING_THEME:
         for (enum theme theme = THEME_DARK; theme < THEMES; theme++)
             if (strcmp(cells_theme_name(theme), value) == 0)
                 cells_set_theme(theme);
         break;
-    case MOUSE:
-        a->mouse = strcmp(value, "on") == 0 && terminal_set_mouse(true);
+    case SETTING_MOUSE:
+        a->is_mouse_enabled = strcmp(value, "on") == 0 && terminal_set_mouse(true);
         break;
     }
 }
 
 void settings_load(struct app *a)
 {
-    for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->kept != NULL; i++) {
-        struct grid *t = dash_table_for(&a->dash, settings[i].table);
-        char *value = a->kept[i];
+    for (size_t i = 0; i < SETTING_COUNT && a->cfg->load_setting != NULL; i++) {
+        struct grid *t = dash_find_table(&a->dash, settings[i].table);
+        char *value = a->saved_settings[i];
 
         if (t == NULL)
             continue;
-        a->cfg->kept(a->cfg->keeper, settings[i].name, value);
+        a->cfg->load_setting(a->cfg->settings_ctx, settings[i].name, value);
         if (value[0] != '\0')
-            set(a, t, i, value);
-        format(a, t, i, value); /* a value that was ignored stays stored for other dashboards */
+            apply_setting(a, t, i, value);
+        format_setting(a, t, i, value); /* an ignored value stays stored for other dashboards */
     }
 }
 
@@ -132,17 +132,17 @@ void settings_save(struct app *a)
 {
     if (a->prompt.kind != PROMPT_CLOSED)
         return; /* a filter is saved only when the user has finished typing it */
-    for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->keep != NULL; i++) {
-        struct grid *t = dash_table_for(&a->dash, settings[i].table);
-        char value[TUI_KEPT_SIZE];
+    for (size_t i = 0; i < SETTING_COUNT && a->cfg->save_setting != NULL; i++) {
+        struct grid *t = dash_find_table(&a->dash, settings[i].table);
+        char value[TUI_SETTING_SIZE];
 
         if (t == NULL)
             continue;
-        format(a, t, i, value);
-        const bool is_cleared_filter = settings[i].what == FILTER && value[0] == '\0';
-        if (is_cleared_filter || strcmp(value, a->kept[i]) == 0)
+        format_setting(a, t, i, value);
+        const bool is_cleared_filter = settings[i].kind == SETTING_FILTER && value[0] == '\0';
+        if (is_cleared_filter || strcmp(value, a->saved_settings[i]) == 0)
             continue;
-        snprintf(a->kept[i], sizeof(a->kept[i]), "%s", value);
-        a->cfg->keep(a->cfg->keeper, settings[i].name, value);
+        snprintf(a->saved_settings[i], sizeof(a->saved_settings[i]), "%s", value);
+        a->cfg->save_setting(a->cfg->settings_ctx, settings[i].name, value);
     }
 }

@@ -1,15 +1,15 @@
 /*
- * What the screen remembers until the next start: order and filter of the tables,
- * colours, mouse. In the thread of tui_run.
+ * Settings that persist between runs: the tables' sort order and filter, the theme and the mouse.
+ * UI thread only.
  */
 #ifndef P2PDI_TUI_SETTINGS_H
 #define P2PDI_TUI_SETTINGS_H
 
 #include "app.h"
 
-/* Sets the screen as the user left it. */
+/* Restores the saved settings. */
 void settings_load(struct app *a);
-/* Saves the changed settings through tui_config.keep. Costs little if none has changed. */
+/* Saves the changed settings through tui_config.save_setting. Cheap if none has changed. */
 void settings_save(struct app *a);
 
 #endif

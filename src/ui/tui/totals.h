@@ -1,21 +1,21 @@
-/* Draws the summary line of all downloads, and the list of uploads. In the thread of tui_run. */
+/* Draws the summary line of all downloads, and the list of uploads. UI thread only. */
 #ifndef P2PDI_TUI_TOTALS_H
 #define P2PDI_TUI_TOTALS_H
 
 #include "p2pdi/ui/widget/column.h"
 
 /*
- * Draws the uploads at the end of r. Returns what is left for the downloads. `shift` columns of their
- * table are scrolled away.
+ * Draws the uploads at the bottom of `r`, and returns the area left for the downloads. `shift` is
+ * the horizontal scroll offset of the downloads' table, in columns.
  */
 struct rect totals_draw_uploads(struct rect r, bool focused, int shift,
                                 const struct draw_context *m);
 
-/* Draws the line about all downloads. It may lie on the edge of a frame. */
+/* Draws the summary line of all downloads, which may overlay a frame's border. */
 void totals_draw_line(struct rect line, const struct draw_context *m);
 
-#define WHOLE_SIZE 64
+#define TOTALS_TEXT_SIZE 64
 /* Writes an estimate of the time left, coarsely rounded up: "45 s", "3 min", "1 h 20 min". */
-void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE]);
+void totals_format_eta(uint64_t seconds, char out[TOTALS_TEXT_SIZE]);
 
 #endif

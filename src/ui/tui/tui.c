@@ -1,7 +1,6 @@
 /*
- * Runs the loop of the screen: waits for keys, changes and signals, takes snapshots and draws. It
- * draws the effect of a key at once, other changes at most ten times a second, and clocks once a
- * second.
+ * The UI's event loop: waits for keys, changes and signals, takes snapshots and draws. Key presses
+ * are drawn immediately, other changes at most ten times per second, and clocks once per second.
  */
 #include "p2pdi/ui/tui/tui.h"
 
@@ -27,8 +26,8 @@
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
 /* A background job polls for the terminal at this interval, since `fg` need not send a signal. */
-#define BACKGROUND_US (250 * CLOCK_US_PER_MS)
-/* A pause of this length ends a paste that lacks its end mark. */
+#define BACKGROUND_POLL_US (250 * CLOCK_US_PER_MS)
+/* A pause of this length ends a paste whose end marker is missing. */
 #define PASTE_PAUSE_US CLOCK_US_PER_S
 
 static int64_t now_us(const struct app *a)
@@ -42,18 +41,19 @@ static int64_t wall_s(const struct app *a)
 }
 
 /* Did a long download end between two snapshots? */
-static bool has_ended(const struct snap_peer_status *before, const struct snap_peer_status *now)
+static bool has_long_download_ended(const struct snap_peer_status *before,
+                                    const struct snap_peer_status *now)
 {
     return before->run_start_us != 0 && before->run_end_us == 0 && now->run_end_us != 0 &&
            now->run_end_us - now->run_start_us >= TUI_BELL_US;
 }
 
-/* Takes the newest snapshot. Returns whether anything has changed. */
-static bool take_snapshot(struct app *a)
+/* Fetches the latest snapshot. Returns true if anything has changed. */
+static bool refresh_snapshot(struct app *a)
 {
     struct snapshot *s = a->cfg->snapshot(a->cfg->ctx);
 
-    a->moment.now_us = now_us(a);
+    a->draw_ctx.now_us = now_us(a);
     if (s == NULL)
         return false;
     if (a->snapshot != NULL && s->version == a->snapshot->version) {
@@ -64,62 +64,66 @@ static bool take_snapshot(struct app *a)
     struct snapshot *old = a->snapshot;
 
     a->snapshot = s;
-    a->moment.content = &s->content;
-    dash_update(&a->dash, &a->moment);
-    if (old == NULL) /* the first snapshot decides which columns there are */
+    a->draw_ctx.content = &s->content;
+    dash_update(&a->dash, &a->draw_ctx);
+    if (old == NULL) /* the first snapshot determines the columns */
         settings_load(a);
-    if (a->cfg->bell && old != NULL && has_ended(&old->content.peer, &s->content.peer))
+    if (a->cfg->should_ring_bell && old != NULL &&
+        has_long_download_ended(&old->content.peer, &s->content.peer))
         terminal_ring();
     snapshot_unref(old); /* the tables point into the new snapshot */
     return true;
 }
 
-/* Takes what was looked up in the background. Returns whether there was anything. */
-static bool take_answers(struct app *a)
+/* Collects the results of background lookups. Returns true if there were any. */
+static bool collect_lookup_results(struct app *a)
 {
     const struct tui_config *cfg = a->cfg;
-    const struct snap_content *c = a->moment.content;
+    const struct snap_content *c = a->draw_ctx.content;
 
-    if (cfg->briefs == NULL || c == NULL)
+    if (cfg->poll_briefs == NULL || c == NULL)
         return false;
 
-    bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
+    bool has_briefs = cfg->poll_briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
     if (has_briefs) /* the index may be sorted by year or status */
         a->dash.table[PANE_INDEX].stale = true;
-    if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
+    if (!a->hits.is_open || a->hits.status.is_done ||
+        !cfg->poll_search(cfg->library, &a->hits.status))
         return has_briefs;
-    if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
-        a->hits.at = a->hits.section = 0;
+    if (hits_selected(&a->hits) == NULL ||
+        a->hits.section >= hits_selected(&a->hits)->section_count)
+        a->hits.cursor = a->hits.section = 0;
     return true;
 }
 
 /* Other threads block these signals, so their handler runs in this one. */
-static const int caught[] = {SIGTSTP, SIGCONT, SIGWINCH};
-#define CAUGHT (sizeof(caught) / sizeof(caught[0]))
-static atomic_bool has_come[CAUGHT];
-static struct wake_fd signals;
+static const int caught_signals[] = {SIGTSTP, SIGCONT, SIGWINCH};
+#define CAUGHT_COUNT (sizeof(caught_signals) / sizeof(caught_signals[0]))
+static atomic_bool is_signal_pending[CAUGHT_COUNT];
+static struct wake_fd signal_wake;
 
-static void note_signal(int sig)
+static void record_signal(int sig)
 {
-    for (size_t i = 0; i < CAUGHT; i++)
-        if (caught[i] == sig)
-            has_come[i] = true;
-        else if (caught[i] == SIGTSTP && sig == SIGCONT) /* SIGCONT cancels a pending stop */
-            has_come[i] = false;
-    wake_fd_signal(signals);
+    for (size_t i = 0; i < CAUGHT_COUNT; i++)
+        if (caught_signals[i] == sig)
+            is_signal_pending[i] = true;
+        else if (caught_signals[i] == SIGTSTP &&
+                 sig == SIGCONT) /* SIGCONT cancels a pending stop */
+            is_signal_pending[i] = false;
+    wake_fd_signal(signal_wake);
 }
 
-static void on_signals(struct app *a)
+static void handle_pending_signals(struct app *a)
 {
-    wake_fd_clear(signals);
-    for (size_t i = 0; i < CAUGHT; i++) {
-        if (!atomic_exchange(&has_come[i], false))
+    wake_fd_clear(signal_wake);
+    for (size_t i = 0; i < CAUGHT_COUNT; i++) {
+        if (!atomic_exchange(&is_signal_pending[i], false))
             continue;
-        if (caught[i] == SIGTSTP) {
+        if (caught_signals[i] == SIGTSTP) {
             input_suspend(a);
-        } else if (caught[i] == SIGCONT) {
-            /* The shell may have changed the terminal's modes, so they are set again. */
+        } else if (caught_signals[i] == SIGCONT) {
+            /* The shell may have changed the terminal's modes, so set them again. */
             terminal_leave();
             terminal_return();
         } else if (terminal_is_shown()) {
@@ -130,11 +134,11 @@ static void on_signals(struct app *a)
     }
 }
 
-/* Does the process have no work left, except to show the screen? */
+/* Is showing the dashboard the only work that the process has left? */
 static bool has_only_screen_left(const struct tui_config *cfg)
 {
     if (cfg->kind != TUI_DEMO)
-        return cfg->elsewhere;
+        return cfg->is_attached;
     struct snapshot *s = cfg->snapshot(cfg->ctx);
     const bool has_result = s != NULL && s->content.demo.comparison != NULL;
 
@@ -142,19 +146,25 @@ static bool has_only_screen_left(const struct tui_config *cfg)
     return has_result;
 }
 
-/* Waits while the process is in the background. The other threads work on. false: the screen ends. */
+/*
+ * Waits while the process is in the background; other threads keep running. Returns false if the UI
+ * should exit.
+ */
 static bool await_foreground(const struct tui_config *cfg)
 {
     while (terminal_is_in_background(cfg->out_fd)) {
-        if (cfg->stopping(cfg->ctx) || (isatty(cfg->out_fd) != 1 && has_only_screen_left(cfg)))
+        if (cfg->should_stop(cfg->ctx) || (isatty(cfg->out_fd) != 1 && has_only_screen_left(cfg)))
             return false;
-        (void)system_poll(NULL, 0, BACKGROUND_US);
+        (void)system_poll(NULL, 0, BACKGROUND_POLL_US);
     }
     return true;
 }
 
-/* If another job has the terminal, waits and then takes it back. false: the screen ends instead. */
-static bool keep_shown(struct app *a)
+/*
+ * If another job has the terminal, waits and then takes it back. Returns false if the UI should
+ * exit.
+ */
+static bool reclaim_terminal(struct app *a)
 {
     if (terminal_is_shown())
         return true;
@@ -166,39 +176,39 @@ static bool keep_shown(struct app *a)
     return true;
 }
 
-static bool is_over(const struct app *a)
+static bool should_exit(const struct app *a)
 {
-    return a->over ||
+    return a->should_quit ||
            (a->cfg->read_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
 }
 
 static int next_key(const struct app *a, uint32_t *ch)
 {
-    if (prompt_takes_text(&a->prompt) && !a->pasting)
+    if (prompt_takes_text(&a->prompt) && !a->is_pasting)
         return terminal_line_key(ch);
     return terminal_key(ch);
 }
 
-/* Carries out all keys that wait. false: the terminal is gone. */
+/* Handles all pending keys. Returns false if the terminal is gone. */
 static bool on_keys(struct app *a)
 {
     uint32_t ch;
     int key;
 
-    a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
-    while (!is_over(a) && terminal_is_shown() && (key = next_key(a, &ch)) != -1) {
+    a->is_pasting = a->is_pasting && a->draw_ctx.now_us - a->last_key_us < PASTE_PAUSE_US;
+    while (!should_exit(a) && terminal_is_shown() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);
     }
-    a->keys_us = now_us(a);
+    a->last_key_us = now_us(a);
     return true;
 }
 
-/* Returns how often clocks are drawn: TTLs each second, running timers ten times a second. */
+/* Returns the redraw period: one second for TTLs, a tenth of a second for running timers. */
 static int64_t redraw_period_us(const struct app *a)
 {
-    const struct snap_content *c = a->moment.content;
+    const struct snap_content *c = a->draw_ctx.content;
     const bool has_timers =
         c != NULL && (c->peer.active > 0 || c->demo.is_running || open_is_waiting(a));
 
@@ -207,36 +217,37 @@ static int64_t redraw_period_us(const struct app *a)
 
 static void redraw(struct app *a)
 {
-    a->moment.now_us = now_us(a);
-    a->moment.wall_s = wall_s(a);
-    if (open_update(a))
+    a->draw_ctx.now_us = now_us(a);
+    a->draw_ctx.wall_s = wall_s(a);
+    if (open_poll_download(a))
         app_draw(a);
     settings_save(a);
 }
 
-enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
+enum poll_source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
 
-static enum di_err loop(struct app *a)
+static enum di_err event_loop(struct app *a)
 {
     int64_t began_us = clock_mono_us();
-    int64_t drawn_us = 0, snapshot_us = 0; /* the times of the last drawing and the last snapshot */
-    bool news = true;                      /* there may be a new snapshot */
+    int64_t drawn_us = 0, snapshot_us = 0; /* times of the last draw and the last snapshot */
+    bool has_changes = true;               /* there may be a new snapshot */
 
-    while (!is_over(a)) {
-        if (!keep_shown(a))
+    while (!should_exit(a)) {
+        if (!reclaim_terminal(a))
             return DI_OK;
 
         int64_t now = clock_mono_us();
         int64_t period_us = redraw_period_us(a);
         bool due = now - drawn_us >= period_us;
 
-        if ((news && now - snapshot_us >= FRAME_US) || (due && now - snapshot_us >= period_us)) {
-            if (take_snapshot(a))
+        if ((has_changes && now - snapshot_us >= FRAME_US) ||
+            (due && now - snapshot_us >= period_us)) {
+            if (refresh_snapshot(a))
                 a->dirty = true;
-            if (take_answers(a))
+            if (collect_lookup_results(a))
                 a->dirty = true;
             snapshot_us = now;
-            news = false;
+            has_changes = false;
         }
         if ((a->dirty || due) && a->snapshot != NULL) {
             redraw(a);
@@ -245,37 +256,37 @@ static enum di_err loop(struct app *a)
 
         int64_t next = drawn_us + period_us;
 
-        if (a->snapshot == NULL || (news && snapshot_us + FRAME_US < next))
+        if (a->snapshot == NULL || (has_changes && snapshot_us + FRAME_US < next))
             next = snapshot_us + FRAME_US;
 
         int64_t wait_us = next - clock_mono_us();
         struct pollfd fds[SOURCES] = {
             [FROM_KEYS] = {.fd = a->snapshot == NULL ? -1 : a->cfg->in_fd, .events = POLLIN},
-            [FROM_SIGNALS] = {.fd = signals.fd, .events = POLLIN},
+            [FROM_SIGNALS] = {.fd = signal_wake.fd, .events = POLLIN},
             /* While a new snapshot is pending, further wake-ups add nothing. */
-            [FROM_WAKE] = {.fd = news ? -1 : a->cfg->wake_fd, .events = POLLIN},
+            [FROM_WAKE] = {.fd = has_changes ? -1 : a->cfg->wake_fd, .events = POLLIN},
         };
 
         if (system_poll(fds, SOURCES, DI_MAX(wait_us, 0)) < 0 && errno != EINTR)
             return DI_IO;
         if (fds[FROM_WAKE].revents != 0) {
             wake_fd_clear((struct wake_fd){.fd = a->cfg->wake_fd});
-            news = true;
+            has_changes = true;
         }
-        if (a->cfg->stopping(a->cfg->ctx))
+        if (a->cfg->should_stop(a->cfg->ctx))
             return DI_OK;
-        on_signals(a);
+        handle_pending_signals(a);
         if (a->snapshot == NULL) {
             if (clock_mono_us() - began_us >= timeout_scaled(WAIT_DAEMON))
                 return DI_NOMEM;
-            news = true;
+            has_changes = true;
         } else if (fds[FROM_KEYS].revents != 0) {
-            a->moment.now_us = now_us(a);
+            a->draw_ctx.now_us = now_us(a);
             if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* the terminal has hung up */
                 return DI_CLOSED;
         }
     }
-    return a->interrupted ? DI_CANCELLED : DI_OK;
+    return a->is_interrupted ? DI_CANCELLED : DI_OK;
 }
 
 enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
@@ -284,36 +295,37 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
         return DI_OK;
 
     struct app *a = calloc(1, sizeof(*a));
-    struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, before[CAUGHT];
+    struct sigaction action = {.sa_handler = record_signal, .sa_flags = SA_RESTART},
+                     before[CAUGHT_COUNT];
     enum di_err err = DI_NOMEM;
 
     snprintf(why, DI_WHY_SIZE, "out of memory");
-    if (a == NULL || wake_fd_open(&signals) != 0) {
+    if (a == NULL || wake_fd_open(&signal_wake) != 0) {
         free(a);
         return err;
     }
     a->cfg = cfg;
-    a->demo.goes_on = cfg->goes_on != NULL;
-    sigemptyset(&note.sa_mask);
-    for (size_t i = 0; i < CAUGHT; i++)
-        sigaction(caught[i], &note, &before[i]);
+    a->demo.can_continue = cfg->should_continue != NULL;
+    sigemptyset(&action.sa_mask);
+    for (size_t i = 0; i < CAUGHT_COUNT; i++)
+        sigaction(caught_signals[i], &action, &before[i]);
     err = terminal_start(cfg->in_fd, cfg->out_fd, why);
     if (err != DI_OK)
         goto out;
     dash_init(&a->dash, cfg);
-    view_index_use(&a->briefs);
+    view_index_set_briefs(&a->briefs);
     reader_init(&a->reader);
     reader_init(&a->help);
-    prompt_init(&a->prompt, command_word, a);
-    a->moment.now_us = now_us(a);
+    prompt_init(&a->prompt, command_complete, a);
+    a->draw_ctx.now_us = now_us(a);
     /* Only a peer or RS in this process writes the notice about TERM into its log. */
-    if (why[0] != '\0' && (cfg->elsewhere || cfg->kind == TUI_DEMO))
-        app_say(a, "%s", why);
+    if (why[0] != '\0' && (cfg->is_attached || cfg->kind == TUI_DEMO))
+        app_show_message(a, "%s", why);
     if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
-        app_say(a, "%s consists of several RFCs: press q to list them", cfg->title);
+        app_show_message(a, "%s consists of several RFCs: press q to list them", cfg->title);
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);
-    err = loop(a);
+    err = event_loop(a);
     settings_save(a);
     snprintf(why, DI_WHY_SIZE, "%s", di_err_text(err));
     terminal_end();
@@ -321,16 +333,16 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     reader_close(&a->reader);
     reader_close(&a->help);
     hits_close(&a->hits);
-    hits_close(&a->hits_before);
+    hits_close(&a->previous_hits);
     dash_fini(&a->dash);
-    view_index_use(NULL);
+    view_index_set_briefs(NULL);
     briefs_fini(&a->briefs);
     snapshot_unref(a->snapshot);
     free(a->on_yes);
 out:
-    for (size_t i = 0; i < CAUGHT; i++)
-        sigaction(caught[i], &before[i], NULL);
-    wake_fd_close(signals);
+    for (size_t i = 0; i < CAUGHT_COUNT; i++)
+        sigaction(caught_signals[i], &before[i], NULL);
+    wake_fd_close(signal_wake);
     free(a);
     return err;
 }

@@ -1,6 +1,6 @@
 /*
- * Describes what each key does in the current view, where that differs from the table of keys. In
- * the thread of tui_run.
+ * Describes what each key does in the current view, where that differs from the key table. UI
+ * thread only.
  */
 #include "view_keys.h"
 
@@ -8,12 +8,12 @@
 
 #include <string.h>
 
-static bool is_in(const struct key_row *key, const char *section)
+static bool is_in_section(const struct key_row *key, const char *section)
 {
     return strcmp(key->section, section) == 0;
 }
 
-/* Describes a key on the page about a download, which has no text yet. */
+/* Describes a key on the download page, which has no text yet. */
 static const char *describe_while_waiting(const struct app *a, const struct key_row *key)
 {
     switch (key->action) {
@@ -22,20 +22,20 @@ static const char *describe_while_waiting(const struct app *a, const struct key_
     case KEY_DO_FOLLOW:
         return "retry this download if it has failed";
     case KEY_DO_PAGER:
-        return a->moment.content->peer.is_remote_view ? NULL : keys[KEY_DO_PAUSE - 1].what;
+        return a->draw_ctx.content->peer.is_remote_view ? NULL : keys[KEY_DO_PAUSE - 1].what;
     case KEY_DO_RETURN:
     case KEY_DO_CLOSE:
         return key->what;
     default:
-        return is_in(key, KEYS_READER) ? NULL : key->what;
+        return is_in_section(key, KEYS_READER) ? NULL : key->what;
     }
 }
 
 static const char *describe_on_server(const struct app *a, const struct key_row *key)
 {
-    const bool needs_rows = is_in(key, KEYS_TABLE) || is_in(key, KEYS_SEARCH);
+    const bool needs_rows = is_in_section(key, KEYS_TABLE) || is_in_section(key, KEYS_SEARCH);
     const bool is_public_record =
-        a->dash.focus == PANE_REQUESTS && a->moment.content->rs.is_remote_view;
+        a->dash.focus == PANE_REQUESTS && a->draw_ctx.content->rs.is_remote_view;
 
     if (needs_rows && (a->dash.focus == PANE_RATES || is_public_record))
         return NULL;
@@ -53,22 +53,23 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
     const struct app *a = arg;
     const enum key_context context = app_context(a);
     const enum key_action action = key->action;
-    const bool runs_commands = a->cfg->kind == TUI_PEER && !a->moment.content->peer.is_remote_view;
+    const bool runs_commands =
+        a->cfg->kind == TUI_PEER && !a->draw_ctx.content->peer.is_remote_view;
 
     if ((key->contexts & context) == 0)
         return NULL;
     if (context == KEY_IN_READER && a->reader.document->is_placeholder)
         return describe_while_waiting(a, key);
-    if (is_in(key, KEYS_PEER) && (!runs_commands || context == KEY_IN_READER))
+    if (is_in_section(key, KEYS_PEER) && (!runs_commands || context == KEY_IN_READER))
         return NULL;
-    if ((action == KEY_DO_FIND && a->cfg->find == NULL) ||
+    if ((action == KEY_DO_FIND && a->cfg->start_search == NULL) ||
         (action == KEY_DO_SERVER && a->cfg->show_server == NULL))
         return NULL;
     if (action >= KEY_DO_PANE_1 && action <= KEY_DO_PANE_4 &&
-        !dash_has_pane(&a->dash, (enum pane)(action - KEY_DO_PANE_1), &a->moment))
+        !dash_has_pane(&a->dash, (enum pane)(action - KEY_DO_PANE_1), &a->draw_ctx))
         return NULL;
     if (action >= KEY_DO_PANE_NEXT && action <= KEY_DO_ZOOM &&
-        dash_has_one_pane(&a->dash, &a->moment))
+        dash_has_one_pane(&a->dash, &a->draw_ctx))
         return NULL;
     if (action == KEY_DO_COMMAND && !runs_commands)
         return "enter the command 'peers [PATTERN]' or 'quit'";

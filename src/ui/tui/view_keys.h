@@ -1,4 +1,4 @@
-/* Describes what each key does in the current view, for the help. In the thread of tui_run. */
+/* Describes what each key does in the current view, for the help. UI thread only. */
 #ifndef P2PDI_TUI_VIEW_KEYS_H
 #define P2PDI_TUI_VIEW_KEYS_H
 

@@ -1,4 +1,4 @@
-/* The log pane. While the screen is up, log lines go there. */
+/* The log pane, which receives log lines while the dashboard is shown. */
 #include "views.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* Writes the reader's page about a pending or failed download. In the thread of tui_run. */
+/* Builds the reader's page for a pending or failed download. UI thread only. */
 #include "waiting.h"
 
 #include "p2pdi/ui/widget/cells.h"
@@ -14,13 +14,13 @@
 #define BAR_CELLS 40
 
 struct page {
-    struct buf text, styles; /* styles: a byte for each line */
+    struct buf text, styles; /* styles: one byte per line */
     int w;
     const struct rows *peers;
 };
 
-/* Adds a text, in as many lines as it needs. The rest of a wrapped line gets the same indentation. */
-static void add(struct page *p, enum style style, const char *text)
+/* Adds text, wrapping it as needed. Continuation lines get the same indentation. */
+static void add_text(struct page *p, enum style style, const char *text)
 {
     int room = DI_MAX(p->w - 2 * MARGIN, 10);
     int indent = 0;
@@ -54,19 +54,19 @@ static void format_peer(const struct page *p, const struct addr *a, char out[SNA
     snap_format_host(name, a, out);
 }
 
-static void add_asked(struct page *p, const struct tui_fetch *f)
+static void add_tried_peers(struct page *p, const struct tui_fetch *f)
 {
-    char host[SNAP_HOST_SIZE], line[SNAP_HOST_SIZE + sizeof(f->asked[0].why) + 8];
+    char host[SNAP_HOST_SIZE], line[SNAP_HOST_SIZE + sizeof(f->tried[0].why) + 8];
 
-    if (f->asked_count > 0) {
-        add(p, STYLE_TEXT, "");
-        add(p, STYLE_TEXT, "Peers queried for this RFC:");
+    if (f->tried_count > 0) {
+        add_text(p, STYLE_TEXT, "");
+        add_text(p, STYLE_TEXT, "Peers queried for this RFC:");
     }
-    for (size_t i = 0; i < f->asked_count && i < TUI_ASKED_MAX; i++) {
-        format_peer(p, &f->asked[i].addr, host);
-        snprintf(line, sizeof(line), "  %s: %.*s", host, (int)sizeof(f->asked[i].why) - 1,
-                 f->asked[i].why);
-        add(p, STYLE_TEXT, line);
+    for (size_t i = 0; i < f->tried_count && i < TUI_TRIED_MAX; i++) {
+        format_peer(p, &f->tried[i].addr, host);
+        snprintf(line, sizeof(line), "  %s: %.*s", host, (int)sizeof(f->tried[i].why) - 1,
+                 f->tried[i].why);
+        add_text(p, STYLE_TEXT, line);
     }
 }
 
@@ -76,7 +76,7 @@ static void add_progress(struct page *p, const struct tui_fetch *f)
     int cells = DI_MIN(p->w - 2 * MARGIN - 6, BAR_CELLS);
     uint64_t size = f->size_bytes > 0 ? f->size_bytes : 1;
     uint64_t eighths = cells > 0 ? (uint64_t)cells * 8 * f->have_bytes / size : 0;
-    char have[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE], from[SNAP_HOST_SIZE], line[256];
+    char have[TEXT_HUMAN_SIZE], total[TEXT_HUMAN_SIZE], from[SNAP_HOST_SIZE], line[256];
 
     buf_printf(&p->text, "%*s", MARGIN, "");
     for (int i = 0; i < cells; i++) {
@@ -88,10 +88,10 @@ static void add_progress(struct page *p, const struct tui_fetch *f)
     buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->have_bytes / size));
     buf_append_char(&p->styles, STYLE_GOOD);
     text_human_bytes(f->have_bytes, have);
-    text_human_bytes(f->size_bytes, all);
+    text_human_bytes(f->size_bytes, total);
     format_peer(p, &f->from, from);
-    snprintf(line, sizeof(line), "%s of %s from %s", have, all, from);
-    add(p, STYLE_TEXT, line);
+    snprintf(line, sizeof(line), "%s of %s from %s", have, total, from);
+    add_text(p, STYLE_TEXT, line);
 }
 
 static void add_search(struct page *p, int64_t s)
@@ -101,36 +101,36 @@ static void add_search(struct page *p, int64_t s)
     if (s > 1)
         snprintf(line, sizeof(line), "Looking for a peer that has this RFC (%lld s) ...",
                  (long long)s);
-    add(p, STYLE_TEXT, line);
+    add_text(p, STYLE_TEXT, line);
 }
 
-enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us,
-                        const struct rows *peers, int w, struct document **out)
+enum di_err download_page_new(const struct tui_fetch *f, const char *title, int64_t elapsed_us,
+                              const struct rows *peers, int w, struct document **out)
 {
     struct page p = {.w = w, .peers = peers};
 
     buf_init(&p.text, 1 << 16);
     buf_init(&p.styles, 1 << 12);
-    add(&p, STYLE_TITLE, title[0] != '\0' ? title : "(title unknown)");
-    add(&p, STYLE_TEXT, "");
-    if (f->over) {
-        add(&p, STYLE_TEXT, f->why);
-        add(&p, STYLE_TEXT, "");
-        /* The keys stand before the list of peers, which may be long. */
-        add(&p, STYLE_DIM, "Press Enter to retry, or Esc to go back.");
-        add_asked(&p, f);
+    add_text(&p, STYLE_TITLE, title[0] != '\0' ? title : "(title unknown)");
+    add_text(&p, STYLE_TEXT, "");
+    if (f->is_done) {
+        add_text(&p, STYLE_TEXT, f->why);
+        add_text(&p, STYLE_TEXT, "");
+        /* Show the keys before the list of peers, which may be long. */
+        add_text(&p, STYLE_DIM, "Press Enter to retry, or Esc to go back.");
+        add_tried_peers(&p, f);
     } else if (f->why[0] != '\0') {
-        add(&p, STYLE_TEXT, f->why);
-    } else if (f->comes) {
+        add_text(&p, STYLE_TEXT, f->why);
+    } else if (f->is_receiving) {
         add_progress(&p, f);
     } else {
-        add_search(&p, us / CLOCK_US_PER_S);
+        add_search(&p, elapsed_us / CLOCK_US_PER_S);
     }
-    if (!f->over) {
-        add(&p, STYLE_TEXT, "");
-        add(&p, STYLE_DIM,
-            "The RFC will open when it arrives. Press Esc to continue the download in the "
-            "background, or x to cancel it.");
+    if (!f->is_done) {
+        add_text(&p, STYLE_TEXT, "");
+        add_text(&p, STYLE_DIM,
+                 "The RFC will open when it arrives. Press Esc to continue the download in the "
+                 "background, or x to cancel it.");
     }
 
     enum di_err err = document_new_styled(f->rfc, &p.text, &p.styles, out);

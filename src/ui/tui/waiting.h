@@ -1,7 +1,4 @@
-/*
- * Makes the page about a document that is being downloaded, or has failed. Uses the glyphs of
- * cells.h.
- */
+/* Builds the page that shows a pending or failed download. Uses the glyphs of cells.h. */
 #ifndef P2PDI_TUI_WAITING_H
 #define P2PDI_TUI_WAITING_H
 
@@ -10,10 +7,11 @@
 #include "p2pdi/ui/tui/tui.h"
 
 /*
- * Makes a page that is w cells wide. `title` is empty if it is unknown. `us` is the time since the
- * download began. The snapshot's `peers` give the names of machines. May fail with DI_NOMEM.
+ * Creates a page that is w cells wide. `title` is empty if it is unknown. `elapsed_us` is the time
+ * since the download began. Host names are taken from the snapshot's `peers`. May fail with
+ * DI_NOMEM.
  */
-enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us,
-                        const struct rows *peers, int w, struct document **out) DI_MUST_CHECK;
+enum di_err download_page_new(const struct tui_fetch *f, const char *title, int64_t elapsed_us,
+                              const struct rows *peers, int w, struct document **out) DI_MUST_CHECK;
 
 #endif

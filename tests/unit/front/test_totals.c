@@ -10,10 +10,10 @@ TEST(the_time_left_is_rounded_up_to_what_one_can_know)
         const char *text;
     } cases[] = {{1, "1 s"},     {19, "19 s"},     {42, "45 s"},        {116, "2 min"},
                  {121, "3 min"}, {3540, "59 min"}, {3541, "1 h 0 min"}, {4800, "1 h 20 min"}};
-    char text[WHOLE_SIZE];
+    char text[TOTALS_TEXT_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        whole_format_left(cases[i].seconds, text);
+        totals_format_eta(cases[i].seconds, text);
         assert_string_equal(text, cases[i].text);
     }
 }

@@ -24,7 +24,7 @@ TEST(a_line_is_a_pane_the_end_or_work_for_the_peer)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct tui_line line = screen_classify_line(rows[i].line);
-        if (line.kind != rows[i].kind || line.prints != rows[i].prints)
+        if (line.kind != rows[i].kind || line.prints_table != rows[i].prints)
             fail_msg("%s", rows[i].line);
     }
     assert_string_equal(screen_classify_line("ls #8609").arguments.p, " #8609");

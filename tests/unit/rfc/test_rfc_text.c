@@ -245,7 +245,7 @@ TEST(any_bytes_can_be_read)
 static void check_panes(const struct layout *l, int rows, int cols, enum pane focus)
 {
     assert_true(l->pane[focus].h > 0 && l->pane[focus].w > 0);
-    for (int a = 0; a < PANES; a++) {
+    for (int a = 0; a < PANE_COUNT; a++) {
         const struct rect *p = &l->pane[a];
 
         if (p->h == 0)
@@ -253,10 +253,10 @@ static void check_panes(const struct layout *l, int rows, int cols, enum pane fo
         assert_true(p->y >= 0 && p->x >= 0 && p->y + p->h <= rows && p->x + p->w <= cols);
         assert_true(p->w > 0 && (l->header.h == 0 || p->y > 0));
         assert_true(l->footer.h == 0 || p->y + p->h < rows);
-        for (int b = a + 1; b < PANES; b++) {
+        for (int b = a + 1; b < PANE_COUNT; b++) {
             const struct rect *q = &l->pane[b];
-            const int shared =
-                l->joined && b == a + 1 && b <= PANE_TRANSFERS; /* a line of their frames */
+            const int shared = l->has_shared_borders && b == a + 1 &&
+                               b <= PANE_TRANSFERS; /* a line of their frames */
 
             assert_true(q->h == 0 || p->y + p->h - shared <= q->y || q->y + q->h <= p->y ||
                         p->x + p->w <= q->x || q->x + q->w <= p->x);
@@ -271,13 +271,13 @@ TEST(panes_never_overlap_and_the_focus_is_there)
     for (int rows = 1; rows <= 100; rows++)
         for (int cols = 1; cols <= 300; cols += cols < 120 ? 1 : 13)
             for (int focus = 0; focus < PANE_FOCUS_MAX; focus++) {
-                struct layout_needs n = {.focus = (enum pane)focus, .peers = (size_t)rows * 3};
+                struct layout_params n = {.focus = (enum pane)focus, .peers = (size_t)rows * 3};
 
                 layout_rs(&l, rows, cols, &n);
                 check_panes(&l, rows, cols, n.focus);
                 for (int i = 0; i < 4; i++) {
-                    n.working = (i & 1) != 0;
-                    n.alone = (i & 2) != 0;
+                    n.is_downloading = (i & 1) != 0;
+                    n.is_zoomed = (i & 2) != 0;
                     layout_peer(&l, rows, cols, &n);
                     check_panes(&l, rows, cols, n.focus);
                 }
