@@ -64,8 +64,8 @@ static void expect(const char *bytes, size_t len, int key, int next)
 
 static void expect_all(void)
 {
-    for (const struct key_forms *row = screen_key_forms; row->key != 0; row++)
-        for (const char *const *form = row->forms; *form != NULL; form++)
+    for (const struct key_sequences *row = terminal_key_sequences; row->key != 0; row++)
+        for (const char *const *form = row->sequences; *form != NULL; form++)
             expect(*form, strlen(*form), row->key, -1);
     for (size_t i = 0; i < sizeof(recorded) / sizeof(recorded[0]); i++) {
         const char *bytes = recorded[i].bytes;

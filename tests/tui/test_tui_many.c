@@ -36,20 +36,21 @@ TEST(rows_are_sorted_and_filtered)
     for (size_t c = 0; c < view_records.column_count; c++) {
         grid_sort_by(&t, 1);
 
-        const struct column *column = &view_records.columns[t.by.sort];
+        const struct column *column = &view_records.columns[t.criteria.sort_column];
 
         measure(&t, column->title);
-        for (size_t i = 1; i < t.shown; i++) {
-            uint64_t a = column_key(column, grid_shown(&t, i - 1));
-            uint64_t b = column_key(column, grid_shown(&t, i));
+        for (size_t i = 1; i < t.shown_count; i++) {
+            uint64_t a = column_key(column, grid_get_row(&t, i - 1));
+            uint64_t b = column_key(column, grid_get_row(&t, i));
 
-            assert_true(column->falling ? a >= b : a <= b);
+            assert_true(column->sorts_descending ? a >= b : a <= b);
         }
         begin = clock();
     }
     grid_set_filter(&t, "host-12");
     measure(&t, "filter");
-    assert_in_range(t.shown, board.content.records.count / 200, board.content.records.count / 50);
+    assert_in_range(t.shown_count, board.content.records.count / 200,
+                    board.content.records.count / 50);
     grid_set_filter(&t, "");
     measure(&t, "no filter");
     snprintf(t.search, sizeof(t.search), "nowhere to be found");
@@ -59,7 +60,7 @@ TEST(rows_are_sorted_and_filtered)
         clock_t started = clock();
 
         grid_mark_shown(&t);
-        assert_int_equal(t.marks.count, i % 2 == 0 ? t.shown : 0);
+        assert_int_equal(t.marks.count, i % 2 == 0 ? t.shown_count : 0);
         assert_true(clock() - started < CLOCKS_PER_SEC);
     }
     measure(&t, "marks");

@@ -46,15 +46,15 @@ static void check_order(const struct table_type *type, const struct rows *rows, 
     for (uint32_t i = 0; i < rows->count; i++)
         expected[i] = i;
     sorting.rows = rows;
-    sorting.column = &type->columns[by.sort];
-    sorting.is_descending = sorting.column->falling != by.reverse;
+    sorting.column = &type->columns[by.sort_column];
+    sorting.is_descending = sorting.column->sorts_descending != by.is_reversed;
     qsort(expected, rows->count, sizeof(*expected), compare_rows);
     assert_int_equal(order_rows(&by, type, rows, &actual, &count), DI_OK);
     assert_int_equal(count, rows->count);
     for (size_t i = 0; i < count; i++)
         if (actual[i] != expected[i])
             fail_msg("sorted by '%s'%s, position %zu has row %u instead of %u",
-                     sorting.column->title, by.reverse ? " in reverse" : "", i, actual[i],
+                     sorting.column->title, by.is_reversed ? " in reverse" : "", i, actual[i],
                      expected[i]);
     free(actual);
     free(expected);
@@ -80,8 +80,9 @@ TEST(every_column_sorts_as_qsort_does)
     for (size_t t = 0; t < sizeof(tables) / sizeof(tables[0]); t++) {
         assert_true(tables[t].rows->count > 2);
         for (size_t c = 0; c < tables[t].type->column_count; c++) {
-            check_order(tables[t].type, tables[t].rows, (struct order){.sort = c});
-            check_order(tables[t].type, tables[t].rows, (struct order){.sort = c, .reverse = true});
+            check_order(tables[t].type, tables[t].rows, (struct order){.sort_column = c});
+            check_order(tables[t].type, tables[t].rows,
+                        (struct order){.sort_column = c, .is_reversed = true});
         }
     }
     snap_board_fini(&peer);

@@ -57,7 +57,7 @@ TEST(a_server_lists_active_peers_first_and_those_that_are_gone_last)
     grid_init(&t, &view_records);
     grid_update(&t, &rows, 1);
     for (size_t i = 0; i < 4; i++)
-        assert_int_equal(((const struct snap_record *)grid_shown(&t, i))->peer, order[i]);
+        assert_int_equal(((const struct snap_record *)grid_get_row(&t, i))->peer, order[i]);
     grid_fini(&t);
     rows_fini(&rows);
 }
@@ -77,7 +77,7 @@ TEST(a_running_timer_reaches_the_top_of_a_long_queue_in_the_next_frame)
     t.order_cost_us = 3000; /* whatever the sort has taken on this machine */
     ((struct snap_transfer *)rows_edit(&rows, 4999))->state = SNAP_TRANSFER_ACTIVE;
     grid_update(&t, &rows, 2 * frame_us);
-    assert_int_equal(((const struct snap_transfer *)grid_shown(&t, 0))->rfc, 5000);
+    assert_int_equal(((const struct snap_transfer *)grid_get_row(&t, 0))->rfc, 5000);
     grid_fini(&t);
     rows_fini(&rows);
 }

@@ -49,7 +49,7 @@ static struct span find_heading(struct vt *v, int y, const char *heading)
 /* Returns where a column begins. Only columns of a fixed width are aligned to the right. */
 static int start_of(const struct column *c, struct span heading)
 {
-    return c->right ? heading.to - c->width : heading.from;
+    return c->is_right_aligned ? heading.to - c->width : heading.from;
 }
 
 /* Returns the cells of a column, if row y has this table's headings. from == 0: it does not. */

@@ -80,7 +80,7 @@ static void wait_for_signals(void *arg)
         }
         first_sig = sig;
         first_us = clock_mono_us();
-        terminal_end_soon();
+        terminal_arm_watchdog();
         wake_fd_signal(signal_wake);
         run_callback(&first_signal_callback, true);
     }

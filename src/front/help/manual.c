@@ -228,9 +228,9 @@ static void list_key_bindings(struct buf *out)
             buf_printf(out, "%s.Ss %s\n.Bl -tag -width Shift-Down -compact\n", i > 0 ? ".El\n" : "",
                        keys[i].section);
         buf_append_str(out, ".It Sy ");
-        append_quoted(out, slice_of(keys[i].shown));
+        append_quoted(out, slice_of(keys[i].label));
         buf_append_char(out, '\n');
-        append_sentences(out, keys[i].what);
+        append_sentences(out, keys[i].description);
     }
     buf_append_str(out, ".El\n");
 }

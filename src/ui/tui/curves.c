@@ -183,9 +183,9 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_c
         down = up = (struct rect){r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
         up.x += down.w + 1;
     }
-    draw_throughput(down, g->utf8 ? g->down : "in ", s->load.down_bps, &s->down_history,
+    draw_throughput(down, g->has_utf8 ? g->down : "in ", s->load.down_bps, &s->down_history,
                     STYLE_CURVE_2);
-    draw_throughput(up, g->utf8 ? g->up : "out", s->load.up_bps, &s->up_history, STYLE_CURVE_1);
+    draw_throughput(up, g->has_utf8 ? g->up : "out", s->load.up_bps, &s->up_history, STYLE_CURVE_1);
     plot_draw_legend((struct rect){r.y + r.h, r.x + 1, 1, r.w - 2}, c->curves, c->count);
     r.h = down.y - r.y;
     if (c->count == 0 && r.h > 0)

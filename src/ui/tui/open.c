@@ -399,7 +399,7 @@ void open_update_search(struct app *a, enum prompt_outcome outcome)
     struct hits *h = &a->hits;
     struct search_query q;
     const bool fits = query_parse(slice_of(a->prompt.text), &q) == DI_OK;
-    const bool has_words = outcome != PROMPT_DROPPED && fits && !query_is_empty(&q);
+    const bool has_words = outcome != PROMPT_CANCELLED && fits && !query_is_empty(&q);
 
     if (outcome == PROMPT_DONE && !fits)
         app_show_message(a, "the query is longer than %d bytes", QUERY_BYTES_MAX);

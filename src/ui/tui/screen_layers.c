@@ -100,7 +100,7 @@ static bool follows_log(const struct app *a)
 {
     const struct grid *log = &a->dash.table[PANE_LOG];
 
-    return a->dash.focus == PANE_LOG && log->pinned && log->by.filter[0] == '\0';
+    return a->dash.focus == PANE_LOG && log->is_pinned && log->criteria.filter[0] == '\0';
 }
 
 /*

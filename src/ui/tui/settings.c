@@ -47,12 +47,12 @@ static void format_setting(const struct app *a, const struct grid *t, size_t set
 
     switch (settings[setting].kind) {
     case SETTING_ORDER:
-        if (t->by.sort != t->type->sort || t->by.reverse)
-            text = column_name(t->type, t->by.sort);
-        end = t->by.reverse ? REVERSED_SUFFIX : "";
+        if (t->criteria.sort_column != t->type->default_sort || t->criteria.is_reversed)
+            text = column_name(t->type, t->criteria.sort_column);
+        end = t->criteria.is_reversed ? REVERSED_SUFFIX : "";
         break;
     case SETTING_FILTER:
-        text = t->by.filter;
+        text = t->criteria.filter;
         break;
     case SETTING_THEME:
         text = cells_theme() != THEME_DARK ? cells_theme_name(cells_theme()) : "";
@@ -76,9 +76,9 @@ static void set_order(struct grid *t, const char *value)
 
         if (strlen(name) != n || strncmp(name, value, n) != 0)
             continue;
-        t->by.sort = i < t->type->column_count ? i : COLUMN_NONE;
-        t->by.reverse = reverse;
-        t->stale = true;
+        t->criteria.sort_column = i < t->type->column_count ? i : COLUMN_NONE;
+        t->criteria.is_reversed = reverse;
+        t->is_order_stale = true;
         return;
     }
 }
@@ -86,10 +86,10 @@ static void set_order(struct grid *t, const char *value)
 /* Offers a saved filter at the prompt. Applying it would hide rows, and limit what `D` downloads. */
 static void offer_filter(struct app *a, const struct grid *t, const char *value)
 {
-    char clean[sizeof(t->by.filter)];
+    char clean[sizeof(t->criteria.filter)];
 
     text_clean(clean, sizeof(clean), slice_of(value));
-    prompt_remember(&a->prompt, PROMPT_FILTER, clean);
+    prompt_add_history(&a->prompt, PROMPT_FILTER, clean);
 }
 
 /* Applies a saved value. Ignores values that this dashboard does not know. */
@@ -103,7 +103,7 @@ static void apply_setting(struct app *a, struct grid *t, size_t setting, const c
         offer_filter(a, t, value);
         break;
     case SETTING_THEME:
-        for (enum theme theme = THEME_DARK; theme < THEMES; theme++)
+        for (enum theme theme = THEME_DARK; theme < THEME_COUNT; theme++)
             if (strcmp(cells_theme_name(theme), value) == 0)
                 cells_set_theme(theme);
         break;

@@ -70,7 +70,7 @@ static bool refresh_snapshot(struct app *a)
         settings_load(a);
     if (a->cfg->should_ring_bell && old != NULL &&
         has_long_download_ended(&old->content.peer, &s->content.peer))
-        terminal_ring();
+        terminal_beep();
     snapshot_unref(old); /* the tables point into the new snapshot */
     return true;
 }
@@ -87,7 +87,7 @@ static bool collect_lookup_results(struct app *a)
     bool has_briefs = cfg->poll_briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
     if (has_briefs) /* the index may be sorted by year or status */
-        a->dash.table[PANE_INDEX].stale = true;
+        a->dash.table[PANE_INDEX].is_order_stale = true;
     if (!a->hits.is_open || a->hits.status.is_done ||
         !cfg->poll_search(cfg->library, &a->hits.status))
         return has_briefs;
@@ -128,7 +128,7 @@ static void handle_pending_signals(struct app *a)
             terminal_return();
         } else if (terminal_is_shown()) {
             terminal_repaint();
-            terminal_fit();
+            terminal_update_size();
         }
         a->dirty = true;
     }

@@ -22,12 +22,12 @@ static const char *describe_while_waiting(const struct app *a, const struct key_
     case KEY_DO_FOLLOW:
         return "retry this download if it has failed";
     case KEY_DO_PAGER:
-        return a->draw_ctx.content->peer.is_remote_view ? NULL : keys[KEY_DO_PAUSE - 1].what;
+        return a->draw_ctx.content->peer.is_remote_view ? NULL : keys[KEY_DO_PAUSE - 1].description;
     case KEY_DO_RETURN:
     case KEY_DO_CLOSE:
-        return key->what;
+        return key->description;
     default:
-        return is_in_section(key, KEYS_READER) ? NULL : key->what;
+        return is_in_section(key, KEYS_READER) ? NULL : key->description;
     }
 }
 
@@ -45,7 +45,7 @@ static const char *describe_on_server(const struct app *a, const struct key_row 
         return "show the details of the selected peer, or the selected log line in full";
     if (a->cfg->is_nested && (key->action == KEY_DO_QUIT || key->action == KEY_DO_QUIT_TOO))
         return "go back to the peer's dashboard";
-    return key->what;
+    return key->description;
 }
 
 const char *view_keys_describe(const void *arg, const struct key_row *key)
@@ -73,5 +73,5 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
         return NULL;
     if (action == KEY_DO_COMMAND && !runs_commands)
         return "enter the command 'peers [PATTERN]' or 'quit'";
-    return a->cfg->kind == TUI_RS ? describe_on_server(a, key) : key->what;
+    return a->cfg->kind == TUI_RS ? describe_on_server(a, key) : key->description;
 }

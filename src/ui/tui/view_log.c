@@ -24,9 +24,10 @@ static void describe(const void *row, char out[ROW_TEXT_SIZE])
 }
 
 static const struct column columns[] = {
-    {"time", 8, .rank = 1, FIELD(TIME, snap_line, at_s)},
-    {"", 1, .rank = 2, FIELD(WORD, snap_line, level), .words = levels, .style = level_style},
-    {"message", COLUMN_FLEX_MIN, .most = COLUMN_ALL, .rank = 3, FIELD(TEXT, snap_line, text)},
+    {"time", 8, .priority = 1, FIELD(TIME, snap_line, at_s)},
+    {"", 1, .priority = 2, FIELD(WORD, snap_line, level), .words = levels, .style = level_style},
+    {"message", COLUMN_FLEX_MIN, .max_width = COLUMN_ALL, .priority = 3,
+     FIELD(TEXT, snap_line, text)},
 };
 
 static const struct legend signs[] = {
@@ -39,10 +40,10 @@ static const struct legend signs[] = {
 
 const struct table_type view_log = {
     .columns = TABLE_COLUMNS(columns),
-    .sort = COLUMN_NONE,
-    .hint = "no log messages yet",
-    .headless = true,
-    .at_bottom = true,
+    .default_sort = COLUMN_NONE,
+    .empty_hint = "no log messages yet",
+    .hides_headings = true,
+    .follows_tail = true,
     .describe = describe,
     .legend = signs,
 };

@@ -1,6 +1,7 @@
 /*
- * Copies a text in two ways. xterm's sequence OSC 52 also works through ssh, but some terminals ignore
- * it, as tmux does by default. So the usual programs get the text, too. In the thread of tui_run.
+ * Copies text in two ways. xterm's OSC 52 sequence also works through ssh, but some terminals
+ * ignore it, as tmux does by default. So the text is also piped to the usual clipboard programs. UI
+ * thread only.
  */
 #include "p2pdi/ui/widget/clipboard.h"
 
@@ -10,7 +11,9 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-/* Pipes $1 to the clipboard programs. They run in the background, since a display may not answer. */
+/*
+ * Pipes $1 to the clipboard programs. They run in the background, since a display may not respond.
+ */
 static const char script[] =
     "text=$1; to() { printf %s \"$text\" | \"$@\"; }; exec >/dev/null 2>&1; {"
     " [ -z \"$TMUX\" ] || to tmux load-buffer -w - || to tmux load-buffer -;"

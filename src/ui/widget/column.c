@@ -1,4 +1,4 @@
-/* Formats the cells of a table, and fits its columns to the width. In the thread of tui_run. */
+/* Formats the cells of a table, and fits its columns to the width. UI thread only. */
 #include "p2pdi/ui/widget/column.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -13,7 +13,7 @@ const char *const reachable_words[] = {[SNAP_REACHABLE_UNKNOWN] = "?",
                                        [SNAP_REACHABLE_NO] = "no",
                                        [SNAP_REACHABLE_TUNNEL] = "tunnel"};
 
-void format_left(char out[FORMAT_SIZE], int64_t left_us)
+void format_time_left(char out[FORMAT_SIZE], int64_t left_us)
 {
     long long s = left_us <= 0 ? 0 : (left_us + 999999) / 1000000;
 
@@ -192,7 +192,7 @@ void column_format(const struct column *c, const struct draw_context *m, const v
         break;
     case KIND_LEFT:
         if (read_number(c, row) != 0)
-            format_left(out, (int64_t)read_number(c, row) - m->now_us);
+            format_time_left(out, (int64_t)read_number(c, row) - m->now_us);
         break;
     case KIND_WORD:
         snprintf(out, CELL_SIZE, "%s", c->words[read_number(c, row)]);
@@ -200,39 +200,39 @@ void column_format(const struct column *c, const struct draw_context *m, const v
     }
 }
 
-#define WHOLE_FIRST 30 /* the column of RFC titles grows to this width before others grow */
+#define TITLE_PRIORITY_WIDTH 30 /* the column of RFC titles grows to this width before the others */
 
 static bool can_grow(const struct column *c, int width)
 {
-    return width > 0 && width < c->most;
+    return width > 0 && width < c->max_width;
 }
 
 /* Gives the spare width to the columns that can grow: first to RFC titles, then in equal shares. */
-static void share_rest(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
+static void distribute_spare_width(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
 {
     for (size_t c = 0; c < type->column_count; c++) {
-        const int extra = DI_MIN(WHOLE_FIRST - widths[c], rest);
+        const int extra = DI_MIN(TITLE_PRIORITY_WIDTH - widths[c], rest);
 
-        if (type->columns[c].whole && widths[c] > 0 && extra > 0) {
+        if (type->columns[c].expands_when_selected && widths[c] > 0 && extra > 0) {
             widths[c] += extra;
             rest -= extra;
         }
     }
     while (rest > 0) {
-        int takers = 0;
+        int growable = 0;
 
         for (size_t c = 0; c < type->column_count; c++)
             if (can_grow(&type->columns[c], widths[c]))
-                takers++;
-        if (takers == 0)
+                growable++;
+        if (growable == 0)
             return;
 
-        const int share = DI_MAX(rest / takers, 1);
+        const int share = DI_MAX(rest / growable, 1);
 
         for (size_t c = 0; c < type->column_count && rest > 0; c++) {
             if (!can_grow(&type->columns[c], widths[c]))
                 continue;
-            const int taken = DI_MIN(type->columns[c].most - widths[c], share);
+            const int taken = DI_MIN(type->columns[c].max_width - widths[c], share);
 
             widths[c] += taken;
             rest -= taken;
@@ -267,13 +267,14 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
         size_t worst = 0;
 
         for (size_t c = 1; c < type->column_count; c++)
-            if (widths[c] > 0 && (widths[worst] == 0 || columns[c].rank < columns[worst].rank))
+            if (widths[c] > 0 &&
+                (widths[worst] == 0 || columns[c].priority < columns[worst].priority))
                 worst = c;
         needed -= widths[worst] + 1;
         widths[worst] = 0;
         narrow = true;
     }
-    share_rest(type, w - needed, widths);
+    distribute_spare_width(type, w - needed, widths);
     for (size_t c = 0; c < type->column_count; c++)
         if (widths[c] > w)
             widths[c] = w;

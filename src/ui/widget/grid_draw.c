@@ -1,4 +1,4 @@
-/* Draws a scrolling table, and finds the row in a screen line. In the thread of tui_run. */
+/* Draws a scrolling table, and maps screen lines to rows. UI thread only. */
 #include "grid_impl.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#define PAGE_SMALL 6 /* with fewer lines than this, the selected row is not wrapped */
+#define EXPAND_MIN_LINES 6 /* with fewer lines than this, the selected row is not wrapped */
 
 static void draw_titles(const struct grid *t, int y, int x, const int widths[COLUMNS_MAX])
 {
@@ -14,20 +14,23 @@ static void draw_titles(const struct grid *t, int y, int x, const int widths[COL
 
     for (size_t c = 0; c < t->type->column_count; c++) {
         const struct column *column = &t->type->columns[c];
-        bool sorted = c == t->by.sort;
-        const char *arrow = column->falling != t->by.reverse ? g->down : g->up;
+        bool sorted = c == t->criteria.sort_column;
+        const char *arrow = column->sorts_descending != t->criteria.is_reversed ? g->down : g->up;
         char title[64];
 
         if (widths[c] <= 0)
             continue;
         snprintf(title, sizeof(title), "%s%s", column->title, sorted ? arrow : "");
         draw_field(y, x, widths[c], sorted ? STYLE_TEXT | STYLE_BOLD : STYLE_DIM, title,
-                   column->right, NULL);
+                   column->is_right_aligned, NULL);
         x += widths[c] + 1;
     }
 }
 
-/* Wraps a text, and draws the lines that fit into r with `needle` highlighted. Counts all lines. */
+/*
+ * Wraps text, and draws the lines that fit into `r`, highlighting `needle`. Returns the total
+ * number of lines.
+ */
 static int draw_lines(struct rect r, unsigned style, const char *text, const char *needle)
 {
     int lines = 0;
@@ -46,46 +49,46 @@ static int draw_lines(struct rect r, unsigned style, const char *text, const cha
     return lines;
 }
 
-/* Returns the column whose text is shown whole in the selected row; COLUMN_NONE: there is none. */
-static size_t whole_column(const struct grid *t)
+/* Returns the column whose text is shown in full in the selected row, or COLUMN_NONE. */
+static size_t expanding_column(const struct grid *t)
 {
     for (size_t c = 0; c < t->type->column_count; c++)
-        if (t->type->columns[c].whole && t->widths[c] > 0)
+        if (t->type->columns[c].expands_when_selected && t->widths[c] > 0)
             return c;
     return COLUMN_NONE;
 }
 
 /*
- * Draws what the selected row has below its first line, from y on: a text that its column cuts, and the
- * detail. Returns how many lines that takes; y < 0: only counts them. At most half of the page.
+ * Draws the selected row's extra lines, starting at y: the full text of a truncated cell, and the
+ * detail line. Returns their number, which is at most half a page. If y < 0, only counts them.
  */
-static int draw_rest(const struct grid *t, int y, const struct draw_context *m)
+static int draw_expansion(const struct grid *t, int y, const struct draw_context *m)
 {
-    size_t whole = whole_column(t);
-    const void *row = grid_shown(t, t->cursor);
+    size_t expanding = expanding_column(t);
+    const void *row = grid_get_row(t, t->cursor);
     char text[CELL_SIZE], detail[CELL_SIZE] = "";
-    int x = t->drawn.x + 1;
+    int x = t->area.x + 1;
 
-    if (whole == COLUMN_NONE || row == NULL || t->page < PAGE_SMALL)
+    if (expanding == COLUMN_NONE || row == NULL || t->page_lines < EXPAND_MIN_LINES)
         return 0;
-    for (size_t c = 0; c < whole; c++)
+    for (size_t c = 0; c < expanding; c++)
         if (t->widths[c] > 0)
             x += t->widths[c] + 1;
-    column_format(&t->type->columns[whole], m, row, text);
+    column_format(&t->type->columns[expanding], m, row, text);
     if (t->type->detail != NULL)
         t->type->detail(m, row, detail);
 
-    const char *uncut = text_cells(text) > t->widths[whole] ? text : "";
-    struct rect r = {y, x, 0, t->drawn.x + t->drawn.w - x};
+    const char *full_text = text_cells(text) > t->widths[expanding] ? text : "";
+    struct rect r = {y, x, 0, t->area.x + t->area.w - x};
     const int detail_lines = detail[0] != '\0' ? 1 : 0;
-    const int lines = DI_MIN(draw_lines(r, 0, uncut, NULL) + detail_lines, t->page / 2);
+    const int lines = DI_MIN(draw_lines(r, 0, full_text, NULL) + detail_lines, t->page_lines / 2);
 
     if (y < 0 || lines == 0)
         return lines;
     for (int i = 0; i < lines; i++)
-        draw_blank(y + i, t->drawn.x, t->drawn.w, STYLE_REVERSE);
+        draw_blank(y + i, t->area.x, t->area.w, STYLE_REVERSE);
     r.h = lines - detail_lines;
-    draw_lines(r, STYLE_REVERSE, uncut, t->search);
+    draw_lines(r, STYLE_REVERSE, full_text, t->search);
     draw_text(y + lines - 1, x, r.w, STYLE_REVERSE, detail);
     return lines;
 }
@@ -93,8 +96,8 @@ static int draw_rest(const struct grid *t, int y, const struct draw_context *m)
 static void draw_row(const struct grid *t, int y, size_t position, bool selected,
                      const struct draw_context *m)
 {
-    struct rect r = t->drawn;
-    const size_t index = grid_row_at(t, position);
+    struct rect r = t->area;
+    const size_t index = grid_row_index(t, position);
     const void *row = rows_at(t->rows, index);
     unsigned style = t->type->style != NULL ? t->type->style(row) : STYLE_TEXT;
     unsigned reverse = selected ? STYLE_REVERSE : 0;
@@ -109,34 +112,34 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
         const struct column *column = &t->type->columns[c];
         int w = t->widths[c];
         /* The selected row is one bar, so its columns have no colours of their own. */
-        bool own = column->style != NULL && style == STYLE_TEXT && !selected;
-        unsigned as = (own ? column->style(row) : style) | reverse;
+        bool has_own_style = column->style != NULL && style == STYLE_TEXT && !selected;
+        unsigned cell_style = (has_own_style ? column->style(row) : style) | reverse;
         char text[CELL_SIZE];
 
         if (w <= 0)
             continue;
         if (column->draw != NULL) {
-            column->draw(m, row, (struct rect){y, x, 1, w}, as);
+            column->draw(m, row, (struct rect){y, x, 1, w}, cell_style);
         } else {
             column_format(column, m, row, text);
-            draw_field(y, x, w, as, text, column->right, t->search);
+            draw_field(y, x, w, cell_style, text, column->is_right_aligned, t->search);
         }
         x += w + 1;
     }
 }
 
 /* Makes the selected row visible, with all of its lines. */
-static void scroll(struct grid *t)
+static void scroll_to_cursor(struct grid *t)
 {
-    size_t page = (size_t)(t->page - t->extra);
+    size_t page = (size_t)(t->page_lines - t->expanded_lines);
 
     if (t->cursor < t->top)
         t->top = t->cursor;
     if (t->cursor >= t->top + page)
         t->top = t->cursor - page + 1;
-    /* No line at the end is empty while rows are hidden at the top. */
-    if (t->top + page > t->shown)
-        t->top = t->shown > page ? t->shown - page : 0;
+    /* Do not leave empty lines at the end while rows are hidden at the top. */
+    if (t->top + page > t->shown_count)
+        t->top = t->shown_count > page ? t->shown_count - page : 0;
 }
 
 static bool has_any_answered(const struct rows *peers)
@@ -150,24 +153,25 @@ static bool has_any_answered(const struct rows *peers)
     return false;
 }
 
-/* Draws why the table has no rows. */
+/* Draws a message that explains why the table is empty. */
 static void draw_empty(const struct grid *t, struct rect r, const struct draw_context *m)
 {
     char error[ROW_TEXT_SIZE];
     const struct snap_peer_status *peer = &m->content->peer;
-    const char *hint = t->type->hint;
+    const char *hint = t->type->empty_hint;
 
-    if (t->by.filter[0] != '\0') {
+    if (t->criteria.filter[0] != '\0') {
         hint = "nothing matches the filter";
-    } else if (t->by.argument != 0) {
+    } else if (t->criteria.argument != 0) {
         hint = "none yet";
-    } else if (t->type->hint_outside != NULL && peer->is_remote_view) {
-        hint = t->type->hint_outside;
+    } else if (t->type->empty_hint_remote != NULL && peer->is_remote_view) {
+        hint = t->type->empty_hint_remote;
     } else if (t->type->needs_rs && peer->rs_error != NULL) {
         format_server_error(error, peer);
         hint = error;
-    } else if (t->type->hint_joined != NULL && (peer->is_registered || peer->is_download_only)) {
-        hint = t->type->hint_joined;
+    } else if (t->type->empty_hint_registered != NULL &&
+               (peer->is_registered || peer->is_download_only)) {
+        hint = t->type->empty_hint_registered;
     } else if (t->type->hint_answered != NULL && has_any_answered(&m->content->peers)) {
         hint = t->type->hint_answered;
     }
@@ -185,28 +189,28 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_co
     const int rows = r.y + r.h - first;
     int y = first;
 
-    t->page = DI_MAX(rows, 1);
-    t->extra = 0;
-    t->drawn = r;
+    t->page_lines = DI_MAX(rows, 1);
+    t->expanded_lines = 0;
+    t->area = r;
     if (focused)
         terminal_cursor(first, r.x);
     if (r.h < 1 || r.w < 1 || t->rows == NULL)
         return;
-    t->narrow = columns_fit(t->type, t->shift, r.w - 1, t->widths);
+    t->has_hidden_columns = columns_fit(t->type, t->column_offset, r.w - 1, t->widths);
     if (grid_has_titles(t, r))
         draw_titles(t, r.y, r.x + 1, t->widths);
-    if (t->shown == 0)
+    if (t->shown_count == 0)
         draw_empty(t, (struct rect){first, r.x + 1, rows, r.w - 1}, m);
     if (focused)
-        t->extra = draw_rest(t, -1, m);
-    scroll(t);
-    for (size_t at = t->top; y < first + t->page && at < t->shown; at++, y++) {
+        t->expanded_lines = draw_expansion(t, -1, m);
+    scroll_to_cursor(t);
+    for (size_t at = t->top; y < first + t->page_lines && at < t->shown_count; at++, y++) {
         bool selected = focused && at == t->cursor;
 
         draw_row(t, y, at, selected, m);
         if (selected) {
             terminal_cursor(y, r.x);
-            y += draw_rest(t, y + 1, m);
+            y += draw_expansion(t, y + 1, m);
         }
     }
 }
@@ -214,19 +218,19 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_co
 void grid_position_text(const struct grid *t, char out[48])
 {
     out[0] = '\0';
-    if (t->shown > (size_t)(t->page - t->extra))
-        snprintf(out, 48, "%zu/%zu", t->cursor + 1, t->shown);
+    if (t->shown_count > (size_t)(t->page_lines - t->expanded_lines))
+        snprintf(out, 48, "%zu/%zu", t->cursor + 1, t->shown_count);
 }
 
 bool grid_position_at(const struct grid *t, int y, size_t *position)
 {
-    int line = y - first_row_y(t, t->drawn);
+    int line = y - first_row_y(t, t->area);
     const int below_cursor = line - (int)(t->cursor - t->top);
 
-    if (line < 0 || line >= t->page)
+    if (line < 0 || line >= t->page_lines)
         return false;
     if (below_cursor > 0)
-        line -= DI_MIN(below_cursor, t->extra);
+        line -= DI_MIN(below_cursor, t->expanded_lines);
     *position = t->top + (size_t)line;
-    return *position < t->shown;
+    return *position < t->shown_count;
 }

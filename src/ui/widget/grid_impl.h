@@ -1,11 +1,11 @@
-/* Has the helpers that grid.c and grid_draw.c share. In the thread of tui_run. */
+/* Helpers shared by grid.c and grid_draw.c. UI thread only. */
 #ifndef P2PDI_WIDGET_GRID_IMPL_H
 #define P2PDI_WIDGET_GRID_IMPL_H
 
 #include "p2pdi/ui/widget/grid.h"
 
 /* Returns the index in the snapshot of the row at a position. */
-static inline size_t grid_row_at(const struct grid *t, size_t position)
+static inline size_t grid_row_index(const struct grid *t, size_t position)
 {
     return t->order != NULL ? t->order[position] : position;
 }
@@ -20,9 +20,9 @@ static inline uint64_t grid_identity(const struct grid *t, size_t row)
 
 static inline bool grid_has_titles(const struct grid *t, struct rect r)
 {
-    if (t->type->headless || r.h < 2)
+    if (t->type->hides_headings || r.h < 2)
         return false;
-    return r.h > t->type->rows_first || t->shown < (size_t)r.h;
+    return r.h > t->type->min_rows_for_headings || t->shown_count < (size_t)r.h;
 }
 
 #endif

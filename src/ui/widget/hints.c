@@ -1,4 +1,4 @@
-/* Lists the keys of each view in the bottom line. keys.h names the keys. In the thread of tui_run. */
+/* Lists the keys of each view in the bottom line. keys.h names the keys. UI thread only. */
 #include "p2pdi/ui/widget/hints.h"
 
 #include "p2pdi/ui/widget/fitted_line.h"
@@ -8,18 +8,18 @@
 
 #define PEER_TABLES (HINTS_PEERS | HINTS_INDEX | HINTS_TRANSFERS)
 #define PEER_PANES (PEER_TABLES | HINTS_LOG)
-#define RS_TABLES (HINTS_RECORDS | HINTS_REQUESTS | HINTS_RS_LOG | HINTS_OUTSIDE)
+#define RS_TABLES (HINTS_RECORDS | HINTS_REQUESTS | HINTS_RS_LOG | HINTS_REMOTE)
 #define RS_PANES (RS_TABLES | HINTS_RATES)
-#define TEXTS (HINTS_READER | HINTS_CONTENTS)
+#define READER_VIEWS (HINTS_READER | HINTS_CONTENTS)
 
-/* The rank of the hint for the next pane while that pane is hidden. */
-#define RANK_PANE_HIDDEN 95
+/* The priority of the hint for the next pane while that pane is hidden. */
+#define HIDDEN_PANE_PRIORITY 95
 
 static const struct hint {
-    enum key_action action, also; /* also: a second key in the same brackets; 0: none */
-    unsigned places;
-    int rank; /* a narrow line drops the hint of the lowest rank first */
-    const char *word;
+    enum key_action action, second_action; /* second_action: shown in the same brackets; 0: none */
+    unsigned flags;
+    int priority; /* a narrow line drops the lowest priority first */
+    const char *label;
 } hints[] = {
     {KEY_DO_REGISTER, 0, PEER_TABLES, 92, "register"},
     {KEY_DO_PQUERY, 0, PEER_TABLES, 92, "pquery"},
@@ -31,10 +31,10 @@ static const struct hint {
     {KEY_DO_OPEN, 0, HINTS_PEERS, 88, "list RFCs"},
     {KEY_DO_OPEN, 0, HINTS_LOG | HINTS_RS_LOG, 88, "full line"},
     {KEY_DO_OPEN, 0, HINTS_RECORDS, 88, "details"},
-    {KEY_DO_OPEN, 0, HINTS_OUTSIDE, 88, "open"},
+    {KEY_DO_OPEN, 0, HINTS_REMOTE, 88, "open"},
     {KEY_DO_BACK, 0, HINTS_REQUESTS, 88, "all peers"},
     {KEY_DO_GET, 0, HINTS_DOWNLOAD, 86, "download"},
-    {KEY_DO_PAUSE, 0, HINTS_WORKING, 87, "Pause"},
+    {KEY_DO_PAUSE, 0, HINTS_DOWNLOADING, 87, "Pause"},
     {KEY_DO_PAUSE, 0, HINTS_PAUSED, 93, "resume"},
     {KEY_DO_CANCEL, 0, HINTS_TRANSFERS, 84, "cancel"},
     {KEY_DO_CANCEL_ALL, 0, HINTS_TRANSFERS, 70, "cancel all"},
@@ -57,7 +57,7 @@ static const struct hint {
     {KEY_DO_FOLLOW, 0, HINTS_CONTENTS, 80, "go to section"},
     {KEY_DO_CONTENTS, 0, HINTS_READER, 70, "contents"},
     {KEY_DO_CONTENTS, 0, HINTS_CONTENTS, 70, "back to text"},
-    {KEY_DO_SEARCH, 0, TEXTS, 75, "search"},
+    {KEY_DO_SEARCH, 0, READER_VIEWS, 75, "search"},
     {KEY_DO_LINK_NEXT, 0, HINTS_READER, 65, "link"},
     {KEY_DO_FOLLOW, 0, HINTS_READER, 60, "follow"},
     {KEY_DO_RETURN, 0, HINTS_READER, 50, "back"},
@@ -70,51 +70,53 @@ static const struct hint {
     {KEY_DO_TOP, KEY_DO_BOTTOM, HINTS_DEMO_SCROLLS, 60, "top/end"},
     {KEY_DO_REPAINT, 0, HINTS_DEMO, 30, "redraw"},
     {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "suspend"},
-    {KEY_DO_OPEN, 0, HINTS_DEMO_GOES_ON, 95, "run a peer yourself"},
+    {KEY_DO_OPEN, 0, HINTS_DEMO_CONTINUE, 95, "run a peer yourself"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
-    {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"}, /* a low rank, since the header names this key too */
-    {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
+    /* low priority, since the header shows this key too */
+    {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"},
+    {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | READER_VIEWS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
     {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
 };
 #define HINT_COUNT (sizeof(hints) / sizeof(hints[0]))
 
 /* Points *key to the first key of an action, such as "?" in "? F1". Returns its length. */
-static int key_of(enum key_action action, const char **key)
+static int first_key_label(enum key_action action, const char **key)
 {
-    *key = action == KEY_NONE ? "" : keys[action - 1].shown;
+    *key = action == KEY_NONE ? "" : keys[action - 1].label;
     return (int)strcspn(*key, " ");
 }
 
-static void add_hint(struct fitted_line *p, const struct hint *h, int rank, const char *word)
+static void add_hint(struct fitted_line *p, const struct hint *h, int priority, const char *word)
 {
     const char *key, *also;
-    const int key_len = key_of(h->action, &key);
-    const int also_len = key_of(h->also, &also);
+    const int key_len = first_key_label(h->action, &key);
+    const int also_len = first_key_label(h->second_action, &also);
     const char *gap = key_len > 1 && also_len > 0 ? " " : "";
 
-    /* "[d]ownload": the key stands for the first letter where it can. */
+    /* "[d]ownload": where possible, the key replaces the first letter. */
     if (key_len == 1 && also_len == 0 && key[0] == word[0])
         word++;
-    fitted_line_add(p, rank, STYLE_TEXT, "[%.*s%s%.*s]%s", key_len, key, gap, also_len, also, word);
+    fitted_line_add(p, priority, STYLE_TEXT, "[%.*s%s%.*s]%s", key_len, key, gap, also_len, also,
+                    word);
     fitted_line_highlight(
         p, (struct highlight){1, (size_t)(key_len + also_len) + strlen(gap), STYLE_TITLE});
 }
 
-void hints_draw(struct rect r, unsigned place, const char *next)
+void hints_draw(struct rect r, unsigned flags, const char *next)
 {
     struct fitted_line p = {0};
 
     for (size_t i = 0; i < HINT_COUNT; i++) {
         const struct hint *h = &hints[i];
 
-        if ((h->places & place) == 0 || (h->action == KEY_DO_ZOOM && (place & HINTS_ZOOM) == 0))
+        if ((h->flags & flags) == 0 || (h->action == KEY_DO_ZOOM && (flags & HINTS_ZOOM) == 0))
             continue;
-        if (h->action == KEY_DO_QUIT && (place & HINTS_NESTED) != 0)
-            add_hint(&p, h, h->rank, "back");
+        if (h->action == KEY_DO_QUIT && (flags & HINTS_NESTED) != 0)
+            add_hint(&p, h, h->priority, "back");
         else if (h->action != KEY_DO_PANE_NEXT || next == NULL)
-            add_hint(&p, h, h->rank, h->word);
+            add_hint(&p, h, h->priority, h->label);
         else if (next[0] != '\0')
-            add_hint(&p, h, RANK_PANE_HIDDEN, next);
+            add_hint(&p, h, HIDDEN_PANE_PRIORITY, next);
     }
     fitted_line_draw(&p, r, 1);
 }

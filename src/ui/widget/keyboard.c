@@ -1,9 +1,9 @@
 /*
- * Turns the terminal's bytes into keys and reports of the mouse. In the thread of tui_run.
+ * Decodes the terminal's input into keys and mouse reports. UI thread only.
  *
- * curses decodes the keys that terminfo knows. This file reads all other escape sequences (ECMA-48).
- * That includes the mouse's: if several reports arrive together, each version of curses merges,
- * reorders or drops them in its own way.
+ * curses decodes the keys that terminfo knows. This file parses all other escape sequences
+ * (ECMA-48). That includes mouse reports: if several arrive together, each version of curses
+ * merges, reorders or drops them differently.
  */
 #include "keyboard.h"
 
@@ -16,10 +16,10 @@
 #include <string.h>
 
 #define ESCAPE_DELAY_MS 20
-#define SEQUENCE_DELAY_MS 1000 /* a slow link may cut an escape sequence in two */
-#define AHEAD_MAX 64
+#define SEQUENCE_DELAY_MS 1000 /* a slow connection may split an escape sequence */
+#define LOOKAHEAD_MAX 64
 #define EXTENDED_KEYS_MAX 512
-#define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in the number of a button */
+#define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in a button number */
 
 static struct {
     WINDOW *window;
@@ -27,17 +27,17 @@ static struct {
     struct {
         int key;
         uint32_t ch;
-    } ahead[AHEAD_MAX]; /* keys that were read, but not yet returned */
+    } lookahead[LOOKAHEAD_MAX]; /* keys that were read, but not yet returned */
     size_t count;
-    int after_esc;         /* a key that terminal_line_key has read too early; 0: none */
+    int after_esc;         /* a key that terminal_line_key has read ahead; 0: none */
     uint32_t after_esc_ch; /* the character of the key in after_esc */
     bool reads_utf8;
     bool has_mouse;
     struct mouse_press press;
 } self;
 
-/* In "1;3D", 2 is Shift, 3 Alt, 5 Ctrl and 9 Meta. Small letters and ^ at the end are rxvt's. */
-const struct key_forms screen_key_forms[] = {
+/* In "1;3D", 2 is Shift, 3 Alt, 5 Ctrl and 9 Meta. A final lowercase letter or ^ is rxvt's form. */
+const struct key_sequences terminal_key_sequences[] = {
     {KEY_UP, {"\033[A", "\033OA"}},
     {KEY_DOWN, {"\033[B", "\033OB"}},
     {KEY_RIGHT, {"\033[C", "\033OC"}},
@@ -63,8 +63,8 @@ static void define_keys(void)
     /* Drops terminfo's extended keys. They have no fixed codes, and some are Esc and another key. */
     for (int key = KEY_MAX; key < KEY_MAX + EXTENDED_KEYS_MAX; key++)
         define_key(NULL, key);
-    for (const struct key_forms *row = screen_key_forms; row->key != 0; row++) {
-        for (const char *const *form = row->forms; *form != NULL; form++) {
+    for (const struct key_sequences *row = terminal_key_sequences; row->key != 0; row++) {
+        for (const char *const *form = row->sequences; *form != NULL; form++) {
             define_key(*form, 0);
             define_key(*form, row->key);
         }
@@ -108,7 +108,7 @@ void keyboard_renew_mouse(void)
     }
 }
 
-/* Reads the rest of a character of UTF-8. Its first byte has a leading 1 bit for each byte. */
+/* Reads the rest of a UTF-8 character. Its first byte has one leading 1 bit per byte. */
 static uint32_t finish_character(int first)
 {
     char bytes[4] = {(char)first};
@@ -148,7 +148,7 @@ static int read_key(wint_t *c)
     return OK;
 }
 
-/* Returns the key at index `at` of the look-ahead, at most self.count. -1: none has come in time. */
+/* Returns the key at index `at` (at most self.count) of the look-ahead buffer, or -1 on timeout. */
 static int peek(size_t at, int wait_ms)
 {
     if (at == self.count) {
@@ -159,17 +159,17 @@ static int peek(size_t at, int wait_ms)
 
         if (rc == ERR)
             return -1;
-        self.ahead[at].key = rc == KEY_CODE_YES || c < 0x80 ? (int)c : KEY_CHARACTER;
-        self.ahead[at].ch = rc == KEY_CODE_YES ? 0 : (uint32_t)c;
+        self.lookahead[at].key = rc == KEY_CODE_YES || c < 0x80 ? (int)c : KEY_CHARACTER;
+        self.lookahead[at].ch = rc == KEY_CODE_YES ? 0 : (uint32_t)c;
         self.count++;
     }
-    return self.ahead[at].key;
+    return self.lookahead[at].key;
 }
 
-static void drop(size_t count)
+static void consume_keys(size_t count)
 {
     self.count -= count;
-    memmove(self.ahead, self.ahead + count, self.count * sizeof(self.ahead[0]));
+    memmove(self.lookahead, self.lookahead + count, self.count * sizeof(self.lookahead[0]));
 }
 
 /* Does `key` end an escape sequence that began with Esc and `kind`? `last` is the key before. */
@@ -189,7 +189,7 @@ static bool continues_sequence(int kind, int last, int key)
     return last != KEY_ESC && (is_printable || key == KEY_CHARACTER || key == KEY_ESC);
 }
 
-/* Returns the length of the complete sequence that comes next; 0 if there is none. */
+/* Returns the length of the next escape sequence if it is complete, or else 0. */
 static size_t measure_sequence(void)
 {
     /* After Esc, curses has already waited for the next byte. */
@@ -199,7 +199,7 @@ static size_t measure_sequence(void)
     if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
         return 0;
     for (size_t at = 2;; at++) {
-        if (at == AHEAD_MAX) /* this is too long to be typed text, so only its end matters */
+        if (at == LOOKAHEAD_MAX) /* too long to be typed text, so only its end matters */
             at = --self.count;
         const int key = peek(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
 
@@ -212,14 +212,14 @@ static size_t measure_sequence(void)
 }
 
 /*
- * Is the next sequence a press of the mouse? If so, it sets self.press. xterm has two forms for the
- * button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with a byte for each number.
+ * Is the next sequence a mouse press? If so, sets self.press. xterm has two encodings for the
+ * button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with one byte per number.
  */
 static bool read_press(size_t length)
 {
     int numbers[3] = {0};
 
-    if (self.ahead[1].key != '[' || self.ahead[length - 1].key != 'M')
+    if (self.lookahead[1].key != '[' || self.lookahead[length - 1].key != 'M')
         return false;
     if (length == 3) {
         wtimeout(self.window, self.has_mouse ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
@@ -229,9 +229,9 @@ static bool read_press(size_t length)
 
             numbers[i] = (byte == KEY_BACKSPACE ? 0x7f : byte) - ' ';
         }
-    } else if (self.ahead[2].key == '<') {
+    } else if (self.lookahead[2].key == '<') {
         for (size_t at = 3, i = 0; at < length - 1 && i < 3; at++) {
-            const int key = self.ahead[at].key;
+            const int key = self.lookahead[at].key;
 
             if (key == ';')
                 i++;
@@ -248,13 +248,16 @@ static bool read_press(size_t length)
            (button == MOUSE_LEFT || button == MOUSE_WHEEL_UP || button == MOUSE_WHEEL_DOWN);
 }
 
-/* Returns the key of the next sequence, which may have come too slowly for curses; 0: unknown. */
-static int key_of_sequence(size_t length)
+/*
+ * Returns the key for the next sequence, which may have arrived too slowly for curses; 0 if
+ * unknown.
+ */
+static int decode_sequence(size_t length)
 {
-    char bytes[AHEAD_MAX + 1] = "";
+    char bytes[LOOKAHEAD_MAX + 1] = "";
 
     for (size_t i = 0; i < length; i++)
-        bytes[i] = (char)self.ahead[i].key;
+        bytes[i] = (char)self.lookahead[i].key;
     return DI_MAX(key_defined(bytes), 0);
 }
 
@@ -270,19 +273,19 @@ int terminal_key(uint32_t *ch)
         const size_t length = measure_sequence();
 
         if (length > 0) {
-            key = read_press(length) ? KEY_MOUSE_PRESS : key_of_sequence(length);
-            drop(length);
+            key = read_press(length) ? KEY_MOUSE_PRESS : decode_sequence(length);
+            consume_keys(length);
         } else {
-            key = self.ahead[0].key;
-            *ch = self.ahead[0].ch;
-            drop(1);
+            key = self.lookahead[0].key;
+            *ch = self.lookahead[0].ch;
+            consume_keys(1);
         }
     }
     return key;
 }
 
-/* Returns what a key means in a line if Alt is held; 0: nothing. */
-static int with_alt(int key)
+/* Returns the line-editing key that `key` becomes with Alt, or 0 if there is none. */
+static int map_alt_key(int key)
 {
     switch (key) {
     case 'b':
@@ -311,7 +314,7 @@ int terminal_line_key(uint32_t *ch)
         return key;
     uint32_t next_ch = 0;
     const int next = terminal_key(&next_ch);
-    const int word_key = with_alt(next);
+    const int word_key = map_alt_key(next);
 
     if (word_key != 0) {
         *ch = 0;

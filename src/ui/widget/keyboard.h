@@ -1,12 +1,12 @@
-/* Turns the terminal's bytes into keys and reports of the mouse. In the thread of tui_run. */
+/* Decodes the terminal's input into keys and mouse reports. UI thread only. */
 #ifndef P2PDI_WIDGET_KEYBOARD_H
 #define P2PDI_WIDGET_KEYBOARD_H
 
 #include <ncurses.h>
 
-/* Lets screen_key read from that window, which curses fills from `in`. */
+/* Makes terminal_key read from `window`, which curses fills from `in`. */
 void keyboard_start(WINDOW *window, FILE *in);
-/* Asks the terminal again for reports of the mouse, if that is on. */
+/* Enables the terminal's mouse reporting again, if the mouse is on. */
 void keyboard_renew_mouse(void);
 
 #endif

@@ -31,10 +31,10 @@ enum key_action keys_find(int code, enum key_context context)
     return KEY_NONE;
 }
 
-bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
+bool keys_move(enum key_action action, size_t page, size_t last, size_t *position)
 {
-    const size_t up = *at;
-    const size_t down = last > *at ? last - *at : 0;
+    const size_t up = *position;
+    const size_t down = last > *position ? last - *position : 0;
 
     if (action == KEY_DO_HALF_UP || action == KEY_DO_HALF_DOWN)
         page = (page + 1) / 2;
@@ -43,30 +43,30 @@ bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
     case KEY_DO_UP:
     case KEY_DO_LINE_UP:
         if (up > 0)
-            --*at;
+            --*position;
         return true;
     case KEY_DO_DOWN:
     case KEY_DO_LINE_DOWN:
         if (down > 0)
-            ++*at;
+            ++*position;
         return true;
     case KEY_DO_PAGE_UP:
     case KEY_DO_PAGE_BACK:
     case KEY_DO_HALF_UP:
-        *at -= DI_MIN(up, page);
+        *position -= DI_MIN(up, page);
         return true;
     case KEY_DO_PAGE_DOWN:
     case KEY_DO_PAGE_SPACE:
     case KEY_DO_HALF_DOWN:
-        *at += DI_MIN(down, page);
+        *position += DI_MIN(down, page);
         return true;
     case KEY_DO_TOP:
     case KEY_DO_FIRST:
-        *at = 0;
+        *position = 0;
         return true;
     case KEY_DO_BOTTOM:
     case KEY_DO_LAST:
-        *at = last;
+        *position = last;
         return true;
     default:
         return false;

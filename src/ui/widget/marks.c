@@ -1,4 +1,4 @@
-/* Keeps the marked rows of a table as a sorted array of their identities. Pure. */
+/* Stores the marked rows of a table as a sorted array of their identities. Pure. */
 #include "p2pdi/ui/widget/marks.h"
 
 #include "p2pdi/common/base/array.h"
@@ -7,11 +7,11 @@
 
 void marks_fini(struct marks *m)
 {
-    free(m->id);
+    free(m->ids);
     *m = (struct marks){0};
 }
 
-static int compare(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
     const uint64_t *x = a, *y = b;
 
@@ -22,45 +22,45 @@ static int compare(const void *a, const void *b)
 
 bool marks_has(const struct marks *m, uint64_t id)
 {
-    return m->count > 0 && bsearch(&id, m->id, m->count, sizeof(id), compare) != NULL;
+    return m->count > 0 && bsearch(&id, m->ids, m->count, sizeof(id), compare_ids) != NULL;
 }
 
-void marks_put(struct marks *m, uint64_t id)
+void marks_append(struct marks *m, uint64_t id)
 {
-    if (ARRAY_ROOM(m->id, m->count, m->cap))
-        m->id[m->count++] = id;
+    if (ARRAY_ROOM(m->ids, m->count, m->cap))
+        m->ids[m->count++] = id;
 }
 
-void marks_settle(struct marks *m)
+void marks_sort(struct marks *m)
 {
     size_t kept = 0;
 
     if (m->count == 0)
         return;
-    qsort(m->id, m->count, sizeof(*m->id), compare);
+    qsort(m->ids, m->count, sizeof(*m->ids), compare_ids);
     for (size_t i = 0; i < m->count; i++)
-        if (kept == 0 || m->id[kept - 1] != m->id[i])
-            m->id[kept++] = m->id[i];
+        if (kept == 0 || m->ids[kept - 1] != m->ids[i])
+            m->ids[kept++] = m->ids[i];
     m->count = kept;
 }
 
-void marks_drop(struct marks *m, const struct marks *others)
+void marks_remove_all(struct marks *m, const struct marks *others)
 {
     size_t kept = 0;
 
     for (size_t i = 0; i < m->count; i++)
-        if (!marks_has(others, m->id[i]))
-            m->id[kept++] = m->id[i];
+        if (!marks_has(others, m->ids[i]))
+            m->ids[kept++] = m->ids[i];
     m->count = kept;
 }
 
 void marks_toggle(struct marks *m, uint64_t id)
 {
     if (marks_has(m, id)) {
-        marks_drop(m, &(struct marks){.id = &id, .count = 1});
+        marks_remove_all(m, &(struct marks){.ids = &id, .count = 1});
     } else {
-        marks_put(m, id);
-        marks_settle(m);
+        marks_append(m, id);
+        marks_sort(m);
     }
 }
 
@@ -68,5 +68,5 @@ void marks_copy(struct marks *to, const struct marks *from)
 {
     to->count = 0;
     for (size_t i = 0; i < from->count; i++)
-        marks_put(to, from->id[i]);
+        marks_append(to, from->ids[i]);
 }

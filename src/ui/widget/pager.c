@@ -13,17 +13,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#define END_WAIT_US (500 * CLOCK_US_PER_MS)
+#define EXIT_TIMEOUT_US (500 * CLOCK_US_PER_MS)
 
 struct pager {
     pid_t pid;
     bool (*should_stop)(void *arg);
     void *arg;
-    int64_t kill_us; /* when the pager gets SIGKILL; 0: it has not been asked to end */
+    int64_t kill_us; /* when to send SIGKILL; 0: not yet asked to exit */
 };
 
 /* Returns an unnamed temporary file with the text, rewound to its start; NULL on failure. */
-static FILE *text_file(const struct rfc_text *t)
+static FILE *write_temp_file(const struct rfc_text *t)
 {
     FILE *f = system_scratch_file();
 
@@ -38,7 +38,7 @@ static FILE *text_file(const struct rfc_text *t)
 }
 
 /* Is the pager a single command that understands "+LINE"? Others might take that for a file name. */
-static bool takes_line(const char *pager)
+static bool accepts_line_argument(const char *pager)
 {
     struct slice name = {pager, strcspn(pager, " ")};
 
@@ -49,7 +49,9 @@ static bool takes_line(const char *pager)
             slice_equal(name, SLICE("most")));
 }
 
-/* Has the terminal stopped the pager? The whole job gets that signal, and the screen blocks it. */
+/*
+ * Has the terminal stopped the pager? The whole job gets that signal, and the UI thread blocks it.
+ */
 static bool has_stopped(void)
 {
     sigset_t pending;
@@ -58,8 +60,8 @@ static bool has_stopped(void)
            (sigismember(&pending, SIGTTIN) == 1 || sigismember(&pending, SIGTTOU) == 1);
 }
 
-/* Looks after the running pager. Returns whether it should end. */
-static bool watch(void *arg)
+/* Monitors the running pager. Returns true if it should exit. */
+static bool monitor_pager(void *arg)
 {
     struct pager *p = arg;
 
@@ -69,7 +71,7 @@ static bool watch(void *arg)
     if (!p->should_stop(p->arg))
         return false;
     if (p->kill_us == 0)
-        p->kill_us = clock_mono_us() + END_WAIT_US;
+        p->kill_us = clock_mono_us() + EXIT_TIMEOUT_US;
     else if (clock_mono_us() >= p->kill_us) /* the pager is stuck on the terminal */
         (void)kill(p->pid, SIGKILL);
     return true;
@@ -79,7 +81,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
                       void *arg)
 {
     const char *pager = getenv("PAGER");
-    FILE *text = text_file(t);
+    FILE *text = write_temp_file(t);
     char command[1024], term[256];
     struct pager p = {.should_stop = should_stop, .arg = arg};
 
@@ -91,7 +93,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
                  "command -v less >/dev/null && exec less +%zu; exec more +%zu", line + 1,
                  line + 1);
         pager = command;
-    } else if (takes_line(pager)) {
+    } else if (accepts_line_argument(pager)) {
         const int len = snprintf(command, sizeof(command), "exec %s +%zu", pager, line + 1);
 
         if ((size_t)len < sizeof(command))
@@ -107,7 +109,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
     if (!started)
         return DI_IO;
 
-    const int code = program_wait(p.pid, watch, &p);
+    const int code = program_wait(p.pid, monitor_pager, &p);
 
     return code >= 0 && code != 127 ? DI_OK : DI_IO;
 }

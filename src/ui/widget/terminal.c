@@ -1,9 +1,9 @@
 /*
- * Takes the terminal and gives it back: at the end, for a shell or pager, and after a crash. In the
- * thread of tui_run; the crash handler runs in the thread that crashed.
+ * Takes over the terminal and restores it: on exit, for a shell or pager, and after a crash. UI
+ * thread only, except that the crash handler runs in the thread that crashed.
  *
- * curses has a descriptor of its own. It points to the null device unless the screen is shown, so
- * curses can neither disturb a shell nor wait for a terminal that was given up.
+ * curses has its own descriptor, which points to the null device unless the UI is shown. So curses
+ * can neither disturb a shell nor block on an abandoned terminal.
  */
 #include "p2pdi/ui/widget/terminal.h"
 
@@ -27,19 +27,19 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Bracketed paste, xterm's mode 2004: the terminal puts a mark before and behind pasted text. */
+/* Bracketed paste, xterm's mode 2004: the terminal sends a marker before and after pasted text. */
 #define PASTE_MARKS_ON "\033[?2004h"
 #define PASTE_MARKS_OFF "\033[?2004l"
 
-#define END_WAIT_S 1 /* the wait for a stalled terminal, after a signal to end the program */
+#define WATCHDOG_TIMEOUT_S 1 /* timeout for a stalled terminal after a terminating signal */
 #define RESTORE_TRIES 10
 #define RESTORE_PAUSE_MS 20
 
-enum screen_state {
-    SCREEN_SHOWN,
-    SCREEN_LENT,       /* from terminal_leave until terminal_return */
-    SCREEN_BACKGROUND, /* another job has the terminal */
-    SCREEN_GIVEN_UP,   /* the terminal has stalled, or the process is about to end; final */
+enum terminal_state {
+    TERMINAL_SHOWN,
+    TERMINAL_SUSPENDED,  /* from terminal_leave until terminal_return */
+    TERMINAL_BACKGROUND, /* another job has the terminal */
+    TERMINAL_ABANDONED,  /* the terminal has stalled, or the process is exiting; final */
 };
 
 struct sequence {
@@ -50,7 +50,7 @@ struct sequence {
 static const int crash_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT};
 #define CRASH_SIGNALS (sizeof(crash_signals) / sizeof(crash_signals[0]))
 
-/* curses installs handlers of its own for these signals. Ours are put back. */
+/* curses installs its own handlers for these signals, so ours are restored afterwards. */
 static const int curses_signals[] = {SIGINT, SIGTERM, SIGTSTP, SIGWINCH};
 #define CURSES_SIGNALS (sizeof(curses_signals) / sizeof(curses_signals[0]))
 
@@ -62,75 +62,81 @@ static struct {
     int curses_fd; /* a duplicate of out_fd or of null_fd */
     int null_fd;
     const char *type;
-    locale_t locale, locale_before;
+    locale_t locale, saved_locale;
     /* For the crash handler; set before it is installed. */
-    struct termios before;
-    int flags_before;
+    struct termios saved_termios;
+    int saved_flags;
     struct sequence restore;
-    struct sequence renew; /* enters the alternate screen, also if the terminal is in it already */
-    struct sequence *saving; /* the sequence to which the callback of tputs appends */
-    bool is_ansi;            /* the terminal ignores control sequences that it does not know */
+    struct sequence reenter;  /* enters the alternate screen, even if it is already active */
+    struct sequence *capture; /* the sequence that the tputs callback appends to */
+    bool is_ansi;             /* the terminal ignores unknown control sequences */
     /* Where terminal_show puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
-    _Atomic(bool) taken; /* there is a terminal to restore */
-    _Atomic(enum screen_state) state;
-    _Atomic(bool) ends_soon;
+    _Atomic(bool) needs_restore; /* there is a terminal to restore */
+    _Atomic(enum terminal_state) state;
+    _Atomic(bool) is_exiting;
     struct sigaction old[CRASH_SIGNALS];
     /* The saved action; between terminal_leave and terminal_return, SIGTSTP has its default action. */
-    struct sigaction on_suspend;
-    stack_t stack_before;
+    struct sigaction saved_sigtstp;
+    stack_t saved_stack;
 } self;
 
 bool terminal_is_in_background(int fd)
 {
     const pid_t group = tcgetpgrp(fd);
 
-    /* A job stays in the background when its shell ends and the terminal goes. */
+    /* A job stays in the background when its shell exits and the terminal disappears. */
     if (group < 0)
-        return self.state == SCREEN_BACKGROUND;
+        return self.state == TERMINAL_BACKGROUND;
     return group != getpgrp();
 }
 
-static void set_state(enum screen_state state)
+static void set_state(enum terminal_state state)
 {
-    enum screen_state old = self.state;
+    enum terminal_state old = self.state;
 
-    if (old != SCREEN_GIVEN_UP && atomic_compare_exchange_strong(&self.state, &old, state) &&
-        state == SCREEN_SHOWN)
+    if (old != TERMINAL_ABANDONED && atomic_compare_exchange_strong(&self.state, &old, state) &&
+        state == TERMINAL_SHOWN)
         (void)system_replace_fd(self.out_fd, self.curses_fd);
-    if (self.state != SCREEN_SHOWN) /* terminal_restore may have run just now */
+    if (self.state != TERMINAL_SHOWN) /* terminal_restore may have run just now */
         (void)system_replace_fd(self.null_fd, self.curses_fd);
 }
 
-/* Drops unread output if there is no room. So a stalled terminal is restored once it reads again. */
+/*
+ * Discards unread output if there is no room, so that a stalled terminal is restored once it reads
+ * again.
+ */
 static void send_restore_bytes(void)
 {
-    (void)fcntl(self.out_fd, F_SETFL, self.flags_before | O_NONBLOCK);
+    (void)fcntl(self.out_fd, F_SETFL, self.saved_flags | O_NONBLOCK);
     for (int i = 0; i < RESTORE_TRIES; i++) {
         if (write(self.out_fd, self.restore.bytes, self.restore.len) == (ssize_t)self.restore.len)
             break;
         (void)tcflush(self.out_fd, TCOFLUSH);
         (void)poll(NULL, 0, RESTORE_PAUSE_MS); /* another thread may be in a write */
     }
-    (void)fcntl(self.out_fd, F_SETFL, self.flags_before);
+    (void)fcntl(self.out_fd, F_SETFL, self.saved_flags);
 }
 
 void terminal_restore(void)
 {
-    /* terminal_end uses `state` and `taken` in the opposite order, so one thread sees the other. */
-    const enum screen_state old = atomic_exchange(&self.state, SCREEN_GIVEN_UP);
+    /*
+     * terminal_end accesses `state` and `needs_restore` in the opposite order, so one thread sees
+     * the other.
+     */
+    const enum terminal_state old = atomic_exchange(&self.state, TERMINAL_ABANDONED);
 
-    if (!atomic_load(&self.taken))
+    if (!atomic_load(&self.needs_restore))
         return;
     (void)system_replace_fd(self.null_fd, self.curses_fd);
-    if (old == SCREEN_BACKGROUND || terminal_is_in_background(self.out_fd))
+    if (old == TERMINAL_BACKGROUND || terminal_is_in_background(self.out_fd))
         return;
     send_restore_bytes();
-    tcsetattr(self.out_fd, TCSANOW, &self.before);
+    tcsetattr(self.out_fd, TCSANOW, &self.saved_termios);
 }
 
-/* Runs in the screen's thread, since the others block the signal. So it interrupts a stuck write. */
+/* Runs in the UI thread, since the others block the signal, and so interrupts a blocked write. */
 static void on_alarm(int sig)
 {
     const int errnum = errno;
@@ -140,23 +146,23 @@ static void on_alarm(int sig)
     errno = errnum;
 }
 
-void terminal_end_soon(void)
+void terminal_arm_watchdog(void)
 {
     struct sigaction sa = {.sa_handler = on_alarm};
 
-    self.ends_soon = true;
-    if (!atomic_load(&self.taken))
+    self.is_exiting = true;
+    if (!atomic_load(&self.needs_restore))
         return;
     sigemptyset(&sa.sa_mask);
     sigaction(SIGALRM, &sa, NULL);
-    alarm(END_WAIT_S);
+    alarm(WATCHDOG_TIMEOUT_S);
 }
 
 static void on_crash(int sig)
 {
     terminal_restore();
 
-    /* The handler from before (the default, or a sanitizer's) ends the process. */
+    /* The previous handler (the default, or a sanitiser's) terminates the process. */
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         if (crash_signals[i] == sig)
             sigaction(sig, &self.old[i], NULL);
@@ -170,8 +176,8 @@ void terminal_send(const char *bytes)
 }
 
 /*
- * curses itself switches the keypad on only when it reads, which is after the first key has come. In
- * the other mode that key has a code that curses does not know.
+ * curses itself enables keypad mode only when it reads, which is after the first key has arrived.
+ * That key would then have a code that curses does not know.
  */
 static void send_modes(void)
 {
@@ -181,8 +187,8 @@ static void send_modes(void)
 
 static int save_char(int c)
 {
-    if (self.saving->len < sizeof(self.saving->bytes))
-        self.saving->bytes[self.saving->len++] = (char)c;
+    if (self.capture->len < sizeof(self.capture->bytes))
+        self.capture->bytes[self.capture->len++] = (char)c;
     return c;
 }
 
@@ -194,16 +200,16 @@ static void save_capability(const char *bytes)
 
 static void save_sequences(void)
 {
-    self.restore.len = self.renew.len = 0;
-    self.saving = &self.renew;
+    self.restore.len = self.reenter.len = 0;
+    self.capture = &self.reenter;
     save_capability(exit_ca_mode); /* entering twice would lose the shell's cursor */
     save_capability(enter_ca_mode);
-    self.saving = &self.restore;
+    self.capture = &self.restore;
     save_capability(keypad_local);
     save_capability(exit_attribute_mode);
     save_capability(cursor_normal);
     save_capability(exit_ca_mode);
-    /* Turns both kinds of mouse reports off. Terminals without them ignore it. */
+    /* Turn off both kinds of mouse reporting. Terminals without them ignore this. */
     if (terminal_type_has(key_mouse))
         save_capability("\033[?1006;1000l");
     if (self.is_ansi)
@@ -212,38 +218,41 @@ static void save_sequences(void)
     save_char('\n');
 }
 
-static void catch_crashes(void)
+static void install_crash_handlers(void)
 {
     static char stack[(size_t)32 << 10];
     struct sigaction sa = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK};
     stack_t alternate = {.ss_sp = stack, .ss_size = sizeof(stack)};
 
-    /* The handler needs another stack if this one is used up. Other threads bring their own. */
-    if (sigaltstack(NULL, &self.stack_before) == 0 &&
-        (self.stack_before.ss_flags & SS_DISABLE) != 0)
+    /*
+     * The handler needs an alternate stack in case of a stack overflow. Other threads set up their
+     * own.
+     */
+    if (sigaltstack(NULL, &self.saved_stack) == 0 && (self.saved_stack.ss_flags & SS_DISABLE) != 0)
         sigaltstack(&alternate, NULL);
-    atomic_store(&self.taken, true);
+    atomic_store(&self.needs_restore, true);
     sigemptyset(&sa.sa_mask);
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         sigaction(crash_signals[i], &sa, &self.old[i]);
-    if (self.ends_soon)
-        terminal_end_soon();
+    if (self.is_exiting)
+        terminal_arm_watchdog();
 }
 
-static void release_crashes(void)
+static void remove_crash_handlers(void)
 {
-    atomic_store(&self.taken, false);
-    if (self.ends_soon)
+    atomic_store(&self.needs_restore, false);
+    if (self.is_exiting)
         alarm(0);
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         sigaction(crash_signals[i], &self.old[i], NULL);
-    if ((self.stack_before.ss_flags & SS_DISABLE) != 0)
-        sigaltstack(&self.stack_before, NULL);
+    if ((self.saved_stack.ss_flags & SS_DISABLE) != 0)
+        sigaltstack(&self.saved_stack, NULL);
 }
 
 /*
- * If a pager touches the terminal from the background, the system stops its whole job with these
- * signals. They stay blocked after the screen's end, so that `stty tostop` cannot stop the last lines.
+ * If a pager touches the terminal from the background, the kernel stops its whole job with these
+ * signals. They stay blocked after the UI exits, so that `stty tostop` cannot block the final
+ * output.
  */
 static void block_terminal_stops(void)
 {
@@ -260,13 +269,13 @@ static void use_locale(void)
     /* For this thread alone: functions in other threads keep the C locale. */
     self.locale = terminal_type_new_locale();
     if (self.locale != (locale_t)0)
-        self.locale_before = uselocale(self.locale);
+        self.saved_locale = uselocale(self.locale);
 }
 
 static void drop_locale(void)
 {
     if (self.locale != (locale_t)0) {
-        uselocale(self.locale_before);
+        uselocale(self.saved_locale);
         freelocale(self.locale);
         self.locale = (locale_t)0;
     }
@@ -276,7 +285,7 @@ static void start_cells(void)
 {
     const char *no_color = getenv("NO_COLOR");
     bool colours = has_colors() && (no_color == NULL || no_color[0] == '\0');
-    /* The console of Linux has letters and lines, but its font ends at 256 or 512 signs. */
+    /* The Linux console has letters and lines, but its font has only 256 or 512 glyphs. */
     bool console = strcmp(self.type, "linux") == 0;
 
     cells_start(colours, terminal_has_utf8(), !console);
@@ -284,7 +293,7 @@ static void start_cells(void)
 
 enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
-    struct sigaction kept[CURSES_SIGNALS];
+    struct sigaction saved_actions[CURSES_SIGNALS];
 
     if (!terminal_is_usable(in_fd, out_fd, why))
         return DI_INVALID;
@@ -293,32 +302,32 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     self.out_fd = out_fd;
     self.null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
     if (self.in == NULL || self.out == NULL || self.null_fd < 0 ||
-        tcgetattr(out_fd, &self.before) != 0)
+        tcgetattr(out_fd, &self.saved_termios) != 0)
         goto fail_files;
     self.curses_fd = fileno(self.out);
-    self.flags_before = fcntl(out_fd, F_GETFL);
+    self.saved_flags = fcntl(out_fd, F_GETFL);
     self.type = terminal_type_load(out_fd);
     if (self.type == NULL)
         goto fail_files;
     self.is_ansi = strncmp(cursor_address, "\033[", 2) == 0;
     save_sequences();
     del_curterm(cur_term);
-    set_state(SCREEN_SHOWN);
-    catch_crashes();
+    set_state(TERMINAL_SHOWN);
+    install_crash_handlers();
     use_locale();
 
     for (size_t i = 0; i < CURSES_SIGNALS; i++)
-        sigaction(curses_signals[i], NULL, &kept[i]);
+        sigaction(curses_signals[i], NULL, &saved_actions[i]);
     self.screen = newterm(self.type, self.out, self.in);
     for (size_t i = 0; i < CURSES_SIGNALS; i++)
-        sigaction(curses_signals[i], &kept[i], NULL);
+        sigaction(curses_signals[i], &saved_actions[i], NULL);
     if (self.screen == NULL)
         goto fail_locale;
     self.input = newpad(1, 1);
     if (self.input == NULL)
         goto fail_screen;
 
-    raw(); /* ^C and ^Z come as keys */
+    raw(); /* ^C and ^Z arrive as keys */
     noecho();
     nonl();
     def_prog_mode();
@@ -328,8 +337,8 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     start_cells();
     curs_set(0);
     /*
-     * After newterm, curses 6.4 flushes with each movement of the cursor: dozens of writes a frame.
-     * After leaving and coming back it does not.
+     * After newterm, curses 6.4 flushes on every cursor movement: dozens of writes per frame.
+     * Leaving and returning stops that.
      */
     terminal_leave();
     terminal_return();
@@ -341,7 +350,7 @@ fail_screen:
     self.screen = NULL;
 fail_locale:
     drop_locale();
-    release_crashes();
+    remove_crash_handlers();
 fail_files:
     if (self.in != NULL)
         fclose(self.in);
@@ -364,11 +373,12 @@ void terminal_end(void)
     clrtoeol();
     refresh();
     terminal_leave();
-    release_crashes();
+    remove_crash_handlers();
     delwin(self.input);
     delscreen(self.screen);
     fclose(self.in);
-    if (self.state != SCREEN_GIVEN_UP) { /* else terminal_restore may still use these descriptors */
+    if (self.state !=
+        TERMINAL_ABANDONED) { /* else terminal_restore may still use these descriptors */
         fclose(self.out);
         close(self.null_fd);
     }
@@ -378,34 +388,36 @@ void terminal_end(void)
 
 void terminal_leave(void)
 {
-    if (self.state != SCREEN_SHOWN)
+    if (self.state != TERMINAL_SHOWN)
         return;
     /* After SIGSTOP, the shell has taken the terminal already. */
     if (terminal_is_in_background(self.out_fd))
-        set_state(SCREEN_BACKGROUND);
+        set_state(TERMINAL_BACKGROUND);
     terminal_send(PASTE_MARKS_OFF);
     endwin();
-    if (self.state == SCREEN_SHOWN)
-        set_state(SCREEN_LENT);
-    sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.on_suspend);
+    if (self.state == TERMINAL_SHOWN)
+        set_state(TERMINAL_SUSPENDED);
+    sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.saved_sigtstp);
 }
 
 void terminal_return(void)
 {
-    set_state(terminal_is_in_background(self.out_fd) ? SCREEN_BACKGROUND : SCREEN_SHOWN);
-    if (self.state != SCREEN_SHOWN)
+    set_state(terminal_is_in_background(self.out_fd) ? TERMINAL_BACKGROUND : TERMINAL_SHOWN);
+    if (self.state != TERMINAL_SHOWN)
         return;
-    /* Writes first: if another program's write is stuck, no signal ends Linux's wait in tcsetattr. */
+    /*
+     * Write first: if another program's write is blocked, no signal interrupts tcsetattr on Linux.
+     */
     send_modes();
     reset_prog_mode();
-    sigaction(SIGTSTP, &self.on_suspend, NULL);
-    terminal_fit();
+    sigaction(SIGTSTP, &self.saved_sigtstp, NULL);
+    terminal_update_size();
     clearok(curscr, TRUE);
 }
 
 bool terminal_is_shown(void)
 {
-    return self.state == SCREEN_SHOWN && !terminal_is_in_background(self.out_fd);
+    return self.state == TERMINAL_SHOWN && !terminal_is_in_background(self.out_fd);
 }
 
 const char *terminal_type(void)
@@ -413,7 +425,7 @@ const char *terminal_type(void)
     return self.type;
 }
 
-void terminal_fit(void)
+void terminal_update_size(void)
 {
     struct winsize ws;
 
@@ -426,7 +438,7 @@ void terminal_repaint(void)
 {
     if (isendwin()) /* the next terminal_show sends everything anyway */
         return;
-    (void)!write(self.curses_fd, self.renew.bytes, self.renew.len);
+    (void)!write(self.curses_fd, self.reenter.bytes, self.reenter.len);
     send_modes();
     keyboard_renew_mouse();
     curs_set(1); /* a new window shows its cursor, and curses sends only changes */
@@ -445,7 +457,7 @@ int terminal_width(void)
     return COLS;
 }
 
-void terminal_ring(void)
+void terminal_beep(void)
 {
     beep();
 }
@@ -466,18 +478,18 @@ void terminal_cursor(int y, int x)
     self.cursor_x = DI_MIN(x, COLS - 1);
 }
 
-void terminal_tell_wait(const char *sentence)
+void terminal_show_wait(const char *message)
 {
     char text[256];
 
     if (!terminal_is_shown())
         return;
-    snprintf(text, sizeof(text), "%s; press Esc to stop", sentence);
+    snprintf(text, sizeof(text), "%s; press Esc to stop", message);
     draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
     terminal_show();
 }
 
-bool terminal_ends_wait(void)
+bool terminal_is_wait_cancelled(void)
 {
     uint32_t ch = 0;
     int key = 0;

@@ -1,6 +1,6 @@
 /*
  * Chooses the terminfo entry and the locale of the terminal. Over ssh, the environment often names
- * ones that only the other computer has. In the thread of tui_run.
+ * ones that only the other computer has. UI thread only.
  */
 #include "terminal_type.h"
 
@@ -14,7 +14,7 @@
 #include <term.h>
 #include <unistd.h>
 
-static const char *variable(const char *name)
+static const char *getenv_or_empty(const char *name)
 {
     const char *value = getenv(name);
 
@@ -24,7 +24,7 @@ static const char *variable(const char *name)
 const char *terminal_type_load(int fd)
 {
     /* Nearly all terminals understand what xterm does. contrib/bundle.c supplies the last one. */
-    const char *const names[] = {variable("TERM"), "xterm", "xterm-256color"};
+    const char *const names[] = {getenv_or_empty("TERM"), "xterm", "xterm-256color"};
     int err = 0;
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -43,7 +43,7 @@ bool terminal_type_has(const char *capability)
 
 bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
-    const char *term = variable("TERM");
+    const char *term = getenv_or_empty("TERM");
 
     if (!isatty(in_fd) || !isatty(out_fd)) {
         snprintf(why, DI_WHY_SIZE, "standard input or output is not a terminal");
@@ -59,35 +59,36 @@ bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
         snprintf(why, DI_WHY_SIZE, "unknown terminal type '%.60s' in TERM; try TERM=xterm", term);
         return false;
     }
-    const bool can = terminal_type_has(cursor_address);
+    const bool has_cursor_addressing = terminal_type_has(cursor_address);
 
     del_curterm(cur_term);
     why[0] = '\0';
-    if (!can)
+    if (!has_cursor_addressing)
         snprintf(why, DI_WHY_SIZE,
                  "terminal type '%.60s' in TERM does not support cursor movement; try TERM=xterm",
                  term);
     else if (strcmp(name, term) != 0)
         snprintf(why, DI_WHY_SIZE, "unknown terminal type TERM=%.60s; using %s instead", term,
                  name);
-    return can;
+    return has_cursor_addressing;
 }
 
 bool terminal_is_preferred(int in_fd, int out_fd)
 {
     char why[DI_WHY_SIZE];
 
-    return strcmp(variable("TERM"), "unknown") != 0 && terminal_is_usable(in_fd, out_fd, why);
+    return strcmp(getenv_or_empty("TERM"), "unknown") != 0 &&
+           terminal_is_usable(in_fd, out_fd, why);
 }
 
 static bool locale_names_utf8(void)
 {
-    const char *name = variable("LC_ALL");
+    const char *name = getenv_or_empty("LC_ALL");
 
     if (name[0] == '\0')
-        name = variable("LC_CTYPE");
+        name = getenv_or_empty("LC_CTYPE");
     if (name[0] == '\0')
-        name = variable("LANG");
+        name = getenv_or_empty("LANG");
     return strcasestr(name, "UTF-8") != NULL || strcasestr(name, "utf8") != NULL;
 }
 

@@ -39,20 +39,20 @@ static const struct column columns[] = {
 /* As the rows come, unless a test sorts them. */
 static const struct table_type plain = {.columns = columns,
                                         .column_count = 2,
-                                        .sort = COLUMN_NONE,
+                                        .default_sort = COLUMN_NONE,
                                         .identity = &columns[2],
                                         .describe = describe};
 static const struct table_type log_like = {.columns = columns,
                                            .column_count = 2,
-                                           .sort = COLUMN_NONE,
+                                           .default_sort = COLUMN_NONE,
                                            .describe = describe,
-                                           .at_bottom = true};
+                                           .follows_tail = true};
 static const struct table_type chosen = {.columns = columns,
                                          .column_count = 2,
-                                         .sort = 0,
+                                         .default_sort = 0,
                                          .identity = &columns[2],
                                          .describe = describe,
-                                         .wanted = is_wanted};
+                                         .matches_argument = is_wanted};
 
 static const struct rows_type lines = {.size = sizeof(struct line)};
 static struct rows rows;
@@ -91,10 +91,10 @@ static const char *shown(void)
 
     out[0] = '\0';
     (void)grid_selected(&t);
-    for (size_t i = 0; i < t.shown; i++)
+    for (size_t i = 0; i < t.shown_count; i++)
         n += (size_t)snprintf(out + n, sizeof(out) - n, "%d ",
-                              (int)((const struct line *)grid_shown(&t, i))->number);
-    assert_null(grid_shown(&t, t.shown));
+                              (int)((const struct line *)grid_get_row(&t, i))->number);
+    assert_null(grid_get_row(&t, t.shown_count));
     return out;
 }
 
@@ -110,7 +110,7 @@ static uint64_t sum_chosen(void)
     const struct line *line;
     uint64_t sum = 0;
 
-    for (size_t at = 0; (line = grid_next_chosen(&t, &at)) != NULL;)
+    for (size_t at = 0; (line = grid_next_selected(&t, &at)) != NULL;)
         sum += line->number;
     return sum;
 }
@@ -122,7 +122,7 @@ GRID_TEST(an_empty_table_has_nothing_selected)
     size_t at = 1, of = 1;
 
     assert_null(grid_selected(&t)); /* before there were rows at all */
-    assert_null(grid_shown(&t, 0));
+    assert_null(grid_get_row(&t, 0));
     grid_update(&t, &rows, 1);
     assert_null(grid_selected(&t));
     grid_move(&t, 3);
@@ -133,7 +133,7 @@ GRID_TEST(an_empty_table_has_nothing_selected)
     assert_false(grid_search(&t, true, true));
     snprintf(t.search, sizeof(t.search), "x");
     assert_false(grid_search(&t, true, true));
-    grid_matches(&t, &at, &of);
+    grid_count_matches(&t, &at, &of);
     assert_int_equal(of, 0);
     assert_false(grid_shift(&t, -1));
     assert_false(grid_shift(&t, 1));
@@ -143,9 +143,9 @@ GRID_TEST(a_search_for_a_number_goes_to_that_rfc_first)
 {
     static const struct table_type rfcs = {.columns = columns,
                                            .column_count = 2,
-                                           .sort = COLUMN_NONE,
+                                           .default_sort = COLUMN_NONE,
                                            .identity = &columns[0],
-                                           .of_rfcs = true,
+                                           .is_keyed_by_rfc = true,
                                            .describe = describe};
 
     grid_init(&t, &rfcs);
@@ -172,8 +172,8 @@ GRID_TEST(the_cursor_stays_with_its_row)
     grid_update(&t, &rows, 2);
     assert_string_equal(shown(), "50 20 30 40 ");
     assert_int_equal(selected(), 30);
-    t.by.reverse = true;
-    t.stale = true;
+    t.criteria.is_reversed = true;
+    t.is_order_stale = true;
     assert_string_equal(shown(), "40 30 20 50 ");
     assert_int_equal(selected(), 30);
     /* When the selected row is removed, the cursor stays in its place, or at the end. */
@@ -262,12 +262,12 @@ GRID_TEST(each_allocation_may_fail)
         grid_init(&t, &chosen);
         failing_alloc_at(n);
         grid_update(&t, &rows, 1);
-        assert_int_equal(t.shown, 2);
+        assert_int_equal(t.shown_count, 2);
         grid_mark(&t);
 
         bool failed = failing_alloc_off();
 
-        t.stale = true;
+        t.is_order_stale = true;
         assert_string_equal(shown(), "10 20 ");
         if (t.marks.count == 0)
             grid_mark(&t);

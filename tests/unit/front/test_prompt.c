@@ -105,14 +105,14 @@ PROMPT_TEST(a_line_has_a_limit)
     type("y");
     assert_int_equal(strlen(p.text), PROMPT_SIZE - 1);
     assert_null(strchr(p.text, 'y'));
-    assert_int_equal(prompt_key(&p, 0x200000, 0x85), PROMPT_MORE); /* a control character */
+    assert_int_equal(prompt_key(&p, 0x200000, 0x85), PROMPT_UNCHANGED); /* a control character */
 }
 
 PROMPT_TEST(backspace_in_an_empty_line_closes_it)
 {
     type("a\177");
     assert_int_equal(p.kind, PROMPT_COMMAND);
-    assert_int_equal(press(KEY_BACKSPACE), PROMPT_DROPPED);
+    assert_int_equal(press(KEY_BACKSPACE), PROMPT_CANCELLED);
     assert_int_equal(p.kind, PROMPT_CLOSED);
 }
 
@@ -127,7 +127,7 @@ PROMPT_TEST(history_keeps_the_latest_lines)
 {
     char line[16] = "";
 
-    for (int i = 0; i < PROMPT_HISTORY + 3; i++) {
+    for (int i = 0; i < PROMPT_HISTORY_MAX + 3; i++) {
         snprintf(line, sizeof(line), "%d", i);
         enter(line);
     }
@@ -136,14 +136,14 @@ PROMPT_TEST(history_keeps_the_latest_lines)
     prompt_open(&p, PROMPT_COMMAND, ":");
     press(KEY_UP);
     assert_string_equal(p.text, line);
-    for (int i = 1; i < PROMPT_HISTORY; i++)
+    for (int i = 1; i < PROMPT_HISTORY_MAX; i++)
         assert_int_equal(press(KEY_CTRL('p')), PROMPT_CHANGED);
     assert_string_equal(p.text, "3");
-    assert_int_equal(press(KEY_UP), PROMPT_MORE);
+    assert_int_equal(press(KEY_UP), PROMPT_UNCHANGED);
     press(KEY_DOWN);
     assert_string_equal(p.text, "4");
     prompt_open(&p, PROMPT_SEARCH, "/"); /* searches have their own history */
-    assert_int_equal(press(KEY_UP), PROMPT_MORE);
+    assert_int_equal(press(KEY_UP), PROMPT_UNCHANGED);
 }
 
 PROMPT_TEST(a_question_takes_yes_or_no)
@@ -156,9 +156,9 @@ PROMPT_TEST(a_question_takes_yes_or_no)
     }
     for (const char *k = no; *k != '\0'; k++) {
         prompt_open(&p, PROMPT_QUESTION, "Sure?");
-        assert_int_equal(press(*k), PROMPT_DROPPED);
+        assert_int_equal(press(*k), PROMPT_CANCELLED);
     }
     prompt_open(&p, PROMPT_QUESTION, "Sure?");
     for (const char *k = neither; *k != '\0'; k++)
-        assert_int_equal(press(*k), PROMPT_MORE);
+        assert_int_equal(press(*k), PROMPT_UNCHANGED);
 }

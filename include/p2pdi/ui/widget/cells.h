@@ -1,6 +1,6 @@
 /*
- * Draws text and frames into the cells of the screen. A text takes exactly the cells that
- * text_cells counts. Anything outside the screen is clipped. In the thread of tui_run.
+ * Draws text and frames into the terminal's cells. A string takes exactly the cells that text_cells
+ * counts. Anything off screen is clipped. UI thread only.
  */
 #ifndef P2PDI_WIDGET_CELLS_H
 #define P2PDI_WIDGET_CELLS_H
@@ -31,7 +31,7 @@ enum style {
     STYLE_CURVE_4,
     STYLE_CURVE_5,
     STYLE_CURVE_6,
-    STYLES,
+    STYLE_COUNT,
     /* Flags that can be combined with one of the styles above. */
     STYLE_REVERSE = 0x100,
     STYLE_BOLD = 0x200,
@@ -40,17 +40,17 @@ enum style {
 #define STYLE_CURVES 6
 
 /* Colours for a dark background, for a light one, or none. */
-enum theme { THEME_DARK, THEME_LIGHT, THEME_PLAIN, THEMES };
+enum theme { THEME_DARK, THEME_LIGHT, THEME_PLAIN, THEME_COUNT };
 
 /* Lines, bars and marks: UTF-8 strings of one cell each. */
 struct glyphs {
     /* Can the terminal show UTF-8 letters, lines and arrows? */
-    bool utf8;
+    bool has_utf8;
     const char *horizontal, *vertical, *top_left, *top_right, *bottom_left, *bottom_right;
     const char *tee_left, *tee_right;
     const char *up, *down;
     /* Does the terminal's font also have blocks, braille, circles and combining accents? */
-    bool fine;
+    bool has_rich_glyphs;
     const char *ellipsis, *held, *wanted, *known, *mark;
     const char *busy, *idle; /* the cells of a meter */
     const char *bar[9];      /* eighths of a cell, empty to full */
@@ -58,30 +58,32 @@ struct glyphs {
 };
 
 /* Sets up styles and glyphs. The caller has started curses. */
-void cells_start(bool colours, bool utf8, bool fine);
+void cells_start(bool colours, bool utf8, bool has_rich_glyphs);
 const struct glyphs *cells_glyphs(void);
-/* false: this terminal has no colours, or the user wants none (NO_COLOR). */
+/* Returns false if the terminal has no colours, or the user has disabled them (NO_COLOR). */
 bool cells_set_theme(enum theme t);
 enum theme cells_theme(void);
 const char *cells_theme_name(enum theme t);
 
-/* How many cells does the string take? */
+/* Returns the display width of a string, in cells. */
 int text_cells(const char *utf8);
 /*
- * Draws the string from its cell `skip` on, in at most w cells. A longer one ends in an ellipsis.
- * The rest of the w cells stays as it is. Returns the cells drawn. Highlights each place where
- * `needle` stands (NULL: none; ASCII letters in either case).
+ * Draws the string, skipping its first `skip` cells, in at most w cells. A longer one is truncated
+ * with an ellipsis; the rest of the w cells is left unchanged. Highlights each occurrence of
+ * `needle` (may be NULL), ignoring ASCII case. Returns the number of cells drawn.
  */
 int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int skip,
                    const char *needle);
 int draw_text(int y, int x, int w, unsigned style, const char *utf8);
-/* Like draw_text, and fills the rest of the w cells with blanks. */
-void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool right,
+/* Like draw_text, but pads the field to w cells with spaces. */
+void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool is_right_aligned,
                 const char *needle);
-/* Returns how many bytes fit into a line of w cells: up to a newline, or the last blank that fits. */
+/*
+ * Returns how many bytes fit into a line of w cells: up to a newline, or the last space that fits.
+ */
 size_t text_fit(const char *utf8, int w);
 /*
- * Wraps the text, and draws the lines from `skip` on that fit into r. Returns the number of all
+ * Wraps the text, and draws the lines from `skip` on that fit into `r`. Returns the total number of
  * lines.
  */
 int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip);
@@ -90,7 +92,7 @@ void draw_at_bottom(int rows, int w, unsigned style, const char *utf8);
 /* Returns how many lines of w cells a wrapped text needs. */
 int text_lines(const char *utf8, int w);
 void draw_blank(int y, int x, int w, unsigned style);
-/* Draws a frame with a title in its upper edge. */
+/* Draws a frame with a title in its top border. */
 void draw_frame(struct rect r, const char *title, bool focused);
 
 #endif

@@ -1,11 +1,11 @@
-/* Draws the bottom line, which lists the keys of the current view. In the thread of tui_run. */
+/* Draws the bottom line, which lists the keys of the current view. UI thread only. */
 #ifndef P2PDI_WIDGET_HINTS_H
 #define P2PDI_WIDGET_HINTS_H
 
 #include "p2pdi/ui/widget/cells.h"
 
-/* Flags for the view in focus and its state. They select the keys that the bottom line lists. */
-enum hints_place {
+/* Flags for the focused view and its state. They select the keys that the bottom line lists. */
+enum hints_flag {
     HINTS_PEERS = 1 << 0, /* panes of a peer */
     HINTS_INDEX = 1 << 1,
     HINTS_TRANSFERS = 1 << 2,
@@ -18,9 +18,9 @@ enum hints_place {
     HINTS_CONTENTS = 1 << 9,
     HINTS_DEMO = 1 << 10, /* the demo has no help screen, so the bottom line lists all its keys */
     HINTS_DEMO_SCROLLS = 1 << 11,
-    HINTS_DEMO_GOES_ON = 1 << 24,
-    HINTS_OUTSIDE = 1 << 12, /* a remote peer or RS, of which only the public answers are shown */
-    HINTS_ERRATA = 1 << 13,  /* the reader shows errata */
+    HINTS_DEMO_CONTINUE = 1 << 24,
+    HINTS_REMOTE = 1 << 12,     /* a remote peer or RS; only public data is shown */
+    HINTS_ERRATA = 1 << 13,     /* the reader shows errata */
     HINTS_UNVERIFIED = 1 << 14, /* the open RFC has unverified errata */
     HINTS_HITS = 1 << 15,
     HINTS_DOWNLOAD = 1 << 16, /* the search results can be downloaded */
@@ -32,14 +32,14 @@ enum hints_place {
     HINTS_NESTED = 1 << 25,     /* quitting returns to a peer's dashboard */
     HINTS_TYPING = 1 << 26,     /* a full-text query is being typed, on a peer or in a library */
     HINTS_TYPING_PEER = 1 << 27,
-    HINTS_WORKING = 1 << 19, /* downloads are active or queued */
+    HINTS_DOWNLOADING = 1 << 19, /* downloads are active or queued */
     HINTS_PAUSED = 1 << 20
 };
 
 /*
- * Draws the keys for `place`, a set of enum hints_place. `next` labels the key for the next pane:
+ * Draws the keys for `flags`, a mask of enum hints_flag. `next` labels the key for the next pane:
  * the name of that pane if it is hidden, "" if there is no other pane, otherwise NULL.
  */
-void hints_draw(struct rect r, unsigned place, const char *next);
+void hints_draw(struct rect r, unsigned flags, const char *next);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The table of keys. Dispatch, help screen and manual page are made from it. A new key needs a row
- * in KEYS_MAP, and its effect in input.c, or in command.c if it runs a command on a peer. hints.c
- * lists the keys that the bottom line shows. Pure.
+ * The key table, from which dispatch, the help and the manual page are generated. A new key needs a
+ * row in KEYS_MAP, and a handler in input.c, or in command.c if it runs a command on a peer.
+ * hints.c lists the keys that the bottom line shows. Pure.
  */
 #ifndef P2PDI_WIDGET_KEYS_H
 #define P2PDI_WIDGET_KEYS_H
@@ -9,14 +9,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Where a key works. */
+/* The views in which a key works. */
 enum key_context {
     KEY_IN_PEER = 1, /* the peer's dashboard */
     KEY_IN_RS = 2,   /* the RS's dashboard */
     KEY_IN_READER = 4,
     KEY_IN_HELP = 8,
     KEY_IN_DEMO = 16,
-    KEY_IN_HITS = 32,   /* the results of a search of the texts */
+    KEY_IN_HITS = 32,   /* full-text search results */
     KEY_IN_LIBRARY = 64 /* the list of a library, without a peer */
 };
 #define KEY_IN_DASH (KEY_IN_PEER | KEY_IN_RS)
@@ -35,7 +35,7 @@ enum key_context {
 #define KEY_CTRL(c) ((c)&0x1f)
 #define KEY_ESC 27
 
-/* The sections of the help. Their keys follow each other in the table. */
+/* The sections of the help. The keys of a section are adjacent in the table. */
 #define KEYS_MOVE "Navigation"
 #define KEYS_SEARCH "Searching"
 #define KEYS_TABLE "Tables"
@@ -45,8 +45,8 @@ enum key_context {
 #define KEYS_ALL "General"
 
 /*
- * X(ACTION, section, where it works (KEY_IN_), three codes (0: none), as shown, what it does)
- * The help screen shows only the first sentence of what it does.
+ * X(ACTION, section, contexts (KEY_IN_), three key codes (0: none), label, description)
+ * The help shows only the first sentence of the description.
  */
 #define KEYS_MAP(X)                                                                                \
     X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move up one row")                             \
@@ -163,17 +163,17 @@ struct key_row {
     const char *section;
     unsigned contexts;
     int code[3];
-    const char *shown, *what;
+    const char *label, *description;
 };
 
-/* Finds the action of a key; KEY_NONE: it does nothing there. */
+/* Returns the action of a key, or KEY_NONE if it is unbound in this context. */
 enum key_action keys_find(int code, enum key_context context);
 /* The table of keys, in the order of the actions: the row of action a is keys[a - 1]. */
 extern const struct key_row keys[];
 extern const size_t keys_count;
 /* Is keys[i] the first of its section? */
 bool keys_starts_section(size_t i);
-/* Applies a movement key to *at, within 0..last. false: the action is no movement. */
-bool keys_move(enum key_action action, size_t page, size_t last, size_t *at);
+/* Applies a movement key to *position, within 0..last. Returns false for any other action. */
+bool keys_move(enum key_action action, size_t page, size_t last, size_t *position);
 
 #endif

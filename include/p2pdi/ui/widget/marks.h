@@ -1,4 +1,4 @@
-/* Keeps the identities of a table's marked rows. If memory runs out, a mark is lost. Pure. */
+/* The set of a table's marked rows, by identity. If memory runs out, a mark is lost. Pure. */
 #ifndef P2PDI_WIDGET_MARKS_H
 #define P2PDI_WIDGET_MARKS_H
 
@@ -7,20 +7,19 @@
 #include <stdint.h>
 
 struct marks {
-    uint64_t *id; /* ascending */
+    uint64_t *ids; /* ascending */
     size_t count, cap;
 };
 
 void marks_fini(struct marks *m);
 bool marks_has(const struct marks *m, uint64_t id);
-/* Marks the row, or takes its mark off. */
 void marks_toggle(struct marks *m, uint64_t id);
-/* Adds a mark without sorting the set. After the last marks_put, call marks_settle first. */
-void marks_put(struct marks *m, uint64_t id);
-void marks_settle(struct marks *m);
-/* Takes off the marks of all rows in others. */
-void marks_drop(struct marks *m, const struct marks *others);
-/* Replaces the marks of *to by those of *from. */
+/* Adds a mark without sorting the set. Call marks_sort before using the set again. */
+void marks_append(struct marks *m, uint64_t id);
+void marks_sort(struct marks *m);
+/* Removes all marks that are in `others`. */
+void marks_remove_all(struct marks *m, const struct marks *others);
+/* Replaces the marks of *to with those of *from. */
 void marks_copy(struct marks *to, const struct marks *from);
 
 #endif

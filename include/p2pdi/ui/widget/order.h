@@ -1,19 +1,20 @@
-/* Filters and sorts the rows of a table. In the thread of tui_run. */
+/* Filters and sorts the rows of a table. UI thread only. */
 #ifndef P2PDI_WIDGET_ORDER_H
 #define P2PDI_WIDGET_ORDER_H
 
 #include "p2pdi/ui/widget/column.h"
 
 struct order {
-    size_t sort;  /* the column to sort by; COLUMN_NONE: the order of the snapshot */
-    bool reverse; /* reverses the sort order */
+    size_t sort_column; /* the column to sort by; COLUMN_NONE: the order of the snapshot */
+    bool is_reversed;
     uint64_t argument;
     char filter[128];
 };
 
 /*
  * Sets *rows to the indexes of the rows that are shown, and *count to their number. The caller
- * frees *rows. *rows is NULL if all rows are shown in their own order. DI_NOMEM: nothing is set.
+ * frees *rows, which is NULL if all rows are shown in their original order. On DI_NOMEM, nothing is
+ * set.
  */
 enum di_err order_rows(const struct order *o, const struct table_type *type,
                        const struct rows *from, uint32_t **rows, size_t *count) DI_MUST_CHECK;

@@ -1,4 +1,4 @@
-/* Shows a document in $PAGER, outside of curses. In the thread of tui_run. */
+/* Shows a document in $PAGER, outside curses. UI thread only. */
 #ifndef P2PDI_WIDGET_PAGER_H
 #define P2PDI_WIDGET_PAGER_H
 
@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 /*
- * Runs $PAGER (or less) until it ends or should_stop returns true. A known pager starts at `line`.
- * The caller has called screen_leave. DI_IO: no pager ran.
+ * Runs $PAGER (or less) until it exits or should_stop returns true. A known pager starts at `line`.
+ * Call terminal_leave first. Returns DI_IO if no pager could be run.
  */
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
                       void *arg) DI_MUST_CHECK;

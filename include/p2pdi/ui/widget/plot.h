@@ -1,4 +1,4 @@
-/* Small graphics made of characters: curves, sparklines, bars. In the thread of tui_run. */
+/* Character graphics: curves, sparklines and bars. UI thread only. */
 #ifndef P2PDI_WIDGET_PLOT_H
 #define P2PDI_WIDGET_PLOT_H
 
@@ -13,15 +13,15 @@ struct plot_curve {
 };
 
 /*
- * Draws time upward and the number of documents to the right, with axes if there is room. The axis of
- * time reaches at least least_us.
+ * Plots time (vertical) against the number of documents (horizontal), with axes if there is room.
+ * The time axis extends to at least min_us.
  */
-void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us);
-/* Draws the letter and the label of as many curves as fit. The line may be the edge of a frame. */
+void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t min_us);
+/* Draws the letter and label of as many curves as fit. The line may overlay a frame's border. */
 void plot_draw_legend(struct rect line, const struct plot_curve *curves, size_t count);
 /* Draws the last samples of h as the columns of r, scaled to the largest of them. */
 void draw_sparkline(struct rect r, unsigned style, const struct snap_history *h);
-/* Draws part of whole as a bar, in eighths of a cell. */
+/* Draws the fraction part/whole as a bar, in eighths of a cell. */
 void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole);
 
 #endif

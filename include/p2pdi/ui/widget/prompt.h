@@ -1,6 +1,6 @@
 /*
- * The line at the bottom for commands, searches and filters, with history and completion; also
- * questions that take y or n. In the thread of tui_run.
+ * The input line for commands, searches and filters, with history and completion, and for yes/no
+ * questions. UI thread only.
  */
 #ifndef P2PDI_WIDGET_PROMPT_H
 #define P2PDI_WIDGET_PROMPT_H
@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PROMPT_SIZE 2049 /* of its text, with the NUL */
-#define PROMPT_HISTORY 100
+#define PROMPT_SIZE 2049 /* size of the text, including the NUL */
+#define PROMPT_HISTORY_MAX 100
 
 enum prompt_kind {
     PROMPT_CLOSED,
@@ -23,24 +23,24 @@ enum prompt_kind {
 #define PROMPT_KINDS 6
 
 enum prompt_outcome {
-    PROMPT_MORE,    /* the text is the same */
-    PROMPT_CHANGED, /* the text has changed */
-    PROMPT_DONE,    /* Enter or yes has closed the prompt */
-    PROMPT_DROPPED  /* Escape or no has closed the prompt */
+    PROMPT_UNCHANGED,
+    PROMPT_CHANGED,
+    PROMPT_DONE,     /* closed with Enter or yes */
+    PROMPT_CANCELLED /* closed with Escape or no */
 };
 
-/* Returns the i-th word that may follow `before`, the line so far; NULL: there are no more. */
+/* Returns the i-th word that may follow `before`, the line so far, or NULL if there are no more. */
 typedef const char *prompt_words_fn(void *arg, const char *before, size_t i);
 
 struct prompt {
     enum prompt_kind kind;
     char label[160];
-    char text[PROMPT_SIZE];                      /* UTF-8; stays when the prompt is closed */
-    size_t at;                                   /* the byte at the cursor */
-    char *history[PROMPT_KINDS][PROMPT_HISTORY]; /* newest last */
+    char text[PROMPT_SIZE];                          /* UTF-8; kept when the prompt closes */
+    size_t cursor;                                   /* byte offset in `text` */
+    char *history[PROMPT_KINDS][PROMPT_HISTORY_MAX]; /* newest last */
     size_t history_count[PROMPT_KINDS];
-    size_t history_at; /* the history entry shown; equals history_count for a new line */
-    char hint[512];    /* shown above the line, such as the possible completions */
+    size_t history_index; /* the history entry shown; equals history_count for a new line */
+    char hint[512];       /* shown above the line, such as the possible completions */
     prompt_words_fn *words;
     void *words_arg;
 };
@@ -49,10 +49,10 @@ void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
 void prompt_fini(struct prompt *p);
 void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
 /* Copies the text into the history of that kind of prompt, where Up finds it. */
-void prompt_remember(struct prompt *p, enum prompt_kind kind, const char *text);
+void prompt_add_history(struct prompt *p, enum prompt_kind kind, const char *text);
 /* Is the prompt open for typing? A yes/no question does not count. */
 bool prompt_takes_text(const struct prompt *p);
-/* Carries out a key as screen_key or screen_line_key returns it. */
+/* Handles a key, as returned by terminal_key or terminal_line_key. */
 enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch);
 /* Draws the prompt in row y, with its hint above, and sets the cursor. */
 void prompt_draw(const struct prompt *p, int y, int w);

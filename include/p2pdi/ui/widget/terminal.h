@@ -1,4 +1,4 @@
-/* Takes the terminal and gives it back, after a crash too; reads keys. In the thread of tui_run. */
+/* Takes over the terminal and restores it, even after a crash; reads keys. UI thread only. */
 #ifndef P2PDI_WIDGET_TERMINAL_H
 #define P2PDI_WIDGET_TERMINAL_H
 
@@ -8,64 +8,70 @@
 #include <stdint.h>
 
 /*
- * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
- * the screen writes after that is dropped. Any thread or signal handler may call it. It does not wait
- * for a stalled terminal, and leaves the terminal alone in the background.
+ * Restores the terminal if the process is about to exit while tui_run is running; otherwise does
+ * nothing. Later output from the UI is discarded. Safe in any thread or signal handler. Does not
+ * wait for a stalled terminal, and leaves the terminal alone in the background.
  */
 void terminal_restore(void);
-/* Sets an alarm that calls terminal_restore if the screen has not ended in a second. Any thread. */
-void terminal_end_soon(void);
+/*
+ * Sets an alarm that calls terminal_restore if the UI has not exited within a second. Any thread.
+ */
+void terminal_arm_watchdog(void);
 
 /*
- * Can tui_run use this terminal? If not, `why` gets the reason. If so, `why` is empty, or says that
- * an unknown TERM counts as xterm. Do not call this while the screen runs.
+ * Can tui_run use this terminal? If not, `why` is set to the reason. If so, `why` is empty, or
+ * notes that an unknown TERM is treated as xterm. Do not call this while the UI is running.
  */
 bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
 /*
- * Should a command that can also print plain text use the screen? TERM=unknown says that the terminal
- * may understand nothing else. Do not call this while the screen runs.
+ * Should a command that can also print plain text use the full-screen UI? Not with TERM=unknown,
+ * since such a terminal may support only plain text. Do not call this while the UI is running.
  */
 bool terminal_is_preferred(int in_fd, int out_fd);
-/* Does the screen write UTF-8? */
+/* Does the UI write UTF-8? */
 bool terminal_has_utf8(void);
 /* Does another job have the terminal, as after `bg`? */
 bool terminal_is_in_background(int fd);
 
-/* Takes the terminal. Fills `why` as terminal_is_usable does. DI_INVALID: the terminal is unusable. */
+/*
+ * Takes over the terminal. Sets `why` as terminal_is_usable does. Returns DI_INVALID if it is
+ * unusable.
+ */
 enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void terminal_end(void);
-/* Gives the terminal to a shell or a pager, and takes it back unless in the background. */
+/* These hand the terminal to a shell or a pager, and take it back unless in the background. */
 void terminal_leave(void);
 void terminal_return(void);
-/* May the screen draw and read keys? */
+/* May the UI draw and read keys? */
 bool terminal_is_shown(void);
-/* Returns the name of the terminal's description: TERM, or what stands in for it. */
+/* Returns the name of the terminfo entry in use: TERM, or its fallback. */
 const char *terminal_type(void);
-/* Asks the terminal for its size. */
-void terminal_fit(void);
+/* Queries the terminal's size, and resizes curses to match. */
+void terminal_update_size(void);
 /*
  * Sends the terminal modes again, and makes the next terminal_show send every cell. A newly attached
  * window needs both.
  */
 void terminal_repaint(void);
-/* Begins a drawing: blanks the screen, hides the cursor and returns the size. */
+/* Begins a frame: clears the screen, hides the cursor and returns the size. */
 struct rect terminal_begin(void);
 void terminal_show(void);
 int terminal_width(void);
-void terminal_ring(void);
-/* Sends a control sequence, if this terminal ignores those that it does not know. */
+void terminal_beep(void);
+/* Sends a control sequence, but only if this terminal ignores unknown ones. */
 void terminal_send(const char *bytes);
 /* Turns the mouse on or off. Returns whether it is on. */
 bool terminal_set_mouse(bool on);
-/* Shows the cursor there, with the next terminal_show. The last call counts. */
+/* Places the cursor at the next terminal_show. The last call wins. */
 void terminal_cursor(int y, int x);
 
 /*
- * Returns the next key: a code of curses or an ASCII character; KEY_CHARACTER for any other one.
- * *ch gets the character. -1: no key is waiting. -2: the terminal is gone.
+ * Returns the next key: a curses key code, an ASCII character, or KEY_CHARACTER for any other
+ * character. Stores the character in *ch. Returns -1 if no key is pending, or -2 if the terminal is
+ * gone.
  */
 #define KEY_CHARACTER 0x200000
-#define KEY_PASTE_BEGIN 0x7000 /* the marks around pasted text; curses keeps codes in a short */
+#define KEY_PASTE_BEGIN 0x7000 /* bracketed paste markers; curses stores codes in a short */
 #define KEY_PASTE_END 0x7001
 #define KEY_MOUSE_PRESS 0x7002
 #define KEY_WORD_LEFT 0x7003
@@ -79,12 +85,15 @@ int terminal_key(uint32_t *ch);
  */
 int terminal_line_key(uint32_t *ch);
 
-/* The sequences that mean a key, whatever TERM says. Each list ends with NULL, the table with key 0. */
-struct key_forms {
+/*
+ * The escape sequences for each key, regardless of TERM. Each list ends with NULL, the table with
+ * key 0.
+ */
+struct key_sequences {
     int key;
-    const char *forms[8];
+    const char *sequences[8];
 };
-extern const struct key_forms screen_key_forms[];
+extern const struct key_sequences terminal_key_sequences[];
 
 enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
 struct mouse_press {
@@ -94,12 +103,12 @@ struct mouse_press {
 /* Returns the button and the position of the last KEY_MOUSE_PRESS. */
 struct mouse_press terminal_mouse_press(void);
 
-/* Tells the user why a callback of tui_run blocks. The next drawing removes the sentence. */
-void terminal_tell_wait(const char *sentence);
+/* Shows why a callback of tui_run is blocking. The next redraw removes the message. */
+void terminal_show_wait(const char *message);
 /*
- * Has the user pressed Esc, q or ^C, or is the terminal gone? Drops other keys. For blocking
+ * Has the user pressed Esc, q or ^C, or is the terminal gone? Discards other keys. For blocking
  * callbacks.
  */
-bool terminal_ends_wait(void);
+bool terminal_is_wait_cancelled(void);
 
 #endif
