@@ -1,6 +1,6 @@
 /*
  * Internals of struct lookup. lookup.c opens the sources, lookup_library.c chooses among the
- * libraries, and answer_gaps.c reports what is missing from a result. The other lookup_*.c files
+ * libraries, and lookup_gaps.c reports what is missing from a result. The other lookup_*.c files
  * implement the queries.
  */
 #ifndef P2PDI_LOOKUP_LOOKUP_IMPL_H
@@ -88,7 +88,7 @@ struct remote_peers *lookup_get_search_peers(struct lookup *c, enum lookup_need 
 /* Runs a round with all peers, like remote_peers_run_round. DI_CANCELLED: the caller cancelled. */
 enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r) DI_MUST_CHECK;
 
-/* ---- answer_gaps.c --------------------------------------------------------------------------- */
+/* ---- lookup_gaps.c --------------------------------------------------------------------------- */
 
 /*
  * Starts collecting the gaps of a result. `gaps` is zeroed, or comes from earlier parts of the same
@@ -167,7 +167,7 @@ enum di_err lookup_fetch_texts(struct lookup *c, const struct rfc_relatives *rfc
 enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_row *offers,
                               size_t count, int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 
-/* ---- lookup_facts.c, lookup_authors.c ------------------------------------------------------ */
+/* ---- lookup_metadata.c, lookup_authors.c ------------------------------------------------------ */
 
 /* Frees *out and refills it. DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
 enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
@@ -225,7 +225,7 @@ bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_p
 bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_result);
 enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
 
-/* ---- own_index.c ----------------------------------------------------------------------------- */
+/* ---- local_index.c ----------------------------------------------------------------------------- */
 
 /*
  * Visits the documents of a library as its peer would list them. A library that does not exist has

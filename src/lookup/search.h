@@ -5,7 +5,7 @@
 #ifndef P2PDI_LOOKUP_SEARCH_H
 #define P2PDI_LOOKUP_SEARCH_H
 
-#include "p2pdi/lookup/results/answer.h"
+#include "p2pdi/lookup/results/results.h"
 
 struct remote_peers;
 

@@ -13,7 +13,7 @@
 
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/client_env.h"
-#include "p2pdi/common/net/alive.h"
+#include "p2pdi/common/net/keepalive.h"
 
 #include <fcntl.h>
 #include <string.h>

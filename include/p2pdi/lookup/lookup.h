@@ -16,7 +16,7 @@
 #include "p2pdi/common/client/client_env.h"
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/lookup/answer_gaps.h"
+#include "p2pdi/lookup/lookup_gaps.h"
 #include "p2pdi/lookup/results/search_json.h"
 #include "p2pdi/rfc/compare/diff.h"
 #include "p2pdi/rfc/compare/later_rfcs.h"

@@ -2,7 +2,7 @@
 #include "p2pdi/common/base/number_set.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include "p2pdi/front/options/options.h"
 #include "p2pdi/front/setup/network_key.h"
 #include "p2pdi/front/setup/signed_list.h"
-#include "p2pdi/front/setup/state_moved.h"
 #include "p2pdi/front/setup/user_library.h"
+#include "p2pdi/front/setup/xdg_fallback.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text_file.h"

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/sshsig.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/stats/experiment.h"
-#include "p2pdi/lookup/results/answer.h"
+#include "p2pdi/lookup/results/results.h"
 
 #include <ctype.h>
 #include <pwd.h>

@@ -10,7 +10,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/host_slots.h"
-#include "p2pdi/front/setup/unusable.h"
+#include "p2pdi/front/setup/unusable_files.h"
 #include "p2pdi/front/setup/update_hint.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 

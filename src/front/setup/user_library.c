@@ -7,7 +7,7 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/options/config.h"
-#include "p2pdi/front/setup/state_moved.h"
+#include "p2pdi/front/setup/xdg_fallback.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"

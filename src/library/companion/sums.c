@@ -2,7 +2,7 @@
 #include "p2pdi/library/companion/sums.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/fs/beneath.h"

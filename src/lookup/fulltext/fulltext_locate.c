@@ -2,8 +2,8 @@
  * Gives each result its best sections, with their headings and a snippet. Run by the thread that
  * opened the index.
  */
-#include "context.h"
 #include "fulltext_impl.h"
+#include "snippet.h"
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/rfc/extract/definitions.h"

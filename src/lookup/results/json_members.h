@@ -1,4 +1,4 @@
-/* Writes and parses the JSON members shared by search_json.c and facts_json.c. Pure. */
+/* Writes and parses the JSON members shared by search_json.c and metadata_json.c. Pure. */
 #ifndef P2PDI_RESULTS_JSON_MEMBERS_H
 #define P2PDI_RESULTS_JSON_MEMBERS_H
 

@@ -4,7 +4,7 @@
  */
 #include "p2pdi/rfc/metadata/verdict.h"
 
-#include "link.h"
+#include "connection.h"
 
 #include <utlist.h>
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_SCHED_ENDGAME_H
 #define P2PDI_SCHED_ENDGAME_H
 
-#include "link.h"
+#include "connection.h"
 
 /*
  * Returns a holder to connect to for a range of a large document, or NULL if there is none at

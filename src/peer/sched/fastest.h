@@ -5,7 +5,7 @@
 #ifndef P2PDI_SCHED_FASTEST_H
 #define P2PDI_SCHED_FASTEST_H
 
-#include "link.h"
+#include "connection.h"
 
 /* Interval at which a slow holder is compared with the fastest holder again. */
 #define FASTEST_RECHECK_US INT64_C(20000)

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 
-#include "link.h"
+#include "connection.h"
 
 #define SILENT_US INT64_C(3000000) /* a holder is shown as silent after this time without a byte */
 

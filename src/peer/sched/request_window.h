@@ -2,7 +2,7 @@
 #ifndef P2PDI_SCHED_REQUEST_WINDOW_H
 #define P2PDI_SCHED_REQUEST_WINDOW_H
 
-#include "link.h"
+#include "connection.h"
 
 /*
  * May this peer open another connection to holder `h`? This function decides only for a holder that

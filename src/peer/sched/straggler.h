@@ -2,7 +2,7 @@
 #ifndef P2PDI_SCHED_STRAGGLER_H
 #define P2PDI_SCHED_STRAGGLER_H
 
-#include "link.h"
+#include "connection.h"
 
 /* Adds a request that has just completed to the average of how long documents take. */
 void straggler_add_sample(struct sched *s, const struct sched_conn *l, const struct request *r,

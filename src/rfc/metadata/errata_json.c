@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 #include "open.h"
 
 #include "command.h"
+#include "download_page.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/ui/reader/key_help.h"
@@ -9,7 +10,6 @@
 #include "p2pdi/ui/widget/terminal.h"
 #include "view_keys.h"
 #include "views.h"
-#include "waiting.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/client/wrong_answers.h"
+#include "p2pdi/common/client/bad_response.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/client/sliding_deadline.h"
 
 #include <stdbool.h>

@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/wire/message.h"
 
 #define WIRE_TITLE_SIZE 256

@@ -2,7 +2,7 @@
 #ifndef P2PDI_MCP_TOOLS_H
 #define P2PDI_MCP_TOOLS_H
 
-#include "p2pdi/lookup/results/answer.h"
+#include "p2pdi/lookup/results/results.h"
 
 struct json_t;
 

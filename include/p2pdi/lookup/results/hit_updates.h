@@ -2,7 +2,7 @@
 #ifndef P2PDI_RESULTS_HIT_UPDATES_H
 #define P2PDI_RESULTS_HIT_UPDATES_H
 
-#include "p2pdi/lookup/results/answer.h"
+#include "p2pdi/lookup/results/results.h"
 
 /*
  * hit_updates_apply may reorder this many top hits. A search prepares them all, even if it shows

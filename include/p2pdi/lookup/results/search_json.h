@@ -7,8 +7,8 @@
 #ifndef P2PDI_RESULTS_SEARCH_JSON_H
 #define P2PDI_RESULTS_SEARCH_JSON_H
 
-#include "p2pdi/lookup/results/answer.h"
 #include "p2pdi/lookup/results/briefs.h"
+#include "p2pdi/lookup/results/results.h"
 #include "p2pdi/rfc/notes/annotations.h"
 
 /* What a peer can search. */

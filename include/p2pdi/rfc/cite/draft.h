@@ -9,7 +9,7 @@
 #ifndef P2PDI_RFC_DRAFT_H
 #define P2PDI_RFC_DRAFT_H
 
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 
 #define DRAFTS_MAX 2 /* `diff` compares two files at most */
 #define DRAFT_NAME_SIZE 96

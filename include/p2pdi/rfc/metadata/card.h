@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_CARD_H
 #define P2PDI_RFC_CARD_H
 
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/base/text.h"
 
 /*

@@ -3,7 +3,7 @@
 #define P2PDI_METADATA_FIRST_PAGE_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/base/text.h"
 
 #include "p2pdi/rfc/metadata/card.h"

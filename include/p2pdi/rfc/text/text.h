@@ -10,7 +10,7 @@
 #define P2PDI_RFC_TEXT_H
 
 #include "p2pdi/common/base/err.h"
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>

@@ -4,8 +4,8 @@
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/mcp/answers.h"
 #include "p2pdi/front/mcp/session.h"
+#include "p2pdi/front/mcp/tool_results.h"
 #include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/user_library.h"
 

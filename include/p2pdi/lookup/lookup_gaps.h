@@ -1,6 +1,6 @@
 /* Describes what is missing from a result of lookup.h. A plain value, returned with that result. */
-#ifndef P2PDI_LOOKUP_ANSWER_GAPS_H
-#define P2PDI_LOOKUP_ANSWER_GAPS_H
+#ifndef P2PDI_LOOKUP_LOOKUP_GAPS_H
+#define P2PDI_LOOKUP_LOOKUP_GAPS_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"

@@ -1,6 +1,6 @@
 /* Warns the user about invalid responses from other programs. Any thread. */
-#ifndef P2PDI_CLIENT_WRONG_ANSWERS_H
-#define P2PDI_CLIENT_WRONG_ANSWERS_H
+#ifndef P2PDI_CLIENT_BAD_RESPONSE_H
+#define P2PDI_CLIENT_BAD_RESPONSE_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"

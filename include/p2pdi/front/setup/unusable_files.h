@@ -1,6 +1,6 @@
 /* Explains why a non-empty directory has no usable RFCs. Any thread. */
-#ifndef P2PDI_SETUP_UNUSABLE_H
-#define P2PDI_SETUP_UNUSABLE_H
+#ifndef P2PDI_SETUP_UNUSABLE_FILES_H
+#define P2PDI_SETUP_UNUSABLE_FILES_H
 
 #include "p2pdi/front/console/events.h"
 

@@ -1,6 +1,6 @@
 /* Runs an MCP tool call and formats the result as text for an assistant. Main thread. */
-#ifndef P2PDI_MCP_ANSWERS_H
-#define P2PDI_MCP_ANSWERS_H
+#ifndef P2PDI_MCP_TOOL_RESULTS_H
+#define P2PDI_MCP_TOOL_RESULTS_H
 
 #include "p2pdi/front/mcp/tools.h"
 #include "p2pdi/front/setup/lookup_session.h"

@@ -2,8 +2,8 @@
  * Finds the user's configuration and state when the XDG variables are not set, as in cron or an
  * assistant's sandbox (docs/FILES.md, "Running without environment variables"). Main thread.
  */
-#ifndef P2PDI_SETUP_STATE_MOVED_H
-#define P2PDI_SETUP_STATE_MOVED_H
+#ifndef P2PDI_SETUP_XDG_FALLBACK_H
+#define P2PDI_SETUP_XDG_FALLBACK_H
 
 #include "p2pdi/front/setup/cmd_context.h"
 

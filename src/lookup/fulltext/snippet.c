@@ -1,5 +1,5 @@
 /* Scores the sentences of a passage, and quotes the best. Pure. */
-#include "context.h"
+#include "snippet.h"
 
 #include "fulltext_impl.h"
 

@@ -1,14 +1,14 @@
 /*
  * The attributes of a document in an index row that do not depend on its holder (PROTOCOL.md,
  * "Index rows"). The library, the index and rows embed them and copy them as a unit. A new
- * attribute therefore needs a member here, a column and a JSON field in rfc_facts_format.c, and a
+ * attribute therefore needs a member here, a column and a JSON field in rfc_attrs_format.c, and a
  * value set by doc_new in src/library/store/doc.c. Pure.
  *
  * The number, title, holder and TTL are not included, because rows and the index store them
  * differently.
  */
-#ifndef P2PDI_BASE_RFC_FACTS_H
-#define P2PDI_BASE_RFC_FACTS_H
+#ifndef P2PDI_BASE_RFC_ATTRS_H
+#define P2PDI_BASE_RFC_ATTRS_H
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/sha256.h"

@@ -2,8 +2,8 @@
  * Declares the scheduler's records of connections to holders, and of the requests in flight on
  * them. Pure.
  */
-#ifndef P2PDI_SCHED_LINK_H
-#define P2PDI_SCHED_LINK_H
+#ifndef P2PDI_SCHED_CONNECTION_H
+#define P2PDI_SCHED_CONNECTION_H
 
 #include "plan.h"
 

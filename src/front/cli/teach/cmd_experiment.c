@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/demo.h"
 #include "p2pdi/front/setup/setup.h"
-#include "p2pdi/front/setup/unusable.h"
+#include "p2pdi/front/setup/unusable_files.h"
 
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/system/host.h"

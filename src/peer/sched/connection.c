@@ -1,5 +1,5 @@
 /* Looks up connections to holders, and their requests. Pure, under the caller's lock. */
-#include "link.h"
+#include "connection.h"
 
 #include "p2pdi/common/base/minmax.h"
 

@@ -1,5 +1,5 @@
 /* Finds the files that a library excludes, and reports why. Any thread. */
-#include "p2pdi/front/setup/unusable.h"
+#include "p2pdi/front/setup/unusable_files.h"
 
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/library/store/updating.h"

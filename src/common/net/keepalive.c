@@ -1,5 +1,5 @@
 /* Makes TCP send a keep-alive probe at once, and waits for its acknowledgement. Any thread. */
-#include "p2pdi/common/net/alive.h"
+#include "p2pdi/common/net/keepalive.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/system/sockets.h"

@@ -3,7 +3,7 @@
  * process-wide, because one command may query the same program through several client_envs. Any
  * thread.
  */
-#include "p2pdi/common/client/wrong_answers.h"
+#include "p2pdi/common/client/bad_response.h"
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/log.h"

@@ -1,5 +1,5 @@
 /* Builds the reader's page for a pending or failed download. UI thread only. */
-#include "waiting.h"
+#include "download_page.h"
 
 #include "p2pdi/ui/widget/cells.h"
 

@@ -1,6 +1,6 @@
 /* Chooses the snippet of a passage to show in a search result. Pure. */
-#ifndef P2PDI_FULLTEXT_CONTEXT_H
-#define P2PDI_FULLTEXT_CONTEXT_H
+#ifndef P2PDI_FULLTEXT_SNIPPET_H
+#define P2PDI_FULLTEXT_SNIPPET_H
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
 

@@ -2,7 +2,7 @@
  * Formats and parses a document's attributes as columns, and formats them as JSON. Pure, any
  * thread.
  */
-#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/rfc_attrs.h"
 
 #include "p2pdi/common/base/json.h"
 

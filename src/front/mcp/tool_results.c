@@ -2,7 +2,7 @@
  * Formats the results of MCP tool calls. Every quotation from an RFC follows a header that shows
  * whether the RFC is still current. Main thread.
  */
-#include "p2pdi/front/mcp/answers.h"
+#include "p2pdi/front/mcp/tool_results.h"
 
 #include "p2pdi/rfc/cite/location.h"
 #include "p2pdi/rfc/extract/requirements.h"

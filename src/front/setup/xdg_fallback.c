@@ -3,7 +3,7 @@
  * XDG_STATE_HOME and XDG_CONFIG_HOME. The third records whether that configuration has a key or
  * `trust`; it is used only if the configuration is gone. Main thread.
  */
-#include "p2pdi/front/setup/state_moved.h"
+#include "p2pdi/front/setup/xdg_fallback.h"
 
 #include "p2pdi/common/base/sshsig.h"
 #include "p2pdi/common/state/host_slots.h"

@@ -1,6 +1,6 @@
 /* The request and results of a search, and the information about one RFC. */
-#ifndef P2PDI_RESULTS_ANSWER_H
-#define P2PDI_RESULTS_ANSWER_H
+#ifndef P2PDI_RESULTS_RESULTS_H
+#define P2PDI_RESULTS_RESULTS_H
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
 

@@ -1,6 +1,6 @@
 /* Builds the page that shows a pending or failed download. Uses the glyphs of cells.h. */
-#ifndef P2PDI_TUI_WAITING_H
-#define P2PDI_TUI_WAITING_H
+#ifndef P2PDI_TUI_DOWNLOAD_PAGE_H
+#define P2PDI_TUI_DOWNLOAD_PAGE_H
 
 #include "p2pdi/ui/reader/document.h"
 

@@ -1,6 +1,6 @@
 /* Uses a TCP keep-alive probe to check whether the other end of a connection is still alive. */
-#ifndef P2PDI_NET_ALIVE_H
-#define P2PDI_NET_ALIVE_H
+#ifndef P2PDI_NET_KEEPALIVE_H
+#define P2PDI_NET_KEEPALIVE_H
 
 #include <stdbool.h>
 #include <stdint.h>
