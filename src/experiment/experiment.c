@@ -63,7 +63,7 @@ static enum di_err complete_config(const struct experiment_config *given,
     if (cfg->repeat == 0)
         cfg->repeat = 1;
     if (cfg->timeout_s <= 0)
-        cfg->timeout_s = timeout_scaled(WAIT_LAB_RUN) / CLOCK_US_PER_S;
+        cfg->timeout_s = timeout_scaled(WAIT_EXPERIMENT_RUN) / CLOCK_US_PER_S;
     if (cfg->program == NULL)
         cfg->program = host_program_path();
     if ((cfg->tasks & EXPERIMENT_ALL) == 0)

@@ -323,7 +323,7 @@ static enum di_err run_order_loop(struct guest_session *v)
  */
 static enum di_err read_final_orders(struct guest_session *v)
 {
-    const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
+    const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_FAREWELL);
     enum di_err err = DI_CLOSED;
     struct experiment_message m;
 

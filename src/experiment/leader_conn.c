@@ -26,7 +26,7 @@
 
 static int64_t io_deadline_us(void)
 {
-    return clock_mono_us() + timeout_scaled(WAIT_LAB_SILENCE);
+    return clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_SILENCE);
 }
 
 static enum di_err send_message(struct net_stream *s, const struct experiment_message *m)
@@ -115,7 +115,7 @@ static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **
                             .events = POLLIN};
 
     for (;;) {
-        const int64_t attempt_us = clock_mono_us() + timeout_scaled(WAIT_LAB_REACH);
+        const int64_t attempt_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_REACH);
         const enum di_err err =
             net_stream_open(&t->leader, DI_MIN(attempt_us, until_us), t->cancel, out);
         const bool is_transient = err == DI_TIMEOUT || err == DI_UNREACHABLE ||

@@ -31,7 +31,7 @@ static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
 
 static void drop_silent_guests_locked(struct leader_server *r)
 {
-    const int64_t silence_us = timeout_scaled(WAIT_LAB_SILENCE);
+    const int64_t silence_us = timeout_scaled(WAIT_EXPERIMENT_SILENCE);
     const char *cause = "it may be asleep or offline";
     char reason[120];
 
@@ -110,7 +110,7 @@ static bool has_orders(struct leader_server *r)
 
 void leader_server_close(struct leader_server *r, const char *error)
 {
-    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
+    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_FAREWELL);
 
     if (r == NULL)
         return;
@@ -121,7 +121,7 @@ void leader_server_close(struct leader_server *r, const char *error)
             leader_server_flush(r);
             clock_retry_sleep();
         } while (has_orders(r) && clock_mono_us() < until_us);
-        server_stop(r->server, timeout_scaled(WAIT_LAB_FAREWELL));
+        server_stop(r->server, timeout_scaled(WAIT_EXPERIMENT_FAREWELL));
         server_free(r->server);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {

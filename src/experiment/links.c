@@ -43,7 +43,7 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
 static enum di_err wait_for_reports(struct link_probe *p)
 {
     struct experiment_runner *runner = p->runner;
-    int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_LAB_STEP);
+    int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_STEP);
     enum di_err err = DI_OK;
 
     for (size_t c = p->first; c < p->first + p->count; c++) {

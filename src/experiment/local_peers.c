@@ -148,7 +148,7 @@ static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
         err = start_child(s, i, argv, why);
     if (err == DI_OK && share.count > 0)
         buf_printf(&s->child[i].input, "wait rfcs %zu timeout %d\n", share.count,
-                   (int)(timeout_scaled(WAIT_LAB_STEP) / CLOCK_US_PER_S));
+                   (int)(timeout_scaled(WAIT_EXPERIMENT_STEP) / CLOCK_US_PER_S));
     return err;
 }
 
@@ -184,7 +184,7 @@ static enum di_err check_reachable(const struct local_peers *s, size_t peer, con
     enum di_err err = DI_UNREACHABLE;
 
     if (parse_peer_addr(s, addr_text, &to))
-        err = net_probe_port(&to, clock_mono_us() + timeout_scaled(WAIT_LAB_REACH), NULL);
+        err = net_probe_port(&to, clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_REACH), NULL);
     return err == DI_OK ? DI_OK
                         : send_report(s, EXPERIMENT_MSG_UNREACHED, peer, 0, di_err_text(err));
 }

@@ -16,7 +16,7 @@
 #define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* per link measurement */
 /*
  * The heartbeat interval between leader and guest. The other side is considered lost after
- * WAIT_LAB_SILENCE.
+ * WAIT_EXPERIMENT_SILENCE.
  */
 #define EXPERIMENT_MSG_HEARTBEAT_US (3 * CLOCK_US_PER_S)
 /* Text of `start`: the registration server shares the port on which the guest has joined. */

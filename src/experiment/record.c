@@ -302,7 +302,7 @@ enum di_err record_messages(struct run *r)
     s->report = on_report;
     s->arg = &rec;
     while (err == DI_OK && !rec.has_ended &&
-           clock_mono_us() - start_us < timeout_scaled(WAIT_LAB_SILENCE))
+           clock_mono_us() - start_us < timeout_scaled(WAIT_EXPERIMENT_SILENCE))
         err = experiment_poll(runner, run_on_report, r);
     s->report = run_on_report;
     s->arg = r;

@@ -262,7 +262,7 @@ static enum di_err on_failed(struct run *r, size_t i, const struct experiment_ev
     if (t->first_failure_us == 0)
         t->first_failure_us = clock_mono_us();
     if (survives_failure(r, i) &&
-        clock_mono_us() - t->first_failure_us < timeout_scaled(WAIT_LAB_RETRY))
+        clock_mono_us() - t->first_failure_us < timeout_scaled(WAIT_EXPERIMENT_RETRY))
         return DI_OK;
     if (is_leader_cut_off(r))
         return experiment_blame(r->runner, 0, "(the leader) cannot exchange files with the guests",
@@ -519,7 +519,7 @@ static enum di_err wait_for_events(struct run *r, size_t first, size_t count,
                                    enum experiment_event_kind kind, uint64_t min_count,
                                    const char *step_name)
 {
-    int64_t deadline = clock_mono_us() + timeout_scaled(WAIT_LAB_STEP);
+    int64_t deadline = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_STEP);
     enum di_err err = DI_OK;
 
     /*

@@ -103,7 +103,7 @@ experiment_report_fn run_on_report;
 /*
  * Wait until the RS has sent an event of that kind, or until every peer has sent one with a count
  * of at least `min_count`. If a peer fails or reports a lower count, its order is resent after a
- * pause. Only downloading, and starting with guests, may take longer than WAIT_LAB_STEP. Both
+ * pause. Only downloading, and starting with guests, may take longer than WAIT_EXPERIMENT_STEP. Both
  * return DI_TIMEOUT, DI_CANCELLED, or the error caused by a child's events or exit. r->why then
  * holds the message, which includes `step_name`.
  */

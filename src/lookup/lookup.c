@@ -23,7 +23,7 @@ static bool is_cancelled(void *arg)
 {
     struct lookup *c = arg;
     if (c->step_message != NULL && c->cfg.on_waiting != NULL &&
-        clock_mono_us() - c->step_start_us > timeout_scaled(WAIT_TELL_STEP)) {
+        clock_mono_us() - c->step_start_us > timeout_scaled(WAIT_REPORT_STEP)) {
         c->cfg.on_waiting(c->cfg.arg, c->step_message);
         c->step_message = NULL;
     }

@@ -81,7 +81,7 @@ bool remote_peers_cover(const struct remote_peers *o, const struct number_set *r
 /* Pauses before retrying a busy or indexing peer. Returns false if there is no time left. */
 static bool wait_to_retry(int64_t start_us)
 {
-    if (clock_mono_us() > start_us + timeout_scaled(WAIT_GLANCE))
+    if (clock_mono_us() > start_us + timeout_scaled(WAIT_QUICK))
         return false;
     for (int i = 0; i < RETRY_NAPS; i++)
         clock_retry_sleep();

@@ -32,7 +32,7 @@ struct experiment_config {
     bool may_reduce_files; /* use fewer files if `peers` or `rfc_dir` requires it */
     uint64_t seed;         /* chooses the documents and their distribution over the peers */
     uint64_t size_bytes;   /* size of each generated document; 0: realistic RFC sizes */
-    /* Time limit of a run, before the allowance for slow links is added; 0: WAIT_LAB_RUN. */
+    /* Time limit of a run, before the allowance for slow links is added; 0: WAIT_EXPERIMENT_RUN. */
     int64_t timeout_s;
     uint64_t up_bps; /* each peer's upload limit in bytes/s; 0: derived from centralised_s */
     /* Without up_bps, limits uploads so that a centralised run takes this long; 0: no limit. */

@@ -181,7 +181,7 @@ static void detect_stall(struct progress *p, const struct running_totals *runnin
     }
     s->stalled_us = now_us - p->last_data_us;
     bool is_downloading = running->holder.port != 0;
-    if (s->stalled_us < timeout_scaled(WAIT_TELL_SILENT) ||
+    if (s->stalled_us < timeout_scaled(WAIT_REPORT_SILENT) ||
         (!is_downloading && peer_list_silent(p->peer, &silent, 1) == 0))
         return;
     addr_format(&silent.holder, s->stalled_holder);

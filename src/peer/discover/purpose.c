@@ -65,10 +65,10 @@ static const struct purpose_params params_by_purpose[] = {
 
     /* The retries at the end of a job. A machine that has timed out before gets a short timeout. */
     [LIST_LAST]             = {WHOLE(VERDICT), .urgency = URGENCY_CORRECTNESS, .is_quick_try = true},
-    [LIST_LAST_QUICK]      = {WHOLE(GLANCE), .urgency = URGENCY_CORRECTNESS, .is_quick_try = true},
+    [LIST_LAST_QUICK]      = {WHOLE(QUICK), .urgency = URGENCY_CORRECTNESS, .is_quick_try = true},
     [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
-    [ASK_LAST_QUICK]       = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
-    [ASK_LATECOMER]         = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED,
+    [ASK_LAST_QUICK]       = {WHOLE(CALL), FIRST(QUICK), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
+    [ASK_LATECOMER]         = {WHOLE(CALL), FIRST(QUICK), WHOM(ALL, 1), .turn = TURN_IF_MISSED,
                                .is_quick_try = true},
 
     /* The regular rounds of the thread "seeker". */

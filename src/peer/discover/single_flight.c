@@ -31,7 +31,7 @@ static void begin_request_locked(struct neighbour *e, struct neighbour_request *
     else if (e->had_short_timeout) /* a retry with too short a timeout would only load the server */
         out->connect_us = 0;
     else if (e->is_tunnelled)
-        out->connect_us = timeout_scaled(WAIT_GLANCE);
+        out->connect_us = timeout_scaled(WAIT_QUICK);
     else
         out->connect_us = timeout_for(NULL, URGENCY_NONE);
     out->accepts_have = e->is_listed && wire_can_send_have(e->row.version);
@@ -404,7 +404,7 @@ bool neighbours_may_respond(struct neighbours *n, const struct addr *only, int64
             !matches_filter(e, only))
             continue;
         any = true;
-        if (e->is_awaited || now_us - since_us < timeout_scaled(WAIT_TELL_AWAITED))
+        if (e->is_awaited || now_us - since_us < timeout_scaled(WAIT_REPORT_AWAITED))
             continue;
         e->is_awaited = true;
         awaited = *e;

@@ -35,7 +35,7 @@
     X(CONNECT_UNREACHED,  1800) /* to a peer that no server has reached */ \
     X(CONNECT_HOLDER,     5000) /* TCP retries after one second and after three */ \
     /* General response timeouts */ \
-    X(GLANCE,              400) /* the response is of little importance */ \
+    X(QUICK,               400) /* the response is of little importance */ \
     X(SILENCE,             500) /* the machine can respond without any work */ \
     X(WORK,                800) /* the machine has to look something up */ \
     X(PROMPT,             1000) /* most responses have begun by then */ \
@@ -62,19 +62,19 @@
     X(DAEMON,             3000) /* for a running peer or server; the dashboard blocks meanwhile */ \
     X(PAGE,               3000) /* a web page that needs no request to another peer */ \
     /* Timeouts in an experiment */ \
-    X(LAB_FAREWELL,       2000) /* for the guests to fetch the leader's last orders */ \
-    X(LAB_REACH,          4000) /* for a remote peer to accept; allows TCP three tries */ \
-    X(LAB_SILENCE,       15000) /* until leader or guest counts as lost; TCP can stretch a gap of 5 s to 11 s */ \
-    X(LAB_RETRY,         30000) /* for a peer to retry a failed download */ \
-    X(LAB_STEP,          60000) /* for the peers to start, find each other or end */ \
-    X(LAB_RUN,          600000) /* a whole run, excluding the time that rate limits add */ \
+    X(EXPERIMENT_FAREWELL, 2000) /* for the guests to fetch the leader's last orders */ \
+    X(EXPERIMENT_REACH,   4000) /* for a remote peer to accept; allows TCP three tries */ \
+    X(EXPERIMENT_SILENCE, 15000) /* until leader or guest counts as lost; TCP can stretch a gap of 5 s to 11 s */ \
+    X(EXPERIMENT_RETRY,  30000) /* for a peer to retry a failed download */ \
+    X(EXPERIMENT_STEP,   60000) /* for the peers to start, find each other or end */ \
+    X(EXPERIMENT_RUN,   600000) /* a whole run, excluding the time that rate limits add */ \
     /* Timeouts of the `doctor` command */ \
     X(DOCTOR_LISTS,       2000) /* for the peers to report which signed lists they have */ \
     X(DOCTOR_SERVER,      5000) \
     /* Delays before a command shows what it is waiting for */ \
-    X(TELL_AWAITED,        500) /* a peer that has not responded */ \
-    X(TELL_STEP,          1000) /* a step of a lookup */ \
-    X(TELL_SILENT,        3000) /* a holder that sends nothing */
+    X(REPORT_AWAITED,      500) /* a peer that has not responded */ \
+    X(REPORT_STEP,        1000) /* a step of a lookup */ \
+    X(REPORT_SILENT,      3000) /* a holder that sends nothing */
 /* clang-format on */
 
 enum timeout_kind {
