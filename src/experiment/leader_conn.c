@@ -212,7 +212,7 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     t->token = welcome->n[0];
     if (system_pipe(t->pipe) != 0)
         return di_err_from_errno(errno);
-    err = thread_start(&t->thread, "orders", poll_for_orders, t);
+    err = thread_start(&t->thread, "leader-poll", poll_for_orders, t);
     if (err != DI_OK)
         close(t->pipe[1]);
     return err;

@@ -50,7 +50,7 @@ static void run_queries(void *arg)
 static bool start_thread(struct fanout *a, struct thread *t, size_t number)
 {
     char name[16];
-    snprintf(name, sizeof(name), "ask %u", (unsigned)number % 10000);
+    snprintf(name, sizeof(name), "fanout %u", (unsigned)number % 10000);
     return thread_start(t, name, run_queries, a) == DI_OK;
 }
 

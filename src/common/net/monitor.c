@@ -43,7 +43,7 @@ enum di_err net_monitor_start(net_changed_fn *changed, void *arg, struct net_mon
     else
         err = di_err_from_errno(errno);
     if (err == DI_OK)
-        err = thread_start(&s->thread, "surroundings", run_monitor, s);
+        err = thread_start(&s->thread, "net-monitor", run_monitor, s);
     if (err != DI_OK) {
         net_monitor_free(s);
         return err;

@@ -203,7 +203,7 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
     if (err == DI_OK && d->interrupt.fd < 0)
         err = DI_LIMIT;
     if (err == DI_OK)
-        err = thread_start(&d->thread, "lab", experiment_main, d);
+        err = thread_start(&d->thread, "experiment", experiment_main, d);
     if (err == DI_OK) {
         top_screen_configure(&d->screen, &tui);
         signals_notify(on_signal, d);

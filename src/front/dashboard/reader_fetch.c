@@ -239,7 +239,7 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
     lock_acquire(&f->lock);
     *t = (struct fetch_slot){.owner = f, .status = {.rfc = rfc}};
     lock_release(&f->lock);
-    enum di_err err = thread_start(&t->thread, "reading", fetch_main, t);
+    enum di_err err = thread_start(&t->thread, "reader-fetch", fetch_main, t);
     lock_acquire(&f->lock);
     /* Wait until the download is scheduled, since the next key press may cancel it. */
     while (err == DI_OK && !t->is_planned)

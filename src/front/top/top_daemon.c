@@ -280,7 +280,7 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
     if (err == DI_OK)
         err = send_request(d, VIEWER_WATCH, 0, NULL, 0);
     if (err == DI_OK)
-        err = thread_start(&d->thread, "mirror", receiver_main, d);
+        err = thread_start(&d->thread, "top-local", receiver_main, d);
     if (err == DI_OK) {
         const struct search_worker_config worker_config = {.state = state,
                                                            .library = daemon->directory,

@@ -358,7 +358,7 @@ static void on_fetch(void *ctx, uint32_t rfc)
         return;
     discard_document(f);
     f->document.rfc = rfc;
-    const enum di_err err = thread_start(&f->document.thread, "reading", download_main, f);
+    const enum di_err err = thread_start(&f->document.thread, "reader-fetch", download_main, f);
     if (err == DI_OK)
         return;
     lock_acquire(&f->screen.lock);
@@ -498,7 +498,7 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     }
     cfg.kind = f->is_rs ? TUI_RS : TUI_PEER;
     if (err == DI_OK)
-        err = thread_start(&f->thread, "look", poll_main, f);
+        err = thread_start(&f->thread, "top-remote", poll_main, f);
     if (err == DI_OK) {
         f->screen.on_line = on_line;
         code = top_screen_run(&f->screen, e, &cfg);

@@ -64,7 +64,7 @@ static enum di_err start_thread_locked(struct pool *pool)
 {
     char name[16];
     lock_assert_held(&pool->owner->lock);
-    snprintf(name, sizeof(name), "fetch %u", (unsigned)pool->threads_started % 1000);
+    snprintf(name, sizeof(name), "download %u", (unsigned)pool->threads_started % 1000);
     enum di_err err =
         thread_start(&pool->threads[pool->threads_started], name, download_thread, pool);
     if (err == DI_OK)

@@ -80,7 +80,7 @@ void resolver_begin(struct resolver *l)
     if (l == NULL)
         return;
     lock_acquire(&l->lock);
-    if (!l->is_running && thread_start(&l->thread, "lookup", resolver_thread, l) == DI_OK) {
+    if (!l->is_running && thread_start(&l->thread, "resolver", resolver_thread, l) == DI_OK) {
         l->is_running = true;
         (void)pthread_detach(l->thread.id);
     }

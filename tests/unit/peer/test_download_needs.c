@@ -33,7 +33,7 @@ static void run_late(void *arg)
 enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
                                 void *arg)
 {
-    if (strncmp(name, "fetch", 5) != 0)
+    if (strncmp(name, "download", 8) != 0)
         return __real_thread_start(t, name, run, arg);
     run_downloader = run;
     return __real_thread_start(t, name, run_late, arg);
