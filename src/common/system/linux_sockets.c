@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
-#include <linux/tcp.h> /* the struct tcp_info of <netinet/tcp.h> lacks the newer fields */
+#include <linux/tcp.h> /* struct tcp_info in <netinet/tcp.h> is missing the newer fields */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
