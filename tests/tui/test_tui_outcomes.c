@@ -4,6 +4,7 @@
 
 #include "stage.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Starts a server, a holder with three RFCs of 50 kB, and a taker that knows them. */
@@ -186,6 +187,30 @@ STAGE_TEST(an_empty_rfc_index_says_whether_the_peers_have_answered)
         {TAKER, PRESS, "i"},
         {TAKER, CELLS, "id=1;rfcs=0"},
         {TAKER, SEE, "the peers that have answered have listed no RFCs"},
+        {0},
+    });
+}
+
+STAGE_TEST(the_error_of_one_of_two_servers_stays_visible)
+{
+    char servers[64], error[64];
+
+    stage_play((const struct stage_step[]){{SERVER, START, ""}, {SERVER, KILL, ""}, {0}});
+    const unsigned dead_port = stage_address(SERVER).port;
+    stage_play((const struct stage_step[]){{SERVER, START, "--state $DIR/second"}, {0}});
+    snprintf(servers, sizeof(servers), "127.0.0.1:%u,127.0.0.1:%u", dead_port,
+             stage_address(SERVER).port);
+    assert_int_equal(setenv("RS", servers, 1), 0);
+    snprintf(error, sizeof(error), "\n127.0.0.1:%u: connection refused; try: ", dead_port);
+    stage_play((const struct stage_step[]){
+        {TAKER, START, "--manual"},
+        {TAKER, PRESS, "r"},
+        {TAKER, SOON, " registered with 1 of 2 "},
+        {AT(30)},
+        {TAKER, HURRY, error},
+        {TAKER, SEE, "no other peers yet: press p"},
+        {TAKER, SEE, "no peer has sent its RFC list yet"},
+        {TAKER, MISS, "not registered|RS not responding"},
         {0},
     });
 }

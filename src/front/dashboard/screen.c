@@ -216,7 +216,7 @@ static bool on_show_server(void *ctx, char why[DI_WHY_SIZE])
     if (status.rs.port != 0 && run_top(s, rs))
         return true;
     peer_rs_error(s->peer, &error);
-    if (error.err != DI_OK)
+    if (!error.is_any_usable)
         (void)text_clean(why, DI_WHY_SIZE, slice_of(error.why));
     else
         snprintf(why, DI_WHY_SIZE, "`p2pdi top %s` has failed; press p to test the server", rs);

@@ -41,6 +41,11 @@ void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status 
              s->rs_hint != NULL ? separator : "", shared_text_str(s->rs_hint));
 }
 
+bool server_error_explains_empty_pane(const struct snap_peer_status *s)
+{
+    return s->rs_error != NULL && (s->servers <= 1 || s->registrations == 0);
+}
+
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)
 {
     char rate[TEXT_HUMAN_SIZE];

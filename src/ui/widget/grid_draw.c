@@ -166,7 +166,7 @@ static void draw_empty(const struct grid *t, struct rect r, const struct draw_co
         hint = "none yet";
     } else if (t->type->empty_hint_remote != NULL && peer->is_remote_view) {
         hint = t->type->empty_hint_remote;
-    } else if (t->type->needs_rs && peer->rs_error != NULL) {
+    } else if (t->type->needs_rs && server_error_explains_empty_pane(peer)) {
         format_server_error(error, peer);
         hint = error;
     } else if (t->type->empty_hint_registered != NULL &&

@@ -131,6 +131,7 @@ struct rs_error {
     enum di_err err; /* DI_OK: no failure is known, and why and hint are empty */
     char why[RS_ERROR_SIZE], hint[RS_ERROR_SIZE]; /* for a dashboard */
     char name[RS_ERROR_SIZE]; /* the server's name as typed; empty if it has an address */
+    bool is_any_usable;       /* at least one of the peer's servers has no known failure */
 };
 
 #endif
