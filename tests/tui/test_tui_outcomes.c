@@ -215,6 +215,17 @@ STAGE_TEST(the_error_of_one_of_two_servers_stays_visible)
     });
 }
 
+STAGE_TEST(the_message_says_why_downloads_could_not_be_saved)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, FULL_DISK, ""},
+        {TAKER, PRESS, "D4z"},
+        {TAKER, HURRY, "they could not be saved locally: no space left on device"},
+        {0},
+    });
+}
+
 STAGE_TEST(hints_name_the_keys)
 {
     start_network();

@@ -229,6 +229,10 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
     if (r->mismatch_count > 0)
         add_failure(v, CLI_EXIT_MISMATCH, what.text, di_err_text(DI_MISMATCH),
                     HINT_VERBATIM "run `p2pdi verify` on the machine that sent the bad file");
+    else if (r->local_error != DI_OK)
+        add_failure(v, CLI_EXIT_INCOMPLETE, what.text,
+                    phrase("they could not be saved locally: %s", di_err_text(r->local_error)).text,
+                    "p2pdi doctor");
     else if (r->local_error_count > 0)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, "they could not be saved locally",
                     "p2pdi doctor");

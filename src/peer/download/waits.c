@@ -153,6 +153,8 @@ void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
                 w->result.mismatch_count++;
             if (why.is_local_error)
                 w->result.local_error_count++;
+            if (why.local_error != DI_OK)
+                w->result.local_error = why.local_error;
         }
     }
     lock_release(&s->lock);
