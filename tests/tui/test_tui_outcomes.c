@@ -226,6 +226,22 @@ STAGE_TEST(the_message_says_why_downloads_could_not_be_saved)
     });
 }
 
+STAGE_TEST(a_peer_that_registers_again_by_itself_does_not_advise_it)
+{
+    char options[64];
+
+    start_network();
+    snprintf(options, sizeof(options), "--listen 127.0.0.1:%u --state $DIR/empty", stage_address(SERVER).port);
+    stage_play((const struct stage_step[]){
+        {SERVER, KILL, ""},
+        {SERVER, START, options},
+        {TAKER, PRESS, "K4z"},
+        {TAKER, SOON, "registering as a new peer; *not recognised"},
+        {TAKER, MISS, "recognised;|without a cookie"},
+        {0},
+    });
+}
+
 STAGE_TEST(hints_name_the_keys)
 {
     start_network();
