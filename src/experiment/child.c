@@ -190,7 +190,7 @@ void child_last_error_line(const struct child *c, char out[200])
     while (f != NULL && fgets(line, sizeof(line), f) != NULL) {
         line[strcspn(line, "\n")] = '\0';
         if (line[0] != '\0')
-            text_clean(out, 200, slice_of(line));
+            text_sanitise(out, 200, slice_of(line));
     }
     if (f != NULL)
         fclose(f);

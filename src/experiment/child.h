@@ -43,7 +43,7 @@ enum di_err child_handle_io(struct child *c, const struct pollfd fds[2]) DI_MUST
  * from the call that reaps it. Never blocks.
  */
 bool child_reap(struct child *c);
-/* Copies the last line of the child's standard error, after text_clean; "" if there is none. */
+/* Copies the last line of the child's standard error, after text_sanitise; "" if there is none. */
 void child_last_error_line(const struct child *c, char out[200]);
 
 #endif

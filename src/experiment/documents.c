@@ -272,7 +272,7 @@ static enum di_err generate_and_hash(struct documents *d, const struct experimen
     }
     if (err != DI_OK)
         return err;
-    text_human_bytes(d->bytes, human);
+    text_format_bytes(d->bytes, human);
     if (cfg->rfc_dir == NULL) {
         snprintf(d->description, sizeof(d->description), "%zu generated documents, %s", d->count,
                  human);
@@ -283,7 +283,7 @@ static enum di_err generate_and_hash(struct documents *d, const struct experimen
 
         if (is_truncated)
             dir = (struct slice){dir.p + dir.n - DIR_SHOWN_MAX, DIR_SHOWN_MAX};
-        text_clean(shown, sizeof(shown), dir);
+        text_sanitise(shown, sizeof(shown), dir);
         snprintf(d->description, sizeof(d->description), "%zu RFCs from %s%s, %s", d->count,
                  is_truncated ? "..." : "", shown, human);
     }

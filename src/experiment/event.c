@@ -55,7 +55,7 @@ static void describe_failure(json_t *tried, struct experiment_event *ev)
     }
     if (i == 0)
         buf_append_str(&b, " no peer has it");
-    text_clean(ev->text, sizeof(ev->text), buf_slice(&b));
+    text_sanitise(ev->text, sizeof(ev->text), buf_slice(&b));
     buf_fini(&b);
 }
 
@@ -161,7 +161,7 @@ static bool store_members(const struct event_members *m, struct experiment_event
         char both[600];
 
         snprintf(both, sizeof(both), "%s: %s", m->what, m->why);
-        text_clean(ev->text, sizeof(ev->text), slice_of(both));
+        text_sanitise(ev->text, sizeof(ev->text), slice_of(both));
     }
     return true;
 }

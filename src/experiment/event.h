@@ -47,7 +47,7 @@ struct experiment_event {
     uint64_t bytes, wire_bytes;
     int64_t duration_us, own_us;
     struct sha256 sha256;
-    char text[300]; /* in `failed` and `error`: the message for the user, after text_clean */
+    char text[300]; /* in `failed` and `error`: the message for the user, after text_sanitise */
 };
 
 /* Returns DI_PROTOCOL if the line is not an event, or if a documented member is missing. */

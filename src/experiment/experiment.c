@@ -392,7 +392,7 @@ void experiment_announce(struct experiment_runner *runner, struct slice text)
     char line[512];
 
     while (text.p != NULL && text.n > 0) {
-        text_clean(line, sizeof(line), slice_split(text, '\n', &text));
+        text_sanitise(line, sizeof(line), slice_split(text, '\n', &text));
         leader_server_order_all(runner->leader_server,
                                 &(struct experiment_message){EXPERIMENT_MSG_RESULT, .text = line});
     }

@@ -229,12 +229,12 @@ static enum di_err handle_order(struct guest_session *v, const struct experiment
         return run_link_probe(v, m->n[0], m->n[1]);
     case EXPERIMENT_MSG_RESULT:
         v->is_waiting = true;
-        text_clean(clean, sizeof(clean), slice_of(m->text));
+        text_sanitise(clean, sizeof(clean), slice_of(m->text));
         v->cfg->on_result(v->cfg->arg, clean);
         return DI_OK;
     case EXPERIMENT_MSG_BYE:
         v->is_finished = true;
-        return text_clean(v->why, DI_LONG_WHY_SIZE, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
+        return text_sanitise(v->why, DI_LONG_WHY_SIZE, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
     case EXPERIMENT_MSG_OVER:
         return leader_conn_send(&v->leader_conn,
                                 (struct experiment_message){.kind = EXPERIMENT_MSG_ALIVE});

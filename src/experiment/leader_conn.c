@@ -155,7 +155,7 @@ static enum di_err request_join(struct leader_conn *t, struct slice code,
     struct buf in;
 
     workspace_describe(&self);
-    text_clean(clean, sizeof(clean), code);
+    text_sanitise(clean, sizeof(clean), code);
     snprintf(text, sizeof(text), "%s\t%s\t%s", clean, self.name, self.machine);
     buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
     response->kind = EXPERIMENT_MSG_WAIT;
@@ -171,10 +171,10 @@ static enum di_err request_join(struct leader_conn *t, struct slice code,
             err = experiment_message_parse(line, response);
     }
     if (err == DI_OK && response->kind != EXPERIMENT_MSG_WELCOME) {
-        text_clean(why, DI_LONG_WHY_SIZE,
-                   response->kind == EXPERIMENT_MSG_WAIT
-                       ? SLICE("too many attempts with an incorrect code")
-                       : slice_of(response->text));
+        text_sanitise(why, DI_LONG_WHY_SIZE,
+                      response->kind == EXPERIMENT_MSG_WAIT
+                          ? SLICE("too many attempts with an incorrect code")
+                          : slice_of(response->text));
         err = DI_ACCESS;
     }
     response->text = NULL;

@@ -18,7 +18,7 @@
 void leader_drop_guest_locked(struct leader_server *r, struct guest *g, const char *reason)
 {
     if (is_guest_connected(g))
-        text_clean(g->lost_reason, sizeof(g->lost_reason), slice_of(reason));
+        text_sanitise(g->lost_reason, sizeof(g->lost_reason), slice_of(reason));
     /* If the guest wakes up, its next request ends the connection. Then the guest joins again. */
     if (!g->is_participating)
         g->token = 0;
@@ -82,8 +82,8 @@ static void admit_locked(struct leader_server *r, struct guest *g, struct server
                         .orders = g->orders,
                         .reports = g->reports,
                         .last_seen_us = clock_mono_us()};
-    text_clean(name, sizeof(name), slice_split(about, '\t', &machine));
-    text_clean(g->info.machine, sizeof(g->info.machine), machine);
+    text_sanitise(name, sizeof(name), slice_split(about, '\t', &machine));
+    text_sanitise(g->info.machine, sizeof(g->info.machine), machine);
     addr_format_host(server_conn_remote(c), host);
     snprintf(g->info.name, sizeof(g->info.name), "%s (%s)", name, host);
     /*

@@ -381,7 +381,7 @@ enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port,
     if (err != DI_OK)
         return err;
 
-    const int errnum = program_start(argv, &(struct program_setup){0}, &pid);
+    const int errnum = program_start(argv, &(struct program_options){0}, &pid);
 
     if (errnum != 0)
         return di_err_from_errno(errnum);

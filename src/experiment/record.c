@@ -139,7 +139,7 @@ static void append_body(struct buf *response, struct slice body)
     for (size_t shown = 0; body.n > 0;) {
         struct slice line = slice_split(body, '\n', &body);
 
-        text_clean(clean, sizeof(clean), line);
+        text_sanitise(clean, sizeof(clean), line);
         if (slice_trim(slice_of(clean)).n == 0)
             continue;
         if (shown++ == BODY_LINES) {
@@ -147,7 +147,7 @@ static void append_body(struct buf *response, struct slice body)
             return;
         }
         while (line.p != NULL) {
-            text_clean(clean, sizeof(clean), slice_split(line, '\t', &line));
+            text_sanitise(clean, sizeof(clean), slice_split(line, '\t', &line));
             buf_printf(response, "%s%c", clean, line.p != NULL ? '\t' : '\n');
         }
     }

@@ -394,7 +394,7 @@ static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t cl
 
     if (experiment_event_parse(line, &ev) == DI_OK)
         return on_event(r, i, &ev, clock_us);
-    text_clean(clean, sizeof(clean), slice_of(line));
+    text_sanitise(clean, sizeof(clean), slice_of(line));
     return experiment_fail(r->why, DI_PROTOCOL, "%s printed an invalid event line: %s",
                            r->children[i].name, clean);
 }
@@ -414,7 +414,7 @@ static enum di_err on_child_exit(struct run *r, size_t i, int status, const char
         t->event_counts[EXPERIMENT_EV_END] = 1;
         return DI_OK;
     }
-    text_clean(clean_line, sizeof(clean_line), slice_of(stderr_line));
+    text_sanitise(clean_line, sizeof(clean_line), slice_of(stderr_line));
     if (code >= 0)
         snprintf(how, sizeof(how), "exit status %d", code);
     else
@@ -453,7 +453,7 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
     const size_t other = blames_requester ? target : computer;
     char clean[100], reason[380];
 
-    text_clean(clean, sizeof(clean), slice_of(text));
+    text_sanitise(clean, sizeof(clean), slice_of(text));
     snprintf(reason, sizeof(reason),
              "%s %s: %s; a firewall or access point may be blocking the connection (tunnelling "
              "requires p2pdi 1.5 or later)",

@@ -23,7 +23,7 @@ void workspace_describe(struct experiment_computer *out)
 
         line[strcspn(line, "\n")] = '\0';
         if (slice_equal(slice_trim(slice_split(slice_of(line), ':', &value)), SLICE("model name")))
-            text_clean(model, sizeof(model), slice_trim(value));
+            text_sanitise(model, sizeof(model), slice_trim(value));
     }
     if (f != NULL)
         fclose(f);
@@ -31,8 +31,8 @@ void workspace_describe(struct experiment_computer *out)
     snprintf(description, sizeof(description), "%s %s %s, %ld CPUs%s%s", u.sysname, u.release,
              u.machine, sysconf(_SC_NPROCESSORS_ONLN), model[0] == '\0' ? "" : ": ", model);
     *out = (struct experiment_computer){0};
-    text_clean(out->name, sizeof(out->name), slice_of(u.nodename));
-    text_clean(out->machine, sizeof(out->machine), slice_of(description));
+    text_sanitise(out->name, sizeof(out->name), slice_of(u.nodename));
+    text_sanitise(out->machine, sizeof(out->machine), slice_of(description));
 }
 
 enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE])

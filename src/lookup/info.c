@@ -19,8 +19,8 @@ static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
         if (!ARRAY_ROOM(info->sections, info->section_count, info->section_cap))
             return DI_NOMEM;
         struct info_section *own = &info->sections[info->section_count++];
-        (void)text_clean(own->number, sizeof own->number, slice_of(s->number));
-        (void)text_clean(own->title, sizeof own->title, slice_of(s->title));
+        (void)text_sanitise(own->number, sizeof own->number, slice_of(s->number));
+        (void)text_sanitise(own->title, sizeof own->title, slice_of(s->title));
     }
     for (size_t i = 0; i < t->reference_count; i++) {
         const struct rfc_reference *r = &t->references[i];
@@ -84,7 +84,7 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
         return false;
     struct info_erratum *own = &info->errata[info->erratum_count++];
     *own = (struct info_erratum){.id = e->id, .state = e->state, .is_technical = e->is_technical};
-    (void)text_clean(own->section, sizeof own->section, slice_of(e->section));
+    (void)text_sanitise(own->section, sizeof own->section, slice_of(e->section));
     return true;
 }
 
@@ -228,7 +228,7 @@ enum di_err search_info(const struct search_sources *s, uint32_t rfc, struct rfc
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         is_known |= out->lists[l].count > 0;
-        if (out->lists[l].failed)
+        if (out->lists[l].has_failed)
             err = DI_NOMEM;
     }
     /*

@@ -83,7 +83,7 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
         add_row(lib, s.rfcs.numbers[i], visit, arg);
     library_close(lib);
-    if (s.rfcs.failed)
+    if (s.rfcs.has_failed)
         err = DI_NOMEM;
     number_set_fini(&s.rfcs);
     return err;

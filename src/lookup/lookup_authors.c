@@ -44,7 +44,7 @@ static enum di_err query_cards(struct lookup *c, void *arg)
             (void)add_if_author(q, &card);
     cards_batch_reads(cards, false);
     q->has_index = lookup_has_index(c->current);
-    q->rfcs->failed |= all.failed;
+    q->rfcs->has_failed |= all.has_failed;
     c->gap_flags->has_unsigned_metadata |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
     number_set_fini(&all);
     return DI_OK;
@@ -84,7 +84,7 @@ enum di_err lookup_find_author(struct lookup *c, const char *name, struct number
         c->gap_flags->has_unsigned_metadata |= c->is_trusting && q.has_index;
     }
     c->gap_flags->are_authors_incomplete = !q.has_index;
-    return err == DI_OK && out->failed ? DI_NOMEM : err;
+    return err == DI_OK && out->has_failed ? DI_NOMEM : err;
 }
 
 enum di_err lookup_author(struct lookup *c, const char *name, struct number_set *out,

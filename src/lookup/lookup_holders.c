@@ -108,7 +108,7 @@ static enum di_err find_years(struct survey *s, struct lookup_holders *h)
     for (size_t i = 0; i < rfcs.count; i++)
         if (briefs_get(&h->briefs, rfcs.numbers[i]).year == 0)
             s->lookup->gap_flags->undated_count++;
-    s->is_out_of_memory |= rfcs.failed;
+    s->is_out_of_memory |= rfcs.has_failed;
     number_set_fini(&rfcs);
     return err;
 }

@@ -89,7 +89,7 @@ enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc)
 
 static bool copy_title(void *title, const struct card_brief *brief)
 {
-    (void)text_clean(title, RFC_TITLE_SIZE, slice_of(brief->title));
+    (void)text_sanitise(title, RFC_TITLE_SIZE, slice_of(brief->title));
     return false;
 }
 

@@ -90,7 +90,7 @@ static bool wait_to_retry(int64_t start_us)
 
 static int64_t request_deadline_us(void)
 {
-    return clock_mono_us() + timeout_for(NULL, URGENCY_CORRECTNESS);
+    return clock_mono_us() + timeout_for_urgency(NULL, URGENCY_CORRECTNESS);
 }
 
 static enum di_err fetch(const struct request_round *r, struct remote_peer *p, struct slice path,

@@ -147,7 +147,7 @@ static void add_updaters(const struct search_sources *own, struct search_hit *hi
 static bool copy_brief(void *arg, const struct card_brief *brief)
 {
     struct search_hit *hit = arg;
-    (void)text_clean(hit->title, sizeof hit->title, slice_of(brief->title));
+    (void)text_sanitise(hit->title, sizeof hit->title, slice_of(brief->title));
     hit->status = briefs_better_status(brief->status, hit->status);
     hit->year = brief->year;
     return false;

@@ -74,7 +74,7 @@ struct offer_group *survey_new_offers(struct survey *s)
 bool survey_add(struct survey *s, struct offer_group *to, const struct rfc_entry *e)
 {
     const struct slice pattern = s->request->pattern;
-    if (!number_set_add(&s->offered, e->rfc) && s->offered.failed)
+    if (!number_set_add(&s->offered, e->rfc) && s->offered.has_failed)
         s->is_out_of_memory = true;
     if (!s->lookup->is_trusting && pattern.n > 0 && !pattern_matches(pattern, e->rfc, e->title))
         return true;
@@ -335,7 +335,7 @@ static void watch_slow_peers(struct survey *s)
                                      clock_mono_us() + timeout_scaled(WAIT_VERDICT), on_holds, s);
             lock_acquire(&s->lock);
         } else {
-            (void)timeout_wait(&s->changed, &s->lock, INT64_MAX);
+            (void)timeout_cond_wait(&s->changed, &s->lock, INT64_MAX);
         }
         s->has_abandoned_slow = can_abandon_slow_locked(s);
     }

@@ -109,7 +109,7 @@ void liveness_start(struct liveness *l)
 {
     lock_acquire(&l->rs->registry->lock);
     /* If the thread cannot start, the next call tries again. */
-    if (!l->thread.started)
+    if (!l->thread.is_started)
         (void)!thread_start(&l->thread, "liveness", run_detector, l);
     lock_release(&l->rs->registry->lock);
 }
@@ -139,7 +139,7 @@ void liveness_free(struct liveness *l)
 {
     if (l == NULL)
         return;
-    if (l->thread.started) {
+    if (l->thread.is_started) {
         l->should_stop = true;
         net_waker_wake(l->waker);
         wake_fd_signal(l->wake_fd);

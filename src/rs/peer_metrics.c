@@ -107,8 +107,8 @@ bool peer_metrics_park_if_stale(struct peer_metrics *c, struct service_request *
     struct parked_request *w = NULL;
     lock_acquire(&c->lock);
     const bool should_wait = clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX;
-    if (should_wait &&
-        (c->thread.started || thread_start(&c->thread, "metrics-scrape", run_scraper, c) == DI_OK))
+    if (should_wait && (c->thread.is_started ||
+                        thread_start(&c->thread, "metrics-scrape", run_scraper, c) == DI_OK))
         w = malloc(sizeof(*w) + q->message.n);
     if (w != NULL) {
         w->len = q->message.n;

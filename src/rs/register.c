@@ -25,7 +25,7 @@
  * The rate limit for registrations from one address. Each registration costs a record on the disk,
  * and a probe of the peer's port.
  */
-static const struct quota_rate registration_rate = {.burst = 1000, .per_s = 50};
+static const struct quota_rate registration_rate = {.burst = 1000, .actions_per_s = 50};
 
 /* A peer to which the RS tries to connect. */
 struct probe {
@@ -247,8 +247,8 @@ void rs_on_register(struct service_request *q)
     r.addr.port = w->port;
     if (rs_park_if_port_conflict(q, &r.addr))
         return;
-    (void)text_clean(r.name, sizeof(r.name), w->host);
-    (void)text_clean(r.os, sizeof(r.os), w->os);
+    (void)text_sanitise(r.name, sizeof(r.name), w->host);
+    (void)text_sanitise(r.os, sizeof(r.os), w->os);
     wire_parse_version(w->user_agent, r.version);
     if (w->form == WIRE_LINE) {
         /* Mark a peer of the one-line protocol in `os` too, since `version` is not stored. */
@@ -306,7 +306,7 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     lock_release(&g->lock);
     if (!is_kept)
         return;
-    (void)text_clean(nonce, sizeof(nonce), q->wire->nonce);
+    (void)text_sanitise(nonce, sizeof(nonce), q->wire->nonce);
     wire_head_field(response, "Nonce", nonce);
     if (tag != 0)
         wire_head_field_u64(response, "Tunnel", tag);

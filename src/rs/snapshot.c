@@ -347,7 +347,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     snap_board_init(&v->board);
     v->board.content.rs.start_us = rs->started_us;
     snprintf(raw, sizeof(raw), "%s", cfg->state_dir);
-    (void)text_clean(store, sizeof(store), slice_of(raw));
+    (void)text_sanitise(store, sizeof(store), slice_of(raw));
     v->board.content.rs.store = shared_text_new(slice_of(store));
     rs->view = v;
     return DI_OK;

@@ -167,8 +167,8 @@ static void copy_chunk(struct tunnels *all, struct tunnel *t, int64_t now_us)
     size_t chunk = SIZE_MAX;
     size_t moved = 0;
 
-    if (all->bucket.rate != 0)
-        chunk = CHUNK_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
+    if (all->bucket.bytes_per_s != 0)
+        chunk = CHUNK_MIN + (size_t)bucket_chunk_size(&all->bucket) / all->queued;
     dequeue(all, t);
     for (int i = CLIENT; i <= PEER; i++)
         if (t->copy_state[i] != SERVER_COPY_DONE)
@@ -304,7 +304,7 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *c
 
     lock_acquire(&all->lock);
     int status = check_limits_locked(all, peer, client, fault);
-    if (!all->thread.started && thread_start(&all->thread, "tunnels", run_relay, all) != DI_OK)
+    if (!all->thread.is_started && thread_start(&all->thread, "tunnels", run_relay, all) != DI_OK)
         status = wire_fault_set(fault, 503, "the server has reached its thread limit");
     if (status == 0) {
         while (t->peer != 0)
@@ -402,7 +402,7 @@ void tunnels_free(struct tunnels *all)
     if (all == NULL)
         return;
     all->should_stop = true;
-    if (all->thread.started)
+    if (all->thread.is_started)
         wake_fd_signal(all->wake_fd);
     thread_join(&all->thread);
     sweep_locked(all, INT64_MAX);

@@ -135,7 +135,7 @@ static struct document *compress(const char *name)
     char *text = malloc(size + 1);
     check(text != NULL && read(fd, text, size) == st.st_size, name);
     (void)close(fd);
-    buf_init(&frame, coding_bound(size));
+    buf_init(&frame, coding_max_encoded_size(size));
     check(coding_encode(CODING_ZSTD, LEVEL, text, size, &frame) == DI_OK, name);
     struct document *d = calloc(1, sizeof(*d) + frame.len);
     check(d != NULL, "memory");

@@ -20,7 +20,7 @@ static void check_citation(void *arg, const struct rfc_citation *c)
     CHECK(c->rfc > 0 && c->line >= seen->line && c->line <= seen->lines);
     CHECK(c->offset < seen->len);
     seen->line = c->line;
-    text_clean(clean, sizeof(clean), slice_of(c->anchor));
+    text_sanitise(clean, sizeof(clean), slice_of(c->anchor));
     CHECK(strcmp(clean, c->anchor) == 0);
     CHECK(!c->is_anchor_certain || rfc_anchor_number(c->anchor, number));
 }

@@ -44,7 +44,7 @@ static void there_and_back(struct decoder *d, const struct buf *text)
     buf_init(&frame, 2 * MAX + 2048);
     buf_init(&back, text->len);
     must(coding_encode(CODING_ZSTD, 1, buf_bytes(text), text->len, &frame) == DI_OK);
-    must(frame.len <= coding_bound(text->len));
+    must(frame.len <= coding_max_encoded_size(text->len));
     must(decode(d, (const uint8_t *)buf_bytes(&frame), frame.len, frame.len, &back) == DI_OK);
     must(decoder_is_complete(d) && back.len == text->len);
     must(memcmp(buf_bytes(&back), buf_bytes(text), back.len) == 0);

@@ -25,7 +25,7 @@ static void check_clean(const char *s)
 {
     char clean[RFC_LINE_SIZE];
 
-    must(text_clean(clean, sizeof(clean), slice_of(s)) == strlen(s) && strcmp(clean, s) == 0);
+    must(text_sanitise(clean, sizeof(clean), slice_of(s)) == strlen(s) && strcmp(clean, s) == 0);
 }
 
 static void search(struct fulltext *f, struct slice typed)

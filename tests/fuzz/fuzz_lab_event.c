@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memcpy(line, data, size);
     line[size] = '\0';
     if (experiment_event_parse(line, &ev) == DI_OK &&
-        (text_clean(again, sizeof(again), slice_of(ev.text)) != strlen(ev.text) ||
+        (text_sanitise(again, sizeof(again), slice_of(ev.text)) != strlen(ev.text) ||
          strcmp(again, ev.text) != 0))
         abort();
     free(line);

@@ -19,7 +19,7 @@ static void check_clean(const char *s)
 {
     char clean[2 * RFC_LINE_SIZE];
 
-    text_clean(clean, sizeof(clean), slice_of(s));
+    text_sanitise(clean, sizeof(clean), slice_of(s));
     CHECK(strcmp(clean, s) == 0);
 }
 
@@ -83,7 +83,7 @@ static void check_requirement(void *arg, const struct rfc_requirement *r)
     char clean[4 * RFC_LINE_SIZE];
 
     (void)arg;
-    text_clean(clean, sizeof(clean), slice_of(r->text));
+    text_sanitise(clean, sizeof(clean), slice_of(r->text));
     CHECK(strcmp(clean, r->text) == 0);
 }
 

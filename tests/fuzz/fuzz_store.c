@@ -24,7 +24,7 @@ static void check_title(const char *title)
     char again[RFC_TITLE_SIZE];
     size_t len = strlen(title);
     must(len < RFC_TITLE_SIZE);
-    must(text_clean(again, sizeof again, slice_of(title)) == len && strcmp(again, title) == 0);
+    must(text_sanitise(again, sizeof again, slice_of(title)) == len && strcmp(again, title) == 0);
 }
 
 static void try_name(const char *name)

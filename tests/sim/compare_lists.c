@@ -262,7 +262,7 @@ static void add_file_cells(json_t *row)
 
     (void)snprintf(text, sizeof(text), "rfc%s.txt", shelf_text(row, "RFC"));
     set_cell(row, "File", text);
-    text_human_bytes(strtoull(shelf_text(row, "Size"), NULL, 10), text);
+    text_format_bytes(strtoull(shelf_text(row, "Size"), NULL, 10), text);
     set_cell(row, "Rounded size", text);
 }
 

@@ -87,7 +87,7 @@ static void add_size(struct buf *out, int64_t bytes)
 {
     char text[TEXT_HUMAN_SIZE];
 
-    text_short_bytes((uint64_t)bytes, text);
+    text_format_bytes_short((uint64_t)bytes, text);
     buf_printf(out, " %s", text);
 }
 
@@ -186,7 +186,7 @@ static void add_transfer(struct buf *out, const json_t *t, const char *here, boo
 {
     char time[TEXT_HUMAN_SIZE];
 
-    text_human_duration_us(shelf_number(t, "own_us"), time);
+    text_format_duration_us(shelf_number(t, "own_us"), time);
     buf_printf(out, "%" PRId64 " %s", shelf_number(t, "rfc"), shelf_text(t, "from"));
     add_size(out, shelf_number(t, "bytes"));
     add_size(out, shelf_number(t, here));

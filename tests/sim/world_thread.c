@@ -24,7 +24,7 @@ bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us)
 enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
                                 void *arg)
 {
-    *t = (struct thread){.run = run, .arg = arg, .started = true};
+    *t = (struct thread){.run = run, .arg = arg, .is_started = true};
     (void)snprintf(t->name, sizeof(t->name), "%s", name);
     t->id = (pthread_t)task_start(task_proc(), name, run, arg);
     return DI_OK;
@@ -32,9 +32,9 @@ enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(
 
 void __wrap_thread_join(struct thread *t)
 {
-    if (t->started)
+    if (t->is_started)
         task_join((struct task *)t->id); /* NOLINT(performance-no-int-to-ptr): it was one */
-    t->started = false;
+    t->is_started = false;
 }
 
 /* The world's own thread takes locks too (a log line), but never one that is held. */

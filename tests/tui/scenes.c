@@ -20,7 +20,7 @@ static const char *const titles[] = {
     "OAuth 2.0 Device Authorization Grant",
 };
 
-/* text_clean leaves these as they are. */
+/* text_sanitise leaves these as they are. */
 static const char *const hostile[] = {
     "wide 漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字漢字",
     "combining e\xcc\x81\xcc\x82\xcc\x83\xcc\x84\xcc\x85\xcc\x86\xcc\x87\xcc\x88 end",
@@ -35,7 +35,7 @@ static const char *const hostile[] = {
 static struct shared_text *text(const char *s)
 {
     char clean[512];
-    size_t n = text_clean(clean, sizeof(clean), slice_of(s));
+    size_t n = text_sanitise(clean, sizeof(clean), slice_of(s));
 
     return shared_text_new((struct slice){clean, n});
 }

@@ -11,7 +11,7 @@
 #define AT_ONCE 0
 #define NEVER INT64_MAX
 
-static _Atomic(unsigned) request_count; /* counts the calls of bg_task_on_serving */
+static _Atomic(unsigned) request_count; /* counts the calls of bg_task_record_request */
 
 static void task_thread(void *arg)
 {
@@ -19,21 +19,21 @@ static void task_thread(void *arg)
     unsigned postponed_s = 0;
     host_lower_thread_priority(NICE);
     lock_acquire(&c->lock);
-    while (!atomic_load(&c->stop)) {
+    while (!atomic_load(&c->should_stop)) {
         if (c->due_us == NEVER) {
             cond_wait(&c->wake, &c->lock);
         } else if (clock_mono_us() < c->due_us) {
             (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
-        } else if (c->due_us != AT_ONCE && c->seen_requests != request_count &&
+        } else if (c->due_us != AT_ONCE && c->last_request_count != request_count &&
                    postponed_s < c->max_wait_s) {
             postponed_s++;
-            c->seen_requests = request_count;
+            c->last_request_count = request_count;
             c->due_us = clock_mono_us() + CLOCK_US_PER_S;
         } else {
             postponed_s = 0;
             c->due_us = NEVER;
             c->is_working = true;
-            c->seen_requests = request_count;
+            c->last_request_count = request_count;
             lock_release(&c->lock);
             bool again = c->work(c->arg);
             heap_trim();
@@ -59,8 +59,8 @@ enum di_err bg_task_start(struct bg_task *c, const char *name)
 {
     lock_acquire(&c->lock);
     enum di_err err =
-        atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, task_thread, c);
-    c->is_running = c->thread.started;
+        atomic_load(&c->should_stop) ? DI_OK : thread_start(&c->thread, name, task_thread, c);
+    c->is_running = c->thread.is_started;
     lock_release(&c->lock);
     return err;
 }
@@ -68,7 +68,7 @@ enum di_err bg_task_start(struct bg_task *c, const char *name)
 void bg_task_stop(struct bg_task *c)
 {
     lock_acquire(&c->lock);
-    atomic_store(&c->stop, true);
+    atomic_store(&c->should_stop, true);
     cond_broadcast(&c->wake);
     while (c->is_running)
         cond_wait(&c->wake, &c->lock);
@@ -76,10 +76,10 @@ void bg_task_stop(struct bg_task *c)
     thread_join(&c->thread);
 }
 
-bool bg_task_stop_by(struct bg_task *c, int64_t until_us)
+bool bg_task_stop_with_deadline(struct bg_task *c, int64_t until_us)
 {
     lock_acquire(&c->lock);
-    atomic_store(&c->stop, true);
+    atomic_store(&c->should_stop, true);
     cond_broadcast(&c->wake);
     while (c->is_running && cond_wait_until(&c->wake, &c->lock, until_us))
         continue;
@@ -87,7 +87,7 @@ bool bg_task_stop_by(struct bg_task *c, int64_t until_us)
     lock_release(&c->lock);
     if (has_ended)
         thread_join(&c->thread);
-    else if (until_us != 0) /* the process may end without bg_task_stop */
+    else if (until_us != 0) /* the process may exit without calling bg_task_stop */
         thread_detach(&c->thread);
     return has_ended;
 }
@@ -108,7 +108,7 @@ void bg_task_on_change(struct bg_task *c)
     lock_release(&c->lock);
 }
 
-void bg_task_hurry(struct bg_task *c)
+void bg_task_run_now(struct bg_task *c)
 {
     lock_acquire(&c->lock);
     if (!c->is_working) {
@@ -138,7 +138,7 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us)
 {
     const int64_t until_us = clock_mono_us() + pause_us;
     lock_acquire(&c->lock);
-    while (!atomic_load(&c->stop) && c->due_us == NEVER &&
+    while (!atomic_load(&c->should_stop) && c->due_us == NEVER &&
            cond_wait_until(&c->wake, &c->lock, until_us))
         continue;
     lock_release(&c->lock);
@@ -146,13 +146,13 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us)
 
 void bg_task_yield(struct bg_task *c)
 {
-    const unsigned before = c->seen_requests;
-    c->seen_requests = request_count;
-    if (c->seen_requests != before)
+    const unsigned before = c->last_request_count;
+    c->last_request_count = request_count;
+    if (c->last_request_count != before)
         bg_task_pause(c, YIELD_US);
 }
 
-void bg_task_on_serving(void)
+void bg_task_record_request(void)
 {
     request_count++;
 }

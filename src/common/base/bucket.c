@@ -10,9 +10,9 @@
 /* The limit of the delay balance. After a longer period without delay, the balance is reset. */
 #define DELAYS_WINDOW_US (500 * CLOCK_US_PER_MS)
 
-uint64_t bucket_portion(const struct bucket *b)
+uint64_t bucket_chunk_size(const struct bucket *b)
 {
-    uint64_t n = b->rate / PORTIONS_PER_S;
+    uint64_t n = b->bytes_per_s / PORTIONS_PER_S;
 
     if (n < PORTION_MIN)
         return PORTION_MIN;
@@ -21,75 +21,75 @@ uint64_t bucket_portion(const struct bucket *b)
 
 static void refill(struct bucket *b, int64_t now_us)
 {
-    int64_t rate = (int64_t)b->rate;
+    int64_t rate = (int64_t)b->bytes_per_s;
     int64_t passed_us = now_us - b->refilled_us;
 
     if (passed_us <= 0 || rate == 0)
         return;
     b->refilled_us = now_us;
-    if (passed_us > (b->capacity - b->level) / rate)
-        b->level = b->capacity;
+    if (passed_us > (b->capacity - b->tokens) / rate)
+        b->tokens = b->capacity;
     else
-        b->level += passed_us * rate;
+        b->tokens += passed_us * rate;
 }
 
 void bucket_set_burst(struct bucket *b, int64_t burst_us, int64_t now_us)
 {
-    int64_t least = 2 * (int64_t)bucket_portion(b) * TOKENS_PER_BYTE;
+    int64_t least = 2 * (int64_t)bucket_chunk_size(b) * TOKENS_PER_BYTE;
 
     refill(b, now_us);
-    b->capacity = (int64_t)b->rate * burst_us;
+    b->capacity = (int64_t)b->bytes_per_s * burst_us;
     if (b->capacity < least)
         b->capacity = least;
-    if (b->level > b->capacity)
-        b->level = b->capacity;
+    if (b->tokens > b->capacity)
+        b->tokens = b->capacity;
 }
 
 void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us)
 {
-    *b = (struct bucket){.rate = rate < BUCKET_RATE_MAX ? rate : BUCKET_RATE_MAX,
+    *b = (struct bucket){.bytes_per_s = rate < BUCKET_RATE_MAX ? rate : BUCKET_RATE_MAX,
                          .refilled_us = now_us};
-    b->level = (int64_t)bucket_portion(b) * TOKENS_PER_BYTE;
+    b->tokens = (int64_t)bucket_chunk_size(b) * TOKENS_PER_BYTE;
     bucket_set_burst(b, BUCKET_PAUSE_US, now_us);
 }
 
 bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us)
 {
-    if (b->rate == 0)
+    if (b->bytes_per_s == 0)
         return true;
     refill(b, now_us);
-    if (b->level < (int64_t)n * TOKENS_PER_BYTE)
+    if (b->tokens < (int64_t)n * TOKENS_PER_BYTE)
         return false;
-    b->level -= (int64_t)n * TOKENS_PER_BYTE;
+    b->tokens -= (int64_t)n * TOKENS_PER_BYTE;
     return true;
 }
 
 void bucket_spend(struct bucket *b, uint64_t n, int64_t now_us)
 {
-    if (b->rate == 0)
+    if (b->bytes_per_s == 0)
         return;
     refill(b, now_us);
-    b->level -= (int64_t)n * TOKENS_PER_BYTE;
+    b->tokens -= (int64_t)n * TOKENS_PER_BYTE;
 }
 
 void bucket_return(struct bucket *b, uint64_t n)
 {
-    b->level += (int64_t)n * TOKENS_PER_BYTE;
-    if (b->level > b->capacity)
-        b->level = b->capacity;
+    b->tokens += (int64_t)n * TOKENS_PER_BYTE;
+    if (b->tokens > b->capacity)
+        b->tokens = b->capacity;
 }
 
 int64_t bucket_ready_time(const struct bucket *b, uint64_t n)
 {
-    int64_t missing = (int64_t)n * TOKENS_PER_BYTE - b->level;
-    int64_t rate = (int64_t)b->rate;
+    int64_t missing = (int64_t)n * TOKENS_PER_BYTE - b->tokens;
+    int64_t rate = (int64_t)b->bytes_per_s;
 
-    if (b->rate == 0 || missing <= 0)
+    if (b->bytes_per_s == 0 || missing <= 0)
         return b->refilled_us;
     return b->refilled_us + (missing + rate - 1) / rate;
 }
 
-static int64_t balance_us(const struct bucket_delays *d, int64_t now_us)
+static int64_t current_balance_us(const struct bucket_delays *d, int64_t now_us)
 {
     const int64_t passed_us = now_us - d->since_us;
 
@@ -103,10 +103,10 @@ static int64_t balance_us(const struct bucket_delays *d, int64_t now_us)
 void bucket_delays_record(struct bucket_delays *d, bool is_delaying, int64_t now_us)
 {
     if (is_delaying != d->is_delaying)
-        *d = (struct bucket_delays){is_delaying, now_us, balance_us(d, now_us)};
+        *d = (struct bucket_delays){is_delaying, now_us, current_balance_us(d, now_us)};
 }
 
 bool bucket_delays_is_throttled(const struct bucket_delays *d, int64_t now_us)
 {
-    return balance_us(d, now_us) > 0;
+    return current_balance_us(d, now_us) > 0;
 }

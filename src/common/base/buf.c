@@ -33,9 +33,9 @@ static size_t next_cap(const struct buf *b, size_t need)
     if (cap < CAP_MIN)
         cap = CAP_MIN;
     /*
-     * The capacity stays within max, unless there are consumed bytes at the front, in which case it
-     * may be twice as large. The contents then need to move to the front only after as many bytes
-     * were consumed.
+     * Limit the capacity to `max`, unless there are consumed bytes at the front. In that case allow
+     * twice the needed size, so that the contents are moved to the front only after at least their
+     * own length has been consumed.
      */
     if (b->start == 0 && cap > b->max && need <= b->max)
         cap = b->max;

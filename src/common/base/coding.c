@@ -34,9 +34,9 @@ const char *coding_name(enum coding c)
     return "identity";
 }
 
-uint64_t coding_bound(uint64_t len)
+uint64_t coding_max_encoded_size(uint64_t len)
 {
-    /* Spelled out for 64 bits: ZSTD_compressBound() takes a size_t. */
+    /* Computed here in 64 bits, because ZSTD_compressBound() takes a size_t. */
     return len + (len >> 8) + 1024;
 }
 
@@ -66,7 +66,8 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
         context = ZSTD_createCCtx();
     if (context == NULL)
         return DI_NOMEM;
-    bool is_fast = level <= CODING_LEVEL_FAST; /* the fast level's default table is smaller still */
+    /* the fast level's default tables are even smaller */
+    bool is_fast = level <= CODING_LEVEL_FAST;
     const int hash_log = is_fast ? 0 : HASH_LOG;
     const int chain_log = is_fast ? 0 : CHAIN_LOG;
     size_t n = (size_t)-1; /* libzstd's generic error code */
@@ -107,7 +108,7 @@ static enum di_err reserve_output(struct buf *out, size_t len, char **room, size
 {
     if (buf_status(out) != DI_OK)
         return buf_status(out);
-    *cap = (size_t)coding_bound(len);
+    *cap = (size_t)coding_max_encoded_size(len);
     if (*cap > out->max - out->len)
         *cap = out->max - out->len;
     *room = buf_reserve(out, *cap);
@@ -139,7 +140,7 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
  * each frame begins with a copy of them. The tables of ENCODER_BEST just cover a dictionary of 2
  * MiB, and take 37 MB. Higher levels gain only 1% for RFCs.
  */
-static const struct strength {
+static const struct strength_params {
     int level, hash_log, chain_log, search_log, min_match; /* 0: the level's default */
 } strengths[] = {
     [ENCODER_QUICK] = {3, 16, 15, 0, 0},
@@ -150,7 +151,7 @@ static const struct strength {
 
 struct encoder *encoder_new(struct slice dictionary, enum encoder_strength strength)
 {
-    const struct strength *s = &strengths[strength];
+    const struct strength_params *s = &strengths[strength];
     ZSTD_CCtx *context = ZSTD_createCCtx();
     if (context != NULL && configure_context(context, s->level, s->hash_log, s->chain_log) &&
         !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_searchLog, s->search_log)) &&

@@ -15,11 +15,11 @@
 struct decoder {
     ZSTD_DCtx *context;
     uint64_t remaining_bytes; /* decoded bytes still allowed */
-    size_t magic_checked;     /* how many bytes of zstd's magic number were checked */
-    bool has_begun;           /* libzstd has seen a byte */
+    size_t magic_bytes_checked;
+    bool has_input; /* libzstd has seen a byte */
     bool has_ended;
     struct slice dictionary;
-    char out[OUT_BYTES];
+    char out_buffer[OUT_BYTES];
 };
 
 /*
@@ -47,7 +47,7 @@ bool coding_cache_push(struct coding_cache *k, void *item, size_t size)
 
 static struct coding_cache idle_decoders = {.lock = LOCK_INITIALIZER};
 
-static void destroy(struct decoder *d)
+static void destroy_decoder(struct decoder *d)
 {
     ZSTD_freeDCtx(d->context);
     free(d);
@@ -66,7 +66,7 @@ enum di_err decoder_new(struct decoder **out)
     if (d->context == NULL ||
         ZSTD_isError(ZSTD_DCtx_setParameter(d->context, ZSTD_d_windowLogMax, WINDOW_LOG_MAX)) ||
         decoder_begin(d, 0) != DI_OK) {
-        destroy(d);
+        destroy_decoder(d);
         return DI_NOMEM;
     }
     *out = d;
@@ -77,14 +77,14 @@ void decoder_free(struct decoder *d)
 {
     if (d != NULL &&
         !coding_cache_push(&idle_decoders, d, sizeof(*d) + ZSTD_sizeof_DCtx(d->context)))
-        destroy(d);
+        destroy_decoder(d);
 }
 
 enum di_err decoder_begin(struct decoder *d, uint64_t max)
 {
     d->remaining_bytes = max;
-    d->magic_checked = 0;
-    d->has_begun = d->has_ended = false;
+    d->magic_bytes_checked = 0;
+    d->has_input = d->has_ended = false;
     if (ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)))
         return DI_NOMEM;
     return decoder_set_dictionary(d, (struct slice){0}); /* a reset keeps the previous dictionary */
@@ -98,7 +98,7 @@ enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary)
      * previous frame had another dictionary, so decode an empty frame first.
      */
     if (dictionary.n > 0)
-        (void)ZSTD_decompressDCtx(d->context, d->out, 1, empty_frame, sizeof(empty_frame));
+        (void)ZSTD_decompressDCtx(d->context, d->out_buffer, 1, empty_frame, sizeof(empty_frame));
     d->dictionary = dictionary;
     size_t n = ZSTD_DCtx_refPrefix(d->context, dictionary.p, dictionary.n);
     return ZSTD_isError(n) ? DI_NOMEM : DI_OK;
@@ -111,8 +111,9 @@ enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary)
 static bool check_magic(struct decoder *d, const unsigned char *bytes, size_t len)
 {
     static const unsigned char magic[MAGIC_SIZE] = {0x28, 0xb5, 0x2f, 0xfd};
-    for (size_t i = 0; i < len && d->magic_checked < sizeof(magic); i++, d->magic_checked++)
-        if (bytes[i] != magic[d->magic_checked])
+    for (size_t i = 0; i < len && d->magic_bytes_checked < sizeof(magic);
+         i++, d->magic_bytes_checked++)
+        if (bytes[i] != magic[d->magic_bytes_checked])
             return false;
     return true;
 }
@@ -134,10 +135,10 @@ enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
      * separately.
      */
     ZSTD_inBuffer in = {.src = bytes, .size = len};
-    if (!d->has_begun && len > 0)
+    if (!d->has_input && len > 0)
         in.size = 1;
     while (in.pos < len || full) {
-        ZSTD_outBuffer out = {.dst = d->out, .size = OUT_BYTES};
+        ZSTD_outBuffer out = {.dst = d->out_buffer, .size = OUT_BYTES};
         if (d->has_ended)
             return DI_PROTOCOL;
         size_t n = ZSTD_decompressStream(d->context, &out, &in);
@@ -145,12 +146,12 @@ enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
             return map_zstd_error(n);
         if (out.pos > d->remaining_bytes)
             return DI_PROTOCOL;
-        d->has_begun = true;
+        d->has_input = true;
         in.size = len;
         d->remaining_bytes -= out.pos;
         d->has_ended = n == 0;
         full = out.pos == out.size && !d->has_ended;
-        enum di_err err = out.pos > 0 ? on_data(arg, d->out, out.pos) : DI_OK;
+        enum di_err err = out.pos > 0 ? on_data(arg, d->out_buffer, out.pos) : DI_OK;
         if (err != DI_OK)
             return err;
     }
@@ -174,7 +175,7 @@ bool decoder_has_ended(const struct decoder *d)
  */
 static bool is_window_allowed(const unsigned char *frame, size_t size)
 {
-    bool is_single = (frame[4] & 0x20) != 0; /* the window is as long as the text */
+    bool is_single = (frame[4] & 0x20) != 0; /* single segment: window size = decoded size */
     if (is_single)
         return size <= (size_t)1 << WINDOW_LOG_MAX;
     return frame[5] <= (WINDOW_LOG_MAX - 10) << 3;
@@ -204,7 +205,7 @@ static enum di_err decode_streaming(struct decoder *d, const void *frame, size_t
 enum di_err decoder_decode_frame(struct decoder *d, const void *frame, size_t len, void *out,
                                  size_t text_len)
 {
-    d->magic_checked = 0;
+    d->magic_bytes_checked = 0;
     /* Require exactly one frame: libzstd would accept several. */
     if (!check_magic(d, frame, len) || ZSTD_findFrameCompressedSize(frame, len) != len ||
         !is_window_allowed(frame, text_len))
@@ -221,13 +222,13 @@ enum di_err coding_decode_short(const void *frame, size_t len, size_t size, stru
                                 void *arg)
 {
     struct decoder *d = NULL;
-    enum di_err err = size > sizeof(d->out) ? DI_LIMIT : decoder_new(&d);
+    enum di_err err = size > sizeof(d->out_buffer) ? DI_LIMIT : decoder_new(&d);
     if (err == DI_OK)
         err = decoder_set_dictionary(d, dictionary);
     if (err == DI_OK)
-        err = decoder_decode_frame(d, frame, len, d->out, size);
+        err = decoder_decode_frame(d, frame, len, d->out_buffer, size);
     if (err == DI_OK)
-        err = on_data(arg, d->out, size);
+        err = on_data(arg, d->out_buffer, size);
     decoder_free(d);
     return err;
 }

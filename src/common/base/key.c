@@ -36,7 +36,7 @@ enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *ou
     return is_done ? DI_OK : DI_NOMEM;
 }
 
-static enum di_err set_name(struct key *k)
+static enum di_err derive_key_name(struct key *k)
 {
     struct sha256 digest = {{0}};
     char hex[SHA256_HEX_SIZE];
@@ -50,12 +50,12 @@ static enum di_err set_name(struct key *k)
 enum di_err key_generate(struct key *out)
 {
     random_secret(out->byte, sizeof(out->byte));
-    return set_name(out);
+    return derive_key_name(out);
 }
 
 /* ---- text form ------------------------------------------------------------------------------- */
 
-static void to_digits(const struct key *k, uint8_t digits[KEY_CHARACTERS])
+static void key_to_digits(const struct key *k, uint8_t digits[KEY_CHARACTERS])
 {
     unsigned check = 0;
 
@@ -70,7 +70,7 @@ static void to_digits(const struct key *k, uint8_t digits[KEY_CHARACTERS])
 }
 
 /* Decodes a key from its base32 digits. Returns false if the checksum is wrong. */
-static bool from_digits(const uint8_t digits[KEY_CHARACTERS], struct key *out)
+static bool key_from_digits(const uint8_t digits[KEY_CHARACTERS], struct key *out)
 {
     uint8_t again[KEY_CHARACTERS];
 
@@ -78,7 +78,7 @@ static bool from_digits(const uint8_t digits[KEY_CHARACTERS], struct key *out)
     for (unsigned bit = 0; bit < KEY_BITS; bit++)
         if (digits[bit / 5] & 0x10U >> bit % 5)
             out->byte[bit / 8] |= (uint8_t)(0x80U >> bit % 8);
-    to_digits(out, again);
+    key_to_digits(out, again);
     return memcmp(again, digits, KEY_CHARACTERS) == 0;
 }
 
@@ -86,7 +86,7 @@ void key_format(const struct key *k, char out[KEY_TEXT_SIZE])
 {
     uint8_t digits[KEY_CHARACTERS];
 
-    to_digits(k, digits);
+    key_to_digits(k, digits);
     memset(out, '-', KEY_TEXT_SIZE);
     for (size_t i = 0; i < KEY_CHARACTERS; i++)
         out[i + i / 4] = alphabet[digits[i]];
@@ -112,7 +112,7 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
     size_t count = 0, len = 0;
 
     for (; line.n > 0 && line.p[0] != '#'; line = (struct slice){line.p + len, line.n - len}) {
-        char c = user_text_char(line, &len);
+        char c = user_text_peek_ascii(line, &len);
         const char *digit = find_digit(c);
 
         if (c == '-' || isspace((unsigned char)c))
@@ -126,7 +126,7 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
     *is_empty = count == 0;
     if (count < KEY_CHARACTERS)
         return count == 0 ? NULL : "it is too short (a key has 28 characters)";
-    return from_digits(digits, out)
+    return key_from_digits(digits, out)
                ? NULL
                : "the key contains a typo (a wrong character or two swapped characters)";
 }
@@ -190,7 +190,7 @@ void key_list_format(const struct key_list *l, struct buf *out)
     }
 }
 
-static enum di_err fail(enum di_err err, const char *message, char why[KEY_WHY_SIZE])
+static enum di_err fail_with_message(enum di_err err, const char *message, char why[KEY_WHY_SIZE])
 {
     snprintf(why, KEY_WHY_SIZE, "%s", message != NULL ? message : di_err_text(err));
     return err;
@@ -208,19 +208,19 @@ enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY
             const bool is_only_line = number == 1 && text.n == 0;
 
             if (is_only_line)
-                return fail(DI_INVALID, error, why);
+                return fail_with_message(DI_INVALID, error, why);
             snprintf(why, KEY_WHY_SIZE, "line %u: %s", number, error);
             return DI_INVALID;
         }
-        if (!is_empty && set_name(&k) != DI_OK)
-            return fail(DI_NOMEM, NULL, why);
+        if (!is_empty && derive_key_name(&k) != DI_OK)
+            return fail_with_message(DI_NOMEM, NULL, why);
         if (is_empty || key_list_find(out, slice_of(k.name)) != NULL)
             continue;
         if (out->count == KEYS_MAX)
-            return fail(DI_INVALID, "it contains more than 4 keys", why);
+            return fail_with_message(DI_INVALID, "it contains more than 4 keys", why);
         out->key[out->count++] = k;
     }
-    return out->count > 0 ? DI_OK : fail(DI_INVALID, "it contains no key", why);
+    return out->count > 0 ? DI_OK : fail_with_message(DI_INVALID, "it contains no key", why);
 }
 
 enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE])
@@ -229,18 +229,19 @@ enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_W
     char *text = NULL;
 
     if (stat(path, &st) != 0)
-        return fail(di_err_from_errno(errno), NULL, why);
-    if (!S_ISREG(st.st_mode)) /* a pipe could not be read again */
-        return fail(DI_INVALID, "it is not a regular file", why);
+        return fail_with_message(di_err_from_errno(errno), NULL, why);
+    if (!S_ISREG(st.st_mode)) /* a pipe cannot be read a second time */
+        return fail_with_message(DI_INVALID, "it is not a regular file", why);
     if (st.st_mode & (S_IROTH | S_IWOTH))
-        return fail(DI_IN_USE, "it is readable or writable by all users of this machine", why);
+        return fail_with_message(DI_IN_USE,
+                                 "it is readable or writable by all users of this machine", why);
 
     enum di_err err = text_file_read(path, KEY_FILE_MAX, &text);
 
     if (err == DI_LIMIT && st.st_size > KEY_FILE_MAX)
         err = DI_INVALID;
     if (err != DI_OK)
-        return fail(err, err == DI_INVALID ? "it is not a key file" : NULL, why);
+        return fail_with_message(err, err == DI_INVALID ? "it is not a key file" : NULL, why);
     err = key_list_parse(slice_of(text), out, why);
     free(text);
     return err;

@@ -69,7 +69,7 @@ void log_write(enum log_level level, const char *fmt, ...)
     va_end(ap);
     if (n < 0)
         return;
-    text_clean(line, sizeof(line), slice_of(raw));
+    text_sanitise(line, sizeof(line), slice_of(raw));
 
     lock_acquire(&sink_lock);
     bool taken = sink_fn != NULL;

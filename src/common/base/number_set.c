@@ -40,7 +40,7 @@ bool number_set_add(struct number_set *s, uint32_t rfc)
     if (i < s->count && s->numbers[i] == rfc)
         return false;
     if (s->count == NUMBER_SET_MAX || !ARRAY_ROOM(s->numbers, s->count, s->cap)) {
-        s->failed = true;
+        s->has_failed = true;
         return false;
     }
     if (i < s->count)
@@ -63,7 +63,7 @@ void number_set_add_all(struct number_set *s, const struct number_set *others)
 {
     for (size_t i = 0; i < others->count; i++)
         (void)number_set_add(s, others->numbers[i]);
-    s->failed |= others->failed;
+    s->has_failed |= others->has_failed;
 }
 
 void number_set_format_ranges(const uint32_t *rfcs, size_t count, uint32_t step, struct buf *out)
@@ -89,7 +89,7 @@ void number_set_format(const struct number_set *s, struct buf *out)
  */
 static void add_range(struct number_set *s, uint32_t rfc, uint32_t last)
 {
-    while (rfc <= last && !s->failed) {
+    while (rfc <= last && !s->has_failed) {
         if (!number_set_add(s, rfc++) || s->numbers[s->count - 1] >= rfc)
             continue;
         while (rfc <= last && s->count < s->cap && s->count < NUMBER_SET_MAX)
@@ -109,5 +109,5 @@ bool number_set_parse(struct number_set *s, struct slice text)
         add_range(s, first, last);
         before = last;
     }
-    return !s->failed;
+    return !s->has_failed;
 }

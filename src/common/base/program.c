@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 /*
- * Does the program need a session of its own? rsync catches SIGHUP even under nohup. In its own
- * session it gets no SIGHUP from our terminal.
+ * Does the program need its own session? rsync catches SIGHUP even under nohup, so only a separate
+ * session protects it from our terminal's SIGHUP.
  */
-static bool needs_own_session(const struct program_setup *setup)
+static bool needs_own_session(const struct program_options *setup)
 {
     struct sigaction hup;
 
@@ -24,7 +24,7 @@ static bool needs_own_session(const struct program_setup *setup)
                                       hup.sa_handler == SIG_IGN);
 }
 
-int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
+int program_start(const char *const argv[], const struct program_options *setup, pid_t *pid)
 {
     char *const *args = NULL; /* argv without const: posix_spawnp wants that type, but only reads */
     posix_spawn_file_actions_t files;

@@ -26,7 +26,7 @@ bool quota_is_shared(const struct addr *a, const struct addr *b)
 void quota_return(struct quota *q, struct quota_rate rate, const struct addr *from)
 {
     if (!addr_is_loopback(from))
-        *find_slot(q, from) -= CLOCK_US_PER_S / rate.per_s;
+        *find_slot(q, from) -= CLOCK_US_PER_S / rate.actions_per_s;
 }
 
 bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from, int64_t now_us)
@@ -34,7 +34,7 @@ bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from
     if (addr_is_loopback(from))
         return true;
 
-    const int64_t interval_us = CLOCK_US_PER_S / rate.per_s;
+    const int64_t interval_us = CLOCK_US_PER_S / rate.actions_per_s;
     _Atomic(int64_t) *slot = find_slot(q, from);
     int64_t refilled_us = atomic_load(slot), next_us;
 

@@ -29,7 +29,7 @@ const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out)
     return NULL;
 }
 
-void rfc_attrs_json(struct buf *out, const struct rfc_attrs *f)
+void rfc_attrs_write_json(struct buf *out, const struct rfc_attrs *f)
 {
     char hex[SHA256_HEX_SIZE];
 

@@ -55,7 +55,7 @@ void sha256_format(const struct sha256 *d, char out[SHA256_HEX_SIZE])
 }
 
 /* Returns the value of a hexadecimal digit, or -1. The table avoids mispredicted branches. */
-static int digit_value(char c)
+static int hex_digit_value(char c)
 {
     static const uint8_t plus_one[256] = {
         ['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,
@@ -74,8 +74,8 @@ bool sha256_parse(struct slice hex, struct sha256 *out)
     if (hex.n != 2 * sizeof(d.byte))
         return false;
     for (size_t i = 0; i < sizeof(d.byte); i++) {
-        int high = digit_value(hex.p[2 * i]);
-        int low = digit_value(hex.p[2 * i + 1]);
+        int high = hex_digit_value(hex.p[2 * i]);
+        int low = hex_digit_value(hex.p[2 * i + 1]);
 
         if (high < 0 || low < 0)
             return false;

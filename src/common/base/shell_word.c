@@ -20,7 +20,7 @@ static bool can_be_shown(const char *word)
 {
     char clean[SHELL_WORD_SIZE];
 
-    (void)text_clean(clean, sizeof(clean), slice_of(word));
+    (void)text_sanitise(clean, sizeof(clean), slice_of(word));
     return strcmp(clean, word) == 0 && !key_appears_in(word);
 }
 
@@ -55,7 +55,7 @@ struct shell_word shell_word(const char *word, const char *placeholder)
     return result;
 }
 
-struct shell_word shell_path(const char *path, const char *placeholder)
+struct shell_word shell_quote_path(const char *path, const char *placeholder)
 {
     char dotted[SHELL_WORD_SIZE + 1]; /* a path truncated here is also too long for shell_word */
 

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DURATION_MAX_US (INT64_C(9999) * 3600 * 1000000) /* 9999 hours still fit a table's column */
+/* the longest duration that fits a table column */
+#define DURATION_MAX_US (INT64_C(9999) * 3600 * 1000000)
 
 struct slice slice_of(const char *str)
 {
@@ -196,7 +197,8 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
     if (!parse_unit(s, &bits) || whole > (UINT64_MAX - part) / factor)
         return false;
     *out_bytes = (whole * factor + part) / (8 / bits);
-    return *out_bytes > 0 || is_zero; /* 0 means "no limit", so nothing may be rounded to it */
+    /* 0 means "no limit", so reject a non-zero value that rounds to 0 */
+    return *out_bytes > 0 || is_zero;
 }
 
 /* Divides by an even number, rounding half up. */
@@ -209,7 +211,7 @@ static uint64_t divide_rounded(uint64_t n, uint64_t divisor)
     return quotient;
 }
 
-void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
+void text_format_bytes_short(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
 {
     static const char units[] = "BKMGTPE";
     uint64_t scale = 1;
@@ -235,9 +237,9 @@ void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
         snprintf(out, TEXT_HUMAN_SIZE, "%u%c", (unsigned)divide_rounded(bytes, scale), units[unit]);
 }
 
-void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
+void text_format_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
 {
-    text_short_bytes(bytes, out);
+    text_format_bytes_short(bytes, out);
 
     size_t n = strlen(out) - 1;
     char unit = out[n];
@@ -248,7 +250,7 @@ void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
         snprintf(out + n, TEXT_HUMAN_SIZE - n, " %cB", unit == 'K' ? 'k' : unit);
 }
 
-void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE])
+void text_format_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE])
 {
     if (us < 0)
         us = 0;

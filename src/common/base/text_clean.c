@@ -15,7 +15,7 @@ static bool is_continuation(char c)
  * Also sets the valid range of the second byte, which excludes overlong forms, surrogates and
  * values past U+10FFFF (Unicode, table 3-7).
  */
-static size_t sequence_length(uint8_t first, uint8_t *second_min, uint8_t *second_max)
+static size_t utf8_sequence_length(uint8_t first, uint8_t *second_min, uint8_t *second_max)
 {
     *second_min = 0x80;
     *second_max = 0xbf;
@@ -45,7 +45,7 @@ size_t text_utf8_next(struct slice s, uint32_t *cp)
     static const uint8_t first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
     uint8_t second_min, second_max;
     uint8_t first = (uint8_t)s.p[0];
-    size_t len = sequence_length(first, &second_min, &second_max);
+    size_t len = utf8_sequence_length(first, &second_min, &second_max);
     uint32_t value = first & first_bits[len];
 
     *cp = REPLACEMENT;
@@ -64,26 +64,26 @@ size_t text_utf8_next(struct slice s, uint32_t *cp)
 /*
  * Does the character move the cursor, end the line, or change the direction of the following text?
  */
-static bool is_harmful(uint32_t cp)
+static bool is_unsafe_control(uint32_t cp)
 {
     return cp < 0x20 || (cp >= 0x7f && cp <= 0x9f) || cp == 0x061c || cp == 0x200e ||
            cp == 0x200f || (cp >= 0x2028 && cp <= 0x202e) || (cp >= 0x2066 && cp <= 0x2069);
 }
 
-size_t text_clean(char *dst, size_t dst_size, struct slice src)
+size_t text_sanitise(char *dst, size_t dst_size, struct slice src)
 {
     size_t used = 0;
-    bool in_run = false; /* the previous character was harmful */
+    bool in_run = false; /* the previous character was an unsafe control */
 
     if (dst_size == 0)
         return 0;
-    /* Most texts are printable ASCII. */
+    /* Fast path: most text is printable ASCII. */
     for (; src.n > 0 && used < dst_size - 1 && *src.p >= ' ' && *src.p <= '~'; src.n--)
         dst[used++] = *src.p++;
     while (src.n > 0) {
         uint32_t cp;
         size_t taken = text_utf8_next(src, &cp);
-        bool harmful = is_harmful(cp);
+        bool harmful = is_unsafe_control(cp);
         struct slice put = {src.p, taken};
 
         if (harmful)

@@ -47,7 +47,7 @@ static void *thread_main(void *arg)
  * glibc initialises its heap on first use, without a lock. When a sanitizer replaces malloc, the
  * first use is a malloc_trim, and two concurrent calls can crash.
  */
-static void set_up_heap(void)
+static void init_malloc_heap(void)
 {
     system_trim_heap();
 }
@@ -59,11 +59,11 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
     sigset_t all, before;
     pthread_attr_t attr;
 
-    abort_on_error(pthread_once(&once, set_up_heap));
+    abort_on_error(pthread_once(&once, init_malloc_heap));
     *t = (struct thread){.run = run, .arg = arg};
     snprintf(t->name, sizeof(t->name), "%s", name);
 
-    /* The thread inherits the mask, so it never receives a signal. */
+    /* The new thread inherits this mask, so it never receives asynchronous signals. */
     sigfillset(&all);
     /*
      * Leave fault signals unblocked; if blocked, they would kill the program without calling our
@@ -80,21 +80,21 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
 
     if (rc != 0)
         return rc == EAGAIN ? DI_LIMIT : di_err_from_errno(rc);
-    t->started = true;
+    t->is_started = true;
     return DI_OK;
 }
 
 void thread_join(struct thread *t)
 {
-    if (!t->started)
+    if (!t->is_started)
         return;
     abort_on_error(pthread_join(t->id, NULL));
-    t->started = false;
+    t->is_started = false;
 }
 
 void thread_detach(struct thread *t)
 {
-    if (t->started)
+    if (t->is_started)
         abort_on_error(pthread_detach(t->id));
-    t->started = false;
+    t->is_started = false;
 }

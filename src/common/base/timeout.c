@@ -1,4 +1,4 @@
-/* Computes all timeouts for other machines. Any thread. */
+/* Computes the timeouts for requests to other machines. Any thread. */
 #include "p2pdi/common/base/timeout.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -66,9 +66,9 @@ bool timeout_read_factor(void)
     return true;
 }
 
-void rtt_begin(struct rtt *d)
+void rtt_begin_connect(struct rtt *d)
 {
-    d->connecting++;
+    d->connecting_count++;
 }
 
 static int64_t clamp_rtt(int64_t rtt_us)
@@ -88,13 +88,13 @@ void rtt_record(struct rtt *d, int64_t rtt_us)
         }
 }
 
-int64_t rtt_end(struct rtt *d, int64_t elapsed_us, enum di_err outcome)
+int64_t rtt_end_connect(struct rtt *d, int64_t elapsed_us, enum di_err outcome)
 {
     if (outcome == DI_OK || outcome == DI_REFUSED)
         rtt_record(d, elapsed_us);
     if (outcome != DI_CANCELLED)
         d->has_accepted = outcome == DI_OK;
-    d->connecting--;
+    d->connecting_count--;
     return REQUEST_TRIPS * clamp_rtt(elapsed_us);
 }
 
@@ -103,20 +103,20 @@ int64_t timeout_extra_us(const struct rtt *d)
     return REQUEST_TRIPS * d->rtt_us;
 }
 
-int64_t timeout_for(const struct rtt *d, enum urgency urgency)
+int64_t timeout_for_urgency(const struct rtt *d, enum urgency urgency)
 {
     if (urgency == URGENCY_NONE)
         return MIN_WAIT_US;
     if (d == NULL)
         return timeout_scaled(urgency_timeouts[urgency].work);
 
-    const enum timeout_kind wait =
-        d->connecting > 0 ? urgency_timeouts[urgency].connect : urgency_timeouts[urgency].work;
+    const enum timeout_kind wait = d->connecting_count > 0 ? urgency_timeouts[urgency].connect
+                                                           : urgency_timeouts[urgency].work;
 
     return timeout_scaled(wait) + urgency_timeouts[urgency].trips * d->rtt_us;
 }
 
-bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)
+bool timeout_cond_wait(struct cond *changed, struct lock *held, int64_t until_us)
 {
     const int64_t now_us = clock_mono_us(), poll_us = now_us + TIMEOUT_POLL_US;
 

@@ -8,7 +8,7 @@
 
 #define WARNINGS_MAX 100 /* a completely failed disk must not flood the log */
 
-void unreadable_warn(uint32_t rfc, const char *why)
+void unreadable_warn_once(uint32_t rfc, const char *why)
 {
     /* No lock, because background tasks call this as well as workers. 0 is a free slot. */
     static _Atomic(uint32_t) warned[WARNINGS_MAX];

@@ -28,7 +28,7 @@ static char to_ascii(uint32_t cp)
     return OTHER;
 }
 
-char user_text_multibyte_char(struct slice s, size_t *len)
+char user_text_peek_multibyte(struct slice s, size_t *len)
 {
     uint32_t cp = 0;
 
@@ -36,7 +36,7 @@ char user_text_multibyte_char(struct slice s, size_t *len)
     return to_ascii(cp);
 }
 
-static void advance(struct slice *s, size_t len)
+static void advance_slice(struct slice *s, size_t len)
 {
     s->p += len;
     s->n -= len;
@@ -46,8 +46,8 @@ size_t user_text_skip(struct slice *s, const char *set)
 {
     size_t count = 0, len = 0;
 
-    for (; s->n > 0 && strchr(set, user_text_char(*s, &len)) != NULL; count++)
-        advance(s, len);
+    for (; s->n > 0 && strchr(set, user_text_peek_ascii(*s, &len)) != NULL; count++)
+        advance_slice(s, len);
     return count;
 }
 
@@ -57,8 +57,8 @@ struct slice user_text_trim(struct slice s)
 
     user_text_skip(&s, USER_TEXT_SPACES);
     for (size_t at = 0; at < s.n; at += len)
-        if (strchr(USER_TEXT_SPACES, user_text_char((struct slice){s.p + at, s.n - at}, &len)) ==
-            NULL)
+        if (strchr(USER_TEXT_SPACES,
+                   user_text_peek_ascii((struct slice){s.p + at, s.n - at}, &len)) == NULL)
             n = at + len;
     return (struct slice){s.p, n};
 }
@@ -70,13 +70,13 @@ struct slice user_text_next_word(struct slice *rest)
     user_text_skip(rest, SEPARATORS USER_TEXT_QUOTES);
     struct slice word = {rest->p, 0};
     while (rest->n > 0) {
-        char c = user_text_char(*rest, &len);
+        char c = user_text_peek_ascii(*rest, &len);
         if (strchr(SEPARATORS, c) != NULL)
             break;
         n += len;
         if (strchr(USER_TEXT_QUOTES, c) == NULL) /* trailing quotes do not belong to the word */
             word.n = n;
-        advance(rest, len);
+        advance_slice(rest, len);
     }
     return word;
 }
@@ -87,13 +87,13 @@ bool user_text_consume(struct slice *s, const char *text)
     size_t len = 0;
 
     for (; *text != '\0'; text++) {
-        if (at.n == 0 || text_lower(user_text_char(at, &len)) != text_lower(*text))
+        if (at.n == 0 || text_lower(user_text_peek_ascii(at, &len)) != text_lower(*text))
             return false;
-        advance(&at, len);
+        advance_slice(&at, len);
     }
     char next = ' ';
     if (at.n > 0)
-        next = text_lower(user_text_char(at, &len));
+        next = text_lower(user_text_peek_ascii(at, &len));
     if (next == OTHER || (next >= 'a' && next <= 'z'))
         return false;
     *s = at;

@@ -94,14 +94,15 @@ static int64_t deadline_us_locked(const struct fanout *a)
 {
     if (a->enough_us == INT64_MAX || a->begun < a->count)
         return INT64_MAX;
-    return DI_MAX(a->enough_us, a->last_begun_us) + timeout_for(a->rtt, a->urgency);
+    return DI_MAX(a->enough_us, a->last_begun_us) + timeout_for_urgency(a->rtt, a->urgency);
 }
 
 /* Waits briefly for responses, at most until the deadline. Returns whether any are outstanding. */
 static bool wait_for_responses(struct fanout *a, bool *are_late)
 {
     lock_acquire(&a->lock);
-    *are_late = a->ended < a->count && !timeout_wait(&a->changed, &a->lock, deadline_us_locked(a));
+    *are_late =
+        a->ended < a->count && !timeout_cond_wait(&a->changed, &a->lock, deadline_us_locked(a));
     const bool any_left = a->ended < a->count;
     lock_release(&a->lock);
     return any_left;

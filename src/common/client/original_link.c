@@ -182,7 +182,7 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
         p->registrations = (uint32_t)n;
     } else if (slice_equal(name, SLICE("Recently_active"))) {
         /* The format is that of ctime(), which names no time zone. */
-        (void)text_clean(text, sizeof(text), value);
+        (void)text_sanitise(text, sizeof(text), value);
         if (strptime(text, "%a %b %d %H:%M:%S %Y", &tm) != NULL)
             p->last_registered_s = timegm(&tm);
     }
@@ -411,7 +411,7 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
     }
     if (rfc.attrs.size_bytes == UNSENT)
         return;
-    (void)text_clean(rfc.title, sizeof(rfc.title), value);
+    (void)text_sanitise(rfc.title, sizeof(rfc.title), value);
     wire_index_row_format(&rows->text, &rfc);
 }
 

@@ -27,7 +27,7 @@ static size_t write_special_char(struct buf *out, struct slice text)
     else if (cp == 0xfffe || cp == 0xffff) /* XML does not allow these two */
         buf_append_str(out, "\xef\xbf\xbd");
     else
-        buf_append(out, clean, text_clean(clean, sizeof(clean), (struct slice){text.p, taken}));
+        buf_append(out, clean, text_sanitise(clean, sizeof(clean), (struct slice){text.p, taken}));
     return taken;
 }
 

@@ -35,7 +35,7 @@ void net_limit_set(struct net_limit *l, uint64_t rate)
     bucket_init(&l->bucket, rate, now_us);
     if (l->active_streams > 0)
         bucket_set_burst(&l->bucket, CATCH_UP_US, now_us);
-    l->read_max = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
+    l->read_max = rate == 0 ? UINT64_MAX : bucket_chunk_size(&l->bucket);
     lock_release(&l->lock);
 }
 
@@ -110,6 +110,6 @@ void net_limit_spend(struct net_limit *l, uint64_t n)
     int64_t too_much_us = bucket_ready_time(&l->bucket, 0) - now_us - DEBT_MAX_US;
 
     if (too_much_us > 0)
-        bucket_return(&l->bucket, (uint64_t)too_much_us * l->bucket.rate / CLOCK_US_PER_S);
+        bucket_return(&l->bucket, (uint64_t)too_much_us * l->bucket.bytes_per_s / CLOCK_US_PER_S);
     lock_release(&l->lock);
 }

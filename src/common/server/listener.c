@@ -22,7 +22,7 @@
 #define REFUSAL_MAX 4096
 
 /* How often one address may connect. A classroom behind one NAT router stays far below this. */
-static const struct quota_rate arrival_rate = {.burst = 5000, .per_s = 500};
+static const struct quota_rate arrival_rate = {.burst = 5000, .actions_per_s = 500};
 
 struct event_loop {
     struct server *server;

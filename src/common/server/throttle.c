@@ -23,7 +23,7 @@ void server_throttle_set(struct server_throttle *t, uint64_t rate)
         bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
     if (rate != 0)
         t->was_limited = true;
-    t->quantum = rate == 0 ? 0 : bucket_portion(&t->bucket);
+    t->quantum = rate == 0 ? 0 : bucket_chunk_size(&t->bucket);
     lock_release(&t->lock);
 }
 

@@ -98,7 +98,7 @@ void tunnel_dialer_free(struct tunnel_dialer *p)
 {
     if (p == NULL)
         return;
-    if (p->thread.started)
+    if (p->thread.is_started)
         net_waker_wake(p->waker);
     thread_join(&p->thread);
     net_waker_free(p->waker);

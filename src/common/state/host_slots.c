@@ -207,8 +207,8 @@ static void read_first_holder_name(char out[STATE_HOST_NAME_SIZE])
 
     out[0] = '\0';
     if (pread(hosts_fd, identity, sizeof identity - 1, 0) > 0 && is_held_by(identity, 1))
-        (void)text_clean(out, STATE_HOST_NAME_SIZE,
-                         (struct slice){identity, strcspn(identity, "\n")});
+        (void)text_sanitise(out, STATE_HOST_NAME_SIZE,
+                            (struct slice){identity, strcspn(identity, "\n")});
 }
 
 /* Is the directory on a network disk, or would it be once it is created? */

@@ -103,7 +103,7 @@ static bool parse_queue(struct queue_file *q, struct slice text)
     bool is_valid = (q->is_version_2 || slice_equal(head, SLICE(HEADER_PREFIX "1"))) && text.n > 0;
 
     if (is_valid)
-        (void)text_clean(q->key_name, sizeof(q->key_name), slice_split(text, '\n', &text));
+        (void)text_sanitise(q->key_name, sizeof(q->key_name), slice_split(text, '\n', &text));
     while (is_valid && text.n > 0)
         is_valid = parse_line(q, slice_split(text, '\n', &text));
     return is_valid;

@@ -107,7 +107,7 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
     json_text(out, "host", host);
     json_u64(out, "port", row->holder.port);
     json_u64(out, "ttl", row->ttl_s);
-    rfc_attrs_json(out, &row->attrs);
+    rfc_attrs_write_json(out, &row->attrs);
     json_object_end(out);
 }
 
@@ -239,10 +239,10 @@ static void parse_optional_columns(struct wire_rows *c, struct slice rest,
     const struct slice holds = slice_split(rest, '\t', &rest);
     const struct slice tunnel = slice_split(rest, '\t', &rest);
 
-    (void)text_clean(row->version, sizeof(row->version), version);
+    (void)text_sanitise(row->version, sizeof(row->version), version);
     if (strcmp(row->version, unknown_version) == 0)
         row->version[0] = '\0';
-    (void)text_clean(row->name, sizeof(row->name), name);
+    (void)text_sanitise(row->name, sizeof(row->name), name);
     row->dead = slice_equal(dead, SLICE("1"));
     c->holds = holds;
     row->is_firewalled =
@@ -295,7 +295,7 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
     error = rfc_attrs_parse(attrs, &row->attrs);
     if (error != NULL)
         return fail(c, error);
-    (void)text_clean(row->title, sizeof(row->title), col[1]);
+    (void)text_sanitise(row->title, sizeof(row->title), col[1]);
     return true;
 }
 

@@ -53,7 +53,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
     char duration[TEXT_HUMAN_SIZE] = "", step[REPORT_STEP_SIZE], line[256];
 
     if (p->phase == EXPERIMENT_RUNNING)
-        text_human_duration_us(p->elapsed_us, duration);
+        text_format_duration_us(p->elapsed_us, duration);
     report_step(step, p);
     snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
@@ -65,7 +65,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
 
         if (!p->peer[i].is_downloader)
             continue;
-        text_human_bytes(p->peer[i].bytes, bytes);
+        text_format_bytes(p->peer[i].bytes, bytes);
         buf_printf(out, "P%-2zu ", i);
         put_bar(out, p->peer[i].done_count, p->files, width);
         buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done_count, p->files, bytes);

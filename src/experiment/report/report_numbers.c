@@ -75,7 +75,7 @@ struct value_text links_text(const struct experiment *e)
     struct value_text out = {"no link is rate-limited"};
     char rate[TEXT_HUMAN_SIZE];
 
-    text_human_bytes(e->up_bps, rate);
+    text_format_bytes(e->up_bps, rate);
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
     else if (e->computers > 0)

@@ -98,7 +98,7 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     if (e->up_bps != 0) {
         char rate[TEXT_HUMAN_SIZE];
 
-        text_human_bytes(e->up_bps, rate);
+        text_format_bytes(e->up_bps, rate);
         buf_printf(out, "\nEach peer was limited to %s per second to make the transfers visible.\n",
                    rate);
     }

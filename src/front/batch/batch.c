@@ -379,7 +379,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
     *out = (struct batch_command){.time_us = -1};
     *hint = NULL;
     size_t len = 0;
-    if (p.rest.n > 0 && user_text_char(p.rest, &len) == '-') {
+    if (p.rest.n > 0 && user_text_peek_ascii(p.rest, &len) == '-') {
         out->may_fail = true;
         p.rest = (struct slice){p.rest.p + len, p.rest.n - len};
     }

@@ -154,7 +154,7 @@ void event_writer_enqueue(struct event_writer *w, int fd, const char *text, size
            wait_locked(w, &until_us))
         ;
     bool is_wanted = len > 0 && !w->is_aborted && !(fd == STDOUT_FILENO && w->has_stdout_failed);
-    if (is_wanted && w->thread.started)
+    if (is_wanted && w->thread.is_started)
         append_locked(w, fd, text, len, is_urgent);
     else if (is_wanted)
         record_error_locked(w, fd, write_all(w, fd, text, len));
@@ -186,7 +186,7 @@ void event_writer_init(struct event_writer *w)
     cond_init(&w->text_queued);
     cond_init(&w->text_written);
     if (thread_start(&w->thread, "output", writer_main, w) != DI_OK)
-        w->thread.started = false;
+        w->thread.is_started = false;
 }
 
 static void on_kick_signal(int sig)
@@ -217,9 +217,9 @@ bool event_writer_fini(struct event_writer *w)
     lock_acquire(&w->lock);
     w->is_closing = true;
     cond_signal(&w->text_queued);
-    while (w->thread.started && !w->has_exited && wait_locked(w, &until_us))
+    while (w->thread.is_started && !w->has_exited && wait_locked(w, &until_us))
         ;
-    if (w->thread.started && !w->has_exited)
+    if (w->thread.is_started && !w->has_exited)
         kick_locked(w);
     lock_release(&w->lock);
     thread_join(&w->thread);

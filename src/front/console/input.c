@@ -23,7 +23,7 @@ void input_init(struct input *in, bool should_buffer)
     *in = (struct input){.should_buffer = should_buffer};
     /* Detecting the encoding takes two bytes, but a lone Enter on a terminal is one byte. */
     if (isatty(STDIN_FILENO) == 1)
-        in->decoder.form = TEXT_FORM_BYTES;
+        in->decoder.encoding = TEXT_ENCODING_BYTES;
     buf_init(&in->raw, INPUT_MAX);
     buf_init(&in->decoded, INPUT_MAX);
 }

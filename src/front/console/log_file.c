@@ -60,7 +60,7 @@ void log_file_write(struct log_file *f, enum log_level level, struct slice line)
     if (f->fd < 0)
         return;
     text_format_rfc3339(clock_wall_s(), at);
-    text_clean(clean, sizeof(clean), line);
+    text_sanitise(clean, sizeof(clean), line);
     size_t n = (size_t)snprintf(text, sizeof(text), "%s %c %s\n", at, "EWID"[level & 3], clean);
     if (f->bytes + n > LOG_FILE_MAX)
         rotate(f);

@@ -36,7 +36,7 @@ static void format_eta(char out[TEXT_HUMAN_SIZE], int64_t left_us)
     if (left_s < 60)
         snprintf(out, TEXT_HUMAN_SIZE, "%ds", (int)left_s);
     else
-        text_human_duration_us(left_s * CLOCK_US_PER_S, out);
+        text_format_duration_us(left_s * CLOCK_US_PER_S, out);
 }
 
 static uint64_t average_rate(const struct progress_state *s)
@@ -57,15 +57,15 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], line[PROGRESS_LINE_SIZE];
     int used = 0;
     if (s->total > 0) {
-        text_human_bytes(s->received.bytes, size);
-        text_human_bytes(average_rate(s), rate);
+        text_format_bytes(s->received.bytes, size);
+        text_format_bytes(average_rate(s), rate);
         used = snprintf(line, sizeof(line), "%zu of at least %zu file%s  %s  %s/s  ", s->finished,
                         s->total, s->total == 1 ? "" : "s", size, rate);
     }
     size_t at = used > 0 ? (size_t)used : 0;
     if (s->growth.list_bytes > 0) {
-        text_human_bytes(s->growth.list_received_bytes, size);
-        text_human_bytes(s->growth.list_bytes, rate);
+        text_format_bytes(s->growth.list_received_bytes, size);
+        text_format_bytes(s->growth.list_bytes, rate);
         snprintf(line + at, sizeof(line) - at, "receiving metadata: %s of %s", size, rate);
     } else {
         snprintf(line + at, sizeof(line) - at, "looking for holders");
@@ -87,7 +87,7 @@ static void format_stalled(char out[PROGRESS_LINE_SIZE], size_t columns,
 {
     char size[TEXT_HUMAN_SIZE], silent[TEXT_HUMAN_SIZE];
 
-    text_human_bytes(s->received.bytes, size);
+    text_format_bytes(s->received.bytes, size);
     format_eta(silent, s->stalled_us);
     snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: no data for %s",
              s->finished, s->total, size, s->stalled_holder, silent);
@@ -100,8 +100,8 @@ static void format_bar(char out[PROGRESS_LINE_SIZE], size_t columns, const struc
     double total = (double)s->total;
     double received = DI_MIN(s->received.documents, total);
     double new_documents = received - s->resumed.documents;
-    text_human_bytes(s->received.bytes, size);
-    text_human_bytes(average_rate(s), rate);
+    text_format_bytes(s->received.bytes, size);
+    text_format_bytes(average_rate(s), rate);
     if (new_documents > 0)
         format_eta(eta, (int64_t)((double)s->elapsed_us * (total - received) / new_documents));
     int used = snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  %s/s  eta %s  ", s->finished,

@@ -133,7 +133,7 @@ bool signals_in_background(int fd)
 void signals_stop(void)
 {
     is_stopping = true;
-    if (signal_thread.started)
+    if (signal_thread.is_started)
         (void)pthread_kill(signal_thread.id, SIGUSR1);
     thread_join(&signal_thread);
     is_stopping = false;

@@ -396,7 +396,7 @@ static void format_lines(struct index_table *t, const struct peer_table *peers, 
         const size_t line = out->len;
         char size[TEXT_HUMAN_SIZE];
 
-        text_short_bytes(first->size_bytes, size);
+        text_format_bytes_short(first->size_bytes, size);
         buf_printf(out, "%*" PRIu32 "  %5s  ", layout->number_width, first->rfc, size);
         size_t start = out->len;
         read_edition(t, i, layout->holders_shown, &edition);

@@ -66,7 +66,7 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     for (size_t i = 0; i < p->peers && p->peer[i].computer != NULL; i++) {
         struct slice address, name = slice_split(slice_of(p->peer[i].computer), '(', &address);
 
-        text_clean(s->peer[i].computer, sizeof(s->peer[i].computer), slice_trim(name));
+        text_sanitise(s->peer[i].computer, sizeof(s->peer[i].computer), slice_trim(name));
     }
 }
 

@@ -200,7 +200,7 @@ static bool run_top(struct screen *s, const char *rs)
                           s->key != NULL ? "--key" : NULL,
                           s->key,
                           NULL};
-    return program_start(argv, &(struct program_setup){0}, &pid) == 0 &&
+    return program_start(argv, &(struct program_options){0}, &pid) == 0 &&
            program_wait(pid, is_stopping, s) == 0;
 }
 
@@ -217,7 +217,7 @@ static bool on_show_server(void *ctx, char why[DI_WHY_SIZE])
         return true;
     peer_rs_error(s->peer, &error);
     if (!error.is_any_usable)
-        (void)text_clean(why, DI_WHY_SIZE, slice_of(error.why));
+        (void)text_sanitise(why, DI_WHY_SIZE, slice_of(error.why));
     else
         snprintf(why, DI_WHY_SIZE, "`p2pdi top %s` has failed; press p to test the server", rs);
     return false;
@@ -426,8 +426,8 @@ static void serve_viewers(struct screen *s, const struct tui_config *callbacks,
                                  .display_dir = s->display_dir};
     char *absolute = realpath(display_dir, NULL);
 
-    (void)text_clean(s->display_dir, sizeof(s->display_dir),
-                     slice_of(absolute != NULL ? absolute : display_dir));
+    (void)text_sanitise(s->display_dir, sizeof(s->display_dir),
+                        slice_of(absolute != NULL ? absolute : display_dir));
     free(absolute);
     cfg.tui.ctx = s;
     cfg.wake = s->is_hidden ? s->wake : s->wake_viewers;

@@ -242,7 +242,7 @@ static void worker_main(void *arg)
 static bool wake_locked(struct search_worker *l)
 {
     cond_signal(&l->changed);
-    return l->should_stop || l->thread.started ||
+    return l->should_stop || l->thread.is_started ||
            thread_start(&l->thread, "search", worker_main, l) == DI_OK;
 }
 

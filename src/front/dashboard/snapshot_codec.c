@@ -250,7 +250,7 @@ static enum di_err read_text(struct slice *in, struct shared_text **out)
         return DI_OK;
     if (len > TEXT_MAX || len > in->n)
         return DI_PROTOCOL;
-    size_t n = text_clean(clean, sizeof(clean), (struct slice){in->p, len});
+    size_t n = text_sanitise(clean, sizeof(clean), (struct slice){in->p, len});
     *in = (struct slice){in->p + len, in->n - len};
     *out = shared_text_new((struct slice){clean, n});
     return *out == NULL ? DI_NOMEM : DI_OK;

@@ -194,13 +194,13 @@ static bool store_argument(enum argument a, struct slice text, struct mcp_call *
     case RFC:
         return parse_rfc(text, call);
     case SECTION:
-        (void)text_clean(call->anchor, sizeof call->anchor, slice_trim(text));
+        (void)text_sanitise(call->anchor, sizeof call->anchor, slice_trim(text));
         return true;
     case AGAINST:
-        (void)text_clean(call->against, sizeof call->against, slice_trim(text));
+        (void)text_sanitise(call->against, sizeof call->against, slice_trim(text));
         return true;
     case RULE:
-        (void)text_clean(call->rule, sizeof call->rule, slice_trim(text));
+        (void)text_sanitise(call->rule, sizeof call->rule, slice_trim(text));
         return true;
     default:
         return text_parse_u32(text, UINT32_MAX, &call->page) && call->page > 0;
@@ -248,7 +248,7 @@ static void warn_about_unknown(enum mcp_tool tool, json_t *given, struct buf *wa
         unknown++;
         if (unknown > UNKNOWN_REPORTED_MAX)
             continue;
-        (void)text_clean(name, sizeof name, slice_of(key));
+        (void)text_sanitise(name, sizeof name, slice_of(key));
         buf_printf(warnings, "The unknown argument \"%s\" was ignored.\n", name);
     }
     if (unknown == 0)

@@ -10,7 +10,7 @@ static bool starts_with_any(struct slice s, const char *set)
 {
     size_t len = 0;
 
-    return s.n > 0 && strchr(set, user_text_char(s, &len)) != NULL;
+    return s.n > 0 && strchr(set, user_text_peek_ascii(s, &len)) != NULL;
 }
 
 /* Strips a comment that follows white space, and trims both ends. */
@@ -20,7 +20,7 @@ static struct slice strip_comment(struct slice s)
     size_t len = 0;
 
     for (size_t at = 0; at < s.n; at += len) {
-        char c = user_text_char((struct slice){s.p + at, s.n - at}, &len);
+        char c = user_text_peek_ascii((struct slice){s.p + at, s.n - at}, &len);
         if (after_space && strchr("#;", c) != NULL)
             s.n = at;
         after_space = strchr(USER_TEXT_SPACES, c) != NULL;
@@ -35,10 +35,10 @@ static struct slice strip_comment(struct slice s)
 static bool find_quoted(struct slice s, struct slice *out, struct slice *trailing)
 {
     size_t first = 0, len = 0;
-    char quote = user_text_char(s, &first);
+    char quote = user_text_peek_ascii(s, &first);
 
     for (size_t at = first; at < s.n; at += len) {
-        if (user_text_char((struct slice){s.p + at, s.n - at}, &len) != quote)
+        if (user_text_peek_ascii((struct slice){s.p + at, s.n - at}, &len) != quote)
             continue;
         struct slice after = user_text_trim((struct slice){s.p + at + len, s.n - at - len});
         *out = (struct slice){s.p + first, at - first};

@@ -56,7 +56,7 @@ static void normalise_text(char *text, bool is_word)
 
     while (rest.n > 0) {
         size_t len = 0;
-        char c = user_text_char(rest, &len);
+        char c = user_text_peek_ascii(rest, &len);
         if (c == '\x7f') { /* the character has no ASCII equivalent */
             memmove(to, rest.p, len);
             to += len;

@@ -106,8 +106,8 @@ static bool is_env_set(const char *variable)
  */
 static bool run_browser(const char *const argv[])
 {
-    const struct program_setup setup = {.has_own_session =
-                                            is_env_set("DISPLAY") || is_env_set("WAYLAND_DISPLAY")};
+    const struct program_options setup = {.has_own_session = is_env_set("DISPLAY") ||
+                                                             is_env_set("WAYLAND_DISPLAY")};
     pid_t pid = 0, ended = 0;
     int status = 0;
 

@@ -146,7 +146,7 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_loc
         if (*anchor == '#')
             anchor++;
         out->rfc = draft_add(path, text);
-        (void)text_clean(out->anchor, sizeof(out->anchor), slice_of(anchor));
+        (void)text_sanitise(out->anchor, sizeof(out->anchor), slice_of(anchor));
         return CLI_EXIT_OK;
     }
     free(path);

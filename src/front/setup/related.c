@@ -200,7 +200,7 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
     }
     if (err == DI_OK && citing.rfcs.count > 0)
         report_cited(e, out->count, which, has_unclassified);
-    if (cited.failed || citing.rfcs.failed)
+    if (cited.has_failed || citing.rfcs.has_failed)
         err = DI_NOMEM;
     lookup_free(c);
     number_set_fini(&cited);
@@ -267,7 +267,7 @@ static void find_successors(void *arg)
 void successors_start(struct successors *s, struct peer *peer)
 {
     lock_acquire(&s->lock);
-    if (!s->should_stop && !s->thread.started) {
+    if (!s->should_stop && !s->thread.is_started) {
         s->peer = peer;
         s->should_stop = thread_start(&s->thread, "successors", find_successors, s) != DI_OK;
     }
@@ -299,7 +299,7 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
 
 void successors_report(struct successors *s, struct peer *peer, struct events *e)
 {
-    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).rtt, URGENCY_HINT);
+    int64_t until_us = clock_mono_us() + timeout_for_urgency(peer_modules(peer).rtt, URGENCY_HINT);
     if (signals_exit_code() == 0)
         successors_start(s, peer);
     lock_acquire(&s->lock);

@@ -21,8 +21,8 @@ static void record_unusable(void *arg, const char *name, const char *why)
         return;
     if (r->count++ > 0 && strcasestr(r->name, "rfc") != NULL)
         return;
-    (void)text_clean(r->name, sizeof r->name, slice_of(name));
-    (void)text_clean(r->why, sizeof r->why, slice_of(why));
+    (void)text_sanitise(r->name, sizeof r->name, slice_of(name));
+    (void)text_sanitise(r->why, sizeof r->why, slice_of(why));
 }
 
 void unusable_report(struct events *e, const char *dir)
@@ -49,7 +49,7 @@ void unusable_report(struct events *e, const char *dir)
         events_info(e,
                     "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
                     "  try: p2pdi library --share %s to list them",
-                    dir, r.count, r.name, r.why, shell_path(dir, "DIR").text);
+                    dir, r.count, r.name, r.why, shell_quote_path(dir, "DIR").text);
 }
 
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])

@@ -274,7 +274,7 @@ void user_library_describe_orphan(const struct orphaned_state *l,
 {
     char size[TEXT_HUMAN_SIZE], date[TEXT_RFC3339_SIZE];
     const bool is_known = l->library[0] != '\0';
-    text_human_bytes(disk_usage_bytes(l->directory, NULL), size);
+    text_format_bytes(disk_usage_bytes(l->directory, NULL), size);
     text_format_rfc3339(l->last_used_s + ORPHANED_STATE_DAYS * INT64_C(86400), date);
     (void)snprintf(out, USER_LIBRARY_SENTENCE_SIZE,
                    "%s used by the search index for %.200s%s; the index will be kept until %.10s",

@@ -245,7 +245,7 @@ bool xdg_fallback_check_protection(const struct options *o, struct problem *p)
     problem_hint(p,
                  "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" RECORD_FILE
                  "` to stop using that directory",
-                 variable, shell_path(dir, "DIR").text);
+                 variable, shell_quote_path(dir, "DIR").text);
     return false;
 }
 

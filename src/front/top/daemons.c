@@ -67,7 +67,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
 
     if (!slice_equal(word, SLICE(VIEWERS_GREETING)) || rest.p == NULL)
         return false;
-    (void)text_clean(out->version, sizeof(out->version), slice_split(rest, ' ', &rest));
+    (void)text_sanitise(out->version, sizeof(out->version), slice_split(rest, ' ', &rest));
     out->is_compatible = strncmp(line, own, (size_t)len) == 0;
     if (!out->is_compatible)
         return true;
@@ -75,7 +75,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
     out->is_rs = slice_equal(slice_split(rest, ' ', &rest), SLICE("rs"));
     if (rest.p == NULL || !addr_parse(slice_split(rest, ' ', &rest), &out->addr) || rest.p == NULL)
         return false;
-    (void)text_clean(out->directory, sizeof(out->directory), rest);
+    (void)text_sanitise(out->directory, sizeof(out->directory), rest);
     return true;
 }
 

@@ -88,7 +88,7 @@ static int64_t parse_retry_after(struct slice value, int64_t now_s)
     uint32_t pause_s = 0;
     if (text_parse_u32(value, UINT32_MAX, &pause_s))
         return pause_s;
-    (void)text_clean(date, sizeof date, value);
+    (void)text_sanitise(date, sizeof date, value);
     const int64_t at_s = strptime(date, "%a, %d %b %Y %T GMT", &at) != NULL ? timegm(&at) : 0;
     return at_s > now_s ? at_s - now_s : 0;
 }
@@ -117,9 +117,9 @@ bool reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s)
                text_parse_u32(rest, STATUS_MAX, &r->proxy_status);
     if (slice_strip_prefix(&rest, CURL_ERROR_PREFIX)) {
         if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->error))
-            (void)text_clean(r->error_message, sizeof r->error_message, line);
+            (void)text_sanitise(r->error_message, sizeof r->error_message, line);
     } else if (slice_starts_with(line, SLICE("curl: ")) && r->error_message[0] == '\0') {
-        (void)text_clean(r->error_message, sizeof r->error_message, line);
+        (void)text_sanitise(r->error_message, sizeof r->error_message, line);
     } else if (slice_starts_with(line, SLICE("HTTP/"))) {
         r->head = (struct reply_head){0};
         r->head.is_framed = !slice_starts_with(line, SLICE("HTTP/1"));

@@ -20,7 +20,7 @@ static int spawn_with_pipe(const char *const argv[], pid_t *pid, int *output_fd)
     int ends[2];
     if (system_pipe(ends) != 0)
         return errno;
-    const int errnum = program_start(argv, &(struct program_setup){.output_fd = ends[1]}, pid);
+    const int errnum = program_start(argv, &(struct program_options){.output_fd = ends[1]}, pid);
     (void)close(ends[1]);
     if (errnum != 0)
         (void)close(ends[0]);

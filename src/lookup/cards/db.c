@@ -311,7 +311,7 @@ void db_collect_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *ou
 {
     while (db_next(db, rows))
         (void)number_set_add(out, db_u32(rows, 0));
-    if (out->failed)
+    if (out->has_failed)
         db_fail(db, DI_NOMEM);
 }
 

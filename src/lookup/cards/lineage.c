@@ -117,7 +117,7 @@ void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *o
     for (size_t i = 0; i < later.count; i++)
         if (later.numbers[i] != rfc && !lineage_is_obsolete(l, later.numbers[i]))
             (void)number_set_add(out, later.numbers[i]);
-    out->failed |= later.failed;
+    out->has_failed |= later.has_failed;
     number_set_fini(&later);
 }
 

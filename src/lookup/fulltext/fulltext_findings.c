@@ -162,8 +162,8 @@ bool fulltext_load_findings(struct fulltext *f, const struct rfc_text *t, struct
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
                                     .rank = db_u32(rows, 1) >> RANK_SHIFT,
                                     .rfc = db_u32(rows, 2)};
-        (void)text_clean(found.section, sizeof found.section, slice_of(db_text(rows, 3)));
-        (void)text_clean(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
+        (void)text_sanitise(found.section, sizeof found.section, slice_of(db_text(rows, 3)));
+        (void)text_sanitise(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
         if (found.rfc != 0 && found.old_section < t->section_count)
             s.is_complete &= rfc_notes_add_finding(notes, &found);
         s.is_complete &= sqlite3_column_int64(rows, 5) == s.stamp;

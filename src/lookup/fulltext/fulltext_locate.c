@@ -100,8 +100,8 @@ static void add_section(struct locator *l, const struct passage *p, size_t skipp
     struct slice number, title = section_heading(l, p->section, &number);
     struct snippet_request request = {l->query, l->weights, 0, {0}};
     struct buf room;
-    (void)text_clean(out->number, sizeof out->number, number);
-    (void)text_clean(out->title, sizeof out->title, title);
+    (void)text_sanitise(out->number, sizeof out->number, number);
+    (void)text_sanitise(out->title, sizeof out->title, title);
     request.title_terms = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
     /* A heading may have nothing but subsections under it. */
     while (skipped == 0 && p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
@@ -190,7 +190,7 @@ static bool is_boilerplate(const struct locator *l, const struct passage *p)
         return true;
     while (p > l->passages.items && p->level != 1)
         p--;
-    (void)text_clean(title, sizeof title, section_heading(l, p->section, &number));
+    (void)text_sanitise(title, sizeof title, section_heading(l, p->section, &number));
     return rfc_kind_match_phrase(headings, title) > 0;
 }
 

@@ -101,7 +101,7 @@ bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *
             longest[i] = named.n;
             out[i] = (struct hit_update){.rfc = db_u32(rows, 1) != 0 ? later : 0,
                                          .is_change = db_u32(rows, 2) != 0};
-            (void)text_clean(out[i].section, sizeof out[i].section, slice_of(db_text(rows, 3)));
+            (void)text_sanitise(out[i].section, sizeof out[i].section, slice_of(db_text(rows, 3)));
         }
     }
     return is_stored;

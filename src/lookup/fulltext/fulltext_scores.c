@@ -364,7 +364,7 @@ static void add_scores(struct scoring_pass *s, const struct top_candidates *b,
         if (!scores_add(s->out, score))
             db_fail(&s->index->db, DI_NOMEM);
     }
-    db_fail(&s->index->db, reported->failed ? DI_NOMEM : DI_OK);
+    db_fail(&s->index->db, reported->has_failed ? DI_NOMEM : DI_OK);
 }
 
 static void select_best(struct scoring_pass *s, unsigned parts)

@@ -525,7 +525,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     const char *expression = match_end(f, &match);
     for (size_t i = 0; i < count; i++)
         (void)number_set_add(&ps.rfcs, scores[i].rfc);
-    db_fail(&f->db, ps.rfcs.failed ? DI_NOMEM : DI_OK);
+    db_fail(&f->db, ps.rfcs.has_failed ? DI_NOMEM : DI_OK);
     match_register_function(f, "judge", fts_score_row, &ps);
     if (scans_all)
         (void)db_run(&f->db, SCORE_SQL, "s", expression);

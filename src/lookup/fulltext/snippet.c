@@ -304,9 +304,9 @@ static void write_truncated(struct slice text, struct snippet_start start, char 
     shown = slice_split(shown, BREAK, &text);
     if (shown.n > 0 && shown.p[shown.n - 1] == '\n')
         shown.n--;
-    size_t lead = start.is_mid_sentence ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
+    size_t lead = start.is_mid_sentence ? text_sanitise(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
     shown = slice_trim(shown);
-    size_t len = text_clean(out + lead, HIT_TEXT_SIZE - lead - 3, shown);
+    size_t len = text_sanitise(out + lead, HIT_TEXT_SIZE - lead - 3, shown);
     char *space = strrchr(out, ' ');
     if (len < shown.n)
         memcpy(space != NULL ? space : out + lead + len, "...", 4);
@@ -355,11 +355,11 @@ static bool quote_sentences(struct snippet_starts *all, struct hit_section *out)
         if (!s->is_quoted)
             continue;
         if (n > 0)
-            n += text_clean(out->text + n, HIT_TEXT_SIZE - n,
-                            slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
+            n += text_sanitise(out->text + n, HIT_TEXT_SIZE - n,
+                               slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
         if (s == best)
             out->best.offset = (uint16_t)n;
-        n += text_clean(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->pos, s->len});
+        n += text_sanitise(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->pos, s->len});
         if (s == best || s == last)
             out->best.len = (uint16_t)(n - out->best.offset);
     }

@@ -95,7 +95,7 @@ static bool find_american(struct fulltext *f, const char *word, struct spelling 
     if (texts == 0 || texts <= count_texts(f, word))
         return false;
     out->text_count = texts;
-    (void)text_clean(out->correction, sizeof out->correction, slice_of(american));
+    (void)text_sanitise(out->correction, sizeof out->correction, slice_of(american));
     return true;
 }
 
@@ -107,12 +107,12 @@ static void check_joined(const struct speller *s, const char *words, struct spel
 {
     struct fulltext *f = s->index;
     size_t tries = 0;
-    (void)text_clean(out->correction, sizeof out->correction, slice_of(words));
+    (void)text_sanitise(out->correction, sizeof out->correction, slice_of(words));
     for (struct slice rest = slice_of(words); rest.p != NULL && tries < 2;) {
         const struct slice word = slice_split(rest, ' ', &rest);
         char alone[SPELLING_SIZE];
         struct spelling other;
-        (void)text_clean(alone, sizeof alone, word);
+        (void)text_sanitise(alone, sizeof alone, word);
         const uint32_t texts = is_letters(word) ? count_texts(f, alone) : UINT32_MAX;
         if (is_rare(s, texts))
             tries++;

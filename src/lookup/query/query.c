@@ -40,12 +40,12 @@ static struct query_piece next_piece(struct slice *rest)
 {
     size_t len = 0;
     (void)user_text_skip(rest, USER_TEXT_SPACES);
-    bool is_quoted = rest->n > 0 && user_text_char(*rest, &len) == '"';
+    bool is_quoted = rest->n > 0 && user_text_peek_ascii(*rest, &len) == '"';
     if (is_quoted)
         *rest = (struct slice){rest->p + len, rest->n - len};
     struct query_piece piece = {.text = {rest->p, 0}, .is_quoted = is_quoted};
     while (rest->n > 0) {
-        char c = user_text_char(*rest, &len);
+        char c = user_text_peek_ascii(*rest, &len);
         *rest = (struct slice){rest->p + len, rest->n - len};
         if (c == (is_quoted ? '"' : ' '))
             break;
@@ -58,8 +58,8 @@ static struct query_piece next_piece(struct slice *rest)
 static struct slice without_possessive(struct slice text)
 {
     for (size_t at = 0, len = 0; at < text.n; at += len)
-        if (user_text_char((struct slice){text.p + at, text.n - at}, &len) == '\'' && at > 0 &&
-            at + len + 1 == text.n && text.p[at + len] == 's')
+        if (user_text_peek_ascii((struct slice){text.p + at, text.n - at}, &len) == '\'' &&
+            at > 0 && at + len + 1 == text.n && text.p[at + len] == 's')
             return (struct slice){text.p, at};
     return text;
 }
@@ -148,7 +148,7 @@ enum di_err query_parse(struct slice typed, struct search_query *out)
     struct query_piece pieces[PIECES_MAX];
     size_t count = 0;
     memset(out, 0, sizeof *out);
-    if (typed.n > QUERY_BYTES_MAX || text_clean(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
+    if (typed.n > QUERY_BYTES_MAX || text_sanitise(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
         return DI_LIMIT;
     memcpy(out->typed, clean, strlen(clean));
     for (struct slice rest = slice_of(out->typed); rest.n > 0 && count < PIECES_MAX;) {

@@ -54,7 +54,7 @@ static bool parse_location(struct slice text, struct rfc_location *out)
 static void add_location(struct search_query *q, const struct rfc_location *location)
 {
     if (q->rfc_count == 0)
-        (void)text_clean(q->anchor, sizeof q->anchor, slice_of(location->anchor));
+        (void)text_sanitise(q->anchor, sizeof q->anchor, slice_of(location->anchor));
     add_rfc(q, location->rfc);
 }
 

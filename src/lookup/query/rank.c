@@ -344,7 +344,7 @@ enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r
     }
     t.sums = calloc(t.rfcs.count + 1, sizeof *t.sums);
     r->best = calloc(t.rfcs.count + 1, sizeof *r->best);
-    bool has_room = t.sums != NULL && r->best != NULL && !t.rfcs.failed;
+    bool has_room = t.sums != NULL && r->best != NULL && !t.rfcs.has_failed;
     if (has_room) {
         add_up(&t, r);
         rank_matches(&t, r);

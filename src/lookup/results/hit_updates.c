@@ -152,7 +152,7 @@ bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[
     }
     const char *why = count == 1 ? ", which updates this RFC" : ", which update this RFC";
     if (count > 0)
-        (void)text_clean(out + n, HIT_UPDATES_SIZE - (size_t)n,
-                         slice_of(is_change ? " (found by p2pdi)" : why));
+        (void)text_sanitise(out + n, HIT_UPDATES_SIZE - (size_t)n,
+                            slice_of(is_change ? " (found by p2pdi)" : why));
     return count > 0;
 }

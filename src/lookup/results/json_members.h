@@ -25,7 +25,7 @@ static inline struct slice text_at(const json_t *object, const char *key)
     return slice_of(text == NULL ? "" : text);
 }
 
-#define READ_TEXT(object, key, out) (void)text_clean(out, sizeof(out), text_at(object, key))
+#define READ_TEXT(object, key, out) (void)text_sanitise(out, sizeof(out), text_at(object, key))
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 

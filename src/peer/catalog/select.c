@@ -257,7 +257,7 @@ static bool copy_title(void *arg, const struct rfc_entry *e)
     /* A row without a size is from another program, whose titles may be arbitrary. */
     if (e->size_bytes == 0 || !sha256_equal(&e->sha256, s->edition))
         return true;
-    return text_clean(s->title, RFC_TITLE_SIZE, slice_of(e->title)) == 0;
+    return text_sanitise(s->title, RFC_TITLE_SIZE, slice_of(e->title)) == 0;
 }
 
 void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,

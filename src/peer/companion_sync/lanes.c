@@ -265,9 +265,10 @@ bool lanes_start_locked(struct companion_sync *t)
         return false;
     cond_broadcast(&t->changed);
     for (struct download_lane *l = t->lanes; l < t->lanes + COMPANION_LANES; l++)
-        if (!l->thread.started && thread_start(&l->thread, "companions", lane_thread, l) != DI_OK)
+        if (!l->thread.is_started &&
+            thread_start(&l->thread, "companions", lane_thread, l) != DI_OK)
             break;
-    return t->lanes[0].thread.started;
+    return t->lanes[0].thread.is_started;
 }
 
 struct companion_progress companion_sync_progress(struct companion_sync *t)

@@ -33,7 +33,7 @@ static void begin_request_locked(struct neighbour *e, struct neighbour_request *
     else if (e->is_tunnelled)
         out->connect_us = timeout_scaled(WAIT_QUICK);
     else
-        out->connect_us = timeout_for(NULL, URGENCY_NONE);
+        out->connect_us = timeout_for_urgency(NULL, URGENCY_NONE);
     out->accepts_have = e->is_listed && wire_can_send_have(e->row.version);
     out->previous_asked_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
@@ -118,7 +118,8 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
         if (turn == TURN_IF_MISSED && !neighbour_has_responded(e) &&
             n->env->client_env.list_bytes > 0)
             until_us = DI_MAX(until_us, clock_mono_us() + timeout_scaled(WAIT_WORK));
-        if (stop_is_requested(&n->env->stop) || !timeout_wait(&n->unclaimed, &n->lock, until_us))
+        if (stop_is_requested(&n->env->stop) ||
+            !timeout_cond_wait(&n->unclaimed, &n->lock, until_us))
             break;
         e = neighbours_find_locked(n, a);
     }
@@ -446,8 +447,8 @@ static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder,
     if (any)
         until_us = policy_await_others_until_us(first_us, heard_us, start_us);
     if (last_us != 0)
-        until_us =
-            DI_MAX(until_us, last_us + timeout_for(&n->env->client_env.rtt, URGENCY_EXTRA_RESULTS));
+        until_us = DI_MAX(until_us, last_us + timeout_for_urgency(&n->env->client_env.rtt,
+                                                                  URGENCY_EXTRA_RESULTS));
     return until_us;
 }
 

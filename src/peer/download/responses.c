@@ -308,7 +308,8 @@ static bool is_valid_compressed(const struct session *s, const struct transfer *
     const bool can_decode =
         head->encoding == WIRE_ZSTD || (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL);
     const bool is_whole = head->status == 200 && t->next_offset == 0;
-    return can_decode && is_whole && head->content_length <= coding_bound(t->request.size_bytes);
+    return can_decode && is_whole &&
+           head->content_length <= coding_max_encoded_size(t->request.size_bytes);
 }
 
 /* Checks that the response's head announces the bytes that were requested. */

@@ -117,14 +117,14 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
         return "check this process's resource limits with ulimit -a; one of them is too low";
     case DI_NO_SPACE:
         snprintf(hint_buf, SHELL_ADVICE_SIZE, "df -h %s, then free up some disk space",
-                 shell_path(dir, "DIR").text);
+                 shell_quote_path(dir, "DIR").text);
         return hint_buf;
     case DI_READ_ONLY:
         return "remount the library's file system read-write, or choose another library with "
                "--share";
     case DI_ACCESS:
     case DI_NOT_FOUND:
-        snprintf(hint_buf, SHELL_ADVICE_SIZE, "ls -ld %s", shell_path(dir, "DIR").text);
+        snprintf(hint_buf, SHELL_ADVICE_SIZE, "ls -ld %s", shell_quote_path(dir, "DIR").text);
         return hint_buf;
     default:
         return "check the library with p2pdi doctor";

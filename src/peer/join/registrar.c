@@ -252,9 +252,10 @@ bool registrar_wait_more_locked(struct registrar *r, const struct request_progre
     if (p->succeeded > 0) {
         if (*first_success_us == 0)
             *first_success_us = clock_mono_us();
-        until_us = DI_MAX(*first_success_us + timeout_for(NULL, URGENCY_NONE), p->expected_us);
+        until_us =
+            DI_MAX(*first_success_us + timeout_for_urgency(NULL, URGENCY_NONE), p->expected_us);
     }
-    return timeout_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
+    return timeout_cond_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
 }
 
 /*
@@ -503,9 +504,9 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->memberships[i];
-        const bool is_running = m->thread.started && !m->is_finished;
+        const bool is_running = m->thread.is_started && !m->is_finished;
         const bool has_left = m->is_finished && !m->is_registered && m->backoff_us == 0;
-        const int64_t response_us = timeout_for(&m->rtt, URGENCY_HINT);
+        const int64_t response_us = timeout_for_urgency(&m->rtt, URGENCY_HINT);
 
         if (is_running)
             is_leaving = true;
@@ -525,7 +526,7 @@ static void await_leaves(struct registrar *r)
     int64_t left_us = 0;
 
     lock_acquire(&r->lock);
-    while (timeout_wait(&r->changed, &r->lock, leave_deadline_us_locked(r, &left_us)))
+    while (timeout_cond_wait(&r->changed, &r->lock, leave_deadline_us_locked(r, &left_us)))
         continue;
     for (size_t i = 0; i < r->count; i++)
         net_waker_wake(r->memberships[i].waker);

@@ -63,11 +63,11 @@ static void read_host_info(struct rs_client *c)
     char host[NAME_SIZE] = "";
     if (gethostname(host, sizeof(host) - 1) != 0)
         host[0] = '\0';
-    (void)text_clean(c->host, sizeof(c->host), slice_of(host));
+    (void)text_sanitise(c->host, sizeof(c->host), slice_of(host));
     if (uname(&u) == 0) {
         char os[2 * NAME_SIZE];
         snprintf(os, sizeof(os), "%.40s %.40s", u.sysname, u.release);
-        (void)text_clean(c->os, sizeof(c->os), slice_of(os));
+        (void)text_sanitise(c->os, sizeof(c->os), slice_of(os));
     }
 }
 

@@ -66,7 +66,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     if (!ours || is_cookie_shared)
         return;
     if (why->len > 0)
-        (void)text_clean(text, sizeof(text), buf_slice(why));
+        (void)text_sanitise(text, sizeof(text), buf_slice(why));
     char *advice = strstr(text, "; register again"); /* this peer does that by itself */
     if (advice != NULL)
         *advice = '\0';
@@ -85,8 +85,8 @@ static enum di_err call_server(struct membership *m, struct wire_request *q, int
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us =
-            timeout_for(NULL, m->registrar->count > 1 ? URGENCY_EXTRA_RESULTS : URGENCY_HINT);
+        limits.linger_us = timeout_for_urgency(NULL, m->registrar->count > 1 ? URGENCY_EXTRA_RESULTS
+                                                                             : URGENCY_HINT);
     return rs_call(m->registrar->rs, m->server_index, q, &limits, out);
 }
 

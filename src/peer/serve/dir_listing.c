@@ -23,7 +23,7 @@ static void write_file_rows(struct buf *out, struct library *lib, uint32_t rfc)
         char size[TEXT_HUMAN_SIZE];
         if (doc == NULL)
             continue;
-        text_human_bytes(doc->size_bytes, size);
+        text_format_bytes(doc->size_bytes, size);
         html_put(out, "<tr><td><a href=\"rfc%u.%s\">rfc%u.%s</a></td><td>%s</td><td>%s</td></tr>\n",
                  rfc, suffix, rfc, suffix, size, doc->title);
         library_doc_unref(doc);
@@ -37,7 +37,7 @@ static void write_companion_rows(struct buf *out, struct library *lib)
         char size[TEXT_HUMAN_SIZE];
         if (!serve_find_public(lib, c, &f))
             continue;
-        text_human_bytes(f.id.size_bytes, size);
+        text_format_bytes(f.id.size_bytes, size);
         html_put(out, "<tr><td><a href=\"%s\">%s</a></td><td>%s</td><td></td></tr>\n",
                  companion_name(c), companion_name(c), size);
     }

@@ -26,7 +26,7 @@ static void serve_probe(struct service_request *q)
 {
     char nonce[128]; /* longer than any nonce that wire_request_parse accepts */
     struct buf head;
-    (void)text_clean(nonce, sizeof(nonce), q->wire->nonce);
+    (void)text_sanitise(nonce, sizeof(nonce), q->wire->nonce);
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->wire, 200);
     wire_head_field(&head, "Nonce", nonce);

@@ -59,7 +59,7 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct page_source 
         (void)number_set_add(&all, elsewhere.n[i]);
     *s = (struct rfc_listing){.local_count = local.count};
     if (err == DI_OK &&
-        (all.failed || (s->entries = calloc(all.count + 1, sizeof *s->entries)) == NULL))
+        (all.has_failed || (s->entries = calloc(all.count + 1, sizeof *s->entries)) == NULL))
         err = DI_NOMEM;
     for (; err == DI_OK && s->count < all.count; s->count++)
         s->entries[s->count] =

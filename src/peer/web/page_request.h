@@ -26,7 +26,7 @@ struct page_request {
     enum rfc_series series;
     uint32_t series_number;
     uint32_t since_year; /* the earliest year of a list; 0: any */
-    /* Filters of a list, after text_clean; "": any. */
+    /* Filters of a list, after text_sanitise; "": any. */
     char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE];
     bool has_status;
     enum rfc_status status;

@@ -204,9 +204,9 @@ static const char *parse_list_parameter(struct slice name, struct slice value,
         !text_parse_u32(value, 9999, &v->since_year))
         return "'since' must be a year, such as 1999";
     if (slice_equal(name, SLICE("title")))
-        (void)text_clean(v->title, sizeof v->title, slice_trim(value));
+        (void)text_sanitise(v->title, sizeof v->title, slice_trim(value));
     if (slice_equal(name, SLICE("author")))
-        (void)text_clean(v->author, sizeof v->author, slice_trim(value));
+        (void)text_sanitise(v->author, sizeof v->author, slice_trim(value));
     if (!slice_equal(name, SLICE("status")))
         return NULL;
     v->has_status = true;
@@ -235,9 +235,9 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
     if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within_rfc))
         return "'in' must be an RFC number";
     if (slice_equal(name, SLICE("section")))
-        (void)text_clean(v->section, sizeof v->section, value);
+        (void)text_sanitise(v->section, sizeof v->section, value);
     if (slice_equal(name, SLICE("hit")))
-        (void)text_clean(v->hit, sizeof v->hit, value);
+        (void)text_sanitise(v->hit, sizeof v->hit, value);
     if (slice_equal(name, SLICE("against")) &&
         (rfc_location_parse(value, &v->against) == RFC_LOCATION_NONE || v->against.rfc == 0))
         return "'against' must be an RFC or a section, such as 9110%238.3";

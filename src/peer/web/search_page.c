@@ -47,7 +47,7 @@ static void put_updates(struct buf *out, const struct hit_section *s, bool is_ch
 static void begin_link_to_hit(struct buf *out, uint32_t rfc, const char *section, const char *text)
 {
     char start[PAGE_HIT_SIZE];
-    (void)text_clean(start, sizeof start, slice_of(text[0] != '\0' ? text : "..."));
+    (void)text_sanitise(start, sizeof start, slice_of(text[0] != '\0' ? text : "..."));
     html_put(out, "<a href=\"read/%u?section=", rfc);
     html_url_part(out, slice_of(section));
     html_put(out, "&amp;hit=");

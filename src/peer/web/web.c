@@ -214,7 +214,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct page_req
     if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many requests; try again in a second");
     } else if (job == NULL || w->is_stopping || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
-               (!l->thread.started && thread_start(&l->thread, name, lane_main, l) != DI_OK)) {
+               (!l->thread.is_started && thread_start(&l->thread, name, lane_main, l) != DI_OK)) {
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += REQUEST_COST_US;

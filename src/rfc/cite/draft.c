@@ -61,7 +61,7 @@ static struct rfc_name format_name(uint32_t number, const char *prefix)
         path = base_name(path);
     if (strlen(path) >= sizeof(name.text))
         path += strlen(path) - sizeof(name.text) + 1;
-    (void)text_clean(name.text, sizeof(name.text), slice_of(path));
+    (void)text_sanitise(name.text, sizeof(name.text), slice_of(path));
     return name;
 }
 

@@ -60,10 +60,10 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
     if (!skip_section_word(&text) && !(allows_bare && is_bare_section(text)))
         return false;
     (void)user_text_skip(&text, USER_TEXT_SPACES);
-    (void)text_clean(typed, sizeof(typed), text);
+    (void)text_sanitise(typed, sizeof(typed), text);
     if (!rfc_anchor_number(typed, number))
         return false;
-    (void)text_clean(anchor, RFC_ANCHOR_SIZE, slice_of(number));
+    (void)text_sanitise(anchor, RFC_ANCHOR_SIZE, slice_of(number));
     return true;
 }
 
@@ -123,7 +123,7 @@ static bool parse_with_anchor(struct slice text, struct rfc_location *out)
     text.n = digit + slice_split((struct slice){text.p + digit, text.n - digit}, '#', &anchor).n;
     if (anchor.p == NULL || !parse_rfc(text, out))
         return false;
-    (void)text_clean(out->anchor, sizeof(out->anchor), user_text_trim(anchor));
+    (void)text_sanitise(out->anchor, sizeof(out->anchor), user_text_trim(anchor));
     return true;
 }
 
@@ -152,7 +152,7 @@ static enum rfc_location_match parse_rfc_first(struct slice text, struct rfc_loc
     (void)user_text_skip(&text, OPENING_CHARS CLOSING_CHARS);
     if (rfc_location_parse_section(text, !is_bare, out->anchor))
         return RFC_LOCATION_SURE;
-    (void)text_clean(out->anchor, sizeof(out->anchor), text);
+    (void)text_sanitise(out->anchor, sizeof(out->anchor), text);
     return RFC_LOCATION_MAYBE;
 }
 

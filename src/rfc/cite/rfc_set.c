@@ -22,7 +22,7 @@ static char peek(struct slice s)
     size_t len = 0;
     if (s.n == 0)
         return ' ';
-    return user_text_char(s, &len);
+    return user_text_peek_ascii(s, &len);
 }
 
 /* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
@@ -46,7 +46,7 @@ static bool consume_number(struct slice *s, uint32_t max, uint32_t *out)
         return false;
     while (text_is_digit(peek(at))) {
         size_t len = 0;
-        value = value * 10 + (uint64_t)(user_text_char(at, &len) - '0');
+        value = value * 10 + (uint64_t)(user_text_peek_ascii(at, &len) - '0');
         if (value > max)
             return false;
         at = (struct slice){at.p + len, at.n - len};
@@ -231,7 +231,7 @@ bool rfc_set_has_grouped_number(struct slice line)
         const size_t digits = user_text_skip(&line, DIGITS);
         if (line.n == 0)
             break;
-        const char c = user_text_char(line, &len);
+        const char c = user_text_peek_ascii(line, &len);
         struct slice after = slice_after(line, len);
         if (strchr(USER_TEXT_QUOTES, c) != NULL) {
             if (has_number)

@@ -236,7 +236,7 @@ static void report_requirement(const struct requirement_scanner *f, const char *
         return;
     if (has_lead_in)
         n = (size_t)snprintf(text, sizeof(text), "%s" ELLIPSIS " ", f->lead_in);
-    n += text_clean(text + n, TEXT_SIZE - n, slice_of(sentence));
+    n += text_sanitise(text + n, TEXT_SIZE - n, slice_of(sentence));
     if (is_open && (end = list_end(f)) > f->end && n + 8 < TEXT_SIZE) {
         text[n++] = ' ';
         join_lines(f->text, f->end, end, text + n, TEXT_SIZE - n);

@@ -211,7 +211,7 @@ bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])
     if (len > 1 && title[len - 1] == '.')
         len--;
     buf_fini(&plain);
-    return text_clean(out, RFC_TITLE_SIZE, (struct slice){title, len}) > 0;
+    return text_sanitise(out, RFC_TITLE_SIZE, (struct slice){title, len}) > 0;
 }
 
 /* ---- the number ------------------------------------------------------------------------------ */

@@ -54,7 +54,7 @@ static void read_left_column(struct head_reader *r, const char *s)
     if (r->list != NULL)
         add_numbers(r, s);
     else if ((n = scan_word(s, "Category:")) > 0)
-        text_clean(h->category, sizeof(h->category), slice_trim(slice_of(s + n)));
+        text_sanitise(h->category, sizeof(h->category), slice_trim(slice_of(s + n)));
 }
 
 /* Reads "June 2022", "1 April 1990" or "August 13, 1982". */
@@ -110,7 +110,7 @@ void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
         size_t right = right_column(l);
 
         first_block &= l->len > 0;
-        text_clean(left, sizeof(left), slice_trim((struct slice){l->text, right}));
+        text_sanitise(left, sizeof(left), slice_trim((struct slice){l->text, right}));
         /* A title may begin with "Updates" too, but has no colon and is indented. */
         if (first_block || r.list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
             read_left_column(&r, left);
@@ -137,7 +137,7 @@ enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
     rfc_text_head(text, &header);
     rfc_text_free(text);
     (void)title_from_head(head, card->title);
-    (void)text_clean(card->authors, sizeof card->authors, slice_of(header.authors));
+    (void)text_sanitise(card->authors, sizeof card->authors, slice_of(header.authors));
     card->year = (unsigned)header.year;
     card->month = (unsigned)header.month;
     card->status = rfc_status_parse(slice_of(header.category));

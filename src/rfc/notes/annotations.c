@@ -411,7 +411,7 @@ static size_t find_note_links(const struct rfc_text *t, const char *text, size_t
         if (s[n] == '#') {
             const size_t len = strcspn(s + n + 1, ", ");
 
-            (void)text_clean(link.section, sizeof(link.section), (struct slice){s + n + 1, len});
+            (void)text_sanitise(link.section, sizeof(link.section), (struct slice){s + n + 1, len});
             n += 1 + len;
         }
         link.to = (uint16_t)(link.from + n);

@@ -71,7 +71,7 @@ static size_t render_line(struct slice raw, char out[RFC_LINE_SIZE])
     }
     for (size_t i = 0; i < width; i++)
         text_append_utf8(&typed, cells[i]);
-    text_clean(out, RFC_LINE_SIZE, (struct slice){bytes, typed.len});
+    text_sanitise(out, RFC_LINE_SIZE, (struct slice){bytes, typed.len});
     return at;
 }
 

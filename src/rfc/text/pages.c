@@ -171,8 +171,8 @@ enum di_err pages_find(struct rfc_text *t)
         struct rfc_page *page = &t->pages[t->page_count++];
 
         page->footer_line = t->lines[i].source_line;
-        (void)text_clean(page->number, sizeof(page->number),
-                         slice_trim((struct slice){number, strcspn(number, "]")}));
+        (void)text_sanitise(page->number, sizeof(page->number),
+                            slice_trim((struct slice){number, strcspn(number, "]")}));
     }
     return DI_OK;
 }

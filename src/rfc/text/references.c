@@ -193,8 +193,8 @@ bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[R
             if (next_rfc(end + 1, &number) == NULL || number == rfc) {
                 if (end[-1] == ',')
                     end--;
-                return text_clean(out, RFC_TITLE_SIZE,
-                                  (struct slice){title, (size_t)(end - title)}) > 0;
+                return text_sanitise(out, RFC_TITLE_SIZE,
+                                     (struct slice){title, (size_t)(end - title)}) > 0;
             }
             from = strchr(end + 1, '"');
         }

@@ -96,8 +96,8 @@ static bool read_name(sqlite3_stmt *row, int column, char out[PEER_NAME_SIZE])
     const char *text = (const char *)sqlite3_column_text(row, column);
     if (text == NULL)
         return false;
-    (void)text_clean(out, PEER_NAME_SIZE,
-                     (struct slice){text, (size_t)sqlite3_column_bytes(row, column)});
+    (void)text_sanitise(out, PEER_NAME_SIZE,
+                        (struct slice){text, (size_t)sqlite3_column_bytes(row, column)});
     return true;
 }
 

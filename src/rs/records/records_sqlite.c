@@ -294,10 +294,11 @@ static void format_damaged_error(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
-    char dir[SHELL_WORD_SIZE + 1] = "."; /* a truncated name is too long for shell_path anyway */
+    char dir[SHELL_WORD_SIZE + 1] =
+        "."; /* a truncated name is too long for shell_quote_path anyway */
     if (slash != NULL)
         (void)snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path), path);
-    const struct shell_word quoted = shell_path(dir, "DIR");
+    const struct shell_word quoted = shell_quote_path(dir, "DIR");
     if (snprintf(why, DI_WHY_SIZE, DAMAGED_FORMAT, name, quoted.text, name) >= DI_WHY_SIZE)
         (void)snprintf(why, DI_WHY_SIZE, DAMAGED_FORMAT, name, "DIR", name);
 }

@@ -304,7 +304,7 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
     while (snippet.n > 0)
         shown |= query_find(&r->query, &snippet, &found);
     r->term_mask = shown != 0 ? shown : UINT_MAX;
-    (void)text_clean(r->search, sizeof(r->search), slice_of(q->typed));
+    (void)text_sanitise(r->search, sizeof(r->search), slice_of(q->typed));
     for (size_t line = 0; line < r->text->count; line++) {
         const unsigned terms = matching_terms(r, line) & r->term_mask;
 
@@ -316,7 +316,7 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
         if (is_better_term(lines[i], lines[best]))
             best = i;
     r->term_mask = 1U << best;
-    (void)text_clean(
+    (void)text_sanitise(
         r->search, sizeof(r->search),
         (struct slice){q->typed + q->terms[best].typed.offset, q->terms[best].typed.len});
 }

@@ -157,7 +157,7 @@ static void draw_throughput(struct rect r, const char *sign, uint64_t bps,
 {
     char rate[TEXT_HUMAN_SIZE], text[64];
 
-    text_human_bytes(bps, rate);
+    text_format_bytes(bps, rate);
     snprintf(text, sizeof(text), "%s %6s/s ", sign, rate);
     draw_history(r, STYLE_TEXT, text, style, h);
 }
@@ -224,7 +224,7 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
 {
     char text[160], size[TEXT_HUMAN_SIZE];
 
-    text_human_bytes(s->store_bytes, size);
+    text_format_bytes(s->store_bytes, size);
     snprintf(text, sizeof(text), "store %s in %.100s", size, shared_text_str(s->store));
     draw_text(r.y, r.x, r.w, STYLE_TEXT, text);
 }

@@ -87,8 +87,8 @@ static void add_progress(struct page *p, const struct tui_fetch *f)
     }
     buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->have_bytes / size));
     buf_append_char(&p->styles, STYLE_GOOD);
-    text_human_bytes(f->have_bytes, have);
-    text_human_bytes(f->size_bytes, total);
+    text_format_bytes(f->have_bytes, have);
+    text_format_bytes(f->size_bytes, total);
     format_peer(p, &f->from, from);
     snprintf(line, sizeof(line), "%s of %s from %s", have, total, from);
     add_text(p, STYLE_TEXT, line);

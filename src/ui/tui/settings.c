@@ -88,7 +88,7 @@ static void offer_filter(struct app *a, const struct grid *t, const char *value)
 {
     char clean[sizeof(t->criteria.filter)];
 
-    text_clean(clean, sizeof(clean), slice_of(value));
+    text_sanitise(clean, sizeof(clean), slice_of(value));
     prompt_add_history(&a->prompt, PROMPT_FILTER, clean);
 }
 

@@ -37,6 +37,6 @@ void clipboard_copy(const char *text)
     terminal_send("\033]52;c;");
     send_base64(text);
     terminal_send("\033\\");
-    if (program_start(argv, &(struct program_setup){.has_own_session = true}, &pid) == 0)
+    if (program_start(argv, &(struct program_options){.has_own_session = true}, &pid) == 0)
         program_reap(pid, NULL);
 }

@@ -29,7 +29,7 @@ void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
     else if (s >= 60)
         snprintf(out, TEXT_HUMAN_SIZE, "%um%02us", s / 60, s % 60);
     else /* anything above 59.99 s would be rounded up to "1:00" */
-        text_human_duration_us(DI_MIN(us, 59990 * CLOCK_US_PER_MS), out);
+        text_format_duration_us(DI_MIN(us, 59990 * CLOCK_US_PER_MS), out);
 }
 
 void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
@@ -53,7 +53,7 @@ void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)
     out[0] = '\0';
     if (bytes_per_s == 0)
         return;
-    text_human_bytes(bytes_per_s, rate);
+    text_format_bytes(bytes_per_s, rate);
     snprintf(out, FORMAT_SIZE, "%s/s", rate);
 }
 
@@ -178,7 +178,7 @@ void column_format(const struct column *c, const struct draw_context *m, const v
         break;
     case KIND_BYTES:
         if (read_number(c, row) > 0)
-            text_human_bytes(read_number(c, row), out);
+            text_format_bytes(read_number(c, row), out);
         break;
     case KIND_RATE:
         format_rate(out, read_number(c, row));

@@ -103,7 +103,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
     snprintf(term, sizeof(term), "TERM=%s", terminal_type());
     const char *argv[] = {"/usr/bin/env", term, "/bin/sh", "-c", pager, NULL};
     bool started =
-        program_start(argv, &(struct program_setup){.input_fd = fileno(text)}, &p.pid) == 0;
+        program_start(argv, &(struct program_options){.input_fd = fileno(text)}, &p.pid) == 0;
 
     fclose(text);
     if (!started)

@@ -25,7 +25,7 @@ bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t until_us)
     pauses++;
     if (busy_pauses > 0) {
         busy_pauses--;
-        bg_task_on_serving();
+        bg_task_record_request();
     }
     return false;
 }
@@ -34,7 +34,7 @@ static unsigned pauses_of_a_step(struct bg_task *c, unsigned served)
 {
     pauses = 0;
     while (served-- > 0)
-        bg_task_on_serving();
+        bg_task_record_request();
     bg_task_yield(c);
     return pauses;
 }
@@ -71,7 +71,7 @@ static int64_t delay_s(unsigned patience_s, unsigned busy, bool is_hurried)
     bg_task_init(&c, note_beginning, NULL);
     c.max_wait_s = patience_s;
     if (is_hurried)
-        bg_task_hurry(&c);
+        bg_task_run_now(&c);
     assert_int_equal(bg_task_start(&c, "chore"), DI_OK);
     WAIT_UNTIL(!bg_task_is_pending(&c));
     bg_task_fini(&c);

@@ -14,8 +14,8 @@ static uint64_t taken_in(uint64_t rate, int64_t step_us, int64_t time_us)
 
     bucket_init(&b, rate, START);
     for (int64_t t = 0; t <= time_us; t += step_us)
-        while (bucket_take(&b, bucket_portion(&b), START + t))
-            sum += bucket_portion(&b);
+        while (bucket_take(&b, bucket_chunk_size(&b), START + t))
+            sum += bucket_chunk_size(&b);
     return sum;
 }
 
@@ -35,8 +35,8 @@ TEST(the_rate_holds_however_often_bytes_are_taken)
             /*
              * It starts with a portion; at the end less than one is left, or one look is missing.
              */
-            assert_true(sum <= due + bucket_portion(&b));
-            assert_true(sum + bucket_portion(&b) + rates[i] * (uint64_t)steps_us[j] / 1000000 >=
+            assert_true(sum <= due + bucket_chunk_size(&b));
+            assert_true(sum + bucket_chunk_size(&b) + rates[i] * (uint64_t)steps_us[j] / 1000000 >=
                         due);
         }
     }
@@ -50,7 +50,7 @@ TEST(it_says_when)
 
     bucket_init(&b, 777777, now_us);
     for (int i = 0; i < 1000; i++) {
-        uint64_t n = 1 + (uint64_t)i * 13 % bucket_portion(&b);
+        uint64_t n = 1 + (uint64_t)i * 13 % bucket_chunk_size(&b);
 
         while (bucket_take(&b, n, now_us))
             ;
@@ -86,9 +86,9 @@ TEST(a_late_caller_loses_nothing)
     assert_true(bucket_take(&b, 15000, START + 400000));
     assert_true(bucket_take(&b, 15000, START + 400000));
     bucket_set_burst(&b, BUCKET_PAUSE_US, START + 400000);
-    assert_int_equal(b.level, 20000 * INT64_C(1000000));
+    assert_int_equal(b.tokens, 20000 * INT64_C(1000000));
     bucket_set_burst(&b, 500000, START + 1000000);
-    assert_int_equal(b.level, 20000 * INT64_C(1000000)); /* not for the time before */
+    assert_int_equal(b.tokens, 20000 * INT64_C(1000000)); /* not for the time before */
 }
 
 TEST(debts_are_paid_first)
@@ -144,11 +144,11 @@ TEST(extremes_do_not_overflow)
     struct bucket b;
 
     bucket_init(&b, UINT64_MAX, 0);
-    assert_true(b.rate == BUCKET_RATE_MAX);
+    assert_true(b.bytes_per_s == BUCKET_RATE_MAX);
     assert_true(bucket_take(&b, 1, INT64_MAX / 2));
-    assert_true(b.level > 0 && b.level <= b.capacity);
+    assert_true(b.tokens > 0 && b.tokens <= b.capacity);
     bucket_spend(&b, BUCKET_RATE_MAX, INT64_MAX / 2);
-    assert_true(b.level < 0);
+    assert_true(b.tokens < 0);
     assert_true(bucket_take(&b, 1, INT64_MAX));
 }
 

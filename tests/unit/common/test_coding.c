@@ -414,7 +414,7 @@ TEST(too_little_room_appends_nothing)
 TEST(no_frame_is_longer_than_the_bound)
 {
     for (size_t n = 0; n < 100 * MIB; n = n * 3 / 2 + 1)
-        assert_true(coding_bound(n) >= ZSTD_compressBound(n));
+        assert_true(coding_max_encoded_size(n) >= ZSTD_compressBound(n));
 }
 
 static void encode_some(void *arg)

@@ -105,7 +105,7 @@ TEST(no_thread_waits_for_the_heap_of_a_background_task)
     system_prepare();
     heap_enable_per_thread();
     bg_task_init(&task, fault_in_free, NULL);
-    bg_task_hurry(&task);
+    bg_task_run_now(&task);
     assert_int_equal(bg_task_start(&task, "task"), DI_OK);
     WAIT_UNTIL(stands_still);
 

@@ -14,7 +14,7 @@ static int take_all(struct quota *q, const char *host, int64_t now_us)
 
     assert_true(addr_parse_host(slice_of(host), &from));
     while (count < 1000 &&
-           quota_take(q, (struct quota_rate){.burst = 30, .per_s = 10}, &from, now_us))
+           quota_take(q, (struct quota_rate){.burst = 30, .actions_per_s = 10}, &from, now_us))
         from.port = (uint16_t)++count;
     return count;
 }

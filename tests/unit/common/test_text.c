@@ -202,7 +202,7 @@ TEST(sizes_for_people_have_their_unit)
     char text[TEXT_HUMAN_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        text_human_bytes(cases[i].bytes, text);
+        text_format_bytes(cases[i].bytes, text);
         assert_string_equal(text, cases[i].text);
     }
 }
@@ -222,14 +222,14 @@ TEST(bytes_are_shown_in_five_characters)
     struct prng p;
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        text_short_bytes(cases[i].bytes, text);
+        text_format_bytes_short(cases[i].bytes, text);
         assert_string_equal(text, cases[i].text);
     }
     prng_seed(&p, 5);
     for (int i = 0; i < 20000; i++) {
         uint64_t bytes = prng_next(&p) >> prng_below(&p, 64);
 
-        text_short_bytes(bytes, text);
+        text_format_bytes_short(bytes, text);
         assert_true(strlen(text) <= 5);
         /* What is printed is within rounding of what was given. */
         char *unit;
@@ -266,7 +266,7 @@ TEST(durations_are_shown_with_the_fitting_unit)
     char text[TEXT_HUMAN_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        text_human_duration_us(cases[i].us, text);
+        text_format_duration_us(cases[i].us, text);
         assert_string_equal(text, cases[i].text);
     }
 }

@@ -11,7 +11,7 @@
 static void assert_cleaned(struct slice in, const char *want)
 {
     char out[200];
-    size_t n = text_clean(out, sizeof(out), in);
+    size_t n = text_sanitise(out, sizeof(out), in);
 
     assert_int_equal(n, strlen(out));
     assert_string_equal(out, want);
@@ -91,16 +91,16 @@ TEST(a_cut_falls_between_characters)
 {
     char out[8];
 
-    assert_int_equal(text_clean(out, 8, SLICE("abcdefgh")), 7);
+    assert_int_equal(text_sanitise(out, 8, SLICE("abcdefgh")), 7);
     assert_string_equal(out, "abcdefg");
-    assert_int_equal(text_clean(out, 6, SLICE("abc\xe2\x82\xac")), 3);
+    assert_int_equal(text_sanitise(out, 6, SLICE("abc\xe2\x82\xac")), 3);
     assert_string_equal(out, "abc");
-    assert_int_equal(text_clean(out, 7, SLICE("abc\xe2\x82\xac")), 6);
+    assert_int_equal(text_sanitise(out, 7, SLICE("abc\xe2\x82\xac")), 6);
     assert_string_equal(out, "abc\xe2\x82\xac");
-    assert_int_equal(text_clean(out, 1, SLICE("a")), 0);
+    assert_int_equal(text_sanitise(out, 1, SLICE("a")), 0);
     assert_string_equal(out, "");
     out[0] = 'x';
-    assert_int_equal(text_clean(out, 0, SLICE("a")), 0);
+    assert_int_equal(text_sanitise(out, 0, SLICE("a")), 0);
     assert_int_equal(out[0], 'x');
 }
 
@@ -131,8 +131,8 @@ TEST(random_bytes_come_out_harmless)
         for (size_t k = 0; k < n; k++)
             in[k] =
                 (char)(prng_below(&p, 2) == 0 ? prng_below(&p, 256) : 0x80 + prng_below(&p, 64));
-        text_clean(out, sizeof(out), (struct slice){in, n});
-        text_clean(again, sizeof(again), slice_of(out));
+        text_sanitise(out, sizeof(out), (struct slice){in, n});
+        text_sanitise(again, sizeof(again), slice_of(out));
         assert_string_equal(out, again);
         for (const char *c = out; *c != '\0'; c++)
             assert_true((uint8_t)*c >= 0x20 && *c != 0x7f);

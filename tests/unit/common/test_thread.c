@@ -62,7 +62,7 @@ TEST(a_refused_thread_is_an_error_and_joins_at_once)
     refuse_threads = true;
     assert_int_equal(thread_start(&t, "x", look_around, NULL), DI_LIMIT);
     refuse_threads = false;
-    assert_false(t.started);
+    assert_false(t.is_started);
     thread_join(&t);
     thread_join(&never);
     pthread_sigmask(SIG_BLOCK, NULL, &mask);

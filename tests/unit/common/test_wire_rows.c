@@ -153,7 +153,7 @@ TEST(index_rows_parse_to_what_was_formatted)
             for (uint64_t w = prng_below(&p, 12); w > 0; w--)
                 (void)strcat(rows[i].title,
                              words[prng_below(&p, sizeof(words) / sizeof(words[0]))]);
-            (void)text_clean(rows[i].title, sizeof(rows[i].title), slice_of(rows[i].title));
+            (void)text_sanitise(rows[i].title, sizeof(rows[i].title), slice_of(rows[i].title));
             wire_index_row_format(&out, &rows[i]);
         }
         while (wire_index_rows_next(&c, (struct slice){buf_bytes(&out), out.len}, &row)) {

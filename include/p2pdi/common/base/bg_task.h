@@ -15,16 +15,16 @@ struct bg_task {
     void *arg;
     /*
      * While the process serves requests, the work is postponed for at most this many seconds. That
-     * helps work whose first steps cannot yield. bg_task_hurry ends the wait. Set this field before
+     * helps work whose first steps cannot yield. bg_task_run_now ends the wait. Set this field before
      * bg_task_start, or in work().
      */
     unsigned max_wait_s;
     struct thread thread;
-    _Atomic(bool) stop;
+    _Atomic(bool) should_stop;
     /*
      * The value of the request counter that the task's thread last saw. Used only by that thread.
      */
-    unsigned seen_requests;
+    unsigned last_request_count;
 
     struct lock lock; /* guards what follows */
     struct cond wake;
@@ -36,18 +36,18 @@ struct bg_task {
 /* Prepares a task, and schedules its first run as bg_task_on_change would. */
 void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg);
 enum di_err bg_task_start(struct bg_task *c, const char *name) DI_MUST_CHECK;
-/* Sets stop, and waits for the thread. A later bg_task_start does nothing. */
+/* Sets `should_stop`, and waits for the thread. A later bg_task_start does nothing. */
 void bg_task_stop(struct bg_task *c);
 /*
  * Like bg_task_stop, but waits only until until_us. Returns whether the work has ended, which may
  * take many seconds on a busy machine.
  */
-bool bg_task_stop_by(struct bg_task *c, int64_t until_us);
+bool bg_task_stop_with_deadline(struct bg_task *c, int64_t until_us);
 /* Stops the task, and frees its resources. */
 void bg_task_fini(struct bg_task *c);
 void bg_task_on_change(struct bg_task *c);
 /* Starts the work immediately, unless it is already running. */
-void bg_task_hurry(struct bg_task *c);
+void bg_task_run_now(struct bg_task *c);
 /*
  * Has there been a change since the work began? Then the work may end early, since it will run
  * again.
@@ -65,6 +65,6 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us);
  */
 void bg_task_yield(struct bg_task *c);
 /* Records that the process is serving a request, so that all its background tasks yield. */
-void bg_task_on_serving(void);
+void bg_task_record_request(void);
 
 #endif

@@ -13,30 +13,30 @@
 #define BUCKET_RATE_MAX (UINT64_C(1) << 40)
 
 struct bucket {
-    uint64_t rate; /* bytes per second; 0: no limit */
-    int64_t level; /* tokens, in millionths of a byte; negative when in debt */
+    uint64_t bytes_per_s; /* 0: no limit */
+    int64_t tokens;       /* in millionths of a byte; negative when in debt */
     int64_t capacity;
-    int64_t refilled_us; /* when `level` was last refilled */
+    int64_t refilled_us; /* when `tokens` was last refilled */
 };
 
 #define BUCKET_PAUSE_US (20 * CLOCK_US_PER_MS)
 
 /*
- * Initialises a bucket with bucket_portion() bytes. Its capacity is what the rate allows in
+ * Initialises a bucket with bucket_chunk_size() bytes. Its capacity is what the rate allows in
  * BUCKET_PAUSE_US. A rate of 0 means no limit. The rate is capped at BUCKET_RATE_MAX.
  */
 void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us);
 /*
  * Sets the capacity to what the rate allows in burst_us (at most a second), but at least twice
- * bucket_portion(). A caller that is up to burst_us late then loses no tokens.
+ * bucket_chunk_size(). A caller that is up to burst_us late then loses no tokens.
  */
 void bucket_set_burst(struct bucket *b, int64_t burst_us, int64_t now_us);
 /*
  * Returns how many bytes to take at a time from a shared bucket: what the rate allows in 10 ms, but
  * from 1,500 bytes to 256 KiB.
  */
-uint64_t bucket_portion(const struct bucket *b);
-/* Takes n bytes, at most twice bucket_portion(). Returns false if there are too few tokens. */
+uint64_t bucket_chunk_size(const struct bucket *b);
+/* Takes n bytes, at most twice bucket_chunk_size(). Returns false if there are too few tokens. */
 bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us);
 /*
  * Charges n bytes (at most BUCKET_RATE_MAX) that have already been sent. This may leave the bucket

@@ -22,7 +22,7 @@ enum coding { CODING_IDENTITY = 0, CODING_ZSTD = 1, CODING_GZIP = 2, CODING_DICT
 /* Returns the coding's name in Content-Encoding. */
 const char *coding_name(enum coding c);
 /* Returns the worst-case size of a zstd frame for len bytes of input. */
-uint64_t coding_bound(uint64_t len);
+uint64_t coding_max_encoded_size(uint64_t len);
 
 /*
  * Appends the encoded bytes. Fails with DI_NOMEM, or with DI_LIMIT, appending nothing, if they
@@ -68,7 +68,7 @@ enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary) D
 enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
                          enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
                          void *arg) DI_MUST_CHECK;
-/* Has the frame ended, with exactly the `max` bytes given to decoder_begin? */
+/* Has the frame ended after decoding to exactly the `max` bytes given to decoder_begin? */
 bool decoder_is_complete(const struct decoder *d);
 
 /* Returns the decoded length from a zstd frame's header; UINT64_MAX if it is missing or invalid. */

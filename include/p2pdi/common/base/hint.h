@@ -1,13 +1,14 @@
-/* Defines the flag that a hint, the advice after an error message, can carry. */
+/* A hint is the advice after an error message. This header marks hints that are shown as is. */
 #ifndef P2PDI_BASE_HINT_H
 #define P2PDI_BASE_HINT_H
 
 #include <stdbool.h>
 
 /*
- * Begins a hint that gets no reminder to repeat the typed options, because it has its own, or
- * because its command is for another machine or user. The flag is part of the string so that it
- * survives tables, events and copies. It must come first, and is never shown.
+ * Prefix for a hint that must not get the usual reminder to repeat the command-line options,
+ * because it includes its own options, or because its command is for another machine or user. The
+ * flag is part of the string, so it survives when the hint is copied or stored in a table or an
+ * event. It must come first, and is never shown.
  */
 #define HINT_VERBATIM "\001"
 

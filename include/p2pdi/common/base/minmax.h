@@ -9,7 +9,7 @@
 #define DI_MIN(a, b) MINMAX_FUNCTION(min, (a) + (b))(a, b)
 #define DI_MAX(a, b) MINMAX_FUNCTION(max, (a) + (b))(a, b)
 
-/* Names the function for the type of `sum`. _Generic does not evaluate `sum`. */
+/* Selects the function for the type of `sum`. _Generic does not evaluate `sum`. */
 /* clang-format off */
 #define MINMAX_FUNCTION(which, sum) _Generic((sum), \
     int: di_##which##_int, \

@@ -11,7 +11,7 @@
 struct number_set {
     uint32_t *numbers; /* ascending */
     size_t count, cap;
-    bool failed; /* numbers were dropped: out of memory, or NUMBER_SET_MAX exceeded */
+    bool has_failed; /* numbers were dropped: out of memory, or NUMBER_SET_MAX exceeded */
 };
 
 void number_set_fini(struct number_set *s);
@@ -28,7 +28,7 @@ void number_set_format_ranges(const uint32_t *rfcs, size_t count, uint32_t step,
 void number_set_format(const struct number_set *s, struct buf *out);
 /*
  * Adds the numbers in a string such as "1-5,7". Returns false if the string is malformed or not
- * ascending, or if s->failed is set.
+ * ascending, or if s->has_failed is set.
  */
 bool number_set_parse(struct number_set *s, struct slice text);
 

@@ -6,7 +6,7 @@
 
 #define POWER_SUPPLIES "/sys/class/power_supply"
 
-/* Is one of the machine's own batteries discharging? supplies: POWER_SUPPLIES, or a copy of it. */
+/* Is a system battery discharging? `supplies` is the directory POWER_SUPPLIES, or a copy of it. */
 bool power_is_on_battery(const char *supplies);
 
 #endif

@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 /* How to start a program. With all fields zero, it inherits our standard streams and terminal. */
-struct program_setup {
+struct program_options {
     int input_fd;               /* becomes the program's standard input */
     int output_fd;              /* becomes the program's standard output and standard error */
     bool should_discard_stderr; /* with output_fd: redirect standard error to /dev/null instead */
@@ -17,7 +17,7 @@ struct program_setup {
  * Starts argv[0], searching PATH, without a shell. The child inherits neither our signal mask nor
  * our ignoring of SIGPIPE. The caller must wait for it. Returns 0 or an errno value.
  */
-int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid);
+int program_start(const char *const argv[], const struct program_options *setup, pid_t *pid);
 /* Blocks until a child has ended. Sets *status as waitpid does, unless that fails or status is NULL. */
 void program_reap(pid_t pid, int *status);
 /*

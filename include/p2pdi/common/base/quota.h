@@ -16,7 +16,7 @@
 
 struct quota_rate {
     int64_t burst; /* actions allowed at once after an idle period */
-    int64_t per_s;
+    int64_t actions_per_s;
 };
 
 /* The state of one rate limit for all addresses. Initialise it with zeros. */

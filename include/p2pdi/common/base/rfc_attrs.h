@@ -48,6 +48,6 @@ void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f);
 /* Parses the attribute columns, and ignores any extra ones. Returns an error message, or NULL. */
 const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out) DI_MUST_CHECK;
 /* Appends the attributes to a JSON object. */
-void rfc_attrs_json(struct buf *out, const struct rfc_attrs *f);
+void rfc_attrs_write_json(struct buf *out, const struct rfc_attrs *f);
 
 #endif

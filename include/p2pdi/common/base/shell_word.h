@@ -15,6 +15,6 @@ struct shell_word {
  */
 struct shell_word shell_word(const char *word, const char *placeholder);
 /* Like shell_word, but prefixes "./" to a path that looks like an option or starts with "~". */
-struct shell_word shell_path(const char *path, const char *placeholder);
+struct shell_word shell_quote_path(const char *path, const char *placeholder);
 
 #endif

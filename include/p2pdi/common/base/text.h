@@ -81,7 +81,7 @@ size_t text_utf8_next(struct slice s, uint32_t *cp);
  * controls becomes one space. Invalid UTF-8 becomes U+FFFD. Text that is too long is truncated at a
  * character boundary. Returns strlen(dst).
  */
-size_t text_clean(char *dst, size_t dst_size, struct slice src);
+size_t text_sanitise(char *dst, size_t dst_size, struct slice src);
 
 #define TEXT_RFC3339_SIZE 21 /* "2026-01-02T03:04:05Z" and NUL */
 void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE]);
@@ -93,13 +93,13 @@ void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
 
 #define TEXT_HUMAN_SIZE 16
 /* Writes a size in at most six characters: "83 kB", "3.1 MB". Append "/s" for a rate. */
-void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
+void text_format_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
 /*
  * Writes a size such as "83K" or "3.1M", in at most five characters. Only for printed tables, which
  * scripts split at spaces.
  */
-void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
+void text_format_bytes_short(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
 /* Writes a duration such as "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */
-void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE]);
+void text_format_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE]);
 
 #endif

@@ -10,7 +10,7 @@
 
 struct thread {
     pthread_t id;
-    bool started;
+    bool is_started;
     char name[16];
     void (*run)(void *arg);
     void *arg;

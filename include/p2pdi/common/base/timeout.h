@@ -1,6 +1,6 @@
 /*
- * Timeouts for other machines. They depend on the urgency of the request, and on the round-trip
- * time (RTT), which is measured while connecting. Any thread.
+ * Timeouts for requests to other machines. They depend on the urgency of the request, and on the
+ * round-trip time (RTT), which is measured while connecting. Any thread.
  *
  * A machine counts as silent only after a retransmission. TCP retransmits a lost packet after 200
  * ms plus one RTT, but the first packet of a connection only after a second. A second connection
@@ -39,7 +39,7 @@
     X(SILENCE,             500) /* the machine can respond without any work */ \
     X(WORK,                800) /* the machine has to look something up */ \
     X(PROMPT,             1000) /* most responses have begun by then */ \
-    X(VERDICT,            4000) /* without the response, "all is well" could be wrong */ \
+    X(VERDICT,            4000) /* a missed response could cause a false report of success */ \
     X(CALL,              10000) /* a request and its response, or the next bytes of a transfer */ \
     X(POLL_GRACE,         3000) /* added to a long poll, since servers check deadlines once a second */ \
     /* Timeouts for registration servers */ \
@@ -104,28 +104,28 @@ enum urgency {
     URGENCY_EXTRA_RESULTS, /* others have responded to the same query, but this one may know more */
     URGENCY_HINT,          /* only a hint would be missing from the result */
     URGENCY_RESULT, /* a part of the result would be missing, and the machine needs time for it */
-    URGENCY_CORRECTNESS /* a report of "all is well" would be wrong, or a bad copy would remain */
+    URGENCY_CORRECTNESS /* a problem could go unreported, or a bad copy would remain */
 };
 
-#define RTT_FAR_US INT64_C(10000) /* from this RTT upwards, it pays to save round trips */
+#define RTT_FAR_US INT64_C(10000) /* from this RTT upwards, round trips are worth avoiding */
 
 /* The RTT to one or more machines, measured while connecting. All zero if unknown. */
 struct rtt {
-    _Atomic(int64_t) rtt_us;      /* the longest recent round trip */
-    _Atomic(int64_t) measured_us; /* when rtt_us was measured */
-    _Atomic(unsigned) connecting; /* connection attempts in progress */
-    _Atomic(bool) has_accepted;   /* the last completed connection attempt succeeded */
+    _Atomic(int64_t) rtt_us;            /* the longest recent round trip */
+    _Atomic(int64_t) measured_us;       /* when rtt_us was measured */
+    _Atomic(unsigned) connecting_count; /* connection attempts in progress */
+    _Atomic(bool) has_accepted;         /* the last completed connection attempt succeeded */
 };
 
 /* Records an RTT that is already known. */
 void rtt_record(struct rtt *d, int64_t rtt_us);
 /* Records the start of a connection attempt. */
-void rtt_begin(struct rtt *d);
+void rtt_begin_connect(struct rtt *d);
 /*
- * Records the outcome of a connection attempt. Returns the microseconds that a request on that
- * connection adds to its deadline.
+ * Records the outcome of a connection attempt. Returns the extra time, in microseconds, to allow
+ * for a request on that connection.
  */
-int64_t rtt_end(struct rtt *d, int64_t elapsed_us, enum di_err outcome);
+int64_t rtt_end_connect(struct rtt *d, int64_t elapsed_us, enum di_err outcome);
 
 /* Returns the extra time that one request needs, given the RTT in d. */
 int64_t timeout_extra_us(const struct rtt *d);
@@ -133,8 +133,8 @@ int64_t timeout_extra_us(const struct rtt *d);
  * Returns the timeout in microseconds for a few requests to the machines that d describes. If d is
  * NULL, the machines are assumed to be nearby.
  */
-int64_t timeout_for(const struct rtt *d, enum urgency urgency);
+int64_t timeout_for_urgency(const struct rtt *d, enum urgency urgency);
 /* Waits for a signal, but at most TIMEOUT_POLL_US. Returns false at once if until_us has passed. */
-bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us);
+bool timeout_cond_wait(struct cond *changed, struct lock *held, int64_t until_us);
 
 #endif

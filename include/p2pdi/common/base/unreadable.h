@@ -5,6 +5,6 @@
 #include <stdint.h>
 
 /* Logs that the RFC's file cannot be read, and why, unless this process has done so before. */
-void unreadable_warn(uint32_t rfc, const char *why);
+void unreadable_warn_once(uint32_t rfc, const char *why);
 
 #endif

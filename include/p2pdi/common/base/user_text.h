@@ -9,19 +9,19 @@
 #define USER_TEXT_SPACES " \t\r\n\v\f"
 #define USER_TEXT_QUOTES "\"'`"
 
-/* The slow path of user_text_char, for non-ASCII characters. */
-char user_text_multibyte_char(struct slice s, size_t *len);
+/* The slow path of user_text_peek_ascii, for non-ASCII characters. */
+char user_text_peek_multibyte(struct slice s, size_t *len);
 /*
  * Returns the ASCII equivalent of the first character of s (s.n > 0): ' ' for any space, '-' for
  * any dash, '~' for an ellipsis, a quote for any quote, and '8' for a full-width 8. Returns 0x7f
  * for all others, never 0. *len receives the character's length in bytes.
  */
-static inline char user_text_char(struct slice s, size_t *len)
+static inline char user_text_peek_ascii(struct slice s, size_t *len)
 {
     *len = 1;
     if (*s.p > 0 && *s.p <= 0x7e)
         return *s.p;
-    return user_text_multibyte_char(s, len);
+    return user_text_peek_multibyte(s, len);
 }
 /* Skips leading characters that are in the set. Returns how many were skipped. */
 size_t user_text_skip(struct slice *s, const char *set);

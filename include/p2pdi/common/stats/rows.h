@@ -19,7 +19,7 @@
 
 /* ---- strings that rows share ----------------------------------------------------------------- */
 
-/* An immutable, reference-counted string that is already sanitised (text_clean). */
+/* An immutable, reference-counted string that is already sanitised (text_sanitise). */
 struct shared_text {
     _Atomic(uint32_t) refs;
     uint32_t len;

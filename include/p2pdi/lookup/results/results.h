@@ -60,7 +60,7 @@ struct info_changes {
     size_t count;
 };
 
-/* All strings are clean (text_clean). */
+/* All strings are clean (text_sanitise). */
 struct rfc_info {
     struct rfc_card card; /* the related RFCs are complete only in `lists` */
     struct number_set lists[INFO_LIST_COUNT];

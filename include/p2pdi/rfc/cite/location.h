@@ -12,7 +12,7 @@ struct rfc_location {
     uint32_t rfc; /* 0 if the location names a series, such as BCP 14 */
     enum rfc_series series;
     uint32_t series_number;
-    char anchor[RFC_ANCHOR_SIZE]; /* after text_clean; "" for the whole RFC */
+    char anchor[RFC_ANCHOR_SIZE]; /* after text_sanitise; "" for the whole RFC */
 };
 
 enum rfc_location_match {

@@ -63,7 +63,7 @@ enum rfc_relation {
 
 struct rfc_card {
     uint32_t rfc;
-    char title[RFC_TITLE_SIZE];     /* sanitised with text_clean */
+    char title[RFC_TITLE_SIZE];     /* sanitised with text_sanitise */
     char authors[RFC_AUTHORS_SIZE]; /* sanitised: "R. Fielding, Ed., J. Reschke" */
     unsigned year, month, day;      /* 0 if unknown */
     enum rfc_status status;

@@ -60,7 +60,7 @@ enum cli_exit damage_report_summary(const struct damage *d)
             &p,
             "to accept the file as it is, run `touch %s`; to replace it, move it out of the "
             "library and run `p2pdi get %" PRIu32 "` or `p2pdi update`",
-            shell_path(d->last_path, "FILE").text, d->last_rfc);
+            shell_quote_path(d->last_path, "FILE").text, d->last_rfc);
     } else {
         problem_set(
             &p,

@@ -123,7 +123,7 @@ void doctor_check_peers(struct doctor *d)
                       &t) != DI_OK ||
         t.count == 0)
         return;
-    t.deadline_us = clock_mono_us() + timeout_for(oneshot_rtt(d->client), URGENCY_RESULT);
+    t.deadline_us = clock_mono_us() + timeout_for_urgency(oneshot_rtt(d->client), URGENCY_RESULT);
     fanout_run(&(struct fanout){.count = t.count, .query = probe_peer, .arg = &t});
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
         failed += report_cause(d, &t, cause);

@@ -100,7 +100,7 @@ static enum di_err run_ls_files(const char *dir, const char *const args[3],
         return di_err_from_errno(errno);
 
     const int errnum = program_start(
-        argv, &(struct program_setup){.output_fd = ends[1], .should_discard_stderr = true}, &pid);
+        argv, &(struct program_options){.output_fd = ends[1], .should_discard_stderr = true}, &pid);
 
     close(ends[1]);
     buf_init(&names, LIST_MAX);

@@ -52,7 +52,7 @@ static void skip_path(struct tree_walk *w, const char *path, const char *why)
     w->counts.skipped++;
     if (w->events->level != EVENTS_VERBOSE)
         return;
-    (void)text_clean(clean, sizeof(clean), slice_of(path));
+    (void)text_sanitise(clean, sizeof(clean), slice_of(path));
     events_info(w->events, "skipped %s: %s", clean, why);
 }
 
@@ -216,7 +216,7 @@ static void query_git(struct tree_walk *w, const char *dir, struct checkout *out
     out->has_git_failed = err != DI_OK;
     if (err == DI_OK || signals_exit_code() != 0)
         return;
-    (void)text_clean(clean, sizeof(clean), slice_of(dir));
+    (void)text_sanitise(clean, sizeof(clean), slice_of(dir));
     snprintf(sentence, sizeof(sentence),
              "`git ls-files` failed in %s%s, so hidden directories and git-ignored files will also "
              "be checked",

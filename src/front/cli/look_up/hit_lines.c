@@ -173,7 +173,8 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
             append_cell(s, GAP, OUTPUT_DIM, true, is_truncated ? best.p : "");
             end_row(s);
         }
-        if (layout.quotes[i] == QUOTE_SENTENCE && text_clean(sentence, sizeof(sentence), best) > 0)
+        if (layout.quotes[i] == QUOTE_SENTENCE &&
+            text_sanitise(sentence, sizeof(sentence), best) > 0)
             append_snippet(s, sentence, HIT_TEXT_SIZE);
         else if (!is_truncated)
             append_snippet(s, section->text, HIT_TEXT_SIZE);

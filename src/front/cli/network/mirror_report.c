@@ -203,7 +203,7 @@ static void mirror_report_main(void *arg)
         const bool is_due = now_us >= progress_us;
         const bool should_report = is_steady || (phase == PHASE_WORKING && is_due);
 
-        (void)text_clean(seen, sizeof(seen), sentence);
+        (void)text_sanitise(seen, sizeof(seen), sentence);
         if (is_steady || s.pending > 0 || is_due)
             save_status(r, seen, saved);
         if (buf_status(&text) == DI_OK && strcmp(seen, reported) != 0 && should_report) {

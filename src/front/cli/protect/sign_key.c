@@ -36,7 +36,7 @@ static void fail_with_fix(const struct sign_key *key, const char *why, const cha
                           struct problem *p)
 {
     set_key_problem(key, why, "", p);
-    problem_hint(p, "%s %s", command, shell_path(key->path, "FILE").text);
+    problem_hint(p, "%s %s", command, shell_quote_path(key->path, "FILE").text);
 }
 
 /*
@@ -133,7 +133,7 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
     pid_t pid = 0;
     int status = 0;
 
-    const int errnum = program_start(words, &(struct program_setup){0}, &pid);
+    const int errnum = program_start(words, &(struct program_options){0}, &pid);
     if (errnum == ENOENT) {
         problem_set(p, "install the OpenSSH client", "it is not installed",
                     "cannot run ssh-keygen");

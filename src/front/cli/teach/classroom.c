@@ -142,7 +142,7 @@ void classroom_format_fair_command(const struct options *o, struct experiment *x
     buf_printf(&line, " --up %juk --size %juk --out up-%juk", up_kb,
                (uintmax_t)x->fair_repeat.size_bytes / 1000, up_kb);
     if (buf_status(&line) == DI_OK)
-        text_clean(x->fair_repeat.command, sizeof(x->fair_repeat.command), buf_slice(&line));
+        text_sanitise(x->fair_repeat.command, sizeof(x->fair_repeat.command), buf_slice(&line));
     buf_fini(&line);
 }
 

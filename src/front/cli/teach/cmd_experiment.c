@@ -107,7 +107,7 @@ static void set_temp_directory_hint(const struct experiment_session *s, enum di_
     /* A peer that runs out of space reports it only as text, in `why`. */
     if (err == DI_NO_SPACE || strstr(s->why, EXPERIMENT_STORE_FAILED) != NULL)
         problem_hint(p, "check the free space with `df -h %s`, or run `TMPDIR=OTHER-DIR p2pdi %s`",
-                     shell_path(dir, "DIR").text, command);
+                     shell_quote_path(dir, "DIR").text, command);
     else if (err == DI_READ_ONLY || s->tmpdir_failed)
         problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
     else
@@ -325,7 +325,7 @@ static enum cli_exit lead_experiment(struct experiment_session *s, size_t machin
     struct input in;
 
     input_init(&in, true);
-    in.decoder.form = TEXT_FORM_BYTES; /* a lone Enter is too short to detect an encoding */
+    in.decoder.encoding = TEXT_ENCODING_BYTES; /* a lone Enter is too short to detect an encoding */
 
     bool should_continue = machines <= 1 || classroom_wait(s->runner, machines, s->events, &in);
 
@@ -359,7 +359,7 @@ static void on_joined(void *arg, const char *dir, uint64_t bytes)
     char size[TEXT_HUMAN_SIZE];
 
     s->has_joined = true;
-    text_human_bytes(bytes, size);
+    text_format_bytes(bytes, size);
     events_info(s->events,
                 "Joined. None of your files will be shared. The experiment uses at most %s\n"
                 "of disk space in a temporary directory, which will be removed afterwards:\n%s\n"
