@@ -64,8 +64,8 @@ static void query_peers(void *arg, size_t unused)
         buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
         q->has_index =
             p->state != REMOTE_SILENT && p->state != REMOTE_INCAPABLE &&
-            oneshot_companion(q->round.client, &p->addr, companion_name(COMPANION_INDEX),
-                              clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK;
+            oneshot_get_companion(q->round.client, &p->addr, companion_name(COMPANION_INDEX),
+                                  clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK;
         if (q->has_index)
             (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
         buf_fini(&file);

@@ -35,8 +35,8 @@ static void download_signed_list(struct oneshot *client, const struct addr *peer
 {
     struct buf list;
     buf_init(&list, SUMS_MAX);
-    if (oneshot_companion(client, peer, SUMS_FILE,
-                          clock_mono_us() + timeout_scaled(WAIT_SIGNED_LIST), &list) == DI_OK)
+    if (oneshot_get_companion(client, peer, SUMS_FILE,
+                              clock_mono_us() + timeout_scaled(WAIT_SIGNED_LIST), &list) == DI_OK)
         (void)trust_receive(buf_slice(&list));
     buf_fini(&list);
 }
@@ -70,7 +70,7 @@ static void request_signed_list(void *arg, size_t i)
     if (!is_worth_asking(p))
         return;
     buf_init(&field, WIRE_HEAD_MAX);
-    const enum di_err err = oneshot_companions_field(
+    const enum di_err err = oneshot_get_companions_field(
         r->round.client, &p->addr, clock_mono_us() + timeout_scaled(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
         remote_peers_record_result(r->peers, p, err);
@@ -78,7 +78,7 @@ static void request_signed_list(void *arg, size_t i)
         trust_has_signer(&signer) && serial > trust_serial())
         download_signed_list(r->round.client, &p->addr);
     if (err == DI_OK && trust_serial() != 0)
-        fanout_enough(&r->round.fanout);
+        fanout_mark_enough(&r->round.fanout);
     buf_fini(&field);
 }
 
@@ -120,8 +120,8 @@ static void request_file(void *arg, size_t unused)
         buf_init(&file, (size_t)companion_max_bytes(r->file));
         has_arrived =
             is_worth_asking(p) &&
-            oneshot_companion(r->round.client, &p->addr, companion_name(r->file),
-                              clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK &&
+            oneshot_get_companion(r->round.client, &p->addr, companion_name(r->file),
+                                  clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK &&
             store_if_signed(r, buf_slice(&file));
         buf_fini(&file);
     }

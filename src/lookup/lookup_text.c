@@ -74,9 +74,9 @@ static void request_offers(void *arg, size_t i)
     const struct addr *peer = &l->lookup->peers[i].addr;
     struct offer_context o = {l, i};
     const struct doc_probe probe = {
-        .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .on_found = on_found, .arg = &o};
+        .rfcs = l->rfcs, .count = l->count, .prefix_bytes = 1, .on_found = on_found, .arg = &o};
     if (l->is_optional)
-        fanout_enough(&l->round.fanout);
+        fanout_mark_enough(&l->round.fanout);
     if (i < PEER_SAMPLE_MAX && l->lookup->remote->items[i].state == REMOTE_SILENT)
         return;
     do
@@ -84,14 +84,14 @@ static void request_offers(void *arg, size_t i)
                                         clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
     while (wait_to_retry(l, l->peer_errs[i]));
     if (l->peer_errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
-        l->peer_errs[i] = oneshot_index(l->round.client, peer,
-                                        clock_mono_us() + timeout_scaled(WAIT_LOOK_UP), on_row, &o);
+        l->peer_errs[i] = oneshot_get_index(
+            l->round.client, peer, clock_mono_us() + timeout_scaled(WAIT_LOOK_UP), on_row, &o);
     /*
      * Only an offer starts the timeout for the other peers, since the holder may still be scanning
      * its library.
      */
     if (l->rows[i].rfc != 0 && lookup_allows_after_refresh(l->round.client, &l->rows[i]))
-        fanout_enough(&l->round.fanout);
+        fanout_mark_enough(&l->round.fanout);
 }
 
 static void download(void *arg, size_t i)
@@ -200,7 +200,7 @@ enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out)
 static void download_every_nth(void *arg, size_t first)
 {
     struct text_request *l = arg;
-    fanout_enough(&l->round.fanout);
+    fanout_mark_enough(&l->round.fanout);
     for (size_t i = first; i < l->count; i += PARALLEL_TEXTS)
         l->text_errs[i] = remote_text_fetch(
             l->round.client, l->rows + i * l->lookup->peer_count, l->offer_counts[i],

@@ -195,7 +195,7 @@ static void query_peer(void *arg, size_t i)
     struct remote_peer *p = &r->peers->items[i];
     const int64_t start_us = clock_mono_us();
     if (r->has_local_result)
-        fanout_enough(&r->base.fanout);
+        fanout_mark_enough(&r->base.fanout);
     if (p->request_path.len == 0 || (r->local_rfcs != NULL && !request_holdings(r, p, start_us)))
         return;
     const enum di_err err = fetch(r, p, buf_slice(&p->request_path), start_us);
@@ -208,7 +208,7 @@ static void query_peer(void *arg, size_t i)
         remote_peers_record_result(r->peers, p, err);
     lock_release(&r->peers->lock);
     if (err == DI_OK || (r->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
-        fanout_enough(&r->base.fanout);
+        fanout_mark_enough(&r->base.fanout);
 }
 
 static void cancel_round(void *arg)

@@ -41,7 +41,8 @@ static enum di_err try_holders(struct oneshot *client, uint32_t rfc, const struc
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
         struct downloaded_text got = {0};
-        err = oneshot_document(client, &c->holder_addrs[i], rfc, until_us, &got.bytes, &got.len);
+        err =
+            oneshot_get_document(client, &c->holder_addrs[i], rfc, until_us, &got.bytes, &got.len);
         if (err != DI_OK)
             continue;
         if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {

@@ -215,7 +215,7 @@ static void check_found_locked(struct survey *s)
         if (number_set_has(&s->probe_hits, s->probe_rfcs[i]))
             found++;
     if (found > 0 && (found == s->probe_count || s->probed_peers == s->lookup->peer_count))
-        fanout_enough(&s->round.fanout);
+        fanout_mark_enough(&s->round.fanout);
 }
 
 static void on_document(void *arg, struct wire_index_row *row, struct slice head)
@@ -236,12 +236,12 @@ static void query_peer(struct survey_peer *p)
     struct oneshot *client = s->round.client;
     const struct doc_probe probe = {.rfcs = s->probe_rfcs,
                                     .count = s->probe_count,
-                                    .head_bytes = TITLE_HEAD_BYTES,
+                                    .prefix_bytes = TITLE_HEAD_BYTES,
                                     .on_found = on_document,
                                     .arg = p};
     const struct index_reader reader = {.has_digest = has_index,
-                                        .visit = on_row,
-                                        .end = on_index,
+                                        .on_row = on_row,
+                                        .on_end = on_index,
                                         .write_base =
                                             wire_can_send_have(p->row->version) ? load_base : NULL,
                                         .arg = p};
@@ -256,8 +256,8 @@ static void query_peer(struct survey_peer *p)
     const bool has_probed = s->probe_count > 0 && err == DI_OK;
     /* Request the index even after probing: it also lists documents that are not plain text. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
-        err = oneshot_index_once(client, &p->row->addr, clock_mono_us() + timeout_scaled(WAIT_CALL),
-                                 &reader);
+        err = oneshot_get_index_dedup(client, &p->row->addr,
+                                      clock_mono_us() + timeout_scaled(WAIT_CALL), &reader);
     lock_acquire(&s->lock);
     p->err = err;
     p->has_responded = has_probed || err == DI_OK;
@@ -331,8 +331,9 @@ static void watch_slow_peers(struct survey *s)
             lock_release(&s->lock);
             /* on failure, keep waiting for the peers */
             for (size_t i = 0; i < h->server_count; i++)
-                (void)!oneshot_holds(s->round.client, &h->servers[i],
-                                     clock_mono_us() + timeout_scaled(WAIT_VERDICT), on_holds, s);
+                (void)!oneshot_get_holds(s->round.client, &h->servers[i],
+                                         clock_mono_us() + timeout_scaled(WAIT_VERDICT), on_holds,
+                                         s);
             lock_acquire(&s->lock);
         } else {
             (void)timeout_cond_wait(&s->changed, &s->lock, INT64_MAX);
@@ -340,7 +341,7 @@ static void watch_slow_peers(struct survey *s)
         s->has_abandoned_slow = can_abandon_slow_locked(s);
     }
     if (s->has_abandoned_slow)
-        fanout_enough(&s->round.fanout);
+        fanout_mark_enough(&s->round.fanout);
     lock_release(&s->lock);
 }
 

@@ -37,7 +37,7 @@ static bool query_process_id(const struct addr *at, int64_t deadline_us,
     if (client_open(&env, at, CALL_BUFFER, NULL, deadline_us, &c) != DI_OK)
         return false;
     if (client_request(c, request, deadline_us) == DI_OK &&
-        client_head(c, &response, deadline_us) == DI_OK)
+        client_read_head(c, &response, deadline_us) == DI_OK)
         changes_copy_version(number, slice_split(response.index_version, '.', &rest));
     client_close(c);
     return true;

@@ -57,7 +57,7 @@ static void scrape_peer(void *arg, size_t i)
     struct peer_metrics_result *a = &r->results.entries[i];
     struct oneshot_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
                                  {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
-    if (oneshot_metrics(r->client, &a->addr, r->deadline_us, m, 2) != DI_OK)
+    if (oneshot_get_metrics(r->client, &a->addr, r->deadline_us, m, 2) != DI_OK)
         return;
     a->has_responded = m[0].is_present;
     a->documents = m[0].value;

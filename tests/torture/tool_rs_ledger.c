@@ -77,7 +77,7 @@ static enum di_err call(struct client *c, enum wire_method method, const struct 
     enum di_err err = client_send(c, &b, deadline_us);
     buf_fini(&b);
     if (err == DI_OK)
-        err = client_head(c, out, deadline_us);
+        err = client_read_head(c, out, deadline_us);
     if (err == DI_OK)
         err = client_read(c, out->content_length, NULL, deadline_us);
     if (err == DI_TIMEOUT || err == DI_PROTOCOL)

@@ -40,7 +40,7 @@ void caller_send(struct caller *c, const char *fmt, ...)
 int caller_wait(struct caller *c)
 {
     struct buf sent;
-    enum di_err err = client_head(c->client, &c->r, SOON);
+    enum di_err err = client_read_head(c->client, &c->r, SOON);
     if (err == DI_CLOSED)
         return 0;
     assert_int_equal(err, DI_OK);
@@ -51,7 +51,7 @@ int caller_wait(struct caller *c)
         const char *bytes = NULL;
         size_t len = 0;
         assert_int_equal(
-            client_bytes(c->client, c->r.content_length - sent.len, &bytes, &len, SOON), DI_OK);
+            client_read_some(c->client, c->r.content_length - sent.len, &bytes, &len, SOON), DI_OK);
         buf_append(&sent, bytes, len);
     }
     buf_clear(&c->body);

@@ -16,15 +16,14 @@
 #define ADDRESSES_MAX 1024 /* when full, the oldest address is evicted */
 #define REASON_SIZE 256
 
-/* The warnings about one address. */
-struct warnings {
+struct addr_warnings {
     struct addr addr;
     size_t count;
-    uint32_t reasons[BAD_RESPONSE_WARNINGS_MAX]; /* hashes of the reasons that were logged */
+    uint32_t reason_hashes[BAD_RESPONSE_WARNINGS_MAX]; /* hashes of the reasons that were logged */
 };
 
 static struct lock warned_lock = LOCK_INITIALIZER;
-static struct warnings warned[ADDRESSES_MAX];
+static struct addr_warnings warned[ADDRESSES_MAX];
 static size_t warned_count;
 
 /* Hashes a reason without its digits. Otherwise the same mistake would be logged for each RFC. */
@@ -39,28 +38,28 @@ static uint32_t hash_reason(const char reason[REASON_SIZE])
     return hash_bytes(words, len);
 }
 
-static struct warnings *find_or_add_locked(const struct addr *addr)
+static struct addr_warnings *find_or_add_locked(const struct addr *addr)
 {
     const size_t count = DI_MIN(warned_count, (size_t)ADDRESSES_MAX);
 
     for (size_t i = 0; i < count; i++)
         if (addr_equal(&warned[i].addr, addr))
             return &warned[i];
-    struct warnings *added = &warned[warned_count++ % ADDRESSES_MAX];
+    struct addr_warnings *added = &warned[warned_count++ % ADDRESSES_MAX];
 
-    *added = (struct warnings){.addr = *addr};
+    *added = (struct addr_warnings){.addr = *addr};
     return added;
 }
 
 /* Returns false if this reason, or too many others, has already been logged for the address. */
-static bool add_reason(struct warnings *w, uint32_t reason)
+static bool add_reason(struct addr_warnings *w, uint32_t reason)
 {
     for (size_t i = 0; i < w->count; i++)
-        if (w->reasons[i] == reason)
+        if (w->reason_hashes[i] == reason)
             return false;
     if (w->count == BAD_RESPONSE_WARNINGS_MAX)
         return false;
-    w->reasons[w->count++] = reason;
+    w->reason_hashes[w->count++] = reason;
     return true;
 }
 
@@ -74,7 +73,7 @@ enum di_err warn_bad_response(const struct addr *from, const char *fmt, ...)
     va_end(ap);
 
     lock_acquire(&warned_lock);
-    struct warnings *w = find_or_add_locked(from);
+    struct addr_warnings *w = find_or_add_locked(from);
     const bool is_new = add_reason(w, hash_reason(reason));
     const bool is_last = w->count == BAD_RESPONSE_WARNINGS_MAX;
     lock_release(&warned_lock);

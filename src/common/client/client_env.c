@@ -5,10 +5,10 @@
 
 #define REPORT_INTERVAL_US (5 * CLOCK_US_PER_S)
 
-void client_env_count(struct client_env *s, size_t bytes)
+void client_env_count_download(struct client_env *s, size_t bytes)
 {
-    if (s->downloaded != NULL)
-        stats_window_add(s->downloaded, bytes);
+    if (s->download_stats != NULL)
+        stats_window_add(s->download_stats, bytes);
 }
 
 void client_env_report_progress(struct client_env *s, const struct addr *from, uint64_t bytes,
@@ -20,5 +20,5 @@ void client_env_report_progress(struct client_env *s, const struct addr *from, u
     if (now_us < *next_us || s->on_slow_list == NULL)
         return;
     *next_us = now_us + REPORT_INTERVAL_US;
-    s->on_slow_list(s->arg, from, bytes, received);
+    s->on_slow_list(s->slow_list_arg, from, bytes, received);
 }

@@ -47,7 +47,7 @@ static bool is_patch(const struct reply *r)
     return r->base != NULL && r->head.same_ranges != 0;
 }
 
-size_t reply_length(const struct reply *r)
+size_t reply_decoded_length(const struct reply *r)
 {
     return decompressed_length(r) + (is_patch(r) ? r->base->table.len : 0);
 }

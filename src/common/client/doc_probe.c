@@ -25,20 +25,20 @@ static enum di_err send_batch(struct client *c, const struct doc_probe *l, size_
                                                          .rfc = l->rfcs[i],
                                                          .host = slice_of(host),
                                                          .range = {.kind = WIRE_RANGE_FROM_TO,
-                                                                   .last = l->head_bytes - 1}});
+                                                                   .last = l->prefix_bytes - 1}});
     enum di_err err = client_send(c, &out, deadline_us);
     buf_fini(&out);
     return err;
 }
 
-static enum di_err read_text(struct client *c, char *text, size_t len,
-                             struct sliding_deadline *pace)
+static enum di_err read_prefix(struct client *c, char *text, size_t len,
+                               struct sliding_deadline *pace)
 {
     size_t received = 0;
     while (received < len) {
         const char *bytes = NULL;
         size_t got = 0;
-        enum di_err err = client_bytes(c, len - received, &bytes, &got, pace->deadline_us);
+        enum di_err err = client_read_some(c, len - received, &bytes, &got, pace->deadline_us);
         if (err != DI_OK)
             return err;
         memcpy(text + received, bytes, got);
@@ -57,14 +57,14 @@ static enum di_err read_response(struct client *c, const struct doc_probe *l, ui
 {
     struct wire_response head;
     char text[DOC_PROBE_HEAD_MAX];
-    enum di_err err = client_head(c, &head, pace->deadline_us);
+    enum di_err err = client_read_head(c, &head, pace->deadline_us);
     if (err == DI_TIMEOUT)
         client_report_partial_head(c);
     if (err != DI_OK)
         return err;
     if (head.content_length > sizeof(text))
         return DI_PROTOCOL;
-    err = read_text(c, text, (size_t)head.content_length, pace);
+    err = read_prefix(c, text, (size_t)head.content_length, pace);
     if (err != DI_OK)
         return err;
     if (head.status == 206 && head.has_sha256 && head.has_content_range) {
@@ -85,7 +85,7 @@ static enum di_err read_response(struct client *c, const struct doc_probe *l, ui
 enum di_err client_probe_documents(struct client *c, const struct doc_probe *probe,
                                    int64_t deadline_us, size_t *responses)
 {
-    struct sliding_deadline pace = {.deadline_us = client_extend(c, deadline_us)};
+    struct sliding_deadline pace = {.deadline_us = client_extend_deadline(c, deadline_us)};
     enum di_err err = DI_OK, refusal = DI_OK;
     *responses = 0;
     while (*responses < probe->count && err == DI_OK) {

@@ -1,6 +1,6 @@
 /*
  * Queries several machines in parallel, on the "fanout N" threads. The caller's thread takes part
- * too, unless it has to run `meanwhile` or `cancel`.
+ * too, unless it has to run `while_waiting` or `cancel`.
  */
 #include "p2pdi/common/client/fanout.h"
 
@@ -24,8 +24,8 @@
 struct extra_pool {
     struct thread *threads; /* one slot per request; NULL until the first stall */
     size_t count;
-    int64_t next_check_us; /* when to check for a stall again */
-    size_t begun;          /* requests begun at the last check */
+    int64_t next_check_us;     /* when to check for a stall again */
+    size_t last_started_count; /* requests started as of the last check */
 };
 
 /* Extra threads in the whole process, because concurrent fanouts share its descriptors. */
@@ -35,13 +35,13 @@ static void run_queries(void *arg)
 {
     struct fanout *a = arg;
     lock_acquire(&a->lock);
-    while (a->begun < a->count) {
-        size_t i = a->begun++;
-        a->last_begun_us = clock_mono_us();
+    while (a->started_count < a->count) {
+        size_t i = a->started_count++;
+        a->last_start_us = clock_mono_us();
         lock_release(&a->lock);
         a->query(a->arg, i);
         lock_acquire(&a->lock);
-        if (++a->ended == a->count)
+        if (++a->finished_count == a->count)
             cond_broadcast(&a->changed);
     }
     lock_release(&a->lock);
@@ -68,10 +68,11 @@ static void grow_if_stalled(struct fanout *a, struct extra_pool *r)
     if (clock_mono_us() < r->next_check_us)
         return;
     lock_acquire(&a->lock);
-    const size_t waiting = a->count - a->begun;
+    const size_t waiting = a->count - a->started_count;
     const bool was_busy = atomic_exchange(&a->was_busy, false);
-    const bool has_stalled = waiting > 0 && !was_busy && a->begun < r->begun + STALL_BEGUN;
-    r->begun = a->begun;
+    const bool has_stalled =
+        waiting > 0 && !was_busy && a->started_count < r->last_started_count + STALL_BEGUN;
+    r->last_started_count = a->started_count;
     lock_release(&a->lock);
     if (has_stalled && r->threads == NULL)
         r->threads = calloc(a->count, sizeof(*r->threads));
@@ -83,7 +84,7 @@ static void grow_if_stalled(struct fanout *a, struct extra_pool *r)
                start_thread(a, &r->threads[r->count], INITIAL_THREADS + r->count)) {
             extra_threads++;
             r->count++;
-            r->begun++; /* a new thread's first request is not progress */
+            r->last_started_count++; /* a new thread's first request is not progress */
         }
     }
     r->next_check_us = clock_mono_us() + STALL_US;
@@ -92,25 +93,26 @@ static void grow_if_stalled(struct fanout *a, struct extra_pool *r)
 /* Returns the deadline for the outstanding responses. Each request gets the full timeout. */
 static int64_t deadline_us_locked(const struct fanout *a)
 {
-    if (a->enough_us == INT64_MAX || a->begun < a->count)
+    if (a->enough_at_us == INT64_MAX || a->started_count < a->count)
         return INT64_MAX;
-    return DI_MAX(a->enough_us, a->last_begun_us) + timeout_for_urgency(a->rtt, a->urgency);
+    return DI_MAX(a->enough_at_us, a->last_start_us) + timeout_for_urgency(a->rtt, a->urgency);
 }
 
 /* Waits briefly for responses, at most until the deadline. Returns whether any are outstanding. */
 static bool wait_for_responses(struct fanout *a, bool *are_late)
 {
     lock_acquire(&a->lock);
-    *are_late =
-        a->ended < a->count && !timeout_cond_wait(&a->changed, &a->lock, deadline_us_locked(a));
-    const bool any_left = a->ended < a->count;
+    *are_late = a->finished_count < a->count &&
+                !timeout_cond_wait(&a->changed, &a->lock, deadline_us_locked(a));
+    const bool any_left = a->finished_count < a->count;
     lock_release(&a->lock);
     return any_left;
 }
 
 static void cancel_stragglers(struct fanout *a)
 {
-    struct extra_pool r = {.next_check_us = clock_mono_us() + STALL_US, .begun = INITIAL_THREADS};
+    struct extra_pool r = {.next_check_us = clock_mono_us() + STALL_US,
+                           .last_started_count = INITIAL_THREADS};
     bool are_late = false;
     while (wait_for_responses(a, &are_late)) {
         if (are_late || (a->is_cancelled != NULL && a->is_cancelled(a->cancelled_arg))) {
@@ -140,15 +142,15 @@ static void run_initial_threads(void *arg)
 void fanout_run(struct fanout *a)
 {
     struct thread first = {0};
-    bool is_busy = a->count > 0 && (a->cancel != NULL || a->meanwhile != NULL);
+    bool is_busy = a->count > 0 && (a->cancel != NULL || a->while_waiting != NULL);
     lock_init(&a->lock);
     cond_init(&a->changed);
-    a->begun = a->ended = 0;
-    a->enough_us = INT64_MAX;
+    a->started_count = a->finished_count = 0;
+    a->enough_at_us = INT64_MAX;
     if (!is_busy || thread_start(&first, "ask 0", run_initial_threads, a) != DI_OK)
         run_initial_threads(a);
-    else if (a->meanwhile != NULL)
-        a->meanwhile(a->arg);
+    else if (a->while_waiting != NULL)
+        a->while_waiting(a->arg);
     else
         cancel_stragglers(a);
     thread_join(&first);
@@ -156,11 +158,11 @@ void fanout_run(struct fanout *a)
     lock_fini(&a->lock);
 }
 
-void fanout_enough(struct fanout *a)
+void fanout_mark_enough(struct fanout *a)
 {
     lock_acquire(&a->lock);
-    if (a->enough_us == INT64_MAX) {
-        a->enough_us = clock_mono_us();
+    if (a->enough_at_us == INT64_MAX) {
+        a->enough_at_us = clock_mono_us();
         cond_broadcast(&a->changed);
     }
     lock_release(&a->lock);

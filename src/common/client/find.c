@@ -102,8 +102,8 @@ size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max)
     return found.count;
 }
 
-enum di_err find_by_name(const char *host, uint16_t port, struct addr *out, size_t max,
-                         size_t *count)
+enum di_err find_server_addresses(const char *host, uint16_t port, struct addr *out, size_t max,
+                                  size_t *count)
 {
     if (strcmp(host, FIND_ANY) != 0)
         return net_resolve(host, port, out, max, count);

@@ -33,16 +33,16 @@ struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t no
         return NULL;
     struct client *evicted = s->count == IDLE_CONNS_MAX ? remove_at(s, 0) : NULL;
     s->entries[s->count].client = c;
-    s->entries[s->count++].until_us = now_us + IDLE_CONNS_IDLE_US;
+    s->entries[s->count++].expires_us = now_us + IDLE_CONNS_IDLE_US;
     return evicted;
 }
 
-struct client *idle_conns_expire(struct idle_conns *s, int64_t now_us)
+struct client *idle_conns_take_expired(struct idle_conns *s, int64_t now_us)
 {
-    return s->count > 0 && s->entries[0].until_us <= now_us ? remove_at(s, 0) : NULL;
+    return s->count > 0 && s->entries[0].expires_us <= now_us ? remove_at(s, 0) : NULL;
 }
 
 int64_t idle_conns_next_expiry_us(const struct idle_conns *s)
 {
-    return s->count > 0 ? s->entries[0].until_us : INT64_MAX;
+    return s->count > 0 ? s->entries[0].expires_us : INT64_MAX;
 }

@@ -79,7 +79,7 @@ void oneshot_record_peer(struct oneshot *a, const struct wire_peer_row *row)
 
 void oneshot_set_known_peers(struct oneshot *a, const struct wire_peer_row *rows, size_t count)
 {
-    a->env.peers = rows;
+    a->env.known_peers = rows;
     a->env.peer_count = count;
     for (size_t i = 0; i < count; i++)
         oneshot_record_peer(a, &rows[i]);
@@ -87,7 +87,7 @@ void oneshot_set_known_peers(struct oneshot *a, const struct wire_peer_row *rows
 
 void oneshot_track_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t count)
 {
-    a->env.accepted = accepted;
+    a->env.has_accepted = accepted;
     a->env.accepted_count = count;
 }
 
@@ -122,17 +122,17 @@ static enum di_err send_request(struct oneshot *a, const struct addr *to,
     else if (status == 404 && request->method == WIRE_GET_RFC)
         err = DI_NOT_FOUND;
     else
-        err = reply_fault(reply);
+        err = reply_status_error(reply);
     /* No warning for a 405 to PQUERY: callers provoke it to distinguish a peer from a server. */
     if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
-        err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
+        err = reply_warn_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
     reply_fini(reply);
     return err;
 }
 
 /*
- * Fetches a full list, unless it still has the version in `seen`. If seen is NULL, always fetches
- * it.
+ * Fetches a full list, unless its version still equals seen->version. If `seen` is NULL, always
+ * fetches it.
  */
 static enum di_err request_list(struct oneshot *a, const struct addr *to,
                                 struct wire_request *request, struct oneshot_poll_state *seen,
@@ -140,9 +140,9 @@ static enum di_err request_list(struct oneshot *a, const struct addr *to,
 {
     if (seen != NULL && seen->version[0] != '\0') {
         request->since = slice_of(seen->version);
-        request->wait_s = seen->wait_s;
+        request->wait_s = seen->long_poll_s;
     }
-    request->keep_alive = seen != NULL && seen->kept != NULL;
+    request->keep_alive = seen != NULL && seen->idle_conn != NULL;
     enum di_err err = send_request(a, to, request, deadline_us, reply);
     if (err == DI_OK && reply->head.is_delta) { /* got a delta, so request the full list */
         reply_fini(reply);
@@ -152,10 +152,10 @@ static enum di_err request_list(struct oneshot *a, const struct addr *to,
     }
     if (err != DI_OK || seen == NULL)
         return err;
-    if (seen->kept != NULL)
-        *seen->kept = reply_detach(reply);
+    if (seen->idle_conn != NULL)
+        *seen->idle_conn = reply_detach(reply);
     struct slice version = reply->head.index_version;
-    seen->changed = reply->head.status != 304;
+    seen->has_changed = reply->head.status != 304;
     snprintf(seen->version, sizeof(seen->version), "%.*s",
              version.n < sizeof(seen->version) ? (int)version.n : 0, version.p);
     return DI_OK;
@@ -189,16 +189,16 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
                                    : DI_OK;
 }
 
-enum di_err oneshot_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
-                          bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
+enum di_err oneshot_get_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                              bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
     return oneshot_poll_peers(a, rs, NULL, deadline_us, visit, arg);
 }
 
-enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
-                          void (*visit)(void *arg, const struct wire_peer_row *row,
-                                        struct slice holds),
-                          void *arg)
+enum di_err oneshot_get_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                              void (*visit)(void *arg, const struct wire_peer_row *row,
+                                            struct slice holds),
+                              void *arg)
 {
     struct wire_request request = holds_query_request();
     struct reply reply;
@@ -249,8 +249,8 @@ enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
     return err == DI_CANCELLED ? DI_OK : err;
 }
 
-enum di_err oneshot_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                          bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
+enum di_err oneshot_get_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                              bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
 {
     return oneshot_poll_index(a, peer, NULL, deadline_us, visit, arg);
 }
@@ -261,7 +261,7 @@ struct index_query {
     const struct index_reader *reader;
 };
 
-static bool has_index(void *arg, const struct sha256 *digest)
+static bool reader_has_digest(void *arg, const struct sha256 *digest)
 {
     const struct index_reader *r = ((const struct index_query *)arg)->reader;
     return r->has_digest(r->arg, digest);
@@ -280,11 +280,11 @@ static enum di_err read_index(const struct index_query *q, struct reply *reply)
 
     enum di_err err = reply_decode(reply, PEER_BODY_MAX);
     if (err == DI_OK)
-        err = visit_rows(reply, q->peer, q->peer, r->visit, r->arg);
+        err = visit_rows(reply, q->peer, q->peer, r->on_row, r->arg);
     if (err != DI_OK)
         return err == DI_CANCELLED ? DI_OK : err;
     wire_index_digest(reply->head.status == 200 ? buf_slice(&reply->body) : SLICE(""), &digest);
-    r->end(r->arg, &digest, reply->head.companions);
+    r->on_end(r->arg, &digest, reply->head.companions);
     return DI_OK;
 }
 
@@ -293,12 +293,13 @@ static enum di_err on_index_reply(void *arg, struct reply *reply)
     const struct index_query *q = arg;
     const struct wire_response *head = &reply->head;
 
-    if (head->status == 304 && head->has_index_digest && has_index(arg, &head->index_digest)) {
-        q->reader->end(q->reader->arg, &head->index_digest, head->companions);
+    if (head->status == 304 && head->has_index_digest &&
+        reader_has_digest(arg, &head->index_digest)) {
+        q->reader->on_end(q->reader->arg, &head->index_digest, head->companions);
         return DI_OK;
     }
     if (head->status != 200 && head->status != 204)
-        return head->status == 302 ? DI_BUSY : reply_unexpected(reply, q->peer, "GET");
+        return head->status == 302 ? DI_BUSY : reply_warn_unexpected(reply, q->peer, "GET");
     struct lock *decoder = &q->client->decoder_locks[q->client->decode_count++ % DECODERS];
     lock_acquire(decoder);
     const enum di_err err = read_index(q, reply);
@@ -307,8 +308,8 @@ static enum di_err on_index_reply(void *arg, struct reply *reply)
     return err;
 }
 
-enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                               const struct index_reader *reader)
+enum di_err oneshot_get_index_dedup(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                                    const struct index_reader *reader)
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(peer, host);
@@ -322,19 +323,19 @@ enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64
                                     .to = peer,
                                     .request = &request,
                                     .limits = &limits,
-                                    .has_digest = has_index,
+                                    .has_digest = reader_has_digest,
                                     .on_reply = on_index_reply,
                                     .write_base = reader->write_base != NULL ? write_base : NULL,
                                     .arg = &q};
-    return index_race_call(&a->race, &call);
+    return index_race_fetch(&a->race, &call);
 }
 
 /*
- * Requests an index of one row. A peer with more documents responds with 416, but still sends the
- * field.
+ * Requests an index of at most one row. A peer with more documents responds with 416, but still
+ * sends the Companions field.
  */
-enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
-                                     int64_t deadline_us, struct buf *out)
+enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *peer,
+                                         int64_t deadline_us, struct buf *out)
 {
     char host[ADDR_HOST_SIZE];
     struct reply reply;
@@ -345,7 +346,7 @@ enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
                                    .limit = 1,
                                    .should_close = true};
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    if (originals_has(a->env.originals, peer))
+    if (originals_is_original(a->env.originals, peer))
         return DI_OK;
     enum di_err err = client_call(&a->env, peer, &request, &limits, NULL, &reply);
     if (err != DI_OK)
@@ -361,7 +362,7 @@ enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const stru
 {
     struct client *c = NULL;
     size_t responses = 0;
-    if (originals_has(a->env.originals, peer))
+    if (originals_is_original(a->env.originals, peer))
         return DI_PROTOCOL;
     enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
@@ -370,8 +371,8 @@ enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const stru
     return err;
 }
 
-enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                             int64_t deadline_us, char **bytes, size_t *len)
+enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                 int64_t deadline_us, char **bytes, size_t *len)
 {
     struct wire_request request = {.method = WIRE_GET_RFC, .rfc = rfc};
     struct sha256 sha256;
@@ -396,13 +397,13 @@ enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_
     return err;
 }
 
-enum di_err oneshot_companion(struct oneshot *a, const struct addr *peer, const char *name,
-                              int64_t deadline_us, struct buf *out)
+enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, const char *name,
+                                  int64_t deadline_us, struct buf *out)
 {
     struct client *c = NULL;
     enum di_err err = client_open(&a->env, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
-        err = client_companion(c, name, true, 0, deadline_us, deadline_us, out);
+        err = client_get_companion(c, name, true, 0, deadline_us, deadline_us, out);
     client_close(c);
     return err;
 }
@@ -435,11 +436,12 @@ enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slic
     buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
     enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
-        err = client_send(c, &request, client_extend(c, deadline_us));
+        err = client_send(c, &request, client_extend_deadline(c, deadline_us));
     while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
         const char *bytes = NULL;
         size_t len = 0;
-        err = client_bytes(c, CALL_BUFFER, &bytes, &len, client_extend(c, deadline_us));
+        err =
+            client_read_some(c, CALL_BUFFER, &bytes, &len, client_extend_deadline(c, deadline_us));
         if (err == DI_OK)
             buf_append(out, bytes, len);
     }
@@ -457,11 +459,11 @@ enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slic
         return DI_NOT_FOUND;
     if (status == 401 || status == 403)
         return DI_ACCESS;
-    return reply_fault(&(struct reply){.head.status = (int)status});
+    return reply_status_error(&(struct reply){.head.status = (int)status});
 }
 
-enum di_err oneshot_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
-                            struct oneshot_metric *metrics, size_t count)
+enum di_err oneshot_get_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
+                                struct oneshot_metric *metrics, size_t count)
 {
     struct buf text;
     buf_init(&text, METRICS_MAX);

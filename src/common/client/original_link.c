@@ -14,7 +14,7 @@
 #include <time.h>
 
 #define PICKLE_MAX ((size_t)4 << 20)
-#define PICKLE_READ_MAX (16 * PICKLE_MAX) /* total bytes parsed to find a pickle's end */
+#define PICKLE_READ_MAX (16 * PICKLE_MAX) /* limit on the bytes parsed to find a pickle's end */
 /* Documents are buffered in memory; the original program serves RFCs only as text. */
 #define DOCUMENT_MAX ((size_t)16 << 20)
 #define RESPONSE_MAX (DOCUMENT_MAX + WIRE_HEAD_MAX)
@@ -33,7 +33,7 @@
 /* Returns the deadline for the next bytes. */
 static int64_t next_deadline_us(const struct original_link *l)
 {
-    return DI_MIN(clock_mono_us() + timeout_scaled(WAIT_CALL), l->pace.deadline_us);
+    return DI_MIN(clock_mono_us() + timeout_scaled(WAIT_CALL), l->sliding_deadline.deadline_us);
 }
 
 /*
@@ -77,7 +77,7 @@ static enum di_err receive_more(struct original_link *l, struct net_stream *s, s
     enum di_err err =
         net_stream_recv(s, room, RECV_BYTES, &got, DI_MIN(until_us, next_deadline_us(l)));
     buf_commit(in, got);
-    sliding_deadline_on_bytes(&l->pace, got);
+    sliding_deadline_on_bytes(&l->sliding_deadline, got);
     return err;
 }
 
@@ -126,23 +126,24 @@ static void end_response(struct original_link *l, struct slice body, bool trace_
 
 /* ---- the registration server ----------------------------------------------------------------- */
 
-struct peer_rows {
+struct peer_list_builder {
     const struct wire_request *request;
     struct buf text;
     size_t count;
-    uint64_t key; /* the key of `peer` in the pickled list, which is its cookie */
-    struct wire_peer_row peer;
-    struct wire_peer_row own; /* the record with the request's cookie; port 0: there is none */
+    uint64_t current_key; /* current_peer's key in the pickled list, which is its cookie */
+    struct wire_peer_row current_peer;
+    struct wire_peer_row
+        own_record; /* the record with the request's cookie; port 0: there is none */
 };
 
 /* Writes the row of the peer just parsed, unless it is the requester or cannot be contacted. */
-static void end_peer(struct peer_rows *rows)
+static void finish_peer_row(struct peer_list_builder *rows)
 {
     const struct wire_request *q = rows->request;
-    const struct wire_peer_row *p = &rows->peer;
-    const bool is_own = q->has_cookie && q->cookie == rows->key;
+    const struct wire_peer_row *p = &rows->current_peer;
+    const bool is_own = q->has_cookie && q->cookie == rows->current_key;
     if (is_own)
-        rows->own = *p;
+        rows->own_record = *p;
     if (is_own || !p->active || p->addr.port == 0 || addr_is_any(&p->addr))
         return;
     wire_peer_row_format(&rows->text, p);
@@ -151,14 +152,14 @@ static void end_peer(struct peer_rows *rows)
 
 static void add_peer_value(void *arg, uint64_t key, struct slice name, struct slice value)
 {
-    struct peer_rows *rows = arg;
-    struct wire_peer_row *p = &rows->peer;
+    struct peer_list_builder *rows = arg;
+    struct wire_peer_row *p = &rows->current_peer;
     char text[32];
     struct tm tm = {0};
     uint64_t n = 0;
-    if (p->peer == 0 || key != rows->key) {
-        end_peer(rows);
-        rows->key = key;
+    if (p->peer == 0 || key != rows->current_key) {
+        finish_peer_row(rows);
+        rows->current_key = key;
         /*
          * The original's RS has no peer ids. Its list keeps its order, so the position serves as
          * the id.
@@ -189,9 +190,9 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
 }
 
 struct rs_response {
-    uint64_t cookie;   /* from the REGISTER response */
-    struct addr host;  /* from PQUERY: this machine's address as the RS sees it */
-    struct buf pickle; /* from PQUERY: the peer list */
+    uint64_t cookie;      /* from the REGISTER response */
+    struct addr own_addr; /* from PQUERY: this machine's address as the RS sees it */
+    struct buf pickle;    /* from PQUERY: the peer list */
 };
 
 /* Resends a request until its response begins to arrive, doubling the timeout each time. */
@@ -212,8 +213,9 @@ static enum di_err send_with_retries(struct original_link *l, struct net_stream 
 }
 
 /* Sends one request, and reads its response. DI_ACCESS: the RS refused it. */
-static enum di_err exchange(struct original_link *l, struct net_stream *s,
-                            const struct wire_request *q, int64_t rtt_us, struct rs_response *a)
+static enum di_err exchange_with_rs(struct original_link *l, struct net_stream *s,
+                                    const struct wire_request *q, int64_t rtt_us,
+                                    struct rs_response *a)
 {
     const struct slice version = SLICE("P2P-DI/");
     const size_t host_at = wire_line_ok_prefix(q->method).n;
@@ -233,8 +235,8 @@ static enum di_err exchange(struct original_link *l, struct net_stream *s,
     }
     if (err != DI_OK || q->method != WIRE_PQUERY)
         return err;
-    if (!addr_parse_host((struct slice){buf_bytes(in) + host_at, line_len - host_at}, &a->host))
-        a->host = (struct addr){0};
+    if (!addr_parse_host((struct slice){buf_bytes(in) + host_at, line_len - host_at}, &a->own_addr))
+        a->own_addr = (struct addr){0};
     buf_consume(in, line_len);
     return receive_pickle(l, s, in);
 }
@@ -250,10 +252,10 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
     q.method = WIRE_REGISTER;
     /* KEEP-ALIVE renews the record of a REGISTER on the same connection. */
     if (err == DI_OK && method == WIRE_KEEP_ALIVE)
-        err = exchange(l, s, &q, rtt_us, a);
+        err = exchange_with_rs(l, s, &q, rtt_us, a);
     q.method = method;
     if (err == DI_OK)
-        err = exchange(l, s, &q, rtt_us, a);
+        err = exchange_with_rs(l, s, &q, rtt_us, a);
     net_stream_close(s);
     return err;
 }
@@ -263,19 +265,19 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
  * the cookie is not this peer's. The RS has only 101 cookies, reuses them, and never changes a
  * record's address.
  */
-static enum di_err check_peer_list(struct peer_rows *rows, const struct rs_response *a)
+static enum di_err check_peer_list(struct peer_list_builder *rows, const struct rs_response *a)
 {
     const struct wire_request *q = rows->request;
     const size_t len = a->pickle.len;
     wire_peer_header_format(&rows->text);
     (void)wire_pickle_read(buf_slice(&a->pickle), add_peer_value, rows);
-    end_peer(rows);
+    finish_peer_row(rows);
     /* p2pdi's RS lists no cookies, and checks them itself. */
     if (wire_pickle_is_ours(buf_slice(&a->pickle)))
         return DI_OK;
     if (q->has_cookie) {
-        const bool is_own_record =
-            rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host);
+        const bool is_own_record = rows->own_record.addr.port == q->port &&
+                                   addr_same_host(&rows->own_record.addr, &a->own_addr);
         return is_own_record ? DI_OK : DI_ACCESS;
     }
     bool would_overflow = len <= WIRE_LINE_PEERS_MAX && len + RECORD_BYTES > WIRE_LINE_PEERS_MAX;
@@ -284,7 +286,7 @@ static enum di_err check_peer_list(struct peer_rows *rows, const struct rs_respo
 
 static enum di_err handle_rs_request(struct original_link *l, const struct wire_request *q)
 {
-    struct peer_rows rows = {.request = q};
+    struct peer_list_builder rows = {.request = q};
     struct rs_response a = {0};
     buf_init(&a.pickle, PICKLE_MAX);
     buf_init(&rows.text, PEER_BODY_MAX);
@@ -360,7 +362,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
     if (err == DI_OK) {
         err = receive_more(l, s, text,
                            timeout_scaled(WAIT_ORIGINAL_TEXT) + 4 * (clock_mono_us() - begun_us));
-        if (err == DI_TIMEOUT && clock_mono_us() < l->pace.deadline_us)
+        if (err == DI_TIMEOUT && clock_mono_us() < l->sliding_deadline.deadline_us)
             err = mark_unsent(l, rfc);
     }
     while (err == DI_OK && text->len <= DOCUMENT_MAX)
@@ -381,7 +383,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
     return DI_OK;
 }
 
-struct index_rows {
+struct index_builder {
     struct original_link *link;
     uint32_t last_rfc; /* the last RFC number; further rows with that number name other holders */
     struct buf text;
@@ -390,7 +392,7 @@ struct index_rows {
 
 static void add_document(void *arg, uint64_t number, struct slice name, struct slice value)
 {
-    struct index_rows *rows = arg;
+    struct index_builder *rows = arg;
     struct original_link *l = rows->link;
     struct wire_index_row rfc = {.holder = l->to, .ttl_s = WIRE_TTL_MAX_S, .rfc = (uint32_t)number};
     if (rows->err != DI_OK || !slice_equal(name, SLICE("RFC Title")) || number == 0 ||
@@ -400,7 +402,7 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
     if (!originals_get_attrs(l->originals, &l->to, rfc.rfc, &rfc.attrs)) {
         struct buf text;
         /* Out of time for downloads. The remaining documents will be listed in the next index. */
-        if (clock_mono_us() >= l->until_us - DOWNLOAD_BUDGET_US)
+        if (clock_mono_us() >= l->deadline_us - DOWNLOAD_BUDGET_US)
             return;
         enum di_err err = read_document(l, rfc.rfc, &text, &rfc.attrs);
         buf_fini(&text);
@@ -415,10 +417,10 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
     wire_index_row_format(&rows->text, &rfc);
 }
 
-static enum di_err list_documents(struct original_link *l, const struct wire_request *q,
-                                  struct slice pickle)
+static enum di_err write_index_response(struct original_link *l, const struct wire_request *q,
+                                        struct slice pickle)
 {
-    struct index_rows rows = {.link = l};
+    struct index_builder rows = {.link = l};
     struct sha256 digest = {0};
     char version[SHA256_HEX_SIZE];
     buf_init(&rows.text, PEER_BODY_MAX);
@@ -444,8 +446,8 @@ static enum di_err list_documents(struct original_link *l, const struct wire_req
 /*
  * Handles GET RFC-Index. If the peer turns out to be p2pdi, stores the connection in *ours instead.
  */
-static enum di_err get_index(struct original_link *l, const struct wire_request *q,
-                             struct net_stream **ours)
+static enum di_err handle_get_index(struct original_link *l, const struct wire_request *q,
+                                    struct net_stream **ours)
 {
     struct net_stream *s = NULL;
     struct buf pickle;
@@ -462,15 +464,15 @@ static enum di_err get_index(struct original_link *l, const struct wire_request 
         net_stream_close(s);
         s = NULL;
         if (err == DI_OK)
-            err = list_documents(l, q, buf_slice(&pickle));
+            err = write_index_response(l, q, buf_slice(&pickle));
     }
     buf_fini(&pickle);
     net_stream_close(s);
     return err;
 }
 
-/* An If-Match needs no check: the caller compares the SHA-256. */
-static enum di_err get_document(struct original_link *l, const struct wire_request *q)
+/* Handles GET RFC. Ignores If-Match, because the caller checks the SHA-256 itself. */
+static enum di_err handle_get_rfc(struct original_link *l, const struct wire_request *q)
 {
     struct buf text;
     struct rfc_attrs attrs;
@@ -512,14 +514,14 @@ static enum di_err handle_next_request(struct original_link *l, int64_t deadline
         wire_request_parse(head, frame.head_len, &q, &fault) != 0)
         return DI_PROTOCOL;
     buf_init(&l->response, RESPONSE_MAX);
-    l->until_us = deadline_us;
+    l->deadline_us = deadline_us;
     if (q.method == WIRE_GET_INDEX || q.method == WIRE_GET_RFC)
-        l->until_us = clock_mono_us() + 2 * DOWNLOAD_BUDGET_US;
-    l->pace = (struct sliding_deadline){.deadline_us = l->until_us};
+        l->deadline_us = clock_mono_us() + 2 * DOWNLOAD_BUDGET_US;
+    l->sliding_deadline = (struct sliding_deadline){.deadline_us = l->deadline_us};
     if (q.method == WIRE_GET_INDEX)
-        err = get_index(l, &q, stream);
+        err = handle_get_index(l, &q, stream);
     else if (q.method == WIRE_GET_RFC)
-        err = get_document(l, &q);
+        err = handle_get_rfc(l, &q);
     else if (q.method != WIRE_PROBE)
         err = handle_rs_request(l, &q);
     if (err == DI_OK && *stream != NULL) {

@@ -11,7 +11,7 @@
 
 #define SERVERS_MAX 1024 /* further servers are treated as p2pdi; an RS may list any number */
 
-struct document {
+struct cached_document {
     uint32_t rfc;
     struct rfc_attrs attrs;
 };
@@ -20,7 +20,7 @@ struct original_server {
     struct addr addr;
     bool is_original; /* according to the RS or the user */
     bool is_p2pdi;    /* the server responded like p2pdi */
-    struct document *documents;
+    struct cached_document *documents;
     size_t count, cap;
 };
 
@@ -76,7 +76,7 @@ void originals_record(struct originals *o, const struct addr *a, bool is_origina
     lock_release(&o->lock);
 }
 
-bool originals_has(struct originals *o, const struct addr *a)
+bool originals_is_original(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
     const struct original_server *s = find_locked(o, a);
@@ -94,7 +94,7 @@ void originals_mark_framed(struct originals *o, const struct addr *a)
     lock_release(&o->lock);
 }
 
-static struct document *find_document(const struct original_server *s, uint32_t rfc)
+static struct cached_document *find_document(const struct original_server *s, uint32_t rfc)
 {
     for (size_t i = 0; s != NULL && i < s->count; i++)
         if (s->documents[i].rfc == rfc)
@@ -107,7 +107,7 @@ bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc
 {
     *out = (struct rfc_attrs){0};
     lock_acquire(&o->lock);
-    const struct document *d = find_document(find_locked(o, a), rfc);
+    const struct cached_document *d = find_document(find_locked(o, a), rfc);
     if (d != NULL)
         *out = d->attrs;
     lock_release(&o->lock);
@@ -119,10 +119,10 @@ void originals_set_attrs(struct originals *o, const struct addr *a, uint32_t rfc
 {
     lock_acquire(&o->lock);
     struct original_server *s = find_locked(o, a);
-    struct document *d = find_document(s, rfc);
+    struct cached_document *d = find_document(s, rfc);
     if (d == NULL && s != NULL && ARRAY_ROOM(s->documents, s->count, s->cap))
         d = &s->documents[s->count++];
     if (d != NULL)
-        *d = (struct document){.rfc = rfc, .attrs = *f};
+        *d = (struct cached_document){.rfc = rfc, .attrs = *f};
     lock_release(&o->lock);
 }

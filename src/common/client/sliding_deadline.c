@@ -11,7 +11,7 @@ struct sliding_deadline sliding_deadline_begin(int64_t deadline_us)
 
 void sliding_deadline_on_bytes(struct sliding_deadline *p, size_t count)
 {
-    p->bytes += count;
-    if (p->bytes >= SLIDING_DEADLINE_BYTES)
+    p->received_bytes += count;
+    if (p->received_bytes >= SLIDING_DEADLINE_BYTES)
         *p = sliding_deadline_begin(p->deadline_us);
 }

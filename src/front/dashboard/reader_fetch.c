@@ -127,8 +127,8 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
     lock_release(&t->owner->lock);
     for (size_t i = 0; i < status.tried_count && i < FORMAT_QUERY_PEERS_MAX && err != DI_CANCELLED;
          i++)
-        err = oneshot_index(t->owner->client, &status.tried[i].addr, deadline_us, visit_remote_row,
-                            c);
+        err = oneshot_get_index(t->owner->client, &status.tried[i].addr, deadline_us,
+                                visit_remote_row, c);
 }
 
 static void explain_locked(struct fetch_slot *t, const struct peer_result *r,

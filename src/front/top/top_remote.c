@@ -173,7 +173,8 @@ static void publish_list(struct top_remote *f)
 static enum di_err poll_remote(struct top_remote *f)
 {
     int64_t now_us = clock_mono_us();
-    int64_t until_us = now_us + timeout_scaled(WAIT_CALL) + f->poll_state.wait_s * CLOCK_US_PER_S;
+    int64_t until_us =
+        now_us + timeout_scaled(WAIT_CALL) + f->poll_state.long_poll_s * CLOCK_US_PER_S;
 
     if (now_us - f->full_list_us >= (f->is_rs ? FULL_LIST_INTERVAL_US : FULL_INDEX_INTERVAL_US)) {
         f->poll_state.version[0] = '\0';
@@ -193,7 +194,7 @@ static enum di_err poll_remote(struct top_remote *f)
         return DI_NOMEM;
     if (err != DI_OK)
         return err;
-    if (f->poll_state.changed)
+    if (f->poll_state.has_changed)
         publish_list(f);
     return DI_OK;
 }
@@ -254,7 +255,7 @@ static void poll_main(void *arg)
     struct top_remote *f = arg;
     enum di_err before = DI_OK;
 
-    f->poll_state.wait_s = LONG_POLL_S;
+    f->poll_state.long_poll_s = LONG_POLL_S;
     while (sleep_unless_stopped(f, before == DI_OK ? 0 : RETRY_DELAY_US)) {
         int64_t start_us = clock_mono_us();
         enum di_err err = poll_remote(f);

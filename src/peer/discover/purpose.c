@@ -96,11 +96,11 @@ struct query purpose_query(enum purpose purpose, int64_t now_us)
                           .limits = {.deadline_us = now_us + timeout_scaled(row->total_timeout),
                                      .rows_max = row->rows_max,
                                      .is_quick_try = row->is_quick_try,
-                                     .should_hurry_firewalled = row->hurries_firewalled,
+                                     .has_short_firewall_timeout = row->hurries_firewalled,
                                      .urgency = row->urgency}};
 
     if (row->has_first)
-        query.limits.first_byte_us = now_us + timeout_scaled(row->first_byte_timeout);
+        query.limits.first_byte_deadline_us = now_us + timeout_scaled(row->first_byte_timeout);
     return query;
 }
 

@@ -23,8 +23,8 @@
 static int64_t response_timeout_us(const struct call_limits *limits,
                                    const struct neighbour_request *claim)
 {
-    if (limits->first_byte_us != 0)
-        return limits->first_byte_us - claim->asked_us;
+    if (limits->first_byte_deadline_us != 0)
+        return limits->first_byte_deadline_us - claim->asked_us;
     return timeout_scaled(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
 }
 
@@ -45,7 +45,7 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
 {
     struct peer_env *env = q->env;
     struct doc_probe rest = {
-        .rfcs = rfcs->n, .count = rfcs->count, .head_bytes = 1, .on_found = on_found, .arg = q};
+        .rfcs = rfcs->n, .count = rfcs->count, .prefix_bytes = 1, .on_found = on_found, .arg = q};
     int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
     int64_t deadline_us = now_us + response_timeout_us(limits, claim);
     struct client *c = downloads_take_idle_conn(q->downloads, peer);
@@ -54,7 +54,7 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
     size_t responses;
     do {
         responses = 0;
-        c = client_if_alive(c);
+        c = client_keep_if_alive(c);
         if (c == NULL) {
             is_new = true;
             err = client_open(&env->client_env, peer, CLIENT_BUFFER, env->stop.waker,
@@ -90,7 +90,7 @@ static bool request_short_index(struct queries *q, const struct addr *peer,
                                 const struct numbers *rfcs, int64_t first_us)
 {
     struct query query = {.scope = RFC_SCOPE_OWN, .limits = purpose_limits(q->env, ASK_FEW)};
-    query.limits.first_byte_us = clock_mono_us() + first_us;
+    query.limits.first_byte_deadline_us = clock_mono_us() + first_us;
     query.limits.rows_max = 2 * rfcs->count;
     const enum di_err err = query_in_turn(q, peer, &query);
     return err != DI_LIMIT && err != DI_IN_USE;
@@ -101,9 +101,9 @@ void query_documents(struct queries *q, const struct addr *peer, const struct qu
     const struct numbers *rfcs = query->probe_rfcs;
     const struct call_limits *limits = &query->limits;
     enum di_err err = DI_PROTOCOL;
-    struct neighbour_request claim = {.hurries_firewalled = limits->should_hurry_firewalled,
+    struct neighbour_request claim = {.hurries_firewalled = limits->has_short_firewall_timeout,
                                       .get_us = query->get_us};
-    if (!originals_has(q->env->client_env.originals, peer)) {
+    if (!originals_is_original(q->env->client_env.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
             return;
         const bool prefers_index = rfcs->count >= PREFER_INDEX_MIN && !claim.was_unreached;

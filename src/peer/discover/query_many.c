@@ -28,13 +28,13 @@ static struct call_limits request_limits(const struct parallel_query *a)
     struct call_limits p = a->query->limits;
     p.waker = a->queries->env->stop.waker;
     if (a->query->selector.kind == PEER_SELECTOR_FAILED) {
-        p.first_byte_us = p.deadline_us;
+        p.first_byte_deadline_us = p.deadline_us;
         return p;
     }
     int64_t late_us = clock_mono_us() - a->start_us;
     p.deadline_us += late_us;
-    if (p.first_byte_us != 0)
-        p.first_byte_us += late_us;
+    if (p.first_byte_deadline_us != 0)
+        p.first_byte_deadline_us += late_us;
     return p;
 }
 
@@ -85,7 +85,7 @@ enum di_err query_many(struct queries *q, const struct query *query)
     fanout_run(
         &(struct fanout){.count = a.count,
                          .query = query_peer,
-                         .meanwhile = query->while_waiting != NULL ? wait_for_responses : NULL,
+                         .while_waiting = query->while_waiting != NULL ? wait_for_responses : NULL,
                          .arg = &a});
     free(a.peers);
     if (stop_is_requested(&q->env->stop))

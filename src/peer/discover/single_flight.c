@@ -96,7 +96,8 @@ static int64_t turn_deadline_us(const struct neighbour *e, enum turn turn,
     if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->outcome) &&
         !neighbour_is_latecomer(e, get_us))
         return INT64_MAX;
-    return limits->first_byte_us != 0 ? limits->first_byte_us : limits->deadline_us;
+    return limits->first_byte_deadline_us != 0 ? limits->first_byte_deadline_us
+                                               : limits->deadline_us;
 }
 
 /* Waits until no other thread asks the neighbour. Returns false if the caller should not ask. */
@@ -116,7 +117,7 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
          * must then be merged, too.
          */
         if (turn == TURN_IF_MISSED && !neighbour_has_responded(e) &&
-            n->env->client_env.list_bytes > 0)
+            n->env->client_env.list_total_bytes > 0)
             until_us = DI_MAX(until_us, clock_mono_us() + timeout_scaled(WAIT_WORK));
         if (stop_is_requested(&n->env->stop) ||
             !timeout_cond_wait(&n->unclaimed, &n->lock, until_us))

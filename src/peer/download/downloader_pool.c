@@ -49,7 +49,7 @@ static void wait_for_work_locked(struct pool *pool, int64_t retry_us, struct bod
         cond_wait(&pool->work_cond, &d->lock);
     else
         (void)cond_wait_until(&pool->work_cond, &d->lock, until_us);
-    struct client *idle = idle_conns_expire(&d->idle_conns, clock_mono_us());
+    struct client *idle = idle_conns_take_expired(&d->idle_conns, clock_mono_us());
     if (idle != NULL) {
         lock_release(&d->lock);
         client_close(idle);

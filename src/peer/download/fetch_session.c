@@ -25,18 +25,18 @@ static enum di_err open_connection(struct session *s)
         client_open(&env->client_env, &s->holder, CLIENT_BUFFER, env->stop.waker,
                     clock_mono_us() + timeout_scaled(WAIT_CONNECT_HOLDER), &s->client);
     if (err == DI_OK)
-        client_limit(s->client, env->down_limit);
+        client_set_rate_limit(s->client, env->down_limit);
     return err;
 }
 
 /* Reuses *idle_conn if it is still open, and otherwise opens a new connection. */
 static enum di_err reuse_or_connect(struct session *s, struct client **idle_conn)
 {
-    s->client = client_if_alive(*idle_conn);
+    s->client = client_keep_if_alive(*idle_conn);
     *idle_conn = NULL;
     if (s->client == NULL)
         return open_connection(s);
-    client_limit(s->client, s->owner->env->down_limit);
+    client_set_rate_limit(s->client, s->owner->env->down_limit);
     /*
      * This connection has been idle, so the other peer may close it just as our requests go out. In
      * that case the session may repeat the requests over a new connection.

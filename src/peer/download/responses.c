@@ -56,7 +56,7 @@ static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_
     s->late_check_us = 0; /* check at once: the old time belonged to the previous request */
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
-        err = client_head(s->client, head, next_check_us(s, deadline_us));
+        err = client_read_head(s->client, head, next_check_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
         err = check_wait(s, t, deadline_us);
@@ -75,7 +75,7 @@ static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t ma
         return DI_CLOSED;
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
-        err = client_bytes(s->client, max, bytes, len, next_check_us(s, deadline_us));
+        err = client_read_some(s->client, max, bytes, len, next_check_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
         err = check_wait(s, t, deadline_us);

@@ -195,7 +195,7 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
     if (m->has_tunnel_notices)
         err = net_stream_await_ring(client_stream(m->tether), until_us);
     else
-        err = client_head(m->tether, &nothing, until_us);
+        err = client_read_head(m->tether, &nothing, until_us);
     if (err == DI_OK && m->has_tunnel_notices) {
         m->tunnel_notice_us = clock_mono_us();
         server_connect_tunnel(m->registrar->env->server, client_remote(m->tether),

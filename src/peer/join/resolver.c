@@ -66,7 +66,7 @@ static void resolver_thread(void *arg)
     struct resolver *l = arg;
     struct addr found[PEER_RS_MAX];
     size_t count = 0;
-    if (find_by_name(l->host, l->port, found, PEER_RS_MAX, &count) != DI_OK)
+    if (find_server_addresses(l->host, l->port, found, PEER_RS_MAX, &count) != DI_OK)
         count = 0;
     lock_acquire(&l->lock);
     memcpy(l->found, found, count * sizeof(found[0]));

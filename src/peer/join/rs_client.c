@@ -293,7 +293,7 @@ static enum di_err try_all_addresses(struct rs_client *c, size_t server,
     struct addr rs[PEER_RS_MAX];
     size_t count = list_addresses(c, l, rs);
     /* Each address gets this much time to start its response. */
-    int64_t prompt_us = limits->first_byte_us - clock_mono_us();
+    int64_t prompt_us = limits->first_byte_deadline_us - clock_mono_us();
 
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
@@ -302,8 +302,8 @@ static enum di_err try_all_addresses(struct rs_client *c, size_t server,
                           request->wait_s * CLOCK_US_PER_S;
         if (i + 1 < count)
             until.deadline_us = DI_MIN(until.deadline_us, soon_us);
-        if (limits->first_byte_us != 0)
-            until.first_byte_us = clock_mono_us() + prompt_us;
+        if (limits->first_byte_deadline_us != 0)
+            until.first_byte_deadline_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
         err = call_address(&env->client_env, l, &rs[i], request, &until, out, &was_kept);
         const bool is_back = record_outcome(c, l, err, out);
@@ -335,7 +335,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
         c->events.add_identity(c->events.arg, server, request);
         enum di_err err = try_all_addresses(c, server, request, limits, out);
         /* A busy server with a network key may refuse the TLS handshake, and send no reply. */
-        const bool is_busy = err == DI_BUSY || (err == DI_OK && reply_fault(out) == DI_BUSY);
+        const bool is_busy = err == DI_BUSY || (err == DI_OK && reply_status_error(out) == DI_BUSY);
         if (!is_busy)
             return err;
         int64_t pause_s = 1; /* pause at least a second, regardless of Retry-After */

@@ -169,7 +169,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     const struct wire_response *head = &reply->head;
     const struct addr *from = client_remote(reply->client);
     if (head->status != 200)
-        return reply_unexpected(reply, from, "REGISTER");
+        return reply_warn_unexpected(reply, from, "REGISTER");
     if (!head->has_cookie || !head->has_peer)
         return warn_bad_response(from, "REGISTER: the %s field is missing",
                                  head->has_cookie ? "Peer" : "Cookie");
@@ -289,7 +289,7 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
         return err;
     /* A 401 counts as success: a server that does not know this peer does not list it either. */
     if (reply.head.status != 200 && reply.head.status != 401)
-        err = reply_unexpected(&reply, client_remote(reply.client), "LEAVE");
+        err = reply_warn_unexpected(&reply, client_remote(reply.client), "LEAVE");
     struct addr rs = *client_remote(reply.client);
     reply_fini(&reply);
     if (err != DI_OK)
@@ -305,7 +305,7 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
 static void adopt_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
-        m->tether = reply_release(reply);
+        m->tether = reply_take_client(reply);
     m->has_tunnel_notices = m->tether != NULL && q->has_tunnel_field && reply->head.tunnel_tag != 0;
     lock_acquire(&m->registrar->lock);
     m->tether_due_us = INT64_MAX;
@@ -372,7 +372,7 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
         err = warn_bad_response(client_remote(reply.client),
                                 "KEEP-ALIVE: TTL is 0, but must be between 1 and 7200");
     else if (status != 200 && status != 401 && status != 404)
-        err = reply_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
+        err = reply_warn_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)
         registrar_forget_cookie(m, q.cookie, &reply.body);
     adopt_tether(m, &q, &reply);

@@ -39,7 +39,7 @@ static enum di_err request_remaining(const struct relay_download *r, struct clie
     const size_t len = r->body->len;
     char name[SHA256_HEX_SIZE];
     struct buf out;
-    sha256_format(&r->body->name, name);
+    sha256_format(&r->body->sha256, name);
     buf_init(&out, (size_t)PIECES_MAX * WIRE_HEAD_MAX);
     for (size_t at = compressed_filled(r->bytes); at < len; at += piece) {
         const struct wire_request q = {
@@ -61,9 +61,9 @@ static enum di_err request_remaining(const struct relay_download *r, struct clie
 static int64_t next_deadline_us(const struct relay_download *r)
 {
     if (!r->is_from_previous)
-        return DI_MIN(r->pace.deadline_us, r->body->end_us);
+        return DI_MIN(r->pace.deadline_us, r->body->deadline_us);
     const int64_t sent_us = (int64_t)compressed_filled(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
-    return DI_MIN(r->begun_us + LAG_MAX_S * CLOCK_US_PER_S + sent_us, r->body->end_us);
+    return DI_MIN(r->begun_us + LAG_MAX_S * CLOCK_US_PER_S + sent_us, r->body->deadline_us);
 }
 
 static enum di_err receive_piece(struct relay_download *r, struct client *c)
@@ -71,7 +71,7 @@ static enum di_err receive_piece(struct relay_download *r, struct client *c)
     struct client_env *env = r->relay->env;
     struct wire_response head;
     size_t at = compressed_filled(r->bytes);
-    enum di_err err = client_head(c, &head, next_deadline_us(r));
+    enum di_err err = client_read_head(c, &head, next_deadline_us(r));
     if (err != DI_OK)
         return err;
     /*
@@ -80,20 +80,20 @@ static enum di_err receive_piece(struct relay_download *r, struct client *c)
     if (head.status == 404)
         return DI_BUSY;
     if (head.status != 206)
-        return reply_fault(&(struct reply){.head = head});
+        return reply_status_error(&(struct reply){.head = head});
     const bool is_next_range = head.range_first == at && head.range_total == r->body->len;
     if (!is_next_range || head.content_length != head.range_last + 1 - at)
         return DI_PROTOCOL;
     while (at <= head.range_last) {
         struct slice got;
-        err = client_bytes(c, head.range_last + 1 - at, &got.p, &got.n, next_deadline_us(r));
+        err = client_read_some(c, head.range_last + 1 - at, &got.p, &got.n, next_deadline_us(r));
         if (err != DI_OK)
             return err;
         compressed_fill(r->bytes, got);
         r->relay->on_bytes(r->relay->arg);
         at += got.n;
         sliding_deadline_on_bytes(&r->pace, got.n);
-        env->list_received += got.n;
+        env->list_received_bytes += got.n;
         client_env_report_progress(env, &r->body->holder, r->body->len, at, &r->next_report_us);
     }
     return DI_OK;
@@ -106,11 +106,11 @@ static enum di_err receive_rest(struct relay_download *r, const struct addr *fro
     if (compressed_filled(r->bytes) == r->body->len)
         return DI_OK;
     enum di_err err = client_open(r->relay->env, from, CLIENT_BUFFER, r->body->waker,
-                                  DI_MIN(clock_mono_us() + connect_us, r->body->end_us), &c);
+                                  DI_MIN(clock_mono_us() + connect_us, r->body->deadline_us), &c);
     if (err != DI_OK)
         return err;
-    client_limit(c, r->body->limit);
-    client_watch(c, r->body->watch);
+    client_set_rate_limit(c, r->body->limit);
+    client_set_watch(c, r->body->watch);
     err = request_remaining(r, c, piece);
     r->pace = sliding_deadline_begin(0);
     while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)
@@ -125,7 +125,7 @@ static void receive_from_previous(struct relay_download *r)
     const size_t piece = DI_MAX(r->body->len / PIECES_MAX + 1, PIECE_MIN);
     r->is_from_previous = true;
     r->begun_us = clock_mono_us();
-    (void)receive_rest(r, &r->body->previous, piece, timeout_scaled(WAIT_SILENCE));
+    (void)receive_rest(r, &r->body->previous_requester, piece, timeout_scaled(WAIT_SILENCE));
     r->is_from_previous = false;
 }
 
@@ -135,19 +135,19 @@ static enum di_err download_body(const struct relay *relay, const struct relayed
     struct relay_download r = {
         .relay = relay,
         .body = body,
-        .bytes = compressed_begin(relay->cache, &body->name, body->len, SLICE(""))};
+        .bytes = compressed_begin(relay->cache, &body->sha256, body->len, SLICE(""))};
     struct sha256 digest;
     if (r.bytes == NULL)
         return DI_NOMEM;
-    relay->env->list_bytes += body->len;
+    relay->env->list_total_bytes += body->len;
     if (uses_previous)
         receive_from_previous(&r);
     enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_scaled(WAIT_CALL));
-    relay->env->list_bytes -= body->len;
-    relay->env->list_received -= compressed_filled(r.bytes);
+    relay->env->list_total_bytes -= body->len;
+    relay->env->list_received_bytes -= compressed_filled(r.bytes);
     if (err == DI_OK) {
         sha256_of(compressed_bytes(r.bytes).p, body->len, &digest);
-        if (!sha256_equal(&digest, &body->name))
+        if (!sha256_equal(&digest, &body->sha256))
             err = DI_MISMATCH;
     }
     if (err == DI_OK) {
@@ -164,7 +164,7 @@ enum di_err relay_get(void *relay, const struct relayed_body *body, struct buf *
 {
     const struct relay *ctx = relay;
     const bool uses_previous =
-        body->previous.port != 0 && ctx->may_connect(ctx->arg, &body->previous);
+        body->previous_requester.port != 0 && ctx->may_connect(ctx->arg, &body->previous_requester);
     enum di_err err = download_body(ctx, body, uses_previous, out);
     if (err == DI_MISMATCH && uses_previous)
         err = download_body(ctx, body, false, out);

@@ -21,7 +21,7 @@ static void cancel(void *arg)
 {
     struct crowd *c = arg;
     lock_acquire(&c->asking.lock);
-    c->begun_at_cancel = c->asking.begun;
+    c->begun_at_cancel = c->asking.started_count;
     lock_release(&c->asking.lock);
     lock_acquire(&c->lock);
     c->is_cancelled = true;
@@ -33,7 +33,7 @@ static void answer(void *arg, size_t i)
 {
     struct crowd *c = arg;
     c->asked[i]++;
-    fanout_enough(&c->asking);
+    fanout_mark_enough(&c->asking);
 }
 
 static void answer_when_all_are_asked(void *arg, size_t i)
@@ -54,7 +54,7 @@ static void hang_until_cancelled(void *arg, size_t i)
     struct crowd *c = arg;
     c->asked[i]++;
     if (i == 0)
-        fanout_enough(&c->asking);
+        fanout_mark_enough(&c->asking);
     lock_acquire(&c->lock);
     while (!c->is_cancelled)
         cond_wait(&c->changed, &c->lock);
@@ -105,5 +105,5 @@ TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
 TEST(the_caller_works_while_others_ask)
 {
     assert_true(
-        run((struct fanout){.count = 3, .query = hang_until_cancelled, .meanwhile = cancel}));
+        run((struct fanout){.count = 3, .query = hang_until_cancelled, .while_waiting = cancel}));
 }

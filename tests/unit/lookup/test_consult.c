@@ -269,7 +269,7 @@ static void offer_updaters(const struct addr *peer, const struct doc_probe *l)
     }
 }
 
-/* ld: -Wl,--wrap=oneshot_probe,--wrap=oneshot_document,--wrap=oneshot_page,--wrap=cards_are_signed */
+/* ld: -Wl,--wrap=oneshot_probe,--wrap=oneshot_get_document,--wrap=oneshot_page,--wrap=cards_are_signed */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 enum di_err __wrap_oneshot_probe(struct oneshot *a, const struct addr *peer,
                                  const struct doc_probe *l, int64_t deadline_us);
@@ -290,10 +290,10 @@ enum di_err __wrap_oneshot_probe(struct oneshot *a, const struct addr *peer,
     return DI_OK;
 }
 
-enum di_err __wrap_oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                    int64_t deadline_us, char **bytes, size_t *len);
-enum di_err __wrap_oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                    int64_t deadline_us, char **bytes, size_t *len)
+enum di_err __wrap_oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                        int64_t deadline_us, char **bytes, size_t *len);
+enum di_err __wrap_oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                        int64_t deadline_us, char **bytes, size_t *len)
 {
     (void)a, (void)peer, (void)deadline_us;
     if (rfc >= FIRST_UPDATER) {

@@ -42,7 +42,7 @@ enum di_err __wrap_relay_get(void *relay, const struct relayed_body *body, struc
 {
     struct relayed_body other = *body;
     if (is_body_dropped) { /* the holder has nothing of that name */
-        other.name = (struct sha256){0};
+        other.sha256 = (struct sha256){0};
         bodies_missed++;
     }
     return __real_relay_get(relay, &other, out);
@@ -107,7 +107,7 @@ static struct client *send_request(const struct node *to, struct wire_request re
 static struct wire_response take_head(struct client *c)
 {
     struct wire_response head;
-    assert_int_equal(client_head(c, &head, clock_mono_us() + WORLD_WAIT_US), DI_OK);
+    assert_int_equal(client_read_head(c, &head, clock_mono_us() + WORLD_WAIT_US), DI_OK);
     client_close(c);
     return head;
 }
@@ -282,11 +282,11 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         bool is_listed = rows[i].is_listed;
         struct relay relay = {&sink, NULL, may_ask, on_arrived, &is_listed};
         struct previous previous = {0};
-        const struct relayed_body body = {.name = head.relayed_sha256,
+        const struct relayed_body body = {.sha256 = head.relayed_sha256,
                                           .len = head.relayed_len,
                                           .holder = *peer_addr(holder.peer),
-                                          .previous = listen_on_loopback(&previous.fd),
-                                          .end_us = INT64_MAX};
+                                          .previous_requester = listen_on_loopback(&previous.fd),
+                                          .deadline_us = INT64_MAX};
         struct thread thread = {0};
         struct sha256 digest;
         struct buf got;
@@ -306,10 +306,10 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         assert_int_equal(relay_get(&relay, &body, &got), DI_OK);
         assert_true(timeout_read_factor());
         sha256_of(buf_bytes(&got), got.len, &digest);
-        assert_true(sha256_equal(&digest, &body.name));
-        struct compressed *kept = compressed_get(relay.cache, &body.name, CODING_IDENTITY);
+        assert_true(sha256_equal(&digest, &body.sha256));
+        struct compressed *kept = compressed_get(relay.cache, &body.sha256, CODING_IDENTITY);
         assert_memory_equal(compressed_bytes(kept).p, buf_bytes(&got), body.len);
-        assert_int_equal(sink.list_bytes + sink.list_received, 0);
+        assert_int_equal(sink.list_total_bytes + sink.list_received_bytes, 0);
 
         if (!is_listed)
             (void)shutdown(previous.fd, SHUT_RDWR);
@@ -344,7 +344,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     buf_init(&got, 99);
     timeout_set_factor(1);
     waited_us = 0;
-    const struct relayed_body body = {.len = 99, .holder = holder.addr, .end_us = INT64_MAX};
+    const struct relayed_body body = {.len = 99, .holder = holder.addr, .deadline_us = INT64_MAX};
     const enum di_err err = relay_get(&relay, &body, &got);
     const int64_t took_us = skipped_us;
     skipped_us = 0;

@@ -120,7 +120,7 @@ TEST(a_step_asks_these_neighbours)
         assert_int_equal(q.selector.kind, rows[i].whom);
         assert_ptr_equal(q.selector.only, s.only);
         assert_ptr_equal(q.probe_rfcs, rows[i].kind & FEW ? &s.probe_rfcs : NULL);
-        assert_int_equal(q.limits.first_byte_us != 0, rows[i].is_brief);
+        assert_int_equal(q.limits.first_byte_deadline_us != 0, rows[i].is_brief);
     }
     assert_int_equal(policy_query_updates(1, false, NOW).selector.max_others, 1);
     assert_true(policy_query_updates(SIZE_MAX, false, NOW).selector.max_others < 100);

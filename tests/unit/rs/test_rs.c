@@ -305,7 +305,7 @@ TEST_RS(a_peer_is_not_forgotten_for_one_whose_registration_failed)
         uint64_t first = enter(&c, 40001);
         failing_alloc_at(n); /* what this thread calls meanwhile allocates nothing */
         bool is_acknowledged = client_send(c.client, &request, SOON) == DI_OK &&
-                               client_head(c.client, &c.r, SOON) == DI_OK && c.r.status == 200;
+                               client_read_head(c.client, &c.r, SOON) == DI_OK && c.r.status == 200;
         failed = failing_alloc_off();
         refused += !is_acknowledged;
         caller_close(&c);

@@ -27,14 +27,14 @@ typedef void peer_trace_fn(void *arg, bool received, const struct addr *remote, 
 
 /* A body that is relayed instead of following its head (PROTOCOL.md, "Relayed bodies"). */
 struct relayed_body {
-    struct sha256 name;
+    struct sha256 sha256;
     size_t len;
-    struct addr holder, previous; /* previous: the previous requester; port 0: none */
+    struct addr holder, previous_requester; /* previous_requester: port 0 if there is none */
     /* Waker, limit and watch belong to the connection to the holder; may be NULL. */
     struct net_waker *waker;
     struct net_limit *limit;
     const struct response_watch *watch;
-    int64_t end_us;
+    int64_t deadline_us;
 };
 
 struct client_env {
@@ -43,27 +43,27 @@ struct client_env {
      * bodies.
      */
     enum di_err (*get_relayed)(void *relay, const struct relayed_body *body, struct buf *out);
-    void *relay;
+    void *relay_arg;
     /* Called when a server has no free tunnel. May be NULL. */
     void (*close_idle_tunnels)(void *owner);
-    void *owner;
+    void *tunnels_arg;
     /* Called every few seconds while a list is arriving slowly. May be NULL. */
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t received);
-    void *arg;
+    void *slow_list_arg;
     struct service_tracer tracer;
     struct rtt rtt;
-    struct originals *originals;       /* servers that speak only the one-line form; may be NULL */
-    const struct wire_peer_row *peers; /* see oneshot_set_known_peers */
+    struct originals *originals; /* servers that speak only the one-line form; may be NULL */
+    const struct wire_peer_row *known_peers; /* see oneshot_set_known_peers */
     size_t peer_count;
-    _Atomic(bool) *accepted; /* see oneshot_track_accepts */
+    _Atomic(bool) *has_accepted; /* see oneshot_track_accepts */
     size_t accepted_count;
-    /* The total size of the lists that are being received, and how many of these bytes have arrived. */
-    _Atomic(uint64_t) list_bytes, list_received;
-    struct stats_window *downloaded; /* counts file and index body bytes; may be NULL */
+    /* Progress of all the lists that are currently being received. */
+    _Atomic(uint64_t) list_total_bytes, list_received_bytes;
+    struct stats_window *download_stats; /* counts file and index body bytes; may be NULL */
 };
 
 /* Any thread. Counts received bytes of a file or an index. */
-void client_env_count(struct client_env *s, size_t bytes);
+void client_env_count_download(struct client_env *s, size_t bytes);
 
 /* Any thread. Traces a message: its head, and its body (may be NULL). */
 static inline void client_env_trace(struct client_env *s, bool received, const struct addr *remote,

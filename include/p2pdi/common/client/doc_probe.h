@@ -15,7 +15,8 @@
 struct doc_probe {
     const uint32_t *rfcs;
     size_t count;
-    size_t head_bytes; /* how many leading bytes of each document to get: 1 to DOC_PROBE_HEAD_MAX */
+    size_t
+        prefix_bytes; /* how many leading bytes of each document to get: 1 to DOC_PROBE_HEAD_MAX */
     /* Called for each document that the peer holds. The row has no title. */
     void (*on_found)(void *arg, struct wire_index_row *row, struct slice head);
     void *arg;

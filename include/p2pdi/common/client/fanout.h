@@ -16,7 +16,7 @@ struct fanout {
     void (*cancel)(void *arg);
     /*
      * `urgency` and `rtt` determine the timeout for responses still outstanding after
-     * fanout_enough. The `query` callback may change `urgency`.
+     * fanout_mark_enough. The `query` callback may change `urgency`.
      */
     _Atomic(enum urgency) urgency;
     const struct rtt *rtt;
@@ -24,7 +24,7 @@ struct fanout {
      * Runs once on the caller's thread while the queries are in progress. If it is set, no request
      * is cancelled. May be NULL.
      */
-    void (*meanwhile)(void *arg);
+    void (*while_waiting)(void *arg);
     void *arg;
     /*
      * Should all requests be cancelled? The caller's thread polls this while it waits. Needs
@@ -37,16 +37,16 @@ struct fanout {
     _Atomic(bool) was_busy; /* see fanout_mark_busy */
     struct lock lock;       /* guards all below */
     struct cond changed;
-    size_t begun, ended;
-    int64_t last_begun_us;
-    int64_t enough_us; /* when fanout_enough was first called; INT64_MAX: not yet */
+    size_t started_count, finished_count;
+    int64_t last_start_us;
+    int64_t enough_at_us; /* when fanout_mark_enough was first called; INT64_MAX: not yet */
 };
 
 /*
- * Calls `query` for each index below count, 64 at a time, and waits for all calls to return. With
- * `cancel` and without `meanwhile`, it adds threads while unresponsive machines hold up the others.
- * If no thread can be started, the caller's thread runs the queries sequentially, and calls neither
- * `cancel` nor `meanwhile`.
+ * Calls `query` for each index below `count`, 64 at a time, and waits for all calls to return. With
+ * `cancel` and without `while_waiting`, it adds threads while unresponsive machines hold up the
+ * others. If no thread can be started, the caller's thread runs the queries sequentially, and calls
+ * neither `cancel` nor `while_waiting`.
  */
 void fanout_run(struct fanout *a);
 /*
@@ -54,7 +54,7 @@ void fanout_run(struct fanout *a);
  * remaining requests are cancelled. That timeout starts no sooner than the last request. Called
  * from the `query` callback, possibly in the middle of a response.
  */
-void fanout_enough(struct fanout *a);
+void fanout_mark_enough(struct fanout *a);
 /*
  * Signals that the `query` callback is busy with a long response. No threads are added meanwhile,
  * since their responses would only pile up in memory.

@@ -1,4 +1,4 @@
-/* The PQUERY with "Holds: all", which asks a server what each of its peers holds. Any thread. */
+/* Asks a server which RFCs each of its peers holds (PQUERY with "Holds: all"). Any thread. */
 #ifndef P2PDI_CLIENT_HOLDS_QUERY_H
 #define P2PDI_CLIENT_HOLDS_QUERY_H
 

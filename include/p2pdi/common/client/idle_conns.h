@@ -15,7 +15,7 @@ struct idle_conns {
     size_t count;
     struct {
         struct client *client;
-        int64_t until_us;
+        int64_t expires_us;
     } entries[IDLE_CONNS_MAX]; /* oldest first */
 };
 
@@ -29,7 +29,7 @@ struct client *idle_conns_take_tunnel(struct idle_conns *s);
  */
 struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us) DI_MUST_CHECK;
 /* Removes and returns a connection that has been idle for too long, or NULL. */
-struct client *idle_conns_expire(struct idle_conns *s, int64_t now_us) DI_MUST_CHECK;
+struct client *idle_conns_take_expired(struct idle_conns *s, int64_t now_us) DI_MUST_CHECK;
 /* Returns when the next connection expires; INT64_MAX if there is none. */
 int64_t idle_conns_next_expiry_us(const struct idle_conns *s);
 

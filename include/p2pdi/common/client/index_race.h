@@ -16,13 +16,16 @@ struct index_race {
     struct lock lock; /* guards the next four; never held during a callback */
     struct cond changed;
     struct index_transfer *transfers;
-    uint64_t ended;       /* counts the transfers that have ended */
+    uint64_t ended_count;
     bool has_seen_digest; /* some peer has sent a digest */
-    /* Overlapping calls share one base, which is immutable until the last call ends. */
+    /*
+     * The base is our own index, against which peers send patches. Overlapping calls share it, and
+     * it is immutable until the last call ends.
+     */
     struct lock base_lock; /* guards all below; held during write_base */
     struct wire_base base;
     bool has_base;
-    unsigned calls;
+    unsigned active_call_count;
 };
 
 void index_race_init(struct index_race *race);
@@ -34,14 +37,14 @@ struct index_call {
     const struct addr *to;
     const struct wire_request *request; /* GET RFC-Index; must not ask to close the connection */
     const struct call_limits *limits;
-    struct client **kept;
+    struct client **idle_conn;
     /*
      * Does the caller already have an index with this digest, computed from its rows? If NULL, the
      * request is sent unchanged.
      */
     bool (*has_digest)(void *arg, const struct sha256 *digest);
     /*
-     * Handles the response, and may take its connection with reply_release (which may return NULL).
+     * Handles the response, and may take its connection with reply_take_client (which may return NULL).
      * A 304 with has_index_digest means that the peer has an index for which has_digest returned
      * true.
      */
@@ -56,6 +59,6 @@ struct index_call {
  * Sends the request, and returns the result of on_reply or an error from client_call. While another
  * peer is sending an identical index, the call waits, and its deadlines are extended by that time.
  */
-enum di_err index_race_call(struct index_race *race, const struct index_call *call) DI_MUST_CHECK;
+enum di_err index_race_fetch(struct index_race *race, const struct index_call *call) DI_MUST_CHECK;
 
 #endif

@@ -31,7 +31,7 @@ void oneshot_set_classic(struct oneshot *a, bool on);
 /* Limits PQUERY: a server with more peers sends a sample of `limit` of them. 0: no limit. */
 void oneshot_limit_peers(struct oneshot *a, uint64_t limit);
 /*
- * Records whether the peer speaks the framed or the one-line form. oneshot_peers does this itself.
+ * Records whether the peer speaks the framed or the one-line form. oneshot_get_peers does this itself.
  */
 void oneshot_record_peer(struct oneshot *a, const struct wire_peer_row *row);
 /*
@@ -50,51 +50,51 @@ const struct rtt *oneshot_rtt(const struct oneshot *a);
 void oneshot_cancel(struct oneshot *a);
 
 /* PQUERY: calls visit for each active peer until it returns false. */
-enum di_err oneshot_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
-                          bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
+enum di_err oneshot_get_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                              bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
     DI_MUST_CHECK;
 /* GET RFC-Index: calls visit for each document that the peer itself holds. row->holder is the peer's address. */
-enum di_err oneshot_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                          bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
+enum di_err oneshot_get_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                              bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
     DI_MUST_CHECK;
 
 /* Callbacks that receive one peer's index, when many peers are queried. */
 struct index_reader {
-    /* Has `end` already received this digest, for any peer? */
+    /* Has on_end already been called with this digest, for any peer? */
     bool (*has_digest)(void *arg, const struct sha256 *digest);
-    /* As for oneshot_index. Not called if the peer only sent the digest of a known index. */
-    bool (*visit)(void *arg, const struct wire_index_row *row);
+    /* As for oneshot_get_index. Not called if the peer only sent the digest of a known index. */
+    bool (*on_row)(void *arg, const struct wire_index_row *row);
     /*
-     * Called unless a row was invalid or `visit` returned false. The digest was computed from rows
-     * that this or another reader has visited. companions: the Companions field, if any.
+     * Called unless a row was invalid or on_row returned false. The digest was computed from rows
+     * that this or another reader has received. companions: the Companions field, if any.
      */
-    void (*end)(void *arg, const struct sha256 *digest, struct slice companions);
+    void (*on_end)(void *arg, const struct sha256 *digest, struct slice companions);
     void (*write_base)(void *arg, struct buf *table); /* as in struct index_call; may be NULL */
     void *arg;
 };
-/* Like oneshot_index, but compressed. Identical indexes are usually downloaded only once. */
-enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                               const struct index_reader *reader) DI_MUST_CHECK;
-/* PQUERY with "Holds: all": calls visit for each peer, dead or not, with its Holds column. */
-enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
-                          void (*visit)(void *arg, const struct wire_peer_row *row,
-                                        struct slice holds),
-                          void *arg) DI_MUST_CHECK;
+/* Like oneshot_get_index, but compressed. Identical indexes are usually downloaded only once. */
+enum di_err oneshot_get_index_dedup(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                                    const struct index_reader *reader) DI_MUST_CHECK;
+/* PQUERY with "Holds: all": calls visit for each peer, dead or not, with the RFCs it holds. */
+enum di_err oneshot_get_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                              void (*visit)(void *arg, const struct wire_peer_row *row,
+                                            struct slice holds),
+                              void *arg) DI_MUST_CHECK;
 
 /* State for polling a peer list or an index. Start with an empty version. */
 struct oneshot_poll_state {
     char version[ONESHOT_VERSION_SIZE];
-    unsigned wait_s;      /* long poll: how long the server may wait for the list to change */
-    bool changed;         /* the list differs from the one before, and was visited */
-    struct client **kept; /* if not NULL, gets the open connection for reuse (reply_detach) */
+    unsigned long_poll_s;      /* how long the server may wait for the list to change */
+    bool has_changed;          /* the list differs from the last one, and was visited */
+    struct client **idle_conn; /* if not NULL, gets the open connection for reuse (reply_detach) */
 };
-/* Like oneshot_peers, but visits the list only if it differs from seen->version. */
+/* Like oneshot_get_peers, but visits the list only if it differs from seen->version. */
 enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
                                struct oneshot_poll_state *seen, int64_t deadline_us,
                                bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
     DI_MUST_CHECK;
 /*
- * Like oneshot_index, but visits the index only if it differs from seen->version. The rows include
+ * Like oneshot_get_index, but visits the index only if it differs from seen->version. The rows include
  * the documents of other holders that the peer knows of.
  */
 enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
@@ -111,17 +111,17 @@ enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const stru
  * GET RFC: downloads a document; the caller frees *bytes. DI_NOT_FOUND: the peer does not hold it.
  * DI_BUSY: the peer is busy. DI_MISMATCH: the bytes do not have the announced SHA-256.
  */
-enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                             int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
+enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                 int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
 /* Reads the peer's Companions header field, if it sends one, into the empty buffer out. */
-enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
-                                     int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *peer,
+                                         int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 /*
  * GET Companion: downloads the file into the empty buffer out, whose maximum limits the size.
- * Errors as for client_companion.
+ * Errors as for client_get_companion.
  */
-enum di_err oneshot_companion(struct oneshot *a, const struct addr *peer, const char *name,
-                              int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, const char *name,
+                                  int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 /*
  * Fetches a path over HTTP into the empty buffer out. DI_NOT_FOUND: 404. DI_ACCESS: 401 or 403.
  * DI_BUSY: 429 or 503. DI_LIMIT: the response exceeds the maximum of out.
@@ -135,7 +135,7 @@ struct oneshot_metric {
     uint32_t value; /* unchanged unless is_present */
 };
 /* Reads these numbers from the /metrics of a peer or server. Errors as for oneshot_page. */
-enum di_err oneshot_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
-                            struct oneshot_metric *metrics, size_t count) DI_MUST_CHECK;
+enum di_err oneshot_get_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
+                                struct oneshot_metric *metrics, size_t count) DI_MUST_CHECK;
 
 #endif

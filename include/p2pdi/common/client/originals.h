@@ -20,8 +20,8 @@ struct originals;
 struct client_env;
 
 /*
- * reads_documents: download every document once, so that an index has their lengths and digests.
- * Otherwise both are 0.
+ * With reads_documents, every document is downloaded once, so that an index can give its length and
+ * digest. Otherwise both are 0.
  */
 enum di_err originals_new(bool reads_documents, struct originals **out) DI_MUST_CHECK;
 void originals_free(struct originals *o);
@@ -30,7 +30,7 @@ void originals_free(struct originals *o);
  * user.
  */
 void originals_record(struct originals *o, const struct addr *a, bool is_original);
-bool originals_has(struct originals *o, const struct addr *a);
+bool originals_is_original(struct originals *o, const struct addr *a);
 /*
  * Records that the server responded like p2pdi, so it speaks the framed form. Overrides
  * originals_record.
@@ -51,12 +51,12 @@ struct original_link {
     struct originals *originals; /* NULL: the connection does not use this link */
     struct client_env *env;
     struct addr to;
-    struct net_waker *waker;      /* may be NULL */
-    struct net_limit *limit;      /* may be NULL */
-    int64_t until_us;             /* deadline for the current response */
-    struct sliding_deadline pace; /* extends the deadline on a slow connection */
-    struct buf requests;          /* framed requests awaiting a response */
-    struct buf response;          /* unread part of the last framed response */
+    struct net_waker *waker;                  /* may be NULL */
+    struct net_limit *limit;                  /* may be NULL */
+    int64_t deadline_us;                      /* deadline for the current response */
+    struct sliding_deadline sliding_deadline; /* extends the deadline on a slow connection */
+    struct buf requests;                      /* framed requests awaiting a response */
+    struct buf response;                      /* unread part of the last framed response */
 };
 
 /*

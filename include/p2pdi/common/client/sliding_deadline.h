@@ -13,8 +13,8 @@
  */
 #define SLIDING_DEADLINE_BYTES 1024
 struct sliding_deadline {
-    int64_t deadline_us; /* when the next bytes must have arrived */
-    size_t bytes;        /* received since the deadline was set */
+    int64_t deadline_us;   /* when the next bytes must have arrived */
+    size_t received_bytes; /* received since the deadline was set */
 };
 /*
  * Starts timing a response. Its first bytes are due at deadline_us, but not before WAIT_CALL has

@@ -96,7 +96,7 @@ static void query_peer(void *arg, size_t i)
     struct buf field;
 
     buf_init(&field, WIRE_HEAD_MAX);
-    if (oneshot_companions_field(a->client, &o->peer, a->deadline_us, &field) == DI_OK)
+    if (oneshot_get_companions_field(a->client, &o->peer, a->deadline_us, &field) == DI_OK)
         (void)trust_is_untrusted_newer(buf_slice(&field), &o->signer, o->description);
     buf_fini(&field);
 }
@@ -114,9 +114,9 @@ void doctor_check_signers(struct doctor *d)
     struct signer_survey a = {.client = d->client};
     char name[ADDR_TEXT_SIZE];
 
-    if (!trust_is_on() ||
-        oneshot_peers(d->client, d->responsive_server,
-                      clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS), add_peer, &a) != DI_OK)
+    if (!trust_is_on() || oneshot_get_peers(d->client, d->responsive_server,
+                                            clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS),
+                                            add_peer, &a) != DI_OK)
         return;
     a.deadline_us = clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS);
     fanout_run(&(struct fanout){.count = a.count, .query = query_peer, .arg = &a});

@@ -118,9 +118,9 @@ void doctor_check_peers(struct doctor *d)
     if (d->peer != NULL)
         peer_status(d->peer, &status);
     t.own_id = status.peer_id;
-    if (oneshot_peers(d->client, d->responsive_server,
-                      clock_mono_us() + timeout_scaled(WAIT_CONNECT_UNREACHED), select_peer,
-                      &t) != DI_OK ||
+    if (oneshot_get_peers(d->client, d->responsive_server,
+                          clock_mono_us() + timeout_scaled(WAIT_CONNECT_UNREACHED), select_peer,
+                          &t) != DI_OK ||
         t.count == 0)
         return;
     t.deadline_us = clock_mono_us() + timeout_for_urgency(oneshot_rtt(d->client), URGENCY_RESULT);
