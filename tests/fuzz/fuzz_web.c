@@ -30,7 +30,7 @@ static void read_address(const struct wire_request *request)
               (rfc_address_parse((struct slice){buf_bytes(&page), page.len}, SLICE(""), &led) &&
                led.number == asked.number));
     }
-    site_root(&page, request->target);
+    site_write_root_path(&page, request->target);
     buf_fini(&page);
 }
 

@@ -10,12 +10,12 @@ static const char *const entities[128] = {
     ['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;",
 };
 
-static bool is_plain(char c)
+static bool is_safe_ascii(char c)
 {
     return (c >= ' ' && c <= '~' && entities[(uint8_t)c] == NULL) || c == '\n' || c == '\t';
 }
 
-/* Writes the first character of text, which is not plain, and returns its length. */
+/* Escapes or replaces the first character of `text`, if needed. Returns its length in bytes. */
 static size_t write_special_char(struct buf *out, struct slice text)
 {
     uint32_t cp;
@@ -36,7 +36,7 @@ void html_text(struct buf *out, struct slice text)
     while (text.n > 0) {
         size_t n = 0;
 
-        while (n < text.n && is_plain(text.p[n]))
+        while (n < text.n && is_safe_ascii(text.p[n]))
             n++;
         if (n > 0)
             buf_append(out, text.p, n);
@@ -53,7 +53,7 @@ static bool is_unreserved(char c)
            c == '_' || c == '~';
 }
 
-void html_url_part(struct buf *out, struct slice text)
+void html_url_component(struct buf *out, struct slice text)
 {
     for (size_t i = 0, from = 0; i < text.n; from = ++i) {
         while (i < text.n && is_unreserved(text.p[i]))
@@ -75,7 +75,7 @@ static bool match_conversion(const char **at, const char *conversion)
     return true;
 }
 
-void html_put(struct buf *out, const char *markup, ...)
+void html_printf(struct buf *out, const char *markup, ...)
 {
     va_list ap;
 
@@ -123,24 +123,24 @@ static const char *security_policy(const struct html_page *page)
 
 void html_page_begin(struct buf *out, const struct html_page *page)
 {
-    html_put(out,
-             "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
-             "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
-             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-             "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
-             security_policy(page), page->title);
+    html_printf(out,
+                "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+                "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
+                "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
+                "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
+                security_policy(page), page->title);
     if (page->style_href != NULL)
-        html_put(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
+        html_printf(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
     else
-        buf_printf(out, "<style>\n%s</style>\n", page->style);
+        buf_printf(out, "<style>\n%s</style>\n", page->inline_css);
 }
 
-void html_page_body(struct buf *out)
+void html_page_begin_body(struct buf *out)
 {
-    html_put(out, "</head>\n<body>\n");
+    html_printf(out, "</head>\n<body>\n");
 }
 
 void html_page_end(struct buf *out)
 {
-    html_put(out, "</body>\n</html>\n");
+    html_printf(out, "</body>\n</html>\n");
 }

@@ -18,7 +18,7 @@ static const char icon[] =
     "<rect width=\"16\" height=\"16\" rx=\"3\" fill=\"#1b5e9e\"/>"
     "<path d=\"M4 5h8M4 8h8M4 11h5\" stroke=\"#fff\" stroke-width=\"1.5\"/></svg>\n";
 
-bool site_static_file(struct slice path, struct slice *text, const char **type)
+bool site_find_static_file(struct slice path, struct slice *text, const char **type)
 {
     bool is_style = slice_equal(path, SLICE("/style.css"));
 
@@ -29,63 +29,63 @@ bool site_static_file(struct slice path, struct slice *text, const char **type)
     return true;
 }
 
-void site_search_box(struct buf *out, const struct site_page *page)
+void site_write_search_box(struct buf *out, const struct site_page *page)
 {
     const char *action = page->is_rs_page ? "library" : "search";
     const char *words = page->query != NULL ? page->query : "";
     const char *placeholder = page->is_front_page ? "Keywords or RFC number" : "Text or number";
 
-    html_put(out,
-             "<form class=\"search\" role=\"search\" action=\"%s%s\">"
-             "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
-             "aria-label=\"Search the RFCs\" placeholder=\"%s\">"
-             "<button>Search</button></form>\n",
-             page->root, action, words, placeholder);
+    html_printf(out,
+                "<form class=\"search\" role=\"search\" action=\"%s%s\">"
+                "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
+                "aria-label=\"Search the RFCs\" placeholder=\"%s\">"
+                "<button>Search</button></form>\n",
+                page->root_path, action, words, placeholder);
 }
 
 void site_begin(struct buf *out, const struct site_page *page)
 {
     char style[256];
 
-    (void)snprintf(style, sizeof(style), "%sstyle.css", page->root);
+    (void)snprintf(style, sizeof(style), "%sstyle.css", page->root_path);
     html_page_begin(out, &(struct html_page){.title = page->title,
                                              .style_href = style,
                                              .has_external_forms = page->is_rs_page});
-    html_put(out, "<link rel=\"icon\" href=\"%sicon.svg\">\n", page->root);
+    html_printf(out, "<link rel=\"icon\" href=\"%sicon.svg\">\n", page->root_path);
     if (!page->is_rs_page)
-        html_put(out,
-                 "<link rel=\"search\" type=\"application/opensearchdescription+xml\" "
-                 "title=\"RFCs\" href=\"%sopensearch.xml\">\n",
-                 page->root);
+        html_printf(out,
+                    "<link rel=\"search\" type=\"application/opensearchdescription+xml\" "
+                    "title=\"RFCs\" href=\"%sopensearch.xml\">\n",
+                    page->root_path);
     if (!page->can_be_crawled)
-        html_put(out, "<meta name=\"robots\" content=\"noindex, nofollow\">\n");
-    html_page_body(out);
-    html_put(out,
-             "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to content</a>"
-             "<a class=\"brand\" href=\"%s\">%s</a>\n",
-             page->root, page->is_rs_page ? "RFC network" : "RFC library");
+        html_printf(out, "<meta name=\"robots\" content=\"noindex, nofollow\">\n");
+    html_page_begin_body(out);
+    html_printf(out,
+                "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to content</a>"
+                "<a class=\"brand\" href=\"%s\">%s</a>\n",
+                page->root_path, page->is_rs_page ? "RFC network" : "RFC library");
     if (!page->is_front_page)
-        site_search_box(out, page);
-    html_put(out, "</header>\n");
+        site_write_search_box(out, page);
+    html_printf(out, "</header>\n");
 }
 
 void site_end(struct buf *out, const struct site_page *page)
 {
-    html_put(out, "<footer><span>Served by p2pdi</span>\n");
+    html_printf(out, "<footer><span>Served by p2pdi</span>\n");
     if (page->is_rs_page)
-        html_put(out,
-                 "<a href=\"%speers.tsv\">peers.tsv</a> <a href=\"%speers.json\">peers.json</a>\n",
-                 page->root, page->root);
+        html_printf(
+            out, "<a href=\"%speers.tsv\">peers.tsv</a> <a href=\"%speers.json\">peers.json</a>\n",
+            page->root_path, page->root_path);
     else
-        html_put(out,
-                 "<a href=\"%srfc/\">All files</a> <a href=\"%sindex.tsv\">index.tsv</a> "
-                 "<a href=\"%sindex.json\">index.json</a>\n",
-                 page->root, page->root, page->root);
-    html_put(out, "<a href=\"%smetrics\">metrics</a></footer>\n", page->root);
+        html_printf(out,
+                    "<a href=\"%srfc/\">All files</a> <a href=\"%sindex.tsv\">index.tsv</a> "
+                    "<a href=\"%sindex.json\">index.json</a>\n",
+                    page->root_path, page->root_path, page->root_path);
+    html_printf(out, "<a href=\"%smetrics\">metrics</a></footer>\n", page->root_path);
     html_page_end(out);
 }
 
-void site_root(struct buf *out, struct slice path)
+void site_write_root_path(struct buf *out, struct slice path)
 {
     const size_t before = out->len;
 
@@ -96,24 +96,27 @@ void site_root(struct buf *out, struct slice path)
         buf_append_str(out, "./");
 }
 
-void site_not_found(struct buf *out, const char *root, bool is_rs_page)
+void site_write_not_found(struct buf *out, const char *root, bool is_rs_page)
 {
-    const struct site_page page = {
-        .title = "Page not found", .root = root, .is_front_page = true, .is_rs_page = is_rs_page};
+    const struct site_page page = {.title = "Page not found",
+                                   .root_path = root,
+                                   .is_front_page = true,
+                                   .is_rs_page = is_rs_page};
 
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>Page not found</h1>\n<p>There is no page at this address. "
-                  "To find an RFC, search by keyword or enter its number.</p>\n");
-    site_search_box(out, &page);
-    html_put(out, "</main>\n");
+    html_printf(out,
+                "<main id=\"main\"><h1>Page not found</h1>\n<p>There is no page at this address. "
+                "To find an RFC, search by keyword or enter its number.</p>\n");
+    site_write_search_box(out, &page);
+    html_printf(out, "</main>\n");
     site_end(out, &page);
 }
 
-void site_count(struct buf *out, size_t n, const char *noun)
+void site_write_count(struct buf *out, size_t n, const char *noun)
 {
     if (n >= 1000)
         buf_printf(out, "%zu,%03zu", n / 1000, n % 1000);
     else
         buf_append_u64(out, n);
-    html_put(out, " %s%s", noun, n == 1 ? "" : "s");
+    html_printf(out, " %s%s", noun, n == 1 ? "" : "s");
 }

@@ -283,10 +283,10 @@ static enum di_err write_not_found_page(const struct service_request *q, struct 
     struct buf root, text;
     buf_init(&root, PAGE_MAX);
     buf_init(&text, PAGE_MAX);
-    site_root(&root, q->wire->target);
+    site_write_root_path(&root, q->wire->target);
     buf_append_char(&root, '\0');
     if (buf_status(&root) == DI_OK)
-        site_not_found(&text, buf_bytes(&root), is_rs_page);
+        site_write_not_found(&text, buf_bytes(&root), is_rs_page);
     *out = text.len > 0 && buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     buf_fini(&root);
@@ -372,7 +372,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
     if (slice_equal(q->wire->target, SLICE("/metrics"))) {
         type = "text/plain; version=0.0.4; charset=utf-8";
         err = write_metrics(q->service, &page);
-    } else if (site_static_file(q->wire->target, &file, &type)) {
+    } else if (site_find_static_file(q->wire->target, &file, &type)) {
         err = copy_static_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {

@@ -81,7 +81,7 @@ static void put_wrapped(struct buf *out, const char *margin, struct slice text)
 void page_heading(struct page *p, const char *title)
 {
     if (p->format == PAGE_HTML) {
-        html_put(p->out, "<h2>%s</h2>\n", title);
+        html_printf(p->out, "<h2>%s</h2>\n", title);
         return;
     }
     put_blank_line(p);
@@ -95,7 +95,7 @@ void page_paragraph(struct page *p)
     struct slice text = slice_trim(consume_text(p));
 
     if (p->format == PAGE_HTML) {
-        html_put(p->out, "<p>%.*s</p>\n", (int)text.n, text.p);
+        html_printf(p->out, "<p>%.*s</p>\n", (int)text.n, text.p);
     } else {
         put_blank_line(p);
         put_wrapped(p->out, "", text);
@@ -105,7 +105,7 @@ void page_paragraph(struct page *p)
 void page_command(struct page *p, const char *command)
 {
     if (p->format == PAGE_HTML)
-        html_put(p->out, "<p><code>%s</code></p>\n", command);
+        html_printf(p->out, "<p><code>%s</code></p>\n", command);
     else
         buf_printf(p->out, "\n    %s\n", command);
 }
@@ -115,7 +115,7 @@ void page_legend(struct page *p)
     struct slice text = slice_trim(consume_text(p));
 
     if (p->format == PAGE_HTML)
-        html_put(p->out, "<p class=\"legend\">%.*s</p>\n", (int)text.n, text.p);
+        html_printf(p->out, "<p class=\"legend\">%.*s</p>\n", (int)text.n, text.p);
     else
         put_wrapped(p->out, "  ", text);
 }
@@ -123,8 +123,8 @@ void page_legend(struct page *p)
 static void put_message(struct page *p, const char *label, struct slice lines)
 {
     if (p->format == PAGE_HTML) {
-        html_put(p->out, "<dl><dt>%s</dt><dd><pre>%.*s</pre></dd></dl>\n", label, (int)lines.n,
-                 lines.p);
+        html_printf(p->out, "<dl><dt>%s</dt><dd><pre>%.*s</pre></dd></dl>\n", label, (int)lines.n,
+                    lines.p);
         return;
     }
     buf_printf(p->out, "  %s:\n", label);
@@ -138,13 +138,13 @@ static void put_message(struct page *p, const char *label, struct slice lines)
 void page_exchange(struct page *p, const char *title, struct slice request, struct slice response)
 {
     if (p->format == PAGE_HTML)
-        html_put(p->out, "<section>\n<h3>%s</h3>\n", title);
+        html_printf(p->out, "<section>\n<h3>%s</h3>\n", title);
     else
         buf_printf(p->out, "\n%s\n", title);
     put_message(p, "Request", request);
     put_message(p, "Response", response);
     if (p->format == PAGE_HTML)
-        html_put(p->out, "</section>\n");
+        html_printf(p->out, "</section>\n");
 }
 
 /*
@@ -165,19 +165,19 @@ static void put_html_table(struct buf *out, struct slice rows, size_t text_colum
 {
     struct slice cells[CELLS_MAX];
 
-    html_put(out, "<div class=\"table\"><table>\n<thead>");
+    html_printf(out, "<div class=\"table\"><table>\n<thead>");
     for (size_t row = 0, count; (count = next_row(&rows, cells)) > 0; row++) {
         const char *tag = row == 0 ? "th" : "td";
 
-        html_put(out, "<tr>");
+        html_printf(out, "<tr>");
         for (size_t i = 0; i < count; i++)
-            html_put(out, "<%s class=\"%s\">%.*s</%s>", tag, i < text_columns ? "word" : "number",
-                     (int)cells[i].n, cells[i].p, tag);
-        html_put(out, "</tr>\n");
+            html_printf(out, "<%s class=\"%s\">%.*s</%s>", tag,
+                        i < text_columns ? "word" : "number", (int)cells[i].n, cells[i].p, tag);
+        html_printf(out, "</tr>\n");
         if (row == 0)
-            html_put(out, "</thead>\n");
+            html_printf(out, "</thead>\n");
     }
-    html_put(out, "</table></div>\n");
+    html_printf(out, "</table></div>\n");
 }
 
 static void put_text_table(struct buf *out, struct slice rows, size_t text_columns)

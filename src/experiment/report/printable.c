@@ -56,9 +56,9 @@ static void put_explanation_section(struct page *p, const struct experiment *e)
 static void put_section(struct page *p, const struct experiment *e,
                         void (*put)(struct page *p, const struct experiment *e))
 {
-    html_put(p->out, "<section>\n");
+    html_printf(p->out, "<section>\n");
     put(p, e);
-    html_put(p->out, "</section>\n");
+    html_printf(p->out, "</section>\n");
 }
 
 void report_html(struct buf *out, const struct experiment *e)
@@ -69,16 +69,16 @@ void report_html(struct buf *out, const struct experiment *e)
     page_init(&p, out, PAGE_HTML);
     p.is_file = true;
     buf_init(&svg, out->max);
-    html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .style = style});
-    html_page_body(out);
-    html_put(out, "<main>\n<h1>%s</h1>\n", PAGE_TITLE);
+    html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .inline_css = style});
+    html_page_begin_body(out);
+    html_printf(out, "<main>\n<h1>%s</h1>\n", PAGE_TITLE);
     put_question(&p, e);
     svg_arrangements(&svg, e);
     embed_svg(out, &svg);
-    html_put(out, "<div class=\"answer\">\n");
+    html_printf(out, "<div class=\"answer\">\n");
     put_answer(&p, e);
     put_comparisons(&p, e);
-    html_put(out, "</div>\n");
+    html_printf(out, "</div>\n");
     if (experiment_completed_count(e) > 0) {
         report_svg_totals(&svg, e);
         embed_svg(out, &svg);
@@ -90,17 +90,17 @@ void report_html(struct buf *out, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
-        html_put(out, "<section>\n");
+        html_printf(out, "<section>\n");
         put_task(&p, e, t, false);
         report_svg_run(&svg, e, t);
         embed_svg(out, &svg);
-        html_put(out, "</section>\n");
+        html_printf(out, "</section>\n");
     }
     put_interrupted(&p, e);
     put_section(&p, e, put_sums);
     put_section(&p, e, put_indexes);
     put_messages(&p, e);
-    html_put(out, "</main>\n");
+    html_printf(out, "</main>\n");
     html_page_end(out);
     buf_fini(&svg);
     page_fini(&p);

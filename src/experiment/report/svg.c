@@ -58,11 +58,11 @@ void svg_begin(struct buf *out, int64_t width, int64_t height, const char *title
 {
     struct value_text w = svg_length(width), h = svg_length(height);
 
-    html_put(out,
-             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-             "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" viewBox=\"0 0 %s %s\""
-             " width=\"%s\" height=\"%s\">\n<title>%s</title>\n<desc>%s</desc>\n<style>\n",
-             w.s, h.s, w.s, h.s, title, desc);
+    html_printf(out,
+                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+                "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" viewBox=\"0 0 %s %s\""
+                " width=\"%s\" height=\"%s\">\n<title>%s</title>\n<desc>%s</desc>\n<style>\n",
+                w.s, h.s, w.s, h.s, title, desc);
     buf_append_str(out, style);
     buf_append_str(out, "</style>\n");
     svg_rect(out, 0, 0, width, height, "bg");
@@ -76,23 +76,23 @@ void svg_end(struct buf *out)
 void svg_text(struct buf *out, int64_t x, int64_t y, enum svg_anchor anchor, const char *css_class,
               const char *text)
 {
-    html_put(out, "<text x=\"%s\" y=\"%s\"", svg_length(x).s, svg_length(y).s);
+    html_printf(out, "<text x=\"%s\" y=\"%s\"", svg_length(x).s, svg_length(y).s);
     if (anchor != SVG_START)
-        html_put(out, " text-anchor=\"%s\"", anchor == SVG_MIDDLE ? "middle" : "end");
-    html_put(out, " class=\"%s\">%s</text>\n", css_class, text);
+        html_printf(out, " text-anchor=\"%s\"", anchor == SVG_MIDDLE ? "middle" : "end");
+    html_printf(out, " class=\"%s\">%s</text>\n", css_class, text);
 }
 
 void svg_line(struct buf *out, int64_t x1, int64_t y1, int64_t x2, int64_t y2,
               const char *css_class)
 {
-    html_put(out, "<line x1=\"%s\" y1=\"%s\" x2=\"%s\" y2=\"%s\" class=\"%s\"/>\n",
-             svg_length(x1).s, svg_length(y1).s, svg_length(x2).s, svg_length(y2).s, css_class);
+    html_printf(out, "<line x1=\"%s\" y1=\"%s\" x2=\"%s\" y2=\"%s\" class=\"%s\"/>\n",
+                svg_length(x1).s, svg_length(y1).s, svg_length(x2).s, svg_length(y2).s, css_class);
 }
 
 void svg_rect(struct buf *out, int64_t x, int64_t y, int64_t width, int64_t height,
               const char *css_class)
 {
-    html_put(out, "<rect x=\"%s\" y=\"%s\" width=\"%s\" height=\"%s\" class=\"%s\"/>\n",
-             svg_length(x).s, svg_length(y).s, svg_length(width).s, svg_length(height).s,
-             css_class);
+    html_printf(out, "<rect x=\"%s\" y=\"%s\" width=\"%s\" height=\"%s\" class=\"%s\"/>\n",
+                svg_length(x).s, svg_length(y).s, svg_length(width).s, svg_length(height).s,
+                css_class);
 }

@@ -11,7 +11,7 @@
 static void put_property(struct page *p, const char *name, const char *value)
 {
     if (p->format == PAGE_HTML)
-        html_put(p->out, "<dl><dt>%s</dt><dd>%s</dd></dl>\n", name, value);
+        html_printf(p->out, "<dl><dt>%s</dt><dd>%s</dd></dl>\n", name, value);
     else
         buf_printf(p->out, "%-9s  %s\n", name, value);
 }

@@ -24,8 +24,9 @@ static void write_file_rows(struct buf *out, struct library *lib, uint32_t rfc)
         if (doc == NULL)
             continue;
         text_format_bytes(doc->size_bytes, size);
-        html_put(out, "<tr><td><a href=\"rfc%u.%s\">rfc%u.%s</a></td><td>%s</td><td>%s</td></tr>\n",
-                 rfc, suffix, rfc, suffix, size, doc->title);
+        html_printf(out,
+                    "<tr><td><a href=\"rfc%u.%s\">rfc%u.%s</a></td><td>%s</td><td>%s</td></tr>\n",
+                    rfc, suffix, rfc, suffix, size, doc->title);
         library_doc_unref(doc);
     }
 }
@@ -38,28 +39,29 @@ static void write_companion_rows(struct buf *out, struct library *lib)
         if (!serve_find_public(lib, c, &f))
             continue;
         text_format_bytes(f.id.size_bytes, size);
-        html_put(out, "<tr><td><a href=\"%s\">%s</a></td><td>%s</td><td></td></tr>\n",
-                 companion_name(c), companion_name(c), size);
+        html_printf(out, "<tr><td><a href=\"%s\">%s</a></td><td>%s</td><td></td></tr>\n",
+                    companion_name(c), companion_name(c), size);
     }
 }
 
 enum di_err dir_listing_write(const struct serve *s, struct buf *out, struct shared_body_meta *meta)
 {
-    const struct site_page page = {.title = "All files", .root = "../", .can_be_crawled = true};
+    const struct site_page page = {
+        .title = "All files", .root_path = "../", .can_be_crawled = true};
     struct library *lib = s->env->library;
     struct numbers own = {0};
     if (lib == NULL)
         return DI_BUSY;
     catalog_walk(s->catalog, RFC_SCOPE_OWN, meta->version, add_number, &own);
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>All files</h1>\n<p class=\"faint\">This peer holds ");
-    site_count(out, own.count, "RFC");
-    html_put(out, ".</p>\n<table class=\"files\">\n"
-                  "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
+    html_printf(out, "<main id=\"main\"><h1>All files</h1>\n<p class=\"faint\">This peer holds ");
+    site_write_count(out, own.count, "RFC");
+    html_printf(out, ".</p>\n<table class=\"files\">\n"
+                     "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
     write_companion_rows(out, lib);
     for (size_t i = 0; i < own.count; i++)
         write_file_rows(out, lib, own.n[i]);
-    html_put(out, "</table></main>\n");
+    html_printf(out, "</table></main>\n");
     site_end(out, &page);
     shared_body_set_headers(meta, out, HTML_POLICY);
     enum di_err err = own.err;

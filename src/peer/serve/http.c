@@ -90,7 +90,7 @@ static void redirect_to_page(struct service_request *q, const struct rfc_address
 {
     struct buf location;
     buf_init(&location, LOCATION_MAX);
-    site_root(&location, q->wire->target);
+    site_write_root_path(&location, q->wire->target);
     rfc_address_append_page_path(&location, a);
     buf_append_char(&location, '\0');
     if (buf_status(&location) == DI_OK)

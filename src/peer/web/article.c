@@ -46,7 +46,7 @@ static void put_title(const struct article *a, const struct rfc_section *s)
     }
     for (const struct rfc_line *l = first; l < first + s->heading_lines; l++)
         if (l->text[strspn(l->text, " -=_*~")] != '\0') /* skips the heading's underline */
-            html_put(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
+            html_printf(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
 }
 
 static void put_heading(struct article *a, const struct rfc_block *b)
@@ -56,21 +56,21 @@ static void put_heading(struct article *a, const struct rfc_block *b)
     int level = s->depth < 4 ? s->depth + 2 : 6;
 
     a->heading_id = id;
-    html_put(a->out, "<h%d", level);
+    html_printf(a->out, "<h%d", level);
     if (id[0] != '\0')
-        html_put(a->out, " id=\"%s\"", id);
-    html_put(a->out, ">");
+        html_printf(a->out, " id=\"%s\"", id);
+    html_printf(a->out, ">");
     for (size_t i = s->line; i < s->line + s->heading_lines; i++)
         article_put_anchors(a, i);
-    html_put(a->out, "<a");
+    html_printf(a->out, "<a");
     article_put_href(a, b->line);
     put_title(a, s);
-    html_put(a->out, "</a></h%d>\n", level);
+    html_printf(a->out, "</a></h%d>\n", level);
     remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
     if (s->body_offset > 0) {
-        html_put(a->out, "<p class=\"i0\">");
+        html_printf(a->out, "<p class=\"i0\">");
         put_reflowed(a, b, s->body_offset);
-        html_put(a->out, "</p>\n");
+        html_printf(a->out, "</p>\n");
     }
 }
 
@@ -112,26 +112,26 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
     const struct rfc_line *lines = a->text->lines, *first = &lines[b->line];
     const size_t from = first->indent + (size_t)b->marker_len;
 
-    html_put(a->out, "<p class=\"i%u%s%s\">", indent_steps(a, b), paragraph_class(a, b),
-             b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
+    html_printf(a->out, "<p class=\"i%u%s%s\">", indent_steps(a, b), paragraph_class(a, b),
+                b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
     if (b->marker_len > 0) {
-        html_put(a->out, "<span>");
+        html_printf(a->out, "<span>");
         article_put_linked(a, b->line, first->indent, from);
-        html_put(a->out, "</span> <span>");
+        html_printf(a->out, "</span> <span>");
     }
     if (article_id_at(a, b->line)[0] == '\0')
         a->is_target[b->line] = true;
     put_reflowed(a, b, from);
-    html_put(a->out, "<a class=\"here\" title=\"Link\"");
+    html_printf(a->out, "<a class=\"here\" title=\"Link\"");
     article_put_href(a, b->line);
-    html_put(a->out, "</a>");
-    html_put(a->out, b->marker_len > 0 ? "</span></p>\n" : "</p>\n");
+    html_printf(a->out, "</a>");
+    html_printf(a->out, b->marker_len > 0 ? "</span></p>\n" : "</p>\n");
 }
 
 /* Writes an aside without the "|" before its lines. The style sheet draws that bar. */
 static void put_aside(struct article *a, const struct rfc_block *b)
 {
-    html_put(a->out, "<blockquote class=\"i%u\"><p>", indent_steps(a, b));
+    html_printf(a->out, "<blockquote class=\"i%u\"><p>", indent_steps(a, b));
     for (size_t i = b->line; i < b->end; i++) {
         const struct rfc_line *l = &a->text->lines[i];
         const size_t from = l->indent + strspn(l->text + l->indent, "| ");
@@ -139,11 +139,11 @@ static void put_aside(struct article *a, const struct rfc_block *b)
         article_put_anchors(a, i);
         article_put_words(a, i, from, l->len);
         if (from == l->len)
-            html_put(a->out, "</p>\n<p>");
+            html_printf(a->out, "</p>\n<p>");
         else
             article_put_line_end(a, i);
     }
-    html_put(a->out, "</p></blockquote>\n");
+    html_printf(a->out, "</p></blockquote>\n");
 }
 
 /* May a printed page break before this line? Not within a drawing or before its caption. */
@@ -176,15 +176,15 @@ static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
     for (size_t i = line; i < end; i++)
         width = DI_MAX(width, lines[i].len);
     markup_begin_pre(a->out, width - indent, is_tall ? " tall" : "");
-    html_put(a->out, is_tall ? "<span>" : "");
+    html_printf(a->out, is_tall ? "<span>" : "");
     for (size_t i = line; i < end; i++) {
         if (is_tall && can_break_page_before(&lines[i], &lines[line]))
-            html_put(a->out, "</span><span>");
+            html_printf(a->out, "</span><span>");
         article_put_anchors(a, i);
         article_put_words(a, i, indent, lines[i].len);
-        html_put(a->out, i + 1 < end ? "\n" : "");
+        html_printf(a->out, i + 1 < end ? "\n" : "");
     }
-    html_put(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
+    html_printf(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
 }
 
 /* ---- tables ---------------------------------------------------------------------------------- */
@@ -204,9 +204,9 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
         if (cell.n == 0)
             continue;
         if (has_words && !rfc_table_wraps(l, column))
-            html_put(a->out, "<br>");
+            html_printf(a->out, "<br>");
         else if (has_words && !is_joined)
-            html_put(a->out, "\n");
+            html_printf(a->out, "\n");
         article_put_words(a, line, from, from + cell.n);
         has_words = true;
         is_joined =
@@ -220,9 +220,9 @@ static void put_table(struct article *a, const struct rfc_table *t)
     const struct rfc_line *lines = a->text->lines;
     size_t line = (size_t)(t->top - lines), bottom = (size_t)(t->bottom - lines);
 
-    html_put(a->out, "<figure tabindex=\"0\">");
+    html_printf(a->out, "<figure tabindex=\"0\">");
     article_put_anchors(a, line);
-    html_put(a->out, "<table>\n");
+    html_printf(a->out, "<table>\n");
     while (line < bottom) {
         const bool is_head = &lines[line] < t->middle;
 
@@ -231,24 +231,24 @@ static void put_table(struct article *a, const struct rfc_table *t)
             line++;
             continue;
         }
-        html_put(a->out, "<tr>");
+        html_printf(a->out, "<tr>");
         for (size_t c = 0; c < t->columns; c++) {
-            html_put(a->out, is_head ? "<th>" : "<td>");
+            html_printf(a->out, is_head ? "<th>" : "<td>");
             put_cell(a, line, line + n, c);
-            html_put(a->out, is_head ? "</th>" : "</td>");
+            html_printf(a->out, is_head ? "</th>" : "</td>");
         }
-        html_put(a->out, "</tr>\n");
+        html_printf(a->out, "</tr>\n");
         line += n;
     }
-    html_put(a->out, "</table>");
+    html_printf(a->out, "</table>");
     article_put_anchors(a, line++);
     if (t->end > &lines[line]) {
-        html_put(a->out, "<figcaption>");
+        html_printf(a->out, "<figcaption>");
         put_reflowed(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
                      lines[line + 1].indent);
-        html_put(a->out, "</figcaption>");
+        html_printf(a->out, "</figcaption>");
     }
-    html_put(a->out, "</figure>\n");
+    html_printf(a->out, "</figure>\n");
 }
 
 /* Writes preformatted lines: ASCII tables as <table>, and the rest as <pre>. */
@@ -312,9 +312,9 @@ static void put_block(struct article *a, const struct rfc_block *b)
     } else if (b->kind == RFC_BLOCK_ASIDE) {
         put_aside(a, b);
     } else if (fold != NULL) {
-        html_put(a->out, "<details class=\"printed\"><summary>%s</summary>", fold);
+        html_printf(a->out, "<details class=\"printed\"><summary>%s</summary>", fold);
         put_pre(a, line, b->end, b->indent);
-        html_put(a->out, "</details>\n");
+        html_printf(a->out, "</details>\n");
     } else {
         for (size_t end; (end = next_erratum_line(a)) < b->end; line = end) {
             put_preformatted(a, line, end, b->indent);
@@ -347,21 +347,21 @@ static void put_contents(const struct article *a)
     for (size_t i = 0; i < t->section_count && a->extras->hit != NULL; i++)
         if (t->sections[i].line <= a->hit.line && t->sections[i].depth < CONTENTS_DEPTH)
             hit_section = &t->sections[i];
-    html_put(a->out,
-             "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
-             "<a class=\"close\" href=\"#stay\">Close</a>"
-             "<a href=\"#main\">Top of RFC %u</a><ol>\n",
-             t->rfc);
+    html_printf(a->out,
+                "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
+                "<a class=\"close\" href=\"#stay\">Close</a>"
+                "<a href=\"#main\">Top of RFC %u</a><ol>\n",
+                t->rfc);
     for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
          s++) {
         if (s->depth >= CONTENTS_DEPTH)
             continue;
-        html_put(a->out, "<li class=\"i%d%s\"><a", s->depth, s == hit_section ? " of-hit" : "");
+        html_printf(a->out, "<li class=\"i%d%s\"><a", s->depth, s == hit_section ? " of-hit" : "");
         article_put_href(a, s->line);
-        html_put(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
-                 s->title);
+        html_printf(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
+                    s->title);
     }
-    html_put(a->out, "</ol></nav><span id=\"stay\"></span>\n");
+    html_printf(a->out, "</ol></nav><span id=\"stay\"></span>\n");
 }
 
 static enum di_err put_article(struct article *a, const struct rfc_block *blocks, size_t count)
@@ -377,7 +377,7 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
         put_block(a, &blocks[i]);
     }
     put_errata_before(a, t->count);
-    html_put(a->out, "</article>\n");
+    html_printf(a->out, "</article>\n");
     if (t->section_count > 0)
         put_contents(a);
     return DI_OK;

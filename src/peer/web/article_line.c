@@ -38,11 +38,11 @@ void article_put_href(const struct article *a, size_t line)
 {
     const char *id = article_id_at(a, line);
 
-    html_put(a->out, " href=\"#");
-    html_url_part(a->out, slice_of(id));
+    html_printf(a->out, " href=\"#");
+    html_url_component(a->out, slice_of(id));
     if (id[0] == '\0')
-        html_put(a->out, "line-%u", a->text->lines[line].source_line);
-    html_put(a->out, "\">");
+        html_printf(a->out, "line-%u", a->text->lines[line].source_line);
+    html_printf(a->out, "\">");
 }
 
 void article_put_anchors(struct article *a, size_t line)
@@ -52,11 +52,11 @@ void article_put_anchors(struct article *a, size_t line)
     for (; a->anchors_written < all->count && all->at[a->anchors_written].line <= line;
          a->anchors_written++)
         if (all->at[a->anchors_written].id != a->heading_id)
-            html_put(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
+            html_printf(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
     if (a->is_target[line])
-        html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source_line);
+        html_printf(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source_line);
     if (a->hit.line == line)
-        html_put(a->out, "<span id=\"hit\"></span>");
+        html_printf(a->out, "<span id=\"hit\"></span>");
 }
 
 /* ---- words ----------------------------------------------------------------------------------- */
@@ -70,8 +70,8 @@ static void put_text(const struct article *a, size_t line, const char *at, size_
     const size_t end = line == a->hit.last_line ? DI_MIN(a->hit.to, to) : to;
 
     if (a->hit.line <= line && line <= a->hit.last_line && first < end) {
-        html_put(a->out, "%.*s<mark>%.*s</mark>", (int)(first - from), text + from,
-                 (int)(end - first), text + first);
+        html_printf(a->out, "%.*s<mark>%.*s</mark>", (int)(first - from), text + from,
+                    (int)(end - first), text + first);
         from = end;
     }
     html_text(a->out, (struct slice){text + from, to - from});
@@ -135,9 +135,9 @@ static void put_plain(const struct article *a, size_t line, size_t from, size_t 
         if (key.n == 0 || key.p + key.n > end)
             break;
         put_text(a, line, at, (size_t)(key.p - at));
-        html_put(a->out, "<b class=\"bcp14\">");
+        html_printf(a->out, "<b class=\"bcp14\">");
         put_text(a, line, key.p, key.n);
-        html_put(a->out, "</b>");
+        html_printf(a->out, "</b>");
         at = key.p + key.n;
     }
     put_text(a, line, at, (size_t)(end - at));
@@ -154,13 +154,13 @@ void article_put_linked(const struct article *a, size_t line, size_t from, size_
             continue;
         put_plain(a, line, from, l->from);
         if (l->rfc == 0) {
-            html_put(a->out, "<a");
+            html_printf(a->out, "<a");
             article_put_href(a, l->target_line);
         } else {
             markup_begin_link(a->out, l->rfc, l->section, &a->extras->cited);
         }
         put_text(a, line, text + l->from, (size_t)(l->to - l->from));
-        html_put(a->out, "</a>");
+        html_printf(a->out, "</a>");
         from = l->to;
     }
     if (from < to)
@@ -182,9 +182,9 @@ void article_put_words(struct article *a, size_t line, size_t from, size_t end)
         const size_t to = w->last_line == line ? w->to : l->len;
 
         article_put_linked(a, line, from, first);
-        html_put(a->out, "<a href=\"%s\" rel=\"noreferrer\">", w->text);
+        html_printf(a->out, "<a href=\"%s\" rel=\"noreferrer\">", w->text);
         put_text(a, line, l->text + first, to - first);
-        html_put(a->out, "</a>");
+        html_printf(a->out, "</a>");
         from = to;
     }
     article_put_linked(a, line, from, end);
@@ -201,5 +201,5 @@ void article_put_line_end(const struct article *a, size_t line)
     if (rfc_line_joins_next(l) && !ends_with_url)
         return;
     const bool is_in_hit = a->hit.line <= line && line < a->hit.last_line;
-    html_put(a->out, is_in_hit ? "<mark>\n</mark>" : "\n");
+    html_printf(a->out, is_in_hit ? "<mark>\n</mark>" : "\n");
 }

@@ -9,11 +9,11 @@
 
 static void put_location(struct buf *out, const struct rfc_finding *location, bool has_title)
 {
-    html_put(out, "<a href=\"%u", location->rfc);
+    html_printf(out, "<a href=\"%u", location->rfc);
     markup_fragment(out, location->section);
-    html_put(out, "\">%u#%s</a>", location->rfc, location->section);
+    html_printf(out, "\">%u#%s</a>", location->rfc, location->section);
     if (location->title[0] != '\0' && (has_title || location->section[0] == '\0'))
-        html_put(out, " %s", location->title);
+        html_printf(out, " %s", location->title);
 }
 
 static void put_locations(struct buf *out, const struct rfc_diff_item *item)
@@ -22,7 +22,7 @@ static void put_locations(struct buf *out, const struct rfc_diff_item *item)
         put_location(out, &item->old, true);
     for (size_t i = 0; i < item->later_count; i++) {
         if (i > 0 || item->old.rfc != 0)
-            html_put(out, i > 0 ? ", " : " → ");
+            html_printf(out, i > 0 ? ", " : " → ");
         put_location(out, &item->later[i], strcmp(item->later[i].title, item->old.title) != 0);
     }
 }
@@ -31,10 +31,10 @@ static void put_locations(struct buf *out, const struct rfc_diff_item *item)
 static void put_marked_diff(struct buf *out, const char *s)
 {
     bool is_deletion = false;
-    html_put(out, "<div class=\"words\">");
+    html_printf(out, "<div class=\"words\">");
     while (*s != '\0') {
         const size_t indent = strspn(s, " ");
-        html_put(out, "<p><span>%.*s</span><span>", (int)indent, s);
+        html_printf(out, "<p><span>%.*s</span><span>", (int)indent, s);
         s += indent;
         while (*s != '\0' && *s != '\n') {
             const size_t n = strcspn(s, "\n" RFC_DIFF_MARKS);
@@ -50,11 +50,11 @@ static void put_marked_diff(struct buf *out, const char *s)
                 s++;
             }
         }
-        html_put(out, "</span></p>\n");
+        html_printf(out, "</span></p>\n");
         if (*s == '\n')
             s++;
     }
-    html_put(out, "</div>\n");
+    html_printf(out, "</div>\n");
 }
 
 /* Writes the tag for the kind of change. In the overview it links to the section's comparison. */
@@ -64,14 +64,14 @@ static void put_change_tag(struct buf *out, const struct page_request *v,
     const struct rfc_finding *old = &item->old;
 
     if (item->kind != RFC_DIFF_ROW || old->rfc == 0) {
-        html_put(out, "<span class=\"tag %s\">%s</span> ", item->change, item->change);
+        html_printf(out, "<span class=\"tag %s\">%s</span> ", item->change, item->change);
         return;
     }
-    html_put(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change, old->rfc);
-    html_url_part(out, slice_of(old->section[0] != '\0' ? old->section : old->title));
+    html_printf(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change, old->rfc);
+    html_url_component(out, slice_of(old->section[0] != '\0' ? old->section : old->title));
     if (v->against.rfc != 0)
-        html_put(out, "&amp;against=%u", v->against.rfc);
-    html_put(out, "\">%s</a> ", item->change);
+        html_printf(out, "&amp;against=%u", v->against.rfc);
+    html_printf(out, "\">%s</a> ", item->change);
 }
 
 static void put_item(struct buf *out, const struct page_request *v,
@@ -81,20 +81,20 @@ static void put_item(struct buf *out, const struct page_request *v,
     const char *tag = item->kind == RFC_DIFF_TEXT ? "h3" : "h2";
 
     if (item->kind == RFC_DIFF_NOTE) {
-        html_put(out, "<p class=\"remark\">%s</p>\n", item->summary);
+        html_printf(out, "<p class=\"remark\">%s</p>\n", item->summary);
     } else if (is_listed) {
-        html_put(out, "<p class=\"row\">");
+        html_printf(out, "<p class=\"row\">");
         put_change_tag(out, v, item);
-        html_put(out, "<span>");
+        html_printf(out, "<span>");
         put_locations(out, item);
-        html_put(out, " <small>%s</small></span></p>\n", item->summary);
+        html_printf(out, " <small>%s</small></span></p>\n", item->summary);
     } else {
-        html_put(out, "<%s>", tag);
+        html_printf(out, "<%s>", tag);
         put_locations(out, item);
-        html_put(out, "</%s>\n<p class=\"faint\">", tag);
+        html_printf(out, "</%s>\n<p class=\"faint\">", tag);
         if (item->change[0] != '\0')
             put_change_tag(out, v, item);
-        html_put(out, "%s</p>\n", item->summary);
+        html_printf(out, "%s</p>\n", item->summary);
     }
     if (item->text != NULL)
         put_marked_diff(out, item->text);
@@ -112,23 +112,23 @@ enum di_err diff_page(const struct page_request *v, const struct page_source *so
 
     (void)snprintf(title, sizeof title, "What changed since RFC %u", v->rfc);
 
-    const struct site_page page = {.title = title, .root = "../"};
+    const struct site_page page = {.title = title, .root_path = "../"};
 
     site_begin(out, &page);
-    html_put(out,
-             "<main id=\"main\" class=\"reader diff\"><h1>What changed since <a href=\"%u\">RFC "
-             "%u</a></h1>\n",
-             v->rfc, v->rfc);
+    html_printf(out,
+                "<main id=\"main\" class=\"reader diff\"><h1>What changed since <a href=\"%u\">RFC "
+                "%u</a></h1>\n",
+                v->rfc, v->rfc);
     put_gaps(out, &doc->gaps);
     if (doc->text == NULL)
-        html_put(out, "<p class=\"notice\">The text of this RFC is not available.</p>\n");
+        html_printf(out, "<p class=\"notice\">The text of this RFC is not available.</p>\n");
     if (doc->diff.failure[0] != '\0')
-        html_put(out, "<p class=\"notice\">Cannot compare: %s.</p>\n", doc->diff.failure);
+        html_printf(out, "<p class=\"notice\">Cannot compare: %s.</p>\n", doc->diff.failure);
     for (size_t i = 0; i < doc->diff.count; i++)
         put_item(out, v, &doc->diff.items[i]);
     if (v->section[0] != '\0')
-        html_put(out, "<p class=\"pages\"><a href=\"%u-diff\">All sections</a></p>\n", v->rfc);
-    html_put(out, "</main>\n");
+        html_printf(out, "<p class=\"pages\"><a href=\"%u-diff\">All sections</a></p>\n", v->rfc);
+    html_printf(out, "</main>\n");
     site_end(out, &page);
     return err == DI_OK && doc->diff.count == 0 ? DI_NOT_FOUND : err;
 }

@@ -90,22 +90,22 @@ void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standin
     bool is_standard = !is_obsolete && (status == RFC_STATUS_INTERNET_STANDARD ||
                                         status == RFC_STATUS_BEST_CURRENT_PRACTICE);
     if (is_obsolete)
-        html_put(out, "<span class=\"tag obsolete\">Obsolete</span> ");
+        html_printf(out, "<span class=\"tag obsolete\">Obsolete</span> ");
     else if (standing == RFC_STANDING_UPDATED)
-        html_put(out, "<span class=\"tag updated\">Updated</span> ");
+        html_printf(out, "<span class=\"tag updated\">Updated</span> ");
     if (status != RFC_STATUS_UNKNOWN)
-        html_put(out, "<span class=\"tag%s\">%s</span> ", is_standard ? " standard" : "",
-                 rfc_status_text(status));
+        html_printf(out, "<span class=\"tag%s\">%s</span> ", is_standard ? " standard" : "",
+                    rfc_status_text(status));
     if (year != 0)
-        html_put(out, "%u", year);
+        html_printf(out, "%u", year);
 }
 
 void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
     for (size_t i = 0; i < gaps->count; i++)
-        html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
+        html_printf(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
     if (gaps->is_standing_unknown)
-        html_put(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
+        html_printf(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
 
 void find_title(const struct page_source *source, uint32_t rfc, char out[RFC_TITLE_SIZE])
@@ -134,39 +134,39 @@ static void put_entry(struct buf *out, const struct page_source *source,
     const enum library_format format = held_format(source->library, b->rfc);
     const bool has_no_plain_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
     find_title(source, b->rfc, title);
-    html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
+    html_printf(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
     /* Link straight to the file, since the RFC's page would contain only this link. */
     if (has_no_plain_text && title[0] == '\0')
-        html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
-                 library_format_suffix(format), b->rfc, library_format_suffix(format));
+        html_printf(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
+                    library_format_suffix(format), b->rfc, library_format_suffix(format));
     else
-        html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_local ? "" : " rel=nofollow",
-                 title[0] != '\0' ? title : "Untitled");
-    html_put(out, " <span class=\"about\">");
+        html_printf(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_local ? "" : " rel=nofollow",
+                    title[0] != '\0' ? title : "Untitled");
+    html_printf(out, " <span class=\"about\">");
     if (!b->is_local)
-        html_put(out, "on another peer ");
+        html_printf(out, "on another peer ");
     else if (has_no_plain_text)
-        html_put(out, "no local plain-text copy ");
+        html_printf(out, "no local plain-text copy ");
     put_tags(out, b->status, b->standing, b->year);
-    html_put(out, "</span></li>\n");
+    html_printf(out, "</span></li>\n");
 }
 
 static void put_parameter(struct buf *out, const char *name, const char *value)
 {
     if (value[0] == '\0')
         return;
-    html_put(out, "&amp;%s=", name);
-    html_url_part(out, slice_of(value));
+    html_printf(out, "&amp;%s=", name);
+    html_url_component(out, slice_of(value));
 }
 
 /* Begins a link to a list, leaving the href attribute open. */
 static void begin_list_link(struct buf *out, const struct page_request *list)
 {
-    html_put(out, "<a href=\"list?from=%u", list->first);
+    html_printf(out, "<a href=\"list?from=%u", list->first);
     if (list->year != 0)
-        html_put(out, "&amp;year=%u", list->year);
+        html_printf(out, "&amp;year=%u", list->year);
     if (list->since_year != 0)
-        html_put(out, "&amp;since=%u", list->since_year);
+        html_printf(out, "&amp;since=%u", list->since_year);
     put_parameter(out, "status", list->has_status ? rfc_status_text(list->status) : "");
     put_parameter(out, "title", list->title);
     put_parameter(out, "author", list->author);
@@ -176,36 +176,36 @@ static void put_filter(struct buf *out, const struct page_request *v)
 {
     char since[16];
     (void)snprintf(since, sizeof since, "%.0u", v->since_year);
-    html_put(out,
-             "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
-             "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
-             "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
-             "<input name=\"since\" value=\"%s\" aria-label=\"Published since (year)\" "
-             "placeholder=\"Since\" "
-             "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
-             v->title, v->author, since);
+    html_printf(out,
+                "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
+                "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
+                "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
+                "<input name=\"since\" value=\"%s\" aria-label=\"Published since (year)\" "
+                "placeholder=\"Since\" "
+                "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
+                v->title, v->author, since);
     if (v->year != 0)
-        html_put(out, "<input type=\"hidden\" name=\"year\" value=\"%u\">", v->year);
+        html_printf(out, "<input type=\"hidden\" name=\"year\" value=\"%u\">", v->year);
     if (v->has_status)
-        html_put(out, "<input type=\"hidden\" name=\"status\" value=\"%s\">",
-                 rfc_status_text(v->status));
-    html_put(out, "<button>List</button></form>\n");
+        html_printf(out, "<input type=\"hidden\" name=\"status\" value=\"%s\">",
+                    rfc_status_text(v->status));
+    html_printf(out, "<button>List</button></form>\n");
 }
 
 /* ---- the front page -------------------------------------------------------------------------- */
 
 static void put_number_links(struct buf *out, const struct rfc_listing *s)
 {
-    html_put(out, "<h2>By number</h2>\n<ul class=\"choices\">\n");
+    html_printf(out, "<h2>By number</h2>\n<ul class=\"choices\">\n");
     for (size_t i = 0, shown = 0; i < s->count && shown < CHOICES_MAX; i++) {
         uint32_t step = s->entries[i].rfc / NUMBERS_STEP;
         if (i > 0 && step == s->entries[i - 1].rfc / NUMBERS_STEP)
             continue;
         uint32_t first = step == 0 ? 1 : step * NUMBERS_STEP;
-        html_put(out, "<li><a href=\"list?from=%u\">from %u</a></li>\n", first, first);
+        html_printf(out, "<li><a href=\"list?from=%u\">from %u</a></li>\n", first, first);
         shown++;
     }
-    html_put(out, "</ul>\n");
+    html_printf(out, "</ul>\n");
 }
 
 static void put_status_and_year_links(struct buf *out, const struct rfc_listing *s)
@@ -220,25 +220,25 @@ static void put_status_and_year_links(struct buf *out, const struct rfc_listing 
         }
     }
     if (by_status[RFC_STATUS_UNKNOWN] < s->count) {
-        html_put(out, "<h2>By status</h2>\n<ul class=\"choices\">\n");
+        html_printf(out, "<h2>By status</h2>\n<ul class=\"choices\">\n");
         for (unsigned i = 1; i <= RFC_STATUS_COUNT; i++) {
             enum rfc_status status = i % RFC_STATUS_COUNT; /* the unknown status comes last */
             if (by_status[status] == 0)
                 continue;
-            html_put(out, "<li>");
+            html_printf(out, "<li>");
             begin_list_link(
                 out, &(struct page_request){.first = 1, .has_status = true, .status = status});
-            html_put(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
-                     rfc_status_text(status), by_status[status]);
+            html_printf(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
+                        rfc_status_text(status), by_status[status]);
         }
-        html_put(out, "</ul>\n");
+        html_printf(out, "</ul>\n");
     }
     if (dated > 0) {
-        html_put(out, "<h2>By year</h2>\n<ul class=\"choices\">\n");
+        html_printf(out, "<h2>By year</h2>\n<ul class=\"choices\">\n");
         for (unsigned year = YEAR_FIRST + YEAR_COUNT; year-- > YEAR_FIRST;)
             if (has_year[year - YEAR_FIRST])
-                html_put(out, "<li><a href=\"list?year=%u\">%u</a></li>\n", year, year);
-        html_put(out, "</ul>\n");
+                html_printf(out, "<li><a href=\"list?year=%u\">%u</a></li>\n", year, year);
+        html_printf(out, "</ul>\n");
     }
 }
 
@@ -246,37 +246,37 @@ static void put_front_page(struct buf *out, const struct page_source *source,
                            const struct rfc_listing *s)
 {
     const struct site_page page = {
-        .title = "RFC library", .root = "./", .is_front_page = true, .can_be_crawled = true};
+        .title = "RFC library", .root_path = "./", .is_front_page = true, .can_be_crawled = true};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>Search ");
-    site_count(out, s->count, "RFC");
-    html_put(out, "</h1>\n");
-    site_search_box(out, &page);
-    html_put(out, "<p class=\"faint\">Enter an RFC number, keywords, a <code>\"whole "
-                  "phrase\"</code> or a <code>prefix*</code>.");
+    html_printf(out, "<main id=\"main\"><h1>Search ");
+    site_write_count(out, s->count, "RFC");
+    html_printf(out, "</h1>\n");
+    site_write_search_box(out, &page);
+    html_printf(out, "<p class=\"faint\">Enter an RFC number, keywords, a <code>\"whole "
+                     "phrase\"</code> or a <code>prefix*</code>.");
     if (s->local_count < s->count) {
-        html_put(out, " The total includes ");
-        site_count(out, s->count - s->local_count, "RFC");
-        html_put(out, " held by other peers.");
+        html_printf(out, " The total includes ");
+        site_write_count(out, s->count - s->local_count, "RFC");
+        html_printf(out, " held by other peers.");
     }
-    html_put(out, "</p>\n");
+    html_printf(out, "</p>\n");
     put_gaps(out, &s->gaps);
     if (s->count == 0) {
-        html_put(out,
-                 "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
+        html_printf(
+            out, "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
                  "other peers. To download them from the RFC Editor, run <code>p2pdi "
                  "update</code> with the same <code>--share</code> directory as this peer.</p>\n");
     } else {
-        html_put(out, "<h2>Latest RFCs</h2>\n<ol class=\"rfcs\">\n");
+        html_printf(out, "<h2>Latest RFCs</h2>\n<ol class=\"rfcs\">\n");
         for (size_t i = 1; i <= s->count && i <= NEWEST_COUNT; i++)
             put_entry(out, source, &s->entries[s->count - i]);
-        html_put(out, "</ol>\n");
-        html_put(out, "<h2>By title or author</h2>\n");
+        html_printf(out, "</ol>\n");
+        html_printf(out, "<h2>By title or author</h2>\n");
         put_filter(out, &(struct page_request){0});
         put_number_links(out, s);
         put_status_and_year_links(out, s);
     }
-    html_put(out, "</main>\n");
+    html_printf(out, "</main>\n");
     site_end(out, &page);
 }
 
@@ -300,7 +300,7 @@ static void put_page_link(struct buf *out, const struct page_request *v, uint32_
     struct page_request other = *v;
     other.first = first;
     begin_list_link(out, &other);
-    html_put(out, "\" rel=\"%s\">%s</a>\n", rel, text);
+    html_printf(out, "\" rel=\"%s\">%s</a>\n", rel, text);
 }
 
 static void put_list(struct buf *out, const struct page_request *v,
@@ -317,34 +317,35 @@ static void put_list(struct buf *out, const struct page_request *v,
         (void)snprintf(title, sizeof title, "RFCs%s: %s", year, rfc_status_text(v->status));
     else
         (void)snprintf(title, sizeof title, "RFCs%s", year);
-    const struct site_page page = {.title = title, .root = "./"};
+    const struct site_page page = {.title = title, .root_path = "./"};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>%s</h1>\n", title);
+    html_printf(out, "<main id=\"main\"><h1>%s</h1>\n", title);
     put_filter(out, v);
-    html_put(out, "<p class=\"faint\">");
+    html_printf(out, "<p class=\"faint\">");
     if (first < end) {
-        html_put(out, "%zu to %zu of ", first + 1, end);
-        site_count(out, s->count, "RFC");
-        html_put(out, ", sorted by number.</p>\n<ol class=\"rfcs\">\n");
+        html_printf(out, "%zu to %zu of ", first + 1, end);
+        site_write_count(out, s->count, "RFC");
+        html_printf(out, ", sorted by number.</p>\n<ol class=\"rfcs\">\n");
         for (size_t i = first; i < end; i++)
             put_entry(out, source, &s->entries[i]);
-        html_put(out, "</ol>\n");
+        html_printf(out, "</ol>\n");
     } else {
-        html_put(out, "No matching RFCs.</p>\n");
+        html_printf(out, "No matching RFCs.</p>\n");
     }
     if (s->dropped > 0)
-        html_put(out,
-                 "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
-                 "include them, add <code>*</code> to your search term.</p>\n",
-                 s->dropped);
+        html_printf(
+            out,
+            "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
+            "include them, add <code>*</code> to your search term.</p>\n",
+            s->dropped);
     put_gaps(out, &s->gaps);
-    html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
+    html_printf(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
         put_page_link(out, v, s->entries[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
                       "Previous page");
     if (end < s->count)
         put_page_link(out, v, s->entries[end].rfc, "next", "Next page");
-    html_put(out, "</nav></main>\n");
+    html_printf(out, "</nav></main>\n");
     site_end(out, &page);
 }
 
@@ -412,28 +413,28 @@ static void put_series(struct buf *out, const struct page_request *v,
     const struct search_query *q = &v->search.query;
     char name[32], title[RFC_TITLE_SIZE];
     (void)snprintf(name, sizeof name, "%s %u", rfc_series_text(q->series), q->series_number);
-    const struct site_page page = {.title = name, .root = "./"};
+    const struct site_page page = {.title = name, .root_path = "./"};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">This document consists of ",
-             name);
-    site_count(out, parts->count, "RFC");
-    html_put(out, ".</p>\n<ol class=\"rfcs\">\n");
+    html_printf(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">This document consists of ",
+                name);
+    site_write_count(out, parts->count, "RFC");
+    html_printf(out, ".</p>\n<ol class=\"rfcs\">\n");
     for (const struct brief *b = parts->items;
          b < parts->items + parts->count && b < parts->items + PAGE_ROWS; b++) {
         const enum rfc_standing standing = briefs_standing(parts, b->rfc);
         if (standing == RFC_STANDING_OBSOLETE && v->search.only_current)
             continue;
-        html_put(out,
-                 "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
-                 "<span class=\"about\">",
-                 b->rfc, b->rfc,
-                 lookup_title(source->lookup, b->rfc, true, title) ? title : "Untitled");
+        html_printf(out,
+                    "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
+                    "<span class=\"about\">",
+                    b->rfc, b->rfc,
+                    lookup_title(source->lookup, b->rfc, true, title) ? title : "Untitled");
         put_tags(out, b->status, standing, b->year);
-        html_put(out, "</span></li>\n");
+        html_printf(out, "</span></li>\n");
     }
-    html_put(out, "</ol>\n");
+    html_printf(out, "</ol>\n");
     put_gaps(out, gaps);
-    html_put(out, "</main>\n");
+    html_printf(out, "</main>\n");
     site_end(out, &page);
 }
 

@@ -15,8 +15,8 @@ void markup_fragment(struct buf *out, const char *number)
 {
     if (number[0] == '\0')
         return;
-    html_put(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
-    html_url_part(out, slice_of(number));
+    html_printf(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
+    html_url_component(out, slice_of(number));
 }
 
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
@@ -24,12 +24,12 @@ void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
 {
     const char *tip = tooltips_get(cited, rfc);
 
-    html_put(out, "<a href=\"%u", rfc);
+    html_printf(out, "<a href=\"%u", rfc);
     markup_fragment(out, section);
     /* Stop adding tooltips in a large page: a text full of links would exceed the size limit. */
     if (tip != NULL && out->len < out->max / 4)
-        html_put(out, "\" title=\"%s", tip);
-    html_put(out, "\">");
+        html_printf(out, "\" title=\"%s", tip);
+    html_printf(out, "\">");
 }
 
 /* A wide <pre> is focusable, so that it can be scrolled with the keyboard. */
@@ -38,8 +38,8 @@ void markup_begin_pre(struct buf *out, size_t columns, const char *classes)
     const size_t rounded = (columns + COLUMNS_STEP - 1) / COLUMNS_STEP * COLUMNS_STEP;
 
     if (columns <= COLUMNS_MIN)
-        html_put(out, "<pre class=\"c%d%s\">", COLUMNS_MIN, classes);
+        html_printf(out, "<pre class=\"c%d%s\">", COLUMNS_MIN, classes);
     else
-        html_put(out, "<pre class=\"c%zu%s\" tabindex=\"0\">",
-                 rounded < COLUMNS_MAX ? rounded : COLUMNS_MAX, classes);
+        html_printf(out, "<pre class=\"c%zu%s\" tabindex=\"0\">",
+                    rounded < COLUMNS_MAX ? rounded : COLUMNS_MAX, classes);
 }

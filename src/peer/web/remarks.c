@@ -57,7 +57,7 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
 {
     if (quote.n == 0)
         return;
-    html_put(out, "<p>%s</p>", caption);
+    html_printf(out, "<p>%s</p>", caption);
     begin_quote(out, quote);
     for (size_t from = 0, to = 0; from < quote.n; from = to) {
         const bool is_changed = marks != NULL && marks[from] == RFC_CHANGED;
@@ -65,11 +65,11 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
         while (to < quote.n && (marks == NULL || marks[to] == marks[from]))
             to++;
         if (is_changed)
-            html_put(out, "<%s>%.*s</%s>", tag, (int)(to - from), quote.p + from, tag);
+            html_printf(out, "<%s>%.*s</%s>", tag, (int)(to - from), quote.p + from, tag);
         else
             html_text(out, (struct slice){quote.p + from, to - from});
     }
-    html_put(out, "</pre>");
+    html_printf(out, "</pre>");
 }
 
 void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
@@ -82,17 +82,17 @@ void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
 
     if (marks != NULL)
         rfc_changes_mark(before, after, marks, after_marks);
-    html_put(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
-    html_put(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
-    html_put(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");
-    html_put(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
-             e->is_technical ? "technical" : "editorial");
+    html_printf(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
+    html_printf(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
+    html_printf(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");
+    html_printf(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
+                e->is_technical ? "technical" : "editorial");
     put_quote(out, "The RFC says:", before, marks, "del");
     put_quote(out, "It should say:", after, after_marks, "ins");
     if (notes.n > 0)
-        html_put(out, "<p>%.*s</p>", (int)notes.n, notes.p);
-    html_put(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
-             e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
+        html_printf(out, "<p>%.*s</p>", (int)notes.n, notes.p);
+    html_printf(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
+                e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
     free(marks);
 }
 
@@ -102,27 +102,27 @@ static void put_finding_link(struct buf *out, const struct rfc_finding *f,
                              const struct tooltips *cited)
 {
     markup_begin_link(out, f->rfc, f->section, cited);
-    html_put(out, "RFC %u", f->rfc);
+    html_printf(out, "RFC %u", f->rfc);
     if (f->section[0] != '\0')
-        html_put(out, ", %s %s", markup_section_word(f->section), f->section);
+        html_printf(out, ", %s %s", markup_section_word(f->section), f->section);
     if (f->kind == RFC_FINDING_SUCCESSOR && f->title[0] != '\0')
-        html_put(out, ": %s", f->title);
-    html_put(out, "</a>");
+        html_printf(out, ": %s", f->title);
+    html_printf(out, "</a>");
 }
 
 static void put_no_successor(struct buf *out, uint32_t rfc, const char *section,
                              enum article_no_successor reason)
 {
     if (reason == ARTICLE_NOT_COMPARED) {
-        html_put(out, "<p class=\"finding successor\"><a href=\"%u-compared", rfc);
+        html_printf(out, "<p class=\"finding successor\"><a href=\"%u-compared", rfc);
         markup_fragment(out, section);
-        html_put(out, "\">Find the section that replaces this one</a></p>\n");
+        html_printf(out, "\">Find the section that replaces this one</a></p>\n");
     } else if (reason != ARTICLE_NO_REMARK) {
-        html_put(out, "<p class=\"finding faint\">%s</p>\n",
-                 reason == ARTICLE_NOT_FOUND
-                     ? "No replacement for this section was found."
-                     : "The replacement for this section cannot be determined because "
-                       "one of the newer RFCs is not available.");
+        html_printf(out, "<p class=\"finding faint\">%s</p>\n",
+                    reason == ARTICLE_NOT_FOUND
+                        ? "No replacement for this section was found."
+                        : "The replacement for this section cannot be determined because "
+                          "one of the newer RFCs is not available.");
     }
 }
 
@@ -134,22 +134,23 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
     const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 
     for (; i < count && all[i].kind == RFC_FINDING_SUCCESSOR; i++) {
-        html_put(out, i > 0 ? "; " : "<p class=\"finding successor\">Replaced by: ");
+        html_printf(out, i > 0 ? "; " : "<p class=\"finding successor\">Replaced by: ");
         put_finding_link(out, &all[i], cited);
     }
     if (i > 0) {
-        html_put(out, " <small>based on an automatic text comparison</small> ");
-        html_put(out, "<a href=\"%u-diff?section=", t->rfc);
-        html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
-        html_put(out, "\">What changed?</a></p>\n");
+        html_printf(out, " <small>based on an automatic text comparison</small> ");
+        html_printf(out, "<a href=\"%u-diff?section=", t->rfc);
+        html_url_component(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
+        html_printf(out, "\">What changed?</a></p>\n");
     } else if (s->number[0] != '\0' && t->lines[s->line].part == RFC_PART_HEADING) {
         put_no_successor(out, t->rfc, s->number, extras->no_successor);
     }
     for (const size_t first = i; i < count; i++) {
-        html_put(out, i > first ? "; "
-                                : "<p class=\"finding\">Mentioned in RFCs that update this one: ");
+        html_printf(out, i > first
+                             ? "; "
+                             : "<p class=\"finding\">Mentioned in RFCs that update this one: ");
         put_finding_link(out, &all[i], cited);
         if (i + 1 == count)
-            html_put(out, " <small>detected automatically; there may be more</small></p>\n");
+            html_printf(out, " <small>detected automatically; there may be more</small></p>\n");
     }
 }

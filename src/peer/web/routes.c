@@ -259,7 +259,7 @@ static void redirect_to_location(const struct search_query *q, struct wire_fault
         markup_fragment(&fragment, number);
     } else if (q->anchor[0] != '\0') {
         buf_append_char(&fragment, '#');
-        html_url_part(&fragment, slice_of(q->anchor));
+        html_url_component(&fragment, slice_of(q->anchor));
     }
     wire_fault_set(fault, 302, "read/%u%.*s", q->rfcs[0], (int)fragment.len, buf_bytes(&fragment));
     buf_fini(&fragment);

@@ -13,10 +13,11 @@ static void put_highlighted(struct buf *out, const struct search_query *q, const
 {
     struct slice rest = slice_of(text), found;
     while (query_find(q, &rest, &found) != 0) {
-        html_put(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n, found.p);
+        html_printf(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n,
+                    found.p);
         text = found.p + found.n;
     }
-    html_put(out, "%s", text);
+    html_printf(out, "%s", text);
 }
 
 static void put_updates(struct buf *out, const struct hit_section *s, bool is_change)
@@ -26,76 +27,78 @@ static void put_updates(struct buf *out, const struct hit_section *s, bool is_ch
         if (u->is_change != is_change)
             continue;
         if (count++ > 0)
-            html_put(out, "; ");
+            html_printf(out, "; ");
         else
-            html_put(out, is_change ? "<p class=\"finding\">This section may have been updated by "
-                                    : "<p class=\"faint\">See also ");
-        html_put(out, "<a href=\"read/%u", u->rfc);
+            html_printf(out, is_change
+                                 ? "<p class=\"finding\">This section may have been updated by "
+                                 : "<p class=\"faint\">See also ");
+        html_printf(out, "<a href=\"read/%u", u->rfc);
         if (u->section[0] == '\0') {
-            html_put(out, "\">RFC %u</a>", u->rfc);
+            html_printf(out, "\">RFC %u</a>", u->rfc);
             continue;
         }
         markup_fragment(out, u->section);
-        html_put(out, "\">RFC %u, %s %s</a>", u->rfc, markup_section_word(u->section), u->section);
+        html_printf(out, "\">RFC %u, %s %s</a>", u->rfc, markup_section_word(u->section),
+                    u->section);
     }
     if (count > 0 && is_change)
-        html_put(out, " <small>detected automatically</small></p>\n");
+        html_printf(out, " <small>detected automatically</small></p>\n");
     else if (count > 0)
-        html_put(out, ", which %s this RFC</p>\n", count == 1 ? "updates" : "update");
+        html_printf(out, ", which %s this RFC</p>\n", count == 1 ? "updates" : "update");
 }
 
 static void begin_link_to_hit(struct buf *out, uint32_t rfc, const char *section, const char *text)
 {
     char start[PAGE_HIT_SIZE];
     (void)text_sanitise(start, sizeof start, slice_of(text[0] != '\0' ? text : "..."));
-    html_put(out, "<a href=\"read/%u?section=", rfc);
-    html_url_part(out, slice_of(section));
-    html_put(out, "&amp;hit=");
-    html_url_part(out, slice_of(start));
-    html_put(out, "#hit\">");
+    html_printf(out, "<a href=\"read/%u?section=", rfc);
+    html_url_component(out, slice_of(section));
+    html_printf(out, "&amp;hit=");
+    html_url_component(out, slice_of(start));
+    html_printf(out, "#hit\">");
 }
 
 static void put_section(struct buf *out, const struct search_query *q, const struct search_hit *hit,
                         const struct hit_section *s)
 {
-    html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
+    html_printf(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
         begin_link_to_hit(out, hit->rfc, s->number, s->text + s->best.offset);
-        html_put(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
-                 s->title[0] != '\0' ? ": " : "", s->title);
+        html_printf(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
+                    s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0' || s->text[0] != '\0') {
         char name[RFC_ID_SIZE];
         rfc_anchor_name(s->title, name);
         begin_link_to_hit(out, hit->rfc, name, s->text + s->best.offset);
-        html_put(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
+        html_printf(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
     put_highlighted(out, q, s->text);
-    html_put(out, "</p>\n");
+    html_printf(out, "</p>\n");
     put_updates(out, s, true);
     put_updates(out, s, false);
 }
 
 static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
 {
-    html_put(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">", hit->rfc,
-             hit->rfc, hit->title);
+    html_printf(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">",
+                hit->rfc, hit->rfc, hit->title);
     put_tags(out, hit->status, hit->standing, hit->year);
     for (size_t i = 0; i < hit->current_count; i++)
-        html_put(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
-                 hit->current[i], hit->current[i]);
+        html_printf(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
+                    hit->current[i], hit->current[i]);
     if (hit->is_unchecked)
-        html_put(out, " (unchecked)");
-    html_put(out, "</p>\n");
+        html_printf(out, " (unchecked)");
+    html_printf(out, "</p>\n");
     for (size_t i = 0; i < hit->section_count; i++)
         put_section(out, q, hit, &hit->sections[i]);
-    html_put(out, "</li>\n");
+    html_printf(out, "</li>\n");
 }
 
 static void put_search_link(struct buf *out, const struct search_request *r, const char *text)
 {
-    html_put(out, "<a href=\"search?q=");
-    html_url_part(out, slice_of(r->query.typed));
-    html_put(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
+    html_printf(out, "<a href=\"search?q=");
+    html_url_component(out, slice_of(r->query.typed));
+    html_printf(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
 }
 
 /* Explains why there may be fewer results than the visitor expects. */
@@ -104,13 +107,14 @@ static void put_caveats(struct buf *out, const struct lookup_gaps *gaps,
 {
     put_gaps(out, gaps);
     if (!gaps->has_index)
-        html_put(out, "<p class=\"notice\">This peer has no search index for its library. You can "
-                      "still browse its RFCs in the <a href=\"rfc/\">list of all files</a>.</p>\n");
+        html_printf(out,
+                    "<p class=\"notice\">This peer has no search index for its library. You can "
+                    "still browse its RFCs in the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
-        html_put(out, "<p>No RFCs found. Try different keywords.</p>\n");
+        html_printf(out, "<p>No RFCs found. Try different keywords.</p>\n");
     const char capital[] = {(char)toupper((unsigned char)r->remark[0]), '\0'};
     if (r->remark[0] != '\0')
-        html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
+        html_printf(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
 enum di_err search_page(const struct page_request *v, const struct page_source *source,
@@ -124,28 +128,28 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
     enum di_err err = lookup_search(source->lookup, &v->search, &results, &gaps);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
-        .title = title, .root = "./", .query = q->typed, .is_front_page = true};
+        .title = title, .root_path = "./", .query = q->typed, .is_front_page = true};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>Results</h1>\n");
-    site_search_box(out, &page);
-    html_put(out, "<p class=\"about\">");
+    html_printf(out, "<main id=\"main\"><h1>Results</h1>\n");
+    site_write_search_box(out, &page);
+    html_printf(out, "<p class=\"about\">");
     other.only_current = !other.only_current;
     put_search_link(out, &other,
                     other.only_current ? "Exclude obsolete RFCs" : "Include obsolete RFCs");
-    html_put(out, "</p>\n");
+    html_printf(out, "</p>\n");
     put_caveats(out, &gaps, &results);
-    html_put(out, "<ol class=\"hits\">\n");
+    html_printf(out, "<ol class=\"hits\">\n");
     for (size_t i = 0; i < results.count; i++)
         put_hit(out, &results.query, &results.hits[i]);
-    html_put(out, "</ol>\n");
+    html_printf(out, "</ol>\n");
     if (results.count == v->search.limit && results.count < SEARCH_LIMIT_MAX) {
         other = v->search;
         other.limit = DI_MIN(other.limit * 3, SEARCH_LIMIT_MAX);
-        html_put(out, "<p class=\"pages\">");
+        html_printf(out, "<p class=\"pages\">");
         put_search_link(out, &other, "More results");
-        html_put(out, "</p>\n");
+        html_printf(out, "</p>\n");
     }
-    html_put(out, "</main>\n");
+    html_printf(out, "</main>\n");
     site_end(out, &page);
     free(results.hits);
     return err;
@@ -156,13 +160,13 @@ enum di_err opensearch_description(const struct page_request *v, const struct pa
                                    struct buf *out)
 {
     (void)source;
-    html_put(out,
-             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-             "<OpenSearchDescription xmlns=\"http://a9.com/-/spec/opensearch/1.1/\">\n"
-             "<ShortName>RFCs</ShortName>\n<Description>Search the RFC library</Description>\n"
-             "<InputEncoding>UTF-8</InputEncoding>\n"
-             "<Url type=\"text/html\" method=\"get\" template=\"%s/search?q={searchTerms}\"/>\n"
-             "</OpenSearchDescription>\n",
-             v->origin);
+    html_printf(out,
+                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+                "<OpenSearchDescription xmlns=\"http://a9.com/-/spec/opensearch/1.1/\">\n"
+                "<ShortName>RFCs</ShortName>\n<Description>Search the RFC library</Description>\n"
+                "<InputEncoding>UTF-8</InputEncoding>\n"
+                "<Url type=\"text/html\" method=\"get\" template=\"%s/search?q={searchTerms}\"/>\n"
+                "</OpenSearchDescription>\n",
+                v->origin);
     return DI_OK;
 }

@@ -32,13 +32,13 @@ static const char *written(void)
 
 TEST_HERE(markup_stays_and_arguments_are_escaped)
 {
-    html_put(&out, "<a title=\"%s\">%.*s</a>", "\"'><b>&%s", 3, "<i>cut");
+    html_printf(&out, "<a title=\"%s\">%.*s</a>", "\"'><b>&%s", 3, "<i>cut");
     assert_string_equal(written(), "<a title=\"&quot;&#39;&gt;&lt;b&gt;&amp;%s\">&lt;i&gt;</a>");
 }
 
 TEST_HERE(numbers_are_written_as_printf_does)
 {
-    html_put(&out, "%d %u %zu %lld %llu 5%%", -1, 2u, (size_t)3, -5000000000LL, 6000000000ULL);
+    html_printf(&out, "%d %u %zu %lld %llu 5%%", -1, 2u, (size_t)3, -5000000000LL, 6000000000ULL);
     assert_string_equal(written(), "-1 2 3 -5000000000 6000000000 5%");
 }
 
@@ -50,14 +50,14 @@ TEST_HERE(text_keeps_its_lines_and_loses_what_does_harm)
 
 TEST_HERE(a_part_of_a_link_cannot_end_that_part)
 {
-    html_url_part(&out, SLICE("Az09-._~ /?#&=:\"\0\xc3\xa4"));
+    html_url_component(&out, SLICE("Az09-._~ /?#&=:\"\0\xc3\xa4"));
     assert_string_equal(written(), "Az09-._~%20%2F%3F%23%26%3D%3A%22%00%C3%A4");
 }
 
 TEST_HERE(a_page_has_a_policy_that_allows_only_its_style)
 {
-    html_page_begin(&out, &(struct html_page){.title = "</title>", .style = "p>b{}"});
-    html_page_body(&out);
+    html_page_begin(&out, &(struct html_page){.title = "</title>", .inline_css = "p>b{}"});
+    html_page_begin_body(&out);
     html_page_end(&out);
     assert_non_null(strstr(written(), "<title>&lt;/title&gt;</title>\n<style>\np>b{}</style>"));
     assert_non_null(strstr(buf_bytes(&out), "default-src &#39;none&#39;"));

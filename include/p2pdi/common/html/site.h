@@ -11,9 +11,9 @@
 
 struct site_page {
     const char *title;
-    const char *root;   /* relative path from the page to "/": "./" or "../" */
-    const char *query;  /* the initial text of the search box; may be NULL */
-    bool is_front_page; /* the search box is in the page's body, not in the top bar */
+    const char *root_path; /* relative path from the page to "/": "./" or "../" */
+    const char *query;     /* the initial text of the search box; may be NULL */
+    bool is_front_page;    /* the search box is in the page's body, not in the top bar */
     /* Served by an RS. The page gets HTML_POLICY_FORMS, since a peer handles its searches. */
     bool is_rs_page;
     bool can_be_crawled;
@@ -21,19 +21,19 @@ struct site_page {
 
 /* Writes everything before the page's <main>. */
 void site_begin(struct buf *out, const struct site_page *page);
-void site_search_box(struct buf *out, const struct site_page *page);
+void site_write_search_box(struct buf *out, const struct site_page *page);
 /* Writes everything after the page's <main>. */
 void site_end(struct buf *out, const struct site_page *page);
 /* Appends the relative link from a page with that path to "/": "./", "../", "../../" and so on. */
-void site_root(struct buf *out, struct slice path);
+void site_write_root_path(struct buf *out, struct slice path);
 /* Writes the complete "Page not found" page. */
-void site_not_found(struct buf *out, const char *root, bool is_rs_page);
-/* Writes "9,823 RFCs" or "1 RFC" for the noun "RFC". */
-void site_count(struct buf *out, size_t n, const char *noun);
+void site_write_not_found(struct buf *out, const char *root, bool is_rs_page);
+/* Writes a count and its noun, in the plural if needed: "9,823 RFCs" or "1 RFC". */
+void site_write_count(struct buf *out, size_t n, const char *noun);
 
 /*
  * Looks up a static file shared by all pages, such as "/style.css". Returns false if there is none.
  */
-bool site_static_file(struct slice path, struct slice *text, const char **type);
+bool site_find_static_file(struct slice path, struct slice *text, const char **type);
 
 #endif

@@ -26,7 +26,7 @@ void finding_append_uri(struct buf *out, const char *path)
 {
     buf_append_str(out, path[0] == '/' ? "file://" : "");
     for (struct slice rest = slice_of(path); rest.p != NULL;) {
-        html_url_part(out, slice_split(rest, '/', &rest));
+        html_url_component(out, slice_split(rest, '/', &rest));
         buf_append_str(out, rest.p != NULL ? "/" : "");
     }
 }
