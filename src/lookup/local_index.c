@@ -53,10 +53,11 @@ static void add_row(struct library *lib, uint32_t rfc,
         doc = library_get(lib, rfc, f);
     if (doc == NULL)
         return;
-    (void)visit(
-        arg,
-        &(struct rfc_entry){
-            .rfc = rfc, .own = true, .ttl_s = RFC_TTL_S, .attrs = doc->attrs, .title = doc->title});
+    (void)visit(arg, &(struct rfc_entry){.rfc = rfc,
+                                         .is_own = true,
+                                         .ttl_s = RFC_TTL_S,
+                                         .attrs = doc->attrs,
+                                         .title = doc->title});
     library_doc_unref(doc);
 }
 

@@ -74,7 +74,7 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
         struct rfc_entry e = {.rfc = o->items[i].rfc,
                               .ttl_s = o->items[i].ttl_s,
                               .attrs = o->items[i].attrs,
-                              .own = o->holder_count == 0,
+                              .is_own = o->holder_count == 0,
                               .title = o->items[i].title};
         char title[RFC_TITLE_SIZE];
         if ((h->author != NULL && !number_set_has(author_rfcs, e.rfc)) ||
@@ -85,10 +85,10 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
             e.title = title;
         if (h->pattern.n > 0 && !pattern_matches(h->pattern, e.rfc, e.title))
             continue;
-        if (!e.own)
+        if (!e.is_own)
             e.holder = o->holders[0];
         has_unchecked_title |=
-            c->is_trusting && !is_known && (!e.own || !cards_is_in_signed_list(e.rfc));
+            c->is_trusting && !is_known && (!e.is_own || !cards_is_in_signed_list(e.rfc));
         (void)number_set_add(visited, e.rfc);
         s->is_out_of_memory = !h->visit(h->arg, &e);
     }

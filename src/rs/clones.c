@@ -63,8 +63,8 @@ static bool check_tether(struct registry *g, const struct peer_record *r, uint32
 {
     bool is_alive = net_is_alive(fd, timeout_unscaled(WAIT_CONNECT));
     lock_acquire(&g->lock);
-    if (!is_alive && tethers_find_other(&g->tethers, &r->cookie, run, &r->addr) >= 0)
-        tethers_close(&g->tethers, &r->cookie);
+    if (!is_alive && tethers_find_other(&g->tethers, &r->cookie_digest, run, &r->addr) >= 0)
+        tethers_close(&g->tethers, &r->cookie_digest);
     lock_release(&g->lock);
     return is_alive;
 }
@@ -73,13 +73,13 @@ bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_
 {
     struct peer_record listed;
     lock_acquire(&g->lock);
-    bool has_tether = tethers_has(&g->tethers, &r->cookie);
-    int fd = tethers_find_other(&g->tethers, &r->cookie, process_id, &r->addr);
+    bool has_tether = tethers_has(&g->tethers, &r->cookie_digest);
+    int fd = tethers_find_other(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     if (fd >= 0)
         fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    bool is_elsewhere =
-        peer_index_find(g->index, &r->cookie, clock_mono_us(), clock_wall_s(), &listed) == DI_OK &&
-        listed.active && !addr_equal(&listed.addr, &r->addr);
+    bool is_elsewhere = peer_index_find(g->index, &r->cookie_digest, clock_mono_us(),
+                                        clock_wall_s(), &listed) == DI_OK &&
+                        listed.is_active && !addr_equal(&listed.addr, &r->addr);
     lock_release(&g->lock);
     if (fd < 0)
         return !has_tether && is_elsewhere && is_other_process(&listed.addr, &r->addr);

@@ -38,7 +38,7 @@ static void check_suspect(void *arg, size_t i)
         return;
     addr_format(&r->addr, at);
     log_write(LOG_INFO, "peer %" PRIu32 " at %s stopped without unregistering; marking it as dead",
-              r->peer, at);
+              r->peer_id, at);
 }
 
 /* Fills l->suspects with peers whose check is due, and returns the count. */
@@ -117,9 +117,10 @@ void liveness_start(struct liveness *l)
 static bool restore_tether(void *arg, const struct peer_record *r)
 {
     const struct liveness *l = arg;
-    if (!r->was_reached || r->dead)
+    if (!r->was_reached || r->is_dead)
         return true;
-    return tethers_restore(&l->rs->registry->tethers, &r->cookie, clock_mono_us() + l->interval_us);
+    return tethers_restore(&l->rs->registry->tethers, &r->cookie_digest,
+                           clock_mono_us() + l->interval_us);
 }
 
 void liveness_resume(struct liveness *l)

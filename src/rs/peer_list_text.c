@@ -64,20 +64,20 @@ struct addr rs_list_local_addr(struct server_conn *c)
  */
 static enum wire_reachable reachable_of(const struct peer_record *r)
 {
-    return r->reachable ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
+    return r->is_reachable ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
 }
 
 static void write_row(struct buf *b, const struct peer_record *r)
 {
     struct wire_peer_row row = {
         .addr = r->addr,
-        .peer = r->peer,
-        .active = r->active,
-        .dead = r->dead,
+        .peer = r->peer_id,
+        .active = r->is_active,
+        .dead = r->is_dead,
         .holds = r->holds,
         .tunnel = {.tag = r->tunnel_tag, .rtt_us = r->rtt_us},
         .ttl_s = r->ttl_s,
-        .registrations = r->registrations,
+        .registrations = r->registration_count,
         .last_registered_s = r->last_registered_s,
         .reachable = reachable_of(r),
     };
@@ -95,7 +95,7 @@ static enum di_err write_rows(const struct record_copies *all, struct buf *b,
     meta->index = rows;
     wire_peer_header_format(b);
     for (size_t i = 0; i < all->count; i++) {
-        rows[i] = (struct row_offset){all->entries[i].peer, (uint32_t)b->len};
+        rows[i] = (struct row_offset){all->entries[i].peer_id, (uint32_t)b->len};
         write_row(b, &all->entries[i]);
     }
     rows[all->count].offset = (uint32_t)b->len;
@@ -114,17 +114,17 @@ static void write_json(const struct record_copies *all, struct buf *b)
         text_format_rfc3339(r->last_registered_s, when);
         json_object_begin(b, NULL);
         json_text(b, "host", host);
-        json_u64(b, "peer", r->peer);
-        json_bool(b, "active", r->active);
+        json_u64(b, "peer", r->peer_id);
+        json_bool(b, "active", r->is_active);
         json_u64(b, "ttl", r->ttl_s);
         json_u64(b, "port", r->addr.port);
-        json_u64(b, "registrations", r->registrations);
+        json_u64(b, "registrations", r->registration_count);
         json_text(b, "last_registered", when);
         json_text(b, "reachable", wire_reachable_name(reachable_of(r)));
         json_text(b, "name", r->name);
         json_text(b, "os", r->os);
         json_text(b, "version", r->version);
-        json_bool(b, "dead", r->dead);
+        json_bool(b, "dead", r->is_dead);
         json_object_end(b);
     }
     json_array_end(b);
@@ -156,9 +156,9 @@ static enum list_lifetime read_version(void *ctx, const struct list_key *key,
 static int compare_by_peer_id(const void *a, const void *b)
 {
     const struct peer_record *x = a, *y = b;
-    if (x->peer == y->peer)
+    if (x->peer_id == y->peer_id)
         return 0;
-    return x->peer < y->peer ? -1 : 1;
+    return x->peer_id < y->peer_id ? -1 : 1;
 }
 
 /*

@@ -45,9 +45,9 @@ struct scrape_round {
 static bool add_peer(void *arg, const struct peer_record *r)
 {
     struct peer_metrics_results *a = arg;
-    if (r->reachable && !r->dead)
+    if (r->is_reachable && !r->is_dead)
         a->entries[a->count++] = (struct peer_metrics_result){
-            .addr = r->addr, .on_all_interfaces = r->on_all_interfaces};
+            .addr = r->addr, .on_all_interfaces = r->is_on_all_interfaces};
     return a->count < PEER_METRICS_MAX;
 }
 

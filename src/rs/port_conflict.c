@@ -30,9 +30,9 @@ static bool is_addr_taken(const struct service_request *q, const struct addr *at
     lock_acquire(&g->lock);
     const bool is_other =
         peer_index_find_addr(g->index, at, q->now_us, clock_wall_s(), &other) == DI_OK &&
-        !sha256_equal(&own, &other.cookie) && other.tunnel_tag != rs_tunnel_tag(q);
+        !sha256_equal(&own, &other.cookie_digest) && other.tunnel_tag != rs_tunnel_tag(q);
     const bool is_other_alive =
-        is_other && !other.dead && !tethers_has_closed(&g->tethers, &other.cookie);
+        is_other && !other.is_dead && !tethers_has_closed(&g->tethers, &other.cookie_digest);
     lock_release(&g->lock);
     return is_other_alive;
 }

@@ -54,7 +54,7 @@ static void read_registry_state(struct rs *rs, const struct pquery_request *k,
     a->active_count = peer_index_active_count(g->index);
     if (k->client_id != 0 &&
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
-        if (self.active)
+        if (self.is_active)
             a->active_count--;
         if (self.addr.port == k->port)
             a->ttl_s = registry_is_shadowed_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
@@ -227,8 +227,8 @@ void rs_on_pquery(struct service_request *q)
             service_send_failure(q, err);
             return;
         }
-        q->peer = k.client_id = self.peer;
-        k.cookie = self.cookie;
+        q->peer = k.client_id = self.peer_id;
+        k.cookie = self.cookie_digest;
     }
     if (w->form == WIRE_LINE) {
         STATS_ADD(q->service->stats, pquery_total, 1);

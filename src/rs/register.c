@@ -118,7 +118,7 @@ static void format_response(struct buf *response, const struct service_request *
     wire_head_begin(response, q->wire->form, 200);
     if (q->wire->method == WIRE_REGISTER) {
         wire_head_field_u64(response, "Cookie", cookie);
-        wire_head_field_u64(response, "Peer", r->peer);
+        wire_head_field_u64(response, "Peer", r->peer_id);
         wire_head_field_u64(response, "TTL", r->ttl_s);
         if (rs_tunnel_tag(q) != 0)
             wire_head_field_u64(response, "Tunnel", rs_tunnel_tag(q));
@@ -148,12 +148,13 @@ static enum di_err apply_locked(struct service_request *q, bool must_exist, stru
         if (err != DI_OK)
             return err;
         rs_set_tunnel_consent_locked(q, r, rs_tunnel_tag(q));
-        peer_index_set_holds(rs->registry->index, &r->cookie, SLICE(""), q->wire->holds_on_request);
+        peer_index_set_holds(rs->registry->index, &r->cookie_digest, SLICE(""),
+                             q->wire->holds_on_request);
         return DI_OK;
     }
     const enum di_err err = registry_leave_locked(rs->registry, r);
-    if (err == DI_OK && !r->active && rs->tunnels != NULL)
-        tunnels_close_for_peer(rs->tunnels, r->peer);
+    if (err == DI_OK && !r->is_active && rs->tunnels != NULL)
+        tunnels_close_for_peer(rs->tunnels, r->peer_id);
     return err;
 }
 
@@ -186,7 +187,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
     }
     format_response(&o->response, q, cookie, r);
     if (is_probed) {
-        o->probe = (struct probe){g, r->cookie, r->addr};
+        o->probe = (struct probe){g, r->cookie_digest, r->addr};
         o->pending_steps++;
     }
     service_close_if_requested(q->conn, q->wire);
@@ -198,7 +199,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
         probes_submit(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
     if (store_err != DI_OK)
         on_durable(o, store_err);
-    q->peer = r->peer;
+    q->peer = r->peer_id;
     server_wake(q->service->server);
     return DI_OK;
 }
@@ -207,7 +208,7 @@ static void log_peer(const char *what, const struct peer_record *r)
 {
     char at[ADDR_TEXT_SIZE];
     addr_format(&r->addr, at);
-    log_write(LOG_INFO, "peer %" PRIu32 " at %s %s", r->peer, at, what);
+    log_write(LOG_INFO, "peer %" PRIu32 " at %s %s", r->peer_id, at, what);
 }
 
 /*
@@ -222,7 +223,7 @@ static enum di_err register_peer(struct service_request *q, const uint64_t *cook
         known.cookie = *cookie;
     else
         known.cookie = random_cookie();
-    enum di_err err = registry_cookie_digest(&known, &r->cookie);
+    enum di_err err = registry_cookie_digest(&known, &r->cookie_digest);
     if (err != DI_OK)
         return err;
     if (cookie != NULL && registry_has_clone(rs_of(q)->registry, r, sender_process_id(q)))
@@ -274,12 +275,12 @@ void rs_on_register(struct service_request *q)
 void rs_on_leave(struct service_request *q)
 {
     struct peer_record r = {.addr.port = q->wire->has_port ? q->wire->port : 0};
-    enum di_err err = registry_cookie_digest(q->wire, &r.cookie);
+    enum di_err err = registry_cookie_digest(q->wire, &r.cookie_digest);
     if (err == DI_OK)
         err = apply_and_persist(q, 0, true, &r);
     if (err == DI_OK) {
         STATS_ADD(q->service->stats, leave_total, 1);
-        log_peer(r.active
+        log_peer(r.is_active
                      ? "remains registered: the LEAVE came from an earlier instance on another port"
                      : "left",
                  &r);
@@ -300,7 +301,7 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     lock_acquire(&g->lock);
     const bool is_kept =
         q->wire->nonce.n > 0 && !q->wire->should_close &&
-        tethers_add(&g->tethers, &r->cookie, sender_process_id(q), &r->addr, q->conn);
+        tethers_add(&g->tethers, &r->cookie_digest, sender_process_id(q), &r->addr, q->conn);
     const uint64_t tag = is_kept ? rs_tunnel_tag(q) : 0;
     rs_set_tunnel_consent_locked(q, r, tag);
     lock_release(&g->lock);
@@ -326,12 +327,12 @@ static void on_probed_again(void *arg, enum wire_reachable reachable)
  */
 static void probe_again(struct rs *rs, const struct peer_record *r)
 {
-    if (r->reachable || !r->active)
+    if (r->is_reachable || !r->is_active)
         return;
     struct probe *p = malloc(sizeof(*p));
     if (p == NULL)
         return;
-    *p = (struct probe){rs->registry, r->cookie, r->addr};
+    *p = (struct probe){rs->registry, r->cookie_digest, r->addr};
     probes_submit_if_idle(rs->probes, &p->addr, on_probed_again, p);
 }
 
@@ -340,7 +341,7 @@ void rs_on_keep_alive(struct service_request *q)
     struct peer_record r = {0};
     const struct addr *from = q->wire->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
     enum di_err err = registry_renew(rs_of(q)->registry, q->wire, from, &r);
-    q->peer = r.peer;
+    q->peer = r.peer_id;
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
@@ -352,7 +353,7 @@ void rs_on_keep_alive(struct service_request *q)
     } else {
         wire_head_begin(&response, q->wire->form, 200);
         wire_head_field_u64(&response, "TTL", r.ttl_s);
-        if (r.reachable) /* the peer's port may have been opened after it registered */
+        if (r.is_reachable) /* the peer's port may have been opened after it registered */
             wire_head_field(&response, "Reachable", wire_reachable_name(WIRE_REACHABLE_YES));
         offer_tether(q, &r, &response);
         end_response(&response, q->wire->should_close);

@@ -50,7 +50,7 @@ static enum di_err restore_record(void *arg, const struct stored_record *r)
     enum di_err err = peer_index_restore(a->registry->index, &r->record, r->stamps, r->stamp_count,
                                          clock_mono_us());
     if (err == DI_OK && strcmp(r->record.os, WIRE_LINE_VERSION) == 0)
-        peer_index_set_version(a->registry->index, &r->record.cookie, WIRE_LINE_VERSION);
+        peer_index_set_version(a->registry->index, &r->record.cookie_digest, WIRE_LINE_VERSION);
     if (err != DI_LIMIT)
         return err;
     a->skipped++;
@@ -134,7 +134,7 @@ static bool store_expiry(void *arg, const struct peer_record *r)
 {
     const struct expiry_writer *to = arg;
     /* If this fails, the peer's next renewal stores the expiry time. */
-    return record_store_renew(to->registry->store, &r->cookie,
+    return record_store_renew(to->registry->store, &r->cookie_digest,
                               to->wall_s + r->ttl_s - PEER_TTL_S) == DI_OK;
 }
 
@@ -172,7 +172,7 @@ static void unshadow_locked(struct registry *g, const struct addr *at)
 static void on_expired(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
-    tethers_close(&g->tethers, &r->cookie);
+    tethers_close(&g->tethers, &r->cookie_digest);
     unshadow_locked(g, &r->addr);
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
@@ -193,7 +193,7 @@ static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest
     struct sweep *s = arg;
     if (s->deletes_left == 0 || tethers_has(&s->registry->tethers, cookie))
         return false;
-    const struct stored_record gone = {.is_deleted = true, .record.cookie = *cookie};
+    const struct stored_record gone = {.is_deleted = true, .record.cookie_digest = *cookie};
     s->deletes_left--;
     if (is_newest)
         return true;
@@ -260,7 +260,7 @@ static void stage_change_locked(struct registry *g, const struct peer_record *r)
         g->on_change(g->on_change_arg, r);
     to->is_deleted = false;
     to->record = *r;
-    to->stamp_count = peer_index_stamps(g->index, &r->cookie, to->stamps);
+    to->stamp_count = peer_index_copy_stamps(g->index, &r->cookie_digest, to->stamps);
 }
 
 /*
@@ -277,17 +277,17 @@ static void stage_displaced_locked(struct registry *g, struct peer_record *rival
     if (dropped) {
         struct stored_record *gone = &g->unsaved[g->unsaved_count++];
         gone->is_deleted = true;
-        gone->record.cookie = cookie;
+        gone->record.cookie_digest = cookie;
     }
     if (rival == NULL)
         return;
     if (rival->tunnel_tag != 0) /* a rival that accepts tunnels will register under another port */
-        tethers_close(&g->tethers, &rival->cookie);
-    rival->active = rival->reachable = rival->dead = false;
+        tethers_close(&g->tethers, &rival->cookie_digest);
+    rival->is_active = rival->is_reachable = rival->is_dead = false;
     rival->tunnel_tag = 0;
     rival->ttl_s = 0;
     rival->expires_us = 0;
-    if (!dropped || !sha256_equal(&cookie, &rival->cookie))
+    if (!dropped || !sha256_equal(&cookie, &rival->cookie_digest))
         stage_change_locked(g, rival);
     else if (g->on_change != NULL)
         g->on_change(g->on_change_arg, rival);
@@ -299,7 +299,7 @@ static void set_version_locked(struct registry *g, const char *version, struct p
     lock_assert_held(&g->lock);
     if (version[0] == '\0' || strcmp(version, r->version) == 0)
         return;
-    peer_index_set_version(g->index, &r->cookie, version);
+    peer_index_set_version(g->index, &r->cookie_digest, version);
     memcpy(r->version, version, sizeof(r->version));
 }
 
@@ -312,17 +312,17 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
     enum di_err err = DI_OK;
     g->unsaved_count = 0;
     if (must_exist)
-        err = peer_index_find(g->index, &wanted.cookie, t.mono_us, t.wall_s, r);
+        err = peer_index_find(g->index, &wanted.cookie_digest, t.mono_us, t.wall_s, r);
     bool has_rival =
         peer_index_find_addr(g->index, &wanted.addr, t.mono_us, t.wall_s, &rival) == DI_OK;
     if (err == DI_OK)
-        err = peer_index_register(g->index, &wanted.cookie, &wanted.addr, wanted.name, wanted.os,
-                                  t.mono_us, t.wall_s, r);
+        err = peer_index_register(g->index, &wanted.cookie_digest, &wanted.addr, wanted.name,
+                                  wanted.os, t.mono_us, t.wall_s, r);
     if (err != DI_OK)
         return err;
-    tethers_move(&g->tethers, &r->cookie, process_id, &r->addr);
+    tethers_move(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     set_version_locked(g, wanted.version, r);
-    const bool displaces = has_rival && rival.peer != r->peer;
+    const bool displaces = has_rival && rival.peer_id != r->peer_id;
     stage_displaced_locked(g, displaces ? &rival : NULL);
     stage_change_locked(g, r);
     return DI_OK;
@@ -374,14 +374,15 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
 {
     struct peer_record r;
     lock_acquire(&g->lock);
-    const bool is_dead =
-        peer_index_find(g->index, &seen->cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK &&
-        r.expires_us == seen->expires_us && r.registrations == seen->registrations;
+    const bool is_dead = peer_index_find(g->index, &seen->cookie_digest, clock_mono_us(),
+                                         clock_wall_s(), &r) == DI_OK &&
+                         r.expires_us == seen->expires_us &&
+                         r.registration_count == seen->registration_count;
     if (is_dead) {
-        peer_index_set_dead(g->index, &r.cookie);
-        tethers_close(&g->tethers, &r.cookie);
+        peer_index_set_dead(g->index, &r.cookie_digest);
+        tethers_close(&g->tethers, &r.cookie_digest);
         unshadow_locked(g, &r.addr);
-        r.dead = r.active;
+        r.is_dead = r.is_active;
         store_status_locked(g, &r);
     }
     lock_release(&g->lock);
@@ -390,15 +391,15 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
 
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)
 {
-    const struct sha256 cookie = r->cookie;
+    const struct sha256 cookie = r->cookie_digest;
     const uint16_t port = r->addr.port;
     struct registry_time t = registry_tick_locked(g);
     g->unsaved_count = 0;
     enum di_err err = peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r);
     if (err == DI_OK && (port == 0 || port == r->addr.port))
         err = peer_index_leave(g->index, &cookie, t.mono_us, t.wall_s, r);
-    if (err == DI_OK && !r->active) {
-        tethers_close(&g->tethers, &r->cookie);
+    if (err == DI_OK && !r->is_active) {
+        tethers_close(&g->tethers, &r->cookie_digest);
         unshadow_locked(g, &r->addr);
     }
     if (err == DI_OK)
@@ -429,7 +430,8 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
     struct peer_record other;
     lock_assert_held(&g->lock);
     bool is_shadowed =
-        !r->active && addr_same_host(from, &r->addr) && tethers_has(&g->tethers, &r->cookie) &&
+        !r->is_active && addr_same_host(from, &r->addr) &&
+        tethers_has(&g->tethers, &r->cookie_digest) &&
         peer_index_find_addr(g->index, &r->addr, clock_mono_us(), clock_wall_s(), &other) == DI_OK;
     if (is_shadowed)
         g->has_shadowed = true;
@@ -455,7 +457,7 @@ static enum di_err restart_ttl_locked(struct registry *g, const struct wire_requ
                                       const struct addr *from, struct registry_time t,
                                       struct peer_record *r)
 {
-    const struct sha256 cookie = r->cookie;
+    const struct sha256 cookie = r->cookie_digest;
     if (w->has_port && w->port != r->addr.port)
         return DI_CLOSED;
     if (from != NULL && has_moved(from, &r->addr))
@@ -492,7 +494,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
         g->on_change(g->on_change_arg, r);
     if (w->method == WIRE_KEEP_ALIVE)
         peer_index_set_holds(g->index, &cookie, w->holds, w->holds_on_request);
-    if (r->active)
+    if (r->is_active)
         err = store_renewal_locked(g, &cookie, t.wall_s);
     lock_release(&g->lock);
     if (err != DI_OK)

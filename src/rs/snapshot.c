@@ -70,9 +70,9 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
 {
     struct rows *rows = &v->board.content.records;
     lock_assert_held(&v->lock);
-    if (r->peer > UINT32_MAX / 8 || !grow_row_map(v, r->peer))
+    if (r->peer_id > UINT32_MAX / 8 || !grow_row_map(v, r->peer_id))
         return;
-    uint32_t *at = &v->row_by_peer[r->peer];
+    uint32_t *at = &v->row_by_peer[r->peer_id];
     struct snap_record *row;
     if (*at == NO_ROW)
         row = rows_append(rows);
@@ -82,13 +82,13 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
         return;
     if (*at == NO_ROW)
         *at = (uint32_t)(rows->count - 1);
-    row->peer = r->peer;
-    row->registrations = r->registrations;
+    row->peer = r->peer_id;
+    row->registrations = r->registration_count;
     row->addr = r->addr;
-    row->active = r->active;
-    row->dead = r->dead;
-    row->allows_tunnels = r->active && r->tunnel_tag != 0;
-    if (r->reachable)
+    row->active = r->is_active;
+    row->dead = r->is_dead;
+    row->allows_tunnels = r->is_active && r->tunnel_tag != 0;
+    if (r->is_reachable)
         row->reachable = SNAP_REACHABLE_YES;
     else if (r->tunnel_tag != 0)
         row->reachable = SNAP_REACHABLE_TUNNEL;

@@ -23,15 +23,16 @@ void rs_set_tunnel_consent_locked(const struct service_request *q, const struct 
     const int64_t rtt_us = tag != 0 ? server_conn_rtt_us(q->conn) : 0;
     struct peer_record changed;
 
-    peer_index_set_tunnel(g->index, &r->cookie, tag, (uint32_t)rtt_us);
+    peer_index_set_tunnel(g->index, &r->cookie_digest, tag, (uint32_t)rtt_us);
     if (tag != r->tunnel_tag && g->on_change != NULL &&
-        peer_index_find(g->index, &r->cookie, q->now_us, clock_wall_s(), &changed) == DI_OK)
+        peer_index_find(g->index, &r->cookie_digest, q->now_us, clock_wall_s(), &changed) == DI_OK)
         g->on_change(g->on_change_arg, &changed);
     if (tag == 0 && r->tunnel_tag != 0)
-        tunnels_close_for_peer(rs->tunnels, r->peer);
+        tunnels_close_for_peer(rs->tunnels, r->peer_id);
     /* Announce all waiting tunnels again, in case the peer's last connection lost the signals. */
     if (tag != 0)
-        tethers_expect_tunnels(&g->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
+        tethers_expect_tunnels(&g->tethers, &r->cookie_digest,
+                               tunnels_waiting(rs->tunnels, r->peer_id));
 }
 
 /*
@@ -41,9 +42,9 @@ void rs_set_tunnel_consent_locked(const struct service_request *q, const struct 
  */
 static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
 {
-    if (!tethers_has_closed(&g->tethers, &r->cookie))
+    if (!tethers_has_closed(&g->tethers, &r->cookie_digest))
         return true;
-    return !r->reachable && tethers_has_just_closed(&g->tethers, &r->cookie);
+    return !r->is_reachable && tethers_has_just_closed(&g->tethers, &r->cookie_digest);
 }
 
 /*
@@ -58,17 +59,17 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
     lock_acquire(&g->lock);
     const bool is_found =
         peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
-    const bool is_alive = is_found && r.active && !r.dead;
+    const bool is_alive = is_found && r.is_active && !r.is_dead;
     const bool serves_by_tunnel =
         is_alive && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!serves_by_tunnel)
         return wire_fault_set(fault, 404,
                               "no peer with this ID and port accepts tunnel connections");
-    if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, server_conn_remote(q->conn), fault) != 0)
+    if (tunnels_add(rs_of(q)->tunnels, r.peer_id, fd, server_conn_remote(q->conn), fault) != 0)
         return fault->status;
     lock_acquire(&g->lock);
-    tethers_ring(&g->tethers, &r.cookie);
+    tethers_ring(&g->tethers, &r.cookie_digest);
     lock_release(&g->lock);
     return 0;
 }
@@ -87,7 +88,7 @@ static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *
     lock_release(&g->lock);
     if (!is_known)
         return wire_fault_set(fault, 401, "unknown cookie");
-    q->peer = r.peer;
+    q->peer = r.peer_id;
     if (r.tunnel_tag == 0 || !tunnels_join(rs_of(q)->tunnels, &r, fd))
         return wire_fault_set(fault, 404, "no client is waiting for a tunnel to this peer");
     return 0;

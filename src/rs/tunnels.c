@@ -331,7 +331,7 @@ bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd)
 
     lock_acquire(&all->lock);
     for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++) {
-        if (!is_waiting(t, r->peer))
+        if (!is_waiting(t, r->peer_id))
             continue;
         const bool is_older = oldest == NULL || t->deadline_us < oldest->deadline_us;
         if (is_older && server_tether_is_open(t->fd[CLIENT]))

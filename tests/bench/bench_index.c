@@ -70,7 +70,7 @@ static struct sha256 cookie_of(uint32_t n)
 static bool count_peer(void *arg, const struct peer_record *r)
 {
     (void)arg;
-    seen += r->peer != 0;
+    seen += r->peer_id != 0;
     return true;
 }
 
@@ -160,7 +160,7 @@ static void measure_index(void)
         for (uint32_t rfc = 1; rfc <= DOCS; rfc++) {
             struct rfc_entry e = row_of(rfc, holder);
 
-            must(rfc_index_learn(ix, &e, true, 0));
+            must(rfc_index_merge_row(ix, &e, true, 0));
         }
     }
     printf("index: learning a row                %6.0f ns, %.1f MB for 10 holders of %u\n",

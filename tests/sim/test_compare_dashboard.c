@@ -257,7 +257,7 @@ static bool add_entry(void *out, const struct rfc_entry *e)
 {
     char host[ADDR_HOST_SIZE], sha256[SHA256_HEX_SIZE];
 
-    addr_format_host(e->own ? &w.host[PEER].ip : &e->holder, host);
+    addr_format_host(e->is_own ? &w.host[PEER].ip : &e->holder, host);
     sha256_format(&e->sha256, sha256);
     buf_printf(out, "RFC %u at %s: %s %s\n", e->rfc, host, e->title, sha256);
     return true;

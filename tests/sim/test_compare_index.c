@@ -100,7 +100,7 @@ static void add_line(struct buf *out, const struct addr *holder, uint32_t rfc,
 
 static bool add_known(void *out, const struct rfc_entry *e)
 {
-    if (!e->own)
+    if (!e->is_own)
         add_line(out, &e->holder, e->rfc, &e->attrs, e->title);
     return true;
 }

@@ -437,16 +437,17 @@ struct look {
 static bool look_at(void *arg, const struct peer_record *p)
 {
     struct look *l = arg;
-    struct record *x = by_id(p->peer);
+    struct record *x = by_id(p->peer_id);
 
-    CHECK(p->peer > l->last_id, "RS: peer id %u after %u", p->peer, l->last_id);
-    l->last_id = p->peer;
-    check_shown(p->peer, p->active, p->ttl_s, l->from_us);
+    CHECK(p->peer_id > l->last_id, "RS: peer id %u after %u", p->peer_id, l->last_id);
+    l->last_id = p->peer_id;
+    check_shown(p->peer_id, p->is_active, p->ttl_s, l->from_us);
     if (x == NULL)
         return true;
-    CHECK(sha256_equal(&p->cookie, &x->digest), "RS: peer %u has another cookie", p->peer);
-    CHECK(p->active || !must_be_active(x, l->from_us), "RS: peer %u is registered and not active",
-          p->peer);
+    CHECK(sha256_equal(&p->cookie_digest, &x->digest), "RS: peer %u has another cookie",
+          p->peer_id);
+    CHECK(p->is_active || !must_be_active(x, l->from_us),
+          "RS: peer %u is registered and not active", p->peer_id);
     l->is_there[x - r.record] = true;
     return true;
 }

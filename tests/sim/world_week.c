@@ -224,9 +224,9 @@ static bool look_at(void *arg, const struct peer_record *r)
         struct machine *m = &machines[h];
 
         if (runs(&w.host[h]) && is_at(&r->addr, &w.host[h].ip)) {
-            CHECK(m->id == 0 || m->id == r->peer, "host %u was peer %u and is peer %u", h, m->id,
-                  r->peer);
-            m->id = r->peer;
+            CHECK(m->id == 0 || m->id == r->peer_id, "host %u was peer %u and is peer %u", h, m->id,
+                  r->peer_id);
+            m->id = r->peer_id;
             listed[h]++;
             return true;
         }
@@ -235,7 +235,7 @@ static bool look_at(void *arg, const struct peer_record *r)
             return true;
     }
     addr_format(&r->addr, at);
-    world_broken("peer %u is listed at %s, where nobody is", r->peer, at);
+    world_broken("peer %u is listed at %s, where nobody is", r->peer_id, at);
     return true;
 }
 

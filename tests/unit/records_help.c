@@ -32,16 +32,17 @@ void records_make(struct stored_record *r, uint32_t peer)
     char cookie[32];
     memset(r, 0, sizeof *r);
     int n = snprintf(cookie, sizeof cookie, "cookie %u", peer);
-    sha256_of(cookie, (size_t)n, &r->record.cookie);
-    r->record.peer = peer;
+    sha256_of(cookie, (size_t)n, &r->record.cookie_digest);
+    r->record.peer_id = peer;
     r->record.addr = addr_ipv4(192, 0, 2, (uint8_t)peer, (uint16_t)(40000 + peer % 1000));
-    r->record.active = true;
+    r->record.is_active = true;
     r->record.ttl_s = PEER_TTL_S;
     r->record.last_registered_s = NOW_S - 5;
     (void)snprintf(r->record.name, sizeof r->record.name, "host-%u", peer);
     (void)snprintf(r->record.os, sizeof r->record.os, "Linux");
-    r->stamps[0] = (struct peer_stamp){.at_s = NOW_S - PEER_WINDOW_S - 10, .count = 7};
-    r->stamps[1] = (struct peer_stamp){.at_s = NOW_S - 5, .count = 2};
+    r->stamps[0] =
+        (struct peer_stamp){.time_s = NOW_S - PEER_WINDOW_S - 10, .registration_count = 7};
+    r->stamps[1] = (struct peer_stamp){.time_s = NOW_S - 5, .registration_count = 2};
     r->stamp_count = 2;
 }
 

@@ -42,7 +42,7 @@ static inline void learn(struct rfc_index *ix, uint32_t rfc, unsigned holder, ui
 {
     struct rfc_entry e = row(rfc, holder, edition, ttl_s);
 
-    assert_int_equal(rfc_index_learn(ix, &e, true, now_us), DI_OK);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, now_us), DI_OK);
 }
 
 static inline void hear(struct rfc_index *ix, uint32_t rfc, unsigned holder, uint8_t edition,
@@ -50,14 +50,14 @@ static inline void hear(struct rfc_index *ix, uint32_t rfc, unsigned holder, uin
 {
     struct rfc_entry e = row(rfc, holder, edition, ttl_s);
 
-    assert_int_equal(rfc_index_learn(ix, &e, false, now_us), DI_OK);
+    assert_int_equal(rfc_index_merge_row(ix, &e, false, now_us), DI_OK);
 }
 
 static inline void own(struct rfc_index *ix, uint32_t rfc, uint8_t edition)
 {
     struct rfc_entry e = row(rfc, 0, edition, 0);
 
-    assert_int_equal(rfc_index_own_put(ix, &e), DI_OK);
+    assert_int_equal(rfc_index_put_own(ix, &e), DI_OK);
 }
 
 struct seen {

@@ -1,4 +1,4 @@
-/* The list of changes. Pure, under its owner's lock. */
+/* The change log from which deltas are built. Pure; called under its owner's lock. */
 #include "p2pdi/common/index/changes.h"
 
 #include <inttypes.h>
@@ -6,37 +6,38 @@
 #include <string.h>
 #include <utlist.h>
 
-void changes_init(struct changes *c, uint64_t run)
+void changes_init(struct change_log *c, uint64_t run)
 {
-    *c = (struct changes){.run = run};
+    *c = (struct change_log){.run_id = run};
 }
 
-void changes_touch(struct changes *c, struct change *e)
+void changes_record(struct change_log *c, struct change_node *e)
 {
     if (e->sequence != 0)
         DL_DELETE(c->oldest, e);
-    e->sequence = ++c->sequence;
+    e->sequence = ++c->last_sequence;
     DL_APPEND(c->oldest, e);
 }
 
-void changes_forget(struct changes *c, struct change *e)
+void changes_forget(struct change_log *c, struct change_node *e)
 {
     if (e->sequence == 0)
         return;
     DL_DELETE(c->oldest, e);
-    if (e->sequence > c->forgotten)
-        c->forgotten = e->sequence;
+    if (e->sequence > c->min_delta_sequence)
+        c->min_delta_sequence = e->sequence;
     e->sequence = 0;
 }
 
-void changes_touch_all(struct changes *c)
+void changes_invalidate_deltas(struct change_log *c)
 {
-    c->forgotten = ++c->sequence;
+    c->min_delta_sequence = ++c->last_sequence;
 }
 
-void changes_version(const struct changes *c, char out[CHANGES_VERSION_SIZE])
+void changes_format_version(const struct change_log *c, char out[CHANGES_VERSION_SIZE])
 {
-    (void)snprintf(out, CHANGES_VERSION_SIZE, "%016" PRIx64 ".%" PRIu64, c->run, c->sequence);
+    (void)snprintf(out, CHANGES_VERSION_SIZE, "%016" PRIx64 ".%" PRIu64, c->run_id,
+                   c->last_sequence);
 }
 
 void changes_copy_version(char out[CHANGES_VERSION_SIZE], struct slice version)
@@ -48,12 +49,12 @@ void changes_copy_version(char out[CHANGES_VERSION_SIZE], struct slice version)
     out[len] = '\0';
 }
 
-bool changes_parse_version(const struct changes *c, struct slice version, uint64_t *after)
+bool changes_parse_version(const struct change_log *c, struct slice version, uint64_t *after)
 {
     char run[17];
     struct slice rest;
 
-    (void)snprintf(run, sizeof(run), "%016" PRIx64, c->run);
+    (void)snprintf(run, sizeof(run), "%016" PRIx64, c->run_id);
     if (!slice_equal(slice_split(version, '.', &rest), slice_of(run)) || rest.p == NULL)
         return false;
     /*
@@ -61,12 +62,12 @@ bool changes_parse_version(const struct changes *c, struct slice version, uint64
      */
     if (rest.n > 1 && rest.p[0] == '0')
         return false;
-    return text_parse_u64(rest, c->sequence, after) && *after >= c->forgotten;
+    return text_parse_u64(rest, c->last_sequence, after) && *after >= c->min_delta_sequence;
 }
 
-struct change *changes_first_after(const struct changes *c, uint64_t after)
+struct change_node *changes_first_after(const struct change_log *c, uint64_t after)
 {
-    struct change *e = c->oldest;
+    struct change_node *e = c->oldest;
 
     if (e == NULL || e->prev->sequence <= after)
         return NULL;

@@ -15,7 +15,7 @@ void day_counts_fini(struct day_counts *s)
 }
 
 /* Clamps a time to 32 bits, since a stored time may have any value. */
-static uint32_t clamp(int64_t wall_s)
+static uint32_t clamp_time(int64_t wall_s)
 {
     if (wall_s < 0)
         return 0;
@@ -23,9 +23,9 @@ static uint32_t clamp(int64_t wall_s)
 }
 
 /* Days since the last registration, at most STAMPS_DAYS; 0 if the clock was set back. */
-static size_t days_since(const struct day_counts *s, uint32_t wall_s)
+static size_t days_since_registration(const struct day_counts *s, uint32_t wall_s)
 {
-    uint32_t day = wall_s / DAY_S, last = s->last_s / DAY_S;
+    uint32_t day = wall_s / DAY_S, last = s->last_registered_s / DAY_S;
 
     if (day <= last)
         return 0;
@@ -35,9 +35,9 @@ static size_t days_since(const struct day_counts *s, uint32_t wall_s)
 /* Shifts the counts for a new day, which is `days` after the day of the last registration. */
 static void begin_day(struct day_counts *s, size_t days)
 {
-    uint16_t was = s->count < UINT16_MAX ? (uint16_t)s->count : UINT16_MAX;
+    uint16_t was = s->last_day_count < UINT16_MAX ? (uint16_t)s->last_day_count : UINT16_MAX;
 
-    s->count = 0;
+    s->last_day_count = 0;
     if (s->earlier_days == NULL && was > 0 && days <= EARLIER_DAYS)
         s->earlier_days = calloc(EARLIER_DAYS, sizeof(*s->earlier_days));
     if (s->earlier_days == NULL)
@@ -55,19 +55,20 @@ static void begin_day(struct day_counts *s, size_t days)
 
 void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count)
 {
-    uint32_t now_s = clamp(wall_s);
-    size_t days = days_since(s, now_s);
+    uint32_t now_s = clamp_time(wall_s);
+    size_t days = days_since_registration(s, now_s);
 
     if (days > 0)
         begin_day(s, days);
-    s->last_s = now_s;
-    s->count = count < UINT32_MAX - s->count ? s->count + count : UINT32_MAX;
+    s->last_registered_s = now_s;
+    s->last_day_count =
+        count < UINT32_MAX - s->last_day_count ? s->last_day_count + count : UINT32_MAX;
 }
 
 uint32_t day_counts_total(const struct day_counts *s, int64_t wall_s)
 {
-    size_t days = days_since(s, clamp(wall_s));
-    uint64_t n = days < STAMPS_DAYS ? s->count : 0;
+    size_t days = days_since_registration(s, clamp_time(wall_s));
+    uint64_t n = days < STAMPS_DAYS ? s->last_day_count : 0;
 
     for (size_t i = 0; s->earlier_days != NULL && i + days < EARLIER_DAYS; i++)
         n += s->earlier_days[i];
@@ -80,9 +81,9 @@ size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_ST
 
     for (size_t i = s->earlier_days != NULL ? EARLIER_DAYS : 0; i-- > 0;)
         if (s->earlier_days[i] > 0)
-            out[n++] =
-                (struct peer_stamp){s->last_s - (int64_t)(i + 1) * DAY_S, s->earlier_days[i]};
-    if (s->count > 0)
-        out[n++] = (struct peer_stamp){s->last_s, s->count};
+            out[n++] = (struct peer_stamp){s->last_registered_s - (int64_t)(i + 1) * DAY_S,
+                                           s->earlier_days[i]};
+    if (s->last_day_count > 0)
+        out[n++] = (struct peer_stamp){s->last_registered_s, s->last_day_count};
     return n;
 }

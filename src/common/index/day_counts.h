@@ -6,12 +6,10 @@
 
 #define STAMPS_DAYS 30
 
-/*
- * Takes only 16 bytes if the peer registered on one day, as most do. There may be a million peers.
- */
+/* Kept small, as there may be a million peers: 16 bytes for one that registered on a single day. */
 struct day_counts {
-    uint32_t last_s;        /* the last registration, wall clock; 0: none */
-    uint32_t count;         /* registrations on the day of last_s */
+    uint32_t last_registered_s; /* wall clock; 0: never */
+    uint32_t last_day_count;    /* registrations on the day of last_registered_s */
     uint16_t *earlier_days; /* saturating counts of the earlier days, latest first; NULL: none */
 };
 

@@ -8,47 +8,47 @@ _Static_assert((EXPIRY_SLOTS & (EXPIRY_SLOTS - 1)) == 0,
 _Static_assert(EXPIRY_SLOTS > EXPIRY_TTL_MAX_S,
                "the timer wheel must have a separate slot for each second");
 
-static struct expiry_node **slot_for_time(struct expiry *x, int64_t at_s)
+static struct expiry_node **slot_for_time(struct expiry_wheel *x, int64_t at_s)
 {
     return &x->slots[(uint64_t)at_s & (EXPIRY_SLOTS - 1)];
 }
 
-void expiry_clear(struct expiry *x, struct expiry_node *n)
+void expiry_clear(struct expiry_wheel *x, struct expiry_node *n)
 {
-    if (n->link == NULL)
+    if (n->prev_next == NULL)
         return;
-    *n->link = n->next;
+    *n->prev_next = n->next;
     if (n->next != NULL)
-        n->next->link = n->link;
-    n->link = NULL;
+        n->next->prev_next = n->prev_next;
+    n->prev_next = NULL;
     x->count--;
 }
 
-void expiry_set(struct expiry *x, struct expiry_node *n, uint32_t ttl_s, int64_t now_us)
+void expiry_set(struct expiry_wheel *x, struct expiry_node *n, uint32_t ttl_s, int64_t now_us)
 {
     int64_t at_s = now_us / CLOCK_US_PER_S + (ttl_s < EXPIRY_TTL_MAX_S ? ttl_s : EXPIRY_TTL_MAX_S);
 
     expiry_clear(x, n);
     n->expires_s = at_s;
-    if (x->count == 0 || n->expires_s < x->soonest_s)
-        x->soonest_s = n->expires_s;
+    if (x->count == 0 || n->expires_s < x->next_expiry_s)
+        x->next_expiry_s = n->expires_s;
 
     struct expiry_node **slot = slot_for_time(x, n->expires_s);
 
     n->next = *slot;
-    n->link = slot;
+    n->prev_next = slot;
     if (n->next != NULL)
-        n->next->link = &n->next;
+        n->next->prev_next = &n->next;
     *slot = n;
     x->count++;
 }
 
-struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us)
+struct expiry_node *expiry_pop(struct expiry_wheel *x, int64_t now_us)
 {
     int64_t now_s = now_us / CLOCK_US_PER_S;
 
-    for (; x->count > 0 && x->soonest_s <= now_s; x->soonest_s++) {
-        struct expiry_node *n = *slot_for_time(x, x->soonest_s);
+    for (; x->count > 0 && x->next_expiry_s <= now_s; x->next_expiry_s++) {
+        struct expiry_node *n = *slot_for_time(x, x->next_expiry_s);
 
         /*
          * If nothing was popped for a full rotation of the wheel, a slot also holds nodes of later
@@ -68,7 +68,7 @@ uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us)
 {
     int64_t left_s = n->expires_s - now_us / CLOCK_US_PER_S;
 
-    if (n->link == NULL || left_s <= 0)
+    if (n->prev_next == NULL || left_s <= 0)
         return 0;
     return left_s < EXPIRY_TTL_MAX_S ? (uint32_t)left_s : EXPIRY_TTL_MAX_S;
 }

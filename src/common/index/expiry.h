@@ -14,23 +14,24 @@
 
 struct expiry_node {
     struct expiry_node *next;
-    struct expiry_node **link; /* the pointer that points to this node; NULL: not on the wheel */
+    struct expiry_node *
+        *prev_next; /* the pointer that points to this node; NULL: not on the wheel */
     int64_t expires_s;
 };
 
-struct expiry {
+struct expiry_wheel {
     struct expiry_node *slots[EXPIRY_SLOTS];
     size_t count;
-    int64_t soonest_s; /* no node expires before this second */
+    int64_t next_expiry_s; /* no node expires before this second */
 };
 
-/* Initialise a struct expiry and each node with zeros. */
+/* Initialise a struct expiry_wheel and each node with zeros. */
 
 /* Schedules or reschedules n to expire in ttl_s seconds. */
-void expiry_set(struct expiry *x, struct expiry_node *n, uint32_t ttl_s, int64_t now_us);
-void expiry_clear(struct expiry *x, struct expiry_node *n);
+void expiry_set(struct expiry_wheel *x, struct expiry_node *n, uint32_t ttl_s, int64_t now_us);
+void expiry_clear(struct expiry_wheel *x, struct expiry_node *n);
 /* Removes and returns an expired node; NULL if there is none. */
-struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us);
+struct expiry_node *expiry_pop(struct expiry_wheel *x, int64_t now_us);
 /* Returns the node's remaining seconds, or 0 if it has expired, even if it is not yet popped. */
 uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us);
 

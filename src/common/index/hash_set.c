@@ -15,7 +15,7 @@ void hash_set_fini(struct hash_set *t)
 {
     free(t->slots);
     t->slots = NULL;
-    t->size = 0;
+    t->slot_count = 0;
     t->count = 0;
 }
 
@@ -27,7 +27,7 @@ static const unsigned char *item_key(const struct hash_set *t, const void *item)
 /* The hash has a secret key, so that nobody on the network can choose keys that collide. */
 static size_t slot_for_key(const struct hash_set *t, const void *key)
 {
-    return hash_bytes(key, t->key_len) & (t->size - 1);
+    return hash_bytes(key, t->key_len) & (t->slot_count - 1);
 }
 
 static size_t home_slot(const struct hash_set *t, const void *item)
@@ -56,7 +56,7 @@ static bool keys_equal(const unsigned char *a, const unsigned char *b, size_t le
 
 static size_t next_slot(const struct hash_set *t, size_t at)
 {
-    return (at + 1) & (t->size - 1);
+    return (at + 1) & (t->slot_count - 1);
 }
 
 static void insert_item(struct hash_set *t, void *item)
@@ -70,11 +70,11 @@ static void insert_item(struct hash_set *t, void *item)
 
 enum di_err hash_set_reserve(struct hash_set *t, size_t more)
 {
-    size_t want = t->count + more, size = t->size != 0 ? t->size : TABLE_SIZE_MIN;
+    size_t want = t->count + more, size = t->slot_count != 0 ? t->slot_count : TABLE_SIZE_MIN;
 
     while (want > size / 8 * t->max_load_eighths)
         size *= 2;
-    if (size == t->size)
+    if (size == t->slot_count)
         return DI_OK;
 
     void **slots = calloc(size, sizeof(*slots));
@@ -85,10 +85,10 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
     struct hash_set old = *t;
 
     t->slots = slots;
-    t->size = size;
-    for (size_t i = 0; i < old.size; i++) {
+    t->slot_count = size;
+    for (size_t i = 0; i < old.slot_count; i++) {
         /* Prefetch, since hashing reads the item: a million cache misses would stall the caller. */
-        if (i + PREFETCH_DISTANCE < old.size && old.slots[i + PREFETCH_DISTANCE] != NULL)
+        if (i + PREFETCH_DISTANCE < old.slot_count && old.slots[i + PREFETCH_DISTANCE] != NULL)
             __builtin_prefetch(old.slots[i + PREFETCH_DISTANCE]);
         if (old.slots[i] != NULL)
             insert_item(t, old.slots[i]);
@@ -99,7 +99,7 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
 
 void hash_set_add(struct hash_set *t, void *item)
 {
-    assert(t->count < t->size / 8 * t->max_load_eighths);
+    assert(t->count < t->slot_count / 8 * t->max_load_eighths);
     insert_item(t, item);
     t->count++;
 }
@@ -125,9 +125,9 @@ void hash_set_remove(struct hash_set *t, const void *item)
     }
     /* Each following item moves into the hole, unless the hole lies before the item's home slot. */
     for (size_t at = next_slot(t, hole); t->slots[at] != NULL; at = next_slot(t, at)) {
-        size_t distance = (at - home_slot(t, t->slots[at])) & (t->size - 1);
+        size_t distance = (at - home_slot(t, t->slots[at])) & (t->slot_count - 1);
 
-        if (distance >= ((at - hole) & (t->size - 1))) {
+        if (distance >= ((at - hole) & (t->slot_count - 1))) {
             t->slots[hole] = t->slots[at];
             hole = at;
         }
@@ -138,7 +138,7 @@ void hash_set_remove(struct hash_set *t, const void *item)
 
 void *hash_set_find(const struct hash_set *t, const void *key)
 {
-    if (t->size == 0)
+    if (t->slot_count == 0)
         return NULL;
     for (size_t at = slot_for_key(t, key); t->slots[at] != NULL; at = next_slot(t, at))
         if (keys_equal(item_key(t, t->slots[at]), key, t->key_len))

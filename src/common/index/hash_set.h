@@ -12,7 +12,7 @@
 struct hash_set {
     size_t key_offset, key_len; /* the key's offset in an item, and its length; it has no padding */
     void **slots;
-    size_t size; /* the number of slots: 0 or a power of two */
+    size_t slot_count; /* 0 or a power of two */
     size_t count;
     unsigned max_load_eighths; /* the load factor, in eighths, above which the table doubles */
 };

@@ -23,34 +23,32 @@ struct pack {
     struct pack *prev, *next;
 };
 
-struct packs {
+struct pack_set {
     struct rfc_table *table;
-    struct pack *list;  /* the list of packs that have a holder */
-    size_t stored_rows; /* rows stored in all packs */
-    size_t live_rows;   /* rows in use, counted once per holder */
+    struct pack *list;       /* the list of packs that have a holder */
+    size_t stored_row_count; /* rows stored in all packs */
+    size_t live_row_count;   /* rows in use, counted once per holder */
 };
 
 /* Appends a row to a pack that has no holder yet. The rows must be sorted before it gets one. */
-enum di_err pack_append(struct packs *all, struct pack *p, const struct rfc_entry *row)
+enum di_err pack_append(struct pack_set *all, struct pack *p, const struct rfc_entry *row)
     DI_MUST_CHECK;
 /* Frees a pack that has no holder. */
-void pack_free(struct packs *all, struct pack *p);
+void pack_free(struct pack_set *all, struct pack *p);
 /* Returns the pack with this digest, or NULL. */
-struct pack *pack_find(const struct packs *all, const struct sha256 *digest);
+struct pack *pack_find(const struct pack_set *all, const struct sha256 *digest);
 /* Returns the position of the first row with this number or a higher one; p->count if none. */
-size_t pack_seek(const struct pack *p, uint32_t rfc);
+size_t pack_lower_bound(const struct pack *p, uint32_t rfc);
 
 /* Attaches the pack to the holder, replacing its previous pack. */
-void pack_attach(struct packs *all, struct pack *p, struct rfc_holder *h);
+void pack_attach(struct pack_set *all, struct pack *p, struct rfc_holder *h);
 /* Detaches the holder from its pack. This may free the pack and the holder. */
-void pack_detach(struct packs *all, struct rfc_holder *h);
+void pack_detach(struct pack_set *all, struct rfc_holder *h);
 /* Does the holder still have the row at this position of its pack? */
 bool pack_has_row(const struct rfc_holder *h, size_t position);
-/* Returns the edition that the holder has in its pack, or NULL. h may be NULL. */
-const struct rfc_edition *pack_edition(const struct rfc_holder *h, uint32_t rfc);
-/*
- * Removes a document, which pack_edition must find, for this holder only. May fail with DI_NOMEM.
- */
-enum di_err pack_remove_row(struct packs *all, struct rfc_holder *h, uint32_t rfc) DI_MUST_CHECK;
+/* Returns the holder's edition of the RFC from its pack, or NULL. h may be NULL. */
+const struct rfc_edition *pack_find_edition(const struct rfc_holder *h, uint32_t rfc);
+/* Removes an RFC for this holder only. The RFC must be in its pack. May fail with DI_NOMEM. */
+enum di_err pack_remove_row(struct pack_set *all, struct rfc_holder *h, uint32_t rfc) DI_MUST_CHECK;
 
 #endif

@@ -20,7 +20,8 @@ _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 /* The limit of expirations per call, so that a million at once do not stall the RS. */
 #define EXPIRE_BATCH_MAX 10000
 
-#define HOLDS_BYTES_MAX ((size_t)512 << 10) /* for each enum holds_kind: 400 whole libraries */
+/* per enum holds_kind; fits the lists of 400 full libraries */
+#define HOLDS_BYTES_MAX ((size_t)512 << 10)
 
 enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index **out)
 {
@@ -28,20 +29,20 @@ enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index *
 
     if (ix == NULL)
         return DI_NOMEM;
-    HASH_SET_INIT(&ix->by_cookie, struct record, cookie, 6);
-    HASH_SET_INIT(&ix->by_addr, struct record, addr, 5);
+    HASH_SET_INIT(&ix->by_cookie, struct stored_peer, cookie_digest, 6);
+    HASH_SET_INIT(&ix->by_addr, struct stored_peer, addr, 5);
     changes_init(&ix->changes, run);
     ix->records_max = records_max < INACTIVE ? records_max : INACTIVE - 1;
     *out = ix;
     return DI_OK;
 }
 
-static void record_free(struct record *r)
+static void record_free(struct stored_peer *r)
 {
     if (r == NULL)
         return;
-    day_counts_fini(&r->stamps);
-    free(r->names);
+    day_counts_fini(&r->registrations);
+    free(r->packed_strings);
     free(r);
 }
 
@@ -57,59 +58,59 @@ void peer_index_free(struct peer_index *ix)
     if (ix == NULL)
         return;
     for (size_t i = 0; i < ix->active_count; i++)
-        remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, ix->active[i]->peer));
-    for (size_t i = 0; i < ix->all_count; i++)
-        record_free(ix->all[i]);
-    free(ix->all);
-    free(ix->active);
+        remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, ix->active_records[i]->peer_id));
+    for (size_t i = 0; i < ix->record_slot_count; i++)
+        record_free(ix->records[i]);
+    free(ix->records);
+    free(ix->active_records);
     hash_set_fini(&ix->by_addr);
     hash_set_fini(&ix->by_cookie);
     free(ix);
 }
 
-static void drop_holds(struct peer_index *ix, struct record *r)
+static void drop_holds(struct peer_index *ix, struct stored_peer *r)
 {
     if (r->holds_kind == HOLDS_NONE)
         return;
     if (r->holds_kind == HOLDS_FIREWALLED)
-        changes_touch(&ix->changes, &r->change);
+        changes_record(&ix->changes, &r->change);
     ix->holds_bytes[r->holds_kind] -= strlen(peer_record_holds(r));
     r->holds_kind = HOLDS_NONE;
 
-    char *shorter = realloc(r->names, (size_t)(peer_record_holds(r) - r->names));
+    char *shorter = realloc(r->packed_strings, (size_t)(peer_record_holds(r) - r->packed_strings));
 
     if (shorter != NULL)
-        r->names = shorter;
+        r->packed_strings = shorter;
 }
 
-static void set_holds(struct peer_index *ix, struct record *r, enum holds_kind kind,
+static void set_holds(struct peer_index *ix, struct stored_peer *r, enum holds_kind kind,
                       struct slice holds)
 {
-    const size_t at = (size_t)(peer_record_holds(r) - r->names);
+    const size_t at = (size_t)(peer_record_holds(r) - r->packed_strings);
 
-    if (r->holds_kind == kind && slice_equal(slice_of(r->names + at), holds))
+    if (r->holds_kind == kind && slice_equal(slice_of(r->packed_strings + at), holds))
         return;
     drop_holds(ix, r);
     if (ix->holds_bytes[kind] + holds.n > HOLDS_BYTES_MAX)
         return;
 
-    char *names = realloc(r->names, at + holds.n + 1);
+    char *names = realloc(r->packed_strings, at + holds.n + 1);
 
     if (names == NULL)
         return;
     memcpy(names + at, holds.p, holds.n);
     names[at + holds.n] = '\0';
-    r->names = names;
+    r->packed_strings = names;
     r->holds_kind = kind & 3U;
     ix->holds_bytes[kind] += holds.n;
     if (kind == HOLDS_FIREWALLED)
-        changes_touch(&ix->changes, &r->change);
+        changes_record(&ix->changes, &r->change);
 }
 
 void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
                           struct slice on_request)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r == NULL || r->active_index == INACTIVE)
         return;
@@ -124,45 +125,45 @@ void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, st
 void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, uint64_t tag,
                            uint32_t rtt_us)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r == NULL || r->active_index == INACTIVE)
         return;
-    struct tunnel_peer *g = peer_index_find_tunnel_peer(ix, r->peer);
+    struct tunnel_peer *g = peer_index_find_tunnel_peer(ix, r->peer_id);
     if (tag != (g != NULL ? g->tag : 0))
-        changes_touch(&ix->changes, &r->change);
+        changes_record(&ix->changes, &r->change);
     remove_tunnel_peer(ix, g);
     g = tag != 0 ? malloc(sizeof(*g)) : NULL;
     if (g == NULL)
         return;
-    *g = (struct tunnel_peer){.peer = r->peer, .rtt_us = rtt_us, .tag = tag, .record = r};
-    HASH_ADD(hh, ix->tunnel_peers, peer, sizeof(g->peer), g);
+    *g = (struct tunnel_peer){.peer_id = r->peer_id, .rtt_us = rtt_us, .tag = tag, .record = r};
+    HASH_ADD(hh, ix->tunnel_peers, peer_id, sizeof(g->peer_id), g);
     if (!hash_was_added(g))
         free(g);
 }
 
 /* ---- activation and deactivation ------------------------------------------------------------- */
 
-static void idle_append(struct peer_index *ix, struct record *r, int64_t since_s)
+static void idle_append(struct peer_index *ix, struct stored_peer *r, int64_t since_s)
 {
-    r->idle.since_s = DI_MAX(since_s, (int64_t)r->stamps.last_s);
-    DL_APPEND2(ix->idle, r, idle.older, idle.newer);
+    r->idle.since_s = DI_MAX(since_s, (int64_t)r->registrations.last_registered_s);
+    DL_APPEND2(ix->inactive_list, r, idle.older, idle.newer);
 }
 
-static void idle_remove(struct peer_index *ix, struct record *r)
+static void idle_remove(struct peer_index *ix, struct stored_peer *r)
 {
     if (r->change.sequence != 0) {
         ix->departed_count--;
         if (ix->oldest_departed == r)
             ix->oldest_departed = r->idle.newer;
     }
-    DL_DELETE2(ix->idle, r, idle.older, idle.newer);
+    DL_DELETE2(ix->inactive_list, r, idle.older, idle.newer);
 }
 
 static void forget_departed(struct peer_index *ix)
 {
     while (ix->departed_count > ix->active_count + DEPARTED_SLACK) {
-        struct record *r = ix->oldest_departed;
+        struct stored_peer *r = ix->oldest_departed;
 
         ix->oldest_departed = r->idle.newer;
         if (r->change.sequence == 0)
@@ -172,30 +173,31 @@ static void forget_departed(struct peer_index *ix)
     }
 }
 
-static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
+static void deactivate_record(struct peer_index *ix, struct stored_peer *r, int64_t since_s)
 {
-    struct record *last = ix->active[--ix->active_count];
+    struct stored_peer *last = ix->active_records[--ix->active_count];
 
-    remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, r->peer));
+    remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, r->peer_id));
     drop_holds(ix, r);
-    ix->active[r->active_index] = last;
+    ix->active_records[r->active_index] = last;
     last->active_index = r->active_index;
     r->active_index = INACTIVE;
     hash_set_remove(&ix->by_addr, r);
     expiry_clear(&ix->expiry, &r->expiry);
     idle_append(ix, r, since_s);
-    changes_touch(&ix->changes, &r->change);
+    changes_record(&ix->changes, &r->change);
     ix->departed_count++;
     if (ix->oldest_departed == NULL)
         ix->oldest_departed = r;
     forget_departed(ix);
 }
 
-/* Makes a record active. The caller has reserved room in ix->active and ix->by_addr. */
-static void activate(struct peer_index *ix, struct record *r, uint32_t ttl_s, int64_t now_us)
+/* Activates a record. The caller has reserved room in ix->active_records and ix->by_addr. */
+static void activate_record(struct peer_index *ix, struct stored_peer *r, uint32_t ttl_s,
+                            int64_t now_us)
 {
     r->active_index = (uint32_t)ix->active_count;
-    ix->active[ix->active_count++] = r;
+    ix->active_records[ix->active_count++] = r;
     hash_set_add(&ix->by_addr, r);
     r->expiry = (struct expiry_node){0};
     expiry_set(&ix->expiry, &r->expiry, ttl_s, now_us);
@@ -207,30 +209,30 @@ static void compact_records(struct peer_index *ix)
 {
     size_t to = 0;
 
-    for (size_t i = 0; i < ix->all_count; i++) {
-        if (ix->all[i] == NULL)
+    for (size_t i = 0; i < ix->record_slot_count; i++) {
+        if (ix->records[i] == NULL)
             continue;
-        ix->all[to] = ix->all[i];
-        ix->all[to]->all_index = (uint32_t)to;
+        ix->records[to] = ix->records[i];
+        ix->records[to]->record_index = (uint32_t)to;
         to++;
     }
-    ix->all_count = to;
+    ix->record_slot_count = to;
 }
 
-static void delete_record(struct peer_index *ix, struct record *r)
+static void delete_record(struct peer_index *ix, struct stored_peer *r)
 {
     idle_remove(ix, r);
     changes_forget(&ix->changes, &r->change);
     hash_set_remove(&ix->by_cookie, r);
-    ix->all[r->all_index] = NULL;
+    ix->records[r->record_index] = NULL;
     record_free(r);
 }
 
 static void evict_oldest_idle(struct peer_index *ix)
 {
     ix->has_evicted = true;
-    ix->evicted_cookie = ix->idle->cookie;
-    delete_record(ix, ix->idle);
+    ix->evicted_cookie = ix->inactive_list->cookie_digest;
+    delete_record(ix, ix->inactive_list);
 }
 
 size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
@@ -240,11 +242,11 @@ size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
 {
     const size_t before = ix->by_cookie.count;
 
-    for (size_t i = 0; i < ix->all_count; i++) {
-        struct record *r = ix->all[i];
+    for (size_t i = 0; i < ix->record_slot_count; i++) {
+        struct stored_peer *r = ix->records[i];
 
         if (r != NULL && r->active_index == INACTIVE && r->idle.since_s <= wall_s - PEER_WINDOW_S &&
-            can_delete(arg, &r->cookie, r->peer == ix->last_peer_id))
+            can_delete(arg, &r->cookie_digest, r->peer_id == ix->last_peer_id))
             delete_record(ix, r);
     }
     return before - ix->by_cookie.count;
@@ -252,11 +254,12 @@ size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
 
 static enum di_err reserve_record(struct peer_index *ix)
 {
-    if (ix->all_count == ix->all_cap && ix->by_cookie.count < ix->all_count - ix->all_count / 8)
+    if (ix->record_slot_count == ix->record_slot_cap &&
+        ix->by_cookie.count < ix->record_slot_count - ix->record_slot_count / 8)
         compact_records(ix);
 
-    if (!ARRAY_ROOM(ix->all, ix->all_count, ix->all_cap) ||
-        !ARRAY_ROOM(ix->active, ix->active_count, ix->active_cap) ||
+    if (!ARRAY_ROOM(ix->records, ix->record_slot_count, ix->record_slot_cap) ||
+        !ARRAY_ROOM(ix->active_records, ix->active_count, ix->active_cap) ||
         hash_set_reserve(&ix->by_cookie, 1) != DI_OK)
         return DI_NOMEM;
     return hash_set_reserve(&ix->by_addr, 1);
@@ -289,16 +292,16 @@ static enum di_err set_names(char **names, const char *name, const char *os)
 }
 
 static enum di_err record_new(const struct sha256 *cookie, uint32_t peer, const char *name,
-                              const char *os, struct record **out)
+                              const char *os, struct stored_peer **out)
 {
-    struct record *r = calloc(1, sizeof(*r));
+    struct stored_peer *r = calloc(1, sizeof(*r));
 
     if (r == NULL)
         return DI_NOMEM;
-    r->cookie = *cookie;
-    r->peer = peer;
+    r->cookie_digest = *cookie;
+    r->peer_id = peer;
     r->active_index = INACTIVE;
-    if (set_names(&r->names, name, os) != DI_OK) {
+    if (set_names(&r->packed_strings, name, os) != DI_OK) {
         free(r);
         return DI_NOMEM;
     }
@@ -314,61 +317,62 @@ static void reserve_peer_id(struct peer_index *ix, uint32_t peer)
 
 /*
  * Inserts a new record, for which space has been reserved. The caller then activates it or appends
- * it to the idle list.
+ * it to the inactive list.
  */
-static void insert_record(struct peer_index *ix, struct record *r)
+static void insert_record(struct peer_index *ix, struct stored_peer *r)
 {
     hash_set_add(&ix->by_cookie, r);
-    r->all_index = (uint32_t)ix->all_count;
-    ix->all[ix->all_count++] = r;
-    reserve_peer_id(ix, r->peer);
+    r->record_index = (uint32_t)ix->record_slot_count;
+    ix->records[ix->record_slot_count++] = r;
+    reserve_peer_id(ix, r->peer_id);
 }
 
 enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *from,
                                const struct peer_stamp *stamps, size_t count, int64_t now_us)
 {
-    if (from->peer == 0)
+    if (from->peer_id == 0)
         return DI_INVALID;
-    if (hash_set_find(&ix->by_cookie, &from->cookie) != NULL)
+    if (hash_set_find(&ix->by_cookie, &from->cookie_digest) != NULL)
         return DI_EXISTS;
 
     bool full = ix->by_cookie.count >= ix->records_max;
 
-    if (full && ix->idle == NULL) {
-        reserve_peer_id(ix, from->peer);
+    if (full && ix->inactive_list == NULL) {
+        reserve_peer_id(ix, from->peer_id);
         return DI_LIMIT;
     }
     if (reserve_record(ix) != DI_OK)
         return DI_NOMEM;
 
-    struct record *r = NULL;
+    struct stored_peer *r = NULL;
 
-    if (record_new(&from->cookie, from->peer, from->name, from->os, &r) != DI_OK)
+    if (record_new(&from->cookie_digest, from->peer_id, from->name, from->os, &r) != DI_OK)
         return DI_NOMEM;
 
     if (count == 0)
-        day_counts_add(&r->stamps, from->last_registered_s, 1);
+        day_counts_add(&r->registrations, from->last_registered_s, 1);
     for (size_t i = 0; i < count; i++)
-        day_counts_add(&r->stamps, stamps[i].at_s, stamps[i].count);
+        day_counts_add(&r->registrations, stamps[i].time_s, stamps[i].registration_count);
     r->addr = from->addr;
     r->was_reached = from->was_reached;
-    r->is_dead = from->dead;
+    r->is_dead = from->is_dead;
     if (full)
         evict_oldest_idle(ix);
     insert_record(ix, r);
 
-    struct record *other = hash_set_find(&ix->by_addr, &r->addr);
-    bool active = from->active && from->ttl_s > 0;
+    struct stored_peer *other = hash_set_find(&ix->by_addr, &r->addr);
+    bool active = from->is_active && from->ttl_s > 0;
 
-    if (active && other != NULL && other->stamps.last_s > r->stamps.last_s)
+    if (active && other != NULL &&
+        other->registrations.last_registered_s > r->registrations.last_registered_s)
         active = false;
     if (!active) {
-        idle_append(ix, r, from->ends_s);
+        idle_append(ix, r, from->end_time_s);
         return DI_OK;
     }
     if (other != NULL)
-        deactivate(ix, other, from->ends_s);
-    activate(ix, r, from->ttl_s, now_us);
+        deactivate_record(ix, other, from->end_time_s);
+    activate_record(ix, r, from->ttl_s, now_us);
     return DI_OK;
 }
 
@@ -393,38 +397,38 @@ static uint8_t intern_version(struct peer_index *ix, const char *version)
 
 void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, const char *version)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (ix->version_count == 0)
         ix->version_count = 1; /* index 0 is the empty string, for an unknown version */
-    if (r != NULL && strcmp(ix->versions[r->version], version) != 0)
-        r->version = intern_version(ix, version);
+    if (r != NULL && strcmp(ix->versions[r->version_index], version) != 0)
+        r->version_index = intern_version(ix, version);
 }
 
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
                               const struct addr *addr, bool reachable, bool on_all_interfaces)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r == NULL || r->active_index == INACTIVE || !addr_equal(&r->addr, addr))
         return;
     r->was_reached = reachable;
     if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
         return;
-    /* Peers of older releases stop updating Holds once they are reached. */
+    /* Older peers stop updating Holds (their list of RFCs) once the RS has reached them. */
     if (r->holds_kind == HOLDS_FIREWALLED)
         drop_holds(ix, r);
     r->is_reachable = reachable;
     r->is_on_all_interfaces = on_all_interfaces;
-    changes_touch(&ix->changes, &r->change);
+    changes_record(&ix->changes, &r->change);
 }
 
-static void set_dead(struct peer_index *ix, struct record *r, bool is_dead)
+static void set_dead(struct peer_index *ix, struct stored_peer *r, bool is_dead)
 {
     if (r == NULL || r->active_index == INACTIVE || r->is_dead == is_dead)
         return;
     r->is_dead = is_dead;
-    changes_touch(&ix->changes, &r->change);
+    changes_record(&ix->changes, &r->change);
 }
 
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie)
@@ -435,11 +439,11 @@ void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie)
 /* ---- requests from peers --------------------------------------------------------------------- */
 
 /* Creates a record, which the caller must insert. Returns DI_LIMIT if the registry is full. */
-static enum di_err register_new(struct peer_index *ix, const struct sha256 *cookie,
-                                bool is_addr_taken, const char *name, const char *os,
-                                struct record **out)
+static enum di_err new_record_if_room(struct peer_index *ix, const struct sha256 *cookie,
+                                      bool is_addr_taken, const char *name, const char *os,
+                                      struct stored_peer **out)
 {
-    if (ix->by_cookie.count >= ix->records_max && ix->idle == NULL && !is_addr_taken)
+    if (ix->by_cookie.count >= ix->records_max && ix->inactive_list == NULL && !is_addr_taken)
         return DI_LIMIT;
     if (ix->last_peer_id == UINT32_MAX)
         return DI_LIMIT;
@@ -450,8 +454,8 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
                                 const struct addr *addr, const char *name, const char *os,
                                 int64_t now_us, int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
-    struct record *occupant = hash_set_find(&ix->by_addr, addr);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *occupant = hash_set_find(&ix->by_addr, addr);
     bool is_new = r == NULL;
 
     if (reserve_record(ix) != DI_OK)
@@ -459,14 +463,14 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     if (!is_new)
         drop_holds(ix, r);
 
-    enum di_err err = is_new ? register_new(ix, cookie, occupant != NULL, name, os, &r)
-                             : set_names(&r->names, name, os);
+    enum di_err err = is_new ? new_record_if_room(ix, cookie, occupant != NULL, name, os, &r)
+                             : set_names(&r->packed_strings, name, os);
 
     if (err != DI_OK)
         return err;
     /* Nothing can fail from here on. */
     if (occupant != NULL && occupant != r)
-        deactivate(ix, occupant, wall_s);
+        deactivate_record(ix, occupant, wall_s);
     if (is_new) {
         if (ix->by_cookie.count >= ix->records_max)
             evict_oldest_idle(ix);
@@ -481,13 +485,13 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     r->is_dead = false;
     r->addr = *addr;
     if (r->active_index == INACTIVE) {
-        activate(ix, r, PEER_TTL_S, now_us);
+        activate_record(ix, r, PEER_TTL_S, now_us);
     } else {
         hash_set_add(&ix->by_addr, r);
         expiry_set(&ix->expiry, &r->expiry, PEER_TTL_S, now_us);
     }
-    day_counts_add(&r->stamps, wall_s, 1);
-    changes_touch(&ix->changes, &r->change);
+    day_counts_add(&r->registrations, wall_s, 1);
+    changes_record(&ix->changes, &r->change);
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
 
@@ -504,17 +508,17 @@ bool peer_index_pop_evicted(struct peer_index *ix, struct sha256 *cookie)
 enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r != NULL && r->active_index != INACTIVE)
-        deactivate(ix, r, wall_s);
+        deactivate_record(ix, r, wall_s);
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
 
 enum di_err peer_index_renew(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
     bool active = r != NULL && peer_record_is_active(r, now_us);
 
     if (active) {
@@ -533,10 +537,11 @@ void peer_index_expire(struct peer_index *ix, int64_t now_us, int64_t wall_s,
     struct expiry_node *n;
 
     for (size_t i = 0; i < EXPIRE_BATCH_MAX && (n = expiry_pop(&ix->expiry, now_us)) != NULL; i++) {
-        struct record *r = (struct record *)(void *)((char *)n - offsetof(struct record, expiry));
+        struct stored_peer *r =
+            (struct stored_peer *)(void *)((char *)n - offsetof(struct stored_peer, expiry));
         struct peer_record copy;
 
-        deactivate(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->expires_s));
+        deactivate_record(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->expires_s));
         if (expired != NULL && peer_record_copy(ix, r, now_us, wall_s, &copy) == DI_OK)
             expired(arg, &copy);
     }

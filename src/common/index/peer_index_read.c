@@ -8,14 +8,14 @@
 
 #include <string.h>
 
-bool peer_record_is_active(const struct record *r, int64_t now_us)
+bool peer_record_is_active(const struct stored_peer *r, int64_t now_us)
 {
     return r->active_index != INACTIVE && expiry_left_s(&r->expiry, now_us) > 0;
 }
 
-char *peer_record_holds(const struct record *r)
+char *peer_record_holds(const struct stored_peer *r)
 {
-    char *os = r->names + strlen(r->names) + 1;
+    char *os = r->packed_strings + strlen(r->packed_strings) + 1;
     return os + strlen(os) + 1;
 }
 
@@ -27,27 +27,27 @@ struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uin
     return g;
 }
 
-enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
-                             int64_t wall_s, struct peer_record *out)
+enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_peer *r,
+                             int64_t now_us, int64_t wall_s, struct peer_record *out)
 {
     if (r == NULL)
         return DI_NOT_FOUND;
 
     bool active = peer_record_is_active(r, now_us);
-    const struct tunnel_peer *tunnel = peer_index_find_tunnel_peer(ix, r->peer);
-    size_t name_size = strlen(r->names) + 1;
+    const struct tunnel_peer *tunnel = peer_index_find_tunnel_peer(ix, r->peer_id);
+    size_t name_size = strlen(r->packed_strings) + 1;
 
     *out = (struct peer_record){
-        .peer = r->peer,
-        .cookie = r->cookie,
+        .peer_id = r->peer_id,
+        .cookie_digest = r->cookie_digest,
         .addr = r->addr,
-        .active = active,
-        .dead = active && r->is_dead,
-        .reachable = active && r->is_reachable,
+        .is_active = active,
+        .is_dead = active && r->is_dead,
+        .is_reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
-        .on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
-        .registrations = day_counts_total(&r->stamps, wall_s),
-        .last_registered_s = r->stamps.last_s,
+        .is_on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
+        .registration_count = day_counts_total(&r->registrations, wall_s),
+        .last_registered_s = r->registrations.last_registered_s,
     };
     if (active) {
         out->ttl_s = expiry_left_s(&r->expiry, now_us);
@@ -61,9 +61,9 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         out->tunnel_tag = tunnel->tag;
         out->rtt_us = tunnel->rtt_us;
     }
-    memcpy(out->name, r->names, name_size);
-    memcpy(out->version, ix->versions[r->version], sizeof(out->version));
-    memcpy(out->os, r->names + name_size, strlen(r->names + name_size) + 1);
+    memcpy(out->name, r->packed_strings, name_size);
+    memcpy(out->version, ix->versions[r->version_index], sizeof(out->version));
+    memcpy(out->os, r->packed_strings + name_size, strlen(r->packed_strings + name_size) + 1);
     return DI_OK;
 }
 
@@ -99,18 +99,18 @@ size_t peer_index_record_count(const struct peer_index *ix)
 
 void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SIZE])
 {
-    changes_version(&ix->changes, out);
+    changes_format_version(&ix->changes, out);
 }
 
-size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
-                         struct peer_stamp out[PEER_STAMPS_MAX])
+size_t peer_index_copy_stamps(struct peer_index *ix, const struct sha256 *cookie,
+                              struct peer_stamp out[PEER_STAMPS_MAX])
 {
-    const struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    const struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
-    return r != NULL ? day_counts_copy(&r->stamps, out) : 0;
+    return r != NULL ? day_counts_copy(&r->registrations, out) : 0;
 }
 
-static bool visit_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
+static bool visit_copy(const struct peer_index *ix, const struct stored_peer *r, int64_t now_us,
                        int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),
                        void *arg)
 {
@@ -122,11 +122,11 @@ static bool visit_copy(const struct peer_index *ix, const struct record *r, int6
 void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us, int64_t wall_s,
                      bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
-    struct record **records = which == PEER_WALK_ACTIVE ? ix->active : ix->all;
-    size_t count = which == PEER_WALK_ACTIVE ? ix->active_count : ix->all_count;
+    struct stored_peer **records = which == PEER_WALK_ACTIVE ? ix->active_records : ix->records;
+    size_t count = which == PEER_WALK_ACTIVE ? ix->active_count : ix->record_slot_count;
 
     for (size_t i = 0; i < count; i++) {
-        const struct record *r = records[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
+        const struct stored_peer *r = records[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
 
         if (r == NULL)
             continue;
@@ -147,9 +147,9 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
 
     if (!changes_parse_version(&ix->changes, version, &after))
         return false;
-    for (struct change *c = changes_first_after(&ix->changes, after); c != NULL; c = c->next) {
-        const struct record *r =
-            (struct record *)(void *)((char *)c - offsetof(struct record, change));
+    for (struct change_node *c = changes_first_after(&ix->changes, after); c != NULL; c = c->next) {
+        const struct stored_peer *r =
+            (struct stored_peer *)(void *)((char *)c - offsetof(struct stored_peer, change));
 
         if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             break;
@@ -164,25 +164,25 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, 
     struct prng prng;
 
     prng_seed(&prng, seed);
-    /* A partial Fisher-Yates shuffle of ix->active, whose order does not matter. */
+    /* A partial Fisher-Yates shuffle of ix->active_records, whose order does not matter. */
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
         size_t j = i + (size_t)prng_below(&prng, ix->active_count - i);
-        struct record *r = ix->active[j];
+        struct stored_peer *r = ix->active_records[j];
 
-        ix->active[j] = ix->active[i];
-        ix->active[j]->active_index = (uint32_t)j;
-        ix->active[i] = r;
+        ix->active_records[j] = ix->active_records[i];
+        ix->active_records[j]->active_index = (uint32_t)j;
+        ix->active_records[i] = r;
         r->active_index = (uint32_t)i;
-        if (r->peer == excluded_peer || r->is_dead || !peer_record_is_active(r, now_us))
+        if (r->peer_id == excluded_peer || r->is_dead || !peer_record_is_active(r, now_us))
             continue;
         if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;
         n--;
     }
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
-        const struct record *r = ix->active[i];
+        const struct stored_peer *r = ix->active_records[i];
 
-        if (r->peer == excluded_peer || !r->is_dead || !peer_record_is_active(r, now_us))
+        if (r->peer_id == excluded_peer || !r->is_dead || !peer_record_is_active(r, now_us))
             continue;
         if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;

@@ -18,55 +18,55 @@
 /* The KEEP-ALIVE field in which the peer reported what it holds. */
 enum holds_kind { HOLDS_NONE, HOLDS_FIREWALLED, HOLDS_ON_REQUEST, HOLDS_KINDS };
 
-struct record {
+struct stored_peer {
     /* The keys of the hash tables come first, in as few cache lines as possible. */
-    struct sha256 cookie;
+    struct sha256 cookie_digest;
     struct addr addr;
-    uint8_t version; /* index in ix->versions */
+    uint8_t version_index; /* index in ix->versions */
     bool is_reachable : 1;
     bool is_on_all_interfaces : 1;
     bool is_dead : 1;
     bool was_reached : 1;
     unsigned holds_kind : 2; /* enum holds_kind */
-    uint32_t peer;
-    uint32_t active_index; /* index in ix->active, or INACTIVE */
-    uint32_t all_index;    /* index in ix->all */
+    uint32_t peer_id;
+    uint32_t active_index; /* index in ix->active_records, or INACTIVE */
+    uint32_t record_index; /* index in ix->records */
     union {
         struct expiry_node expiry; /* while active */
         struct {
-            struct record *older, *newer; /* links in the list of inactive records */
-            int64_t since_s;              /* when the record became inactive, by the wall clock */
+            struct stored_peer *older, *newer; /* links in the list of inactive records */
+            int64_t since_s; /* when the record became inactive, by the wall clock */
         } idle;
     };
-    struct change change;
-    char *names; /* Host, NUL, OS, NUL; and Holds, NUL unless HOLDS_NONE */
-    struct day_counts stamps;
+    struct change_node change;
+    char *packed_strings; /* host name, OS and, unless HOLDS_NONE, the RFC list; each ends in NUL */
+    struct day_counts registrations;
 };
-_Static_assert(sizeof(struct record) <= 136, "struct record is larger than expected");
+_Static_assert(sizeof(struct stored_peer) <= 136, "struct record is larger than expected");
 
 /* An active peer that serves through tunnels. */
 struct tunnel_peer {
-    uint32_t peer, rtt_us;
+    uint32_t peer_id, rtt_us;
     uint64_t tag;
-    struct record *record;
+    struct stored_peer *record;
     UT_hash_handle hh;
 };
 
 struct peer_index {
-    struct tunnel_peer *tunnel_peers; /* the peers that serve through tunnels, hashed by peer id */
+    struct tunnel_peer *tunnel_peers; /* hashed by peer id */
     struct hash_set by_cookie;
     struct hash_set by_addr; /* active ones only */
-    struct record **active;
+    struct stored_peer **active_records;
     size_t active_count, active_cap;
-    struct record **all; /* sorted by peer id; NULL where a record was deleted */
-    size_t all_count, all_cap;
-    struct record *idle;            /* the list of inactive records, the longest inactive first */
-    struct record *oldest_departed; /* the oldest inactive record that may appear in a delta */
+    struct stored_peer **records; /* sorted by peer id; NULL where a record was deleted */
+    size_t record_slot_count, record_slot_cap;
+    struct stored_peer *inactive_list;   /* the longest inactive first */
+    struct stored_peer *oldest_departed; /* the oldest inactive record that may appear in a delta */
     size_t departed_count;
-    struct expiry expiry;
-    struct changes changes;
+    struct expiry_wheel expiry;
+    struct change_log changes;
     size_t records_max;
-    size_t holds_bytes[HOLDS_KINDS]; /* the total length of all Holds values, by kind */
+    size_t holds_bytes[HOLDS_KINDS]; /* total length of the stored RFC lists, by kind */
     uint32_t last_peer_id;
     char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* program versions; [0] is "" for unknown */
     size_t version_count;
@@ -76,12 +76,14 @@ struct peer_index {
 
 /* Returns the tunnel details of the peer with this id, or NULL if it does not use tunnels. */
 struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uint32_t peer);
-/* Returns where the Holds value begins in r->names, or where it would be appended. */
-char *peer_record_holds(const struct record *r);
+/*
+ * Returns where the peer's RFC list (its Holds value) begins in r->packed_strings, or would begin.
+ */
+char *peer_record_holds(const struct stored_peer *r);
 /* Is the record's registration still valid? */
-bool peer_record_is_active(const struct record *r, int64_t now_us);
+bool peer_record_is_active(const struct stored_peer *r, int64_t now_us);
 /* Copies a record into its public form. Returns DI_NOT_FOUND if r is NULL. */
-enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
-                             int64_t wall_s, struct peer_record *out);
+enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_peer *r,
+                             int64_t now_us, int64_t wall_s, struct peer_record *out);
 
 #endif

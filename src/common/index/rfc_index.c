@@ -25,7 +25,7 @@ enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **o
         return DI_NOMEM;
     rfc_table_init(&ix->table);
     ix->packs.table = &ix->table;
-    /* Different run numbers make a version of one scope invalid in the other scope. */
+    /* Different run ids make a version of one scope invalid in the other scope. */
     changes_init(&ix->changes_all, run);
     changes_init(&ix->changes_own, run ^ 1);
     ix->entries_max = entries_max;
@@ -33,23 +33,23 @@ enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **o
     return DI_OK;
 }
 
-static struct scope *entry_scope(struct rfc_index *ix, const struct entry *e)
+static struct scope_entries *entry_scope(struct rfc_index *ix, const struct table_entry *e)
 {
-    return e->key.holder != NULL ? &ix->learned : &ix->own;
+    return e->key.holder != NULL ? &ix->learned_entries : &ix->own_entries;
 }
 
-static struct own_entry *as_own_entry(struct entry *e)
+static struct own_entry *as_own_entry(struct table_entry *e)
 {
     return (struct own_entry *)(void *)e;
 }
 
 /* Frees an entry that is withdrawn, or was never live. */
-static void entry_free(struct rfc_index *ix, struct entry *e)
+static void entry_free(struct rfc_index *ix, struct table_entry *e)
 {
-    struct scope *s = entry_scope(ix, e);
+    struct scope_entries *s = entry_scope(ix, e);
 
     if (e->change_all.sequence != 0) {
-        DL_DELETE(s->withdrawn, e);
+        DL_DELETE(s->withdrawn_list, e);
         s->withdrawn_count--;
         changes_forget(&ix->changes_all, &e->change_all);
         if (e->key.holder == NULL)
@@ -58,19 +58,19 @@ static void entry_free(struct rfc_index *ix, struct entry *e)
     rfc_table_remove(&ix->table, e);
 }
 
-static void record_change(struct rfc_index *ix, struct entry *e)
+static void record_change(struct rfc_index *ix, struct table_entry *e)
 {
-    changes_touch(&ix->changes_all, &e->change_all);
+    changes_record(&ix->changes_all, &e->change_all);
     if (e->key.holder == NULL)
-        changes_touch(&ix->changes_own, &as_own_entry(e)->change_own);
+        changes_record(&ix->changes_own, &as_own_entry(e)->change_own);
 }
 
-static void make_live(struct rfc_index *ix, struct entry *e)
+static void make_entry_live(struct rfc_index *ix, struct table_entry *e)
 {
-    struct scope *s = entry_scope(ix, e);
+    struct scope_entries *s = entry_scope(ix, e);
 
     if (e->change_all.sequence != 0) {
-        DL_DELETE(s->withdrawn, e);
+        DL_DELETE(s->withdrawn_list, e);
         s->withdrawn_count--;
     }
     e->is_withdrawn = false;
@@ -82,7 +82,7 @@ static void make_live(struct rfc_index *ix, struct entry *e)
     rfc_table_increment_live(&ix->table, e->key.document);
 }
 
-static void count_learned(struct rfc_index *ix, const struct entry *e)
+static void increment_learned_count(struct rfc_index *ix, const struct table_entry *e)
 {
     if (e->is_first_hand)
         e->key.holder->first_hand_count++;
@@ -90,7 +90,7 @@ static void count_learned(struct rfc_index *ix, const struct entry *e)
         ix->second_hand_count++;
 }
 
-static void uncount_learned(struct rfc_index *ix, const struct entry *e)
+static void decrement_learned_count(struct rfc_index *ix, const struct table_entry *e)
 {
     if (e->is_first_hand)
         e->key.holder->first_hand_count--;
@@ -99,12 +99,12 @@ static void uncount_learned(struct rfc_index *ix, const struct entry *e)
 }
 
 /* Withdraws the entry, but retains it for deltas. May free entries withdrawn long ago. */
-static void withdraw(struct rfc_index *ix, struct entry *e)
+static void withdraw_entry(struct rfc_index *ix, struct table_entry *e)
 {
-    struct scope *s = entry_scope(ix, e);
+    struct scope_entries *s = entry_scope(ix, e);
 
     if (e->key.holder != NULL) {
-        uncount_learned(ix, e);
+        decrement_learned_count(ix, e);
         expiry_clear(&ix->expiry, &e->expiry);
         DL_DELETE(e->key.holder->entries, e);
         e->key.holder->live_count--;
@@ -113,10 +113,10 @@ static void withdraw(struct rfc_index *ix, struct entry *e)
     s->live_count--;
     rfc_table_decrement_live(&ix->table, e->key.document);
     record_change(ix, e);
-    DL_APPEND(s->withdrawn, e);
+    DL_APPEND(s->withdrawn_list, e);
     s->withdrawn_count++;
     while (s->withdrawn_count > s->live_count + WITHDRAWN_SLACK)
-        entry_free(ix, s->withdrawn);
+        entry_free(ix, s->withdrawn_list);
 }
 
 void rfc_index_free(struct rfc_index *ix)
@@ -131,19 +131,19 @@ void rfc_index_free(struct rfc_index *ix)
 
 /* ---- own documents --------------------------------------------------------------------------- */
 
-enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
+enum di_err rfc_index_put_own(struct rfc_index *ix, const struct rfc_entry *row)
 {
     struct rfc_entry own = *row;
-    struct entry *e = NULL;
+    struct table_entry *e = NULL;
     bool is_changed = false;
 
     if (row->rfc == 0)
         return DI_INVALID;
-    own.own = true;
+    own.is_own = true;
     if (rfc_table_put(&ix->table, &own, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
     if (e->is_withdrawn) {
-        make_live(ix, e);
+        make_entry_live(ix, e);
         is_changed = true;
     }
     if (is_changed)
@@ -151,12 +151,12 @@ enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
     return DI_OK;
 }
 
-void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
+void rfc_index_drop_own(struct rfc_index *ix, uint32_t rfc)
 {
     const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
-    if (d != NULL && d->own != NULL && !d->own->entry.is_withdrawn)
-        withdraw(ix, &d->own->entry);
+    if (d != NULL && d->own_entry != NULL && !d->own_entry->entry.is_withdrawn)
+        withdraw_entry(ix, &d->own_entry->entry);
 }
 
 /* ---- other peers' documents ------------------------------------------------------------------ */
@@ -172,9 +172,9 @@ static uint32_t holder_ttl_s(const struct rfc_holder *h, int64_t now_us)
     return (uint32_t)(RFC_TTL_S - elapsed_s);
 }
 
-static uint32_t entry_ttl_s(const struct entry *e, int64_t now_us)
+static uint32_t entry_ttl_s(const struct table_entry *e, int64_t now_us)
 {
-    if (!e->is_first_hand || e->renewals == e->key.holder->renewals)
+    if (!e->is_first_hand || e->holder_renewal_count == e->key.holder->renewal_count)
         return expiry_left_s(&e->expiry, now_us);
     return holder_ttl_s(e->key.holder, now_us);
 }
@@ -185,7 +185,7 @@ static void detach_pack(struct rfc_index *ix, struct rfc_holder *h)
     if (h == NULL || h->pack == NULL)
         return;
     pack_detach(&ix->packs, h);
-    changes_touch_all(&ix->changes_all);
+    changes_invalidate_deltas(&ix->changes_all);
 }
 
 static void expire_packs(struct rfc_index *ix, int64_t now_us)
@@ -193,13 +193,13 @@ static void expire_packs(struct rfc_index *ix, int64_t now_us)
     struct pack *p, *next_pack;
     struct rfc_holder *h, *next_holder;
 
-    ix->packs_due_s = INT64_MAX;
+    ix->next_pack_expiry_s = INT64_MAX;
     DL_FOREACH_SAFE (ix->packs.list, p, next_pack) {
         DL_FOREACH_SAFE2 (p->holders, h, next_holder, pack_next) {
             if (holder_ttl_s(h, now_us) == 0)
                 detach_pack(ix, h);
             else
-                ix->packs_due_s = DI_MIN(ix->packs_due_s, h->renewed_s + RFC_TTL_S);
+                ix->next_pack_expiry_s = DI_MIN(ix->next_pack_expiry_s, h->renewed_s + RFC_TTL_S);
         }
     }
 }
@@ -208,81 +208,84 @@ void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
 {
     struct expiry_node *n;
 
-    if (now_us / CLOCK_US_PER_S >= ix->packs_due_s)
+    if (now_us / CLOCK_US_PER_S >= ix->next_pack_expiry_s)
         expire_packs(ix, now_us);
     while ((n = expiry_pop(&ix->expiry, now_us)) != NULL) {
-        struct entry *e = (struct entry *)(void *)((char *)n - offsetof(struct entry, expiry));
+        struct table_entry *e =
+            (struct table_entry *)(void *)((char *)n - offsetof(struct table_entry, expiry));
         const uint32_t ttl_s = entry_ttl_s(e, now_us);
 
         if (ttl_s > 0)
             expiry_set(&ix->expiry, n, ttl_s, now_us);
         else
-            withdraw(ix, e);
+            withdraw_entry(ix, e);
     }
 }
 
 /* Returns the holder's entry for the document, or NULL if it is missing or withdrawn. */
-static struct entry *find_live(const struct rfc_index *ix, uint32_t rfc, struct rfc_holder *h)
+static struct table_entry *find_live_entry(const struct rfc_index *ix, uint32_t rfc,
+                                           struct rfc_holder *h)
 {
     struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
-    struct entry *e = d != NULL && h != NULL ? rfc_table_find_entry(&ix->table, d, h) : NULL;
+    struct table_entry *e = d != NULL && h != NULL ? rfc_table_find_entry(&ix->table, d, h) : NULL;
 
     return e != NULL && !e->is_withdrawn ? e : NULL;
 }
 
-static bool is_full(const struct rfc_index *ix, const struct rfc_holder *h, bool first_hand)
+static bool is_entry_limit_reached(const struct rfc_index *ix, const struct rfc_holder *h,
+                                   bool first_hand)
 {
-    return ix->learned.live_count >= ix->entries_max ||
+    return ix->learned_entries.live_count >= ix->entries_max ||
            (!first_hand && ix->second_hand_count >= ix->entries_max / 2) ||
-           (h != NULL && h->live_count + h->packed_count >= RFC_HOLDER_ENTRIES_MAX);
+           (h != NULL && h->live_count + h->packed_row_count >= RFC_HOLDER_ENTRIES_MAX);
 }
 
-enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
-                            int64_t now_us)
+enum di_err rfc_index_merge_row(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
+                                int64_t now_us)
 {
     struct rfc_entry learned = *row;
-    uint32_t ttl_s = row->withdrawn ? 0 : DI_MIN(row->ttl_s, RFC_TTL_S);
+    uint32_t ttl_s = row->is_withdrawn ? 0 : DI_MIN(row->ttl_s, RFC_TTL_S);
 
     if (row->rfc == 0)
         return DI_INVALID;
     rfc_index_expire(ix, now_us);
 
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
-    struct entry *e = find_live(ix, row->rfc, h);
+    struct table_entry *e = find_live_entry(ix, row->rfc, h);
 
-    if (!first_hand && h != NULL && (h->first_hand_count > 0 || h->packed_count > 0))
+    if (!first_hand && h != NULL && (h->first_hand_count > 0 || h->packed_row_count > 0))
         return DI_OK;
-    if (pack_edition(h, row->rfc) != NULL) { /* an entry replaces the packed row */
+    if (pack_find_edition(h, row->rfc) != NULL) { /* an entry replaces the packed row */
         if (pack_remove_row(&ix->packs, h, row->rfc) != DI_OK)
             return DI_NOMEM;
-        changes_touch_all(&ix->changes_all);
+        changes_invalidate_deltas(&ix->changes_all);
     }
     if (ttl_s == 0) {
         if (e != NULL)
-            withdraw(ix, e);
+            withdraw_entry(ix, e);
         return DI_OK;
     }
     if (e != NULL && !first_hand && entry_ttl_s(e, now_us) >= ttl_s)
         return DI_OK;
-    if (e == NULL && is_full(ix, h, first_hand))
+    if (e == NULL && is_entry_limit_reached(ix, h, first_hand))
         return DI_LIMIT;
 
     bool is_changed = false;
 
-    learned.own = false;
+    learned.is_own = false;
     if (rfc_table_put(&ix->table, &learned, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
     if (e->is_withdrawn) {
-        make_live(ix, e);
+        make_entry_live(ix, e);
         is_changed = true;
     } else {
-        uncount_learned(ix, e);
+        decrement_learned_count(ix, e);
     }
     e->is_first_hand = first_hand;
-    count_learned(ix, e);
+    increment_learned_count(ix, e);
     if (first_hand) {
         e->generation = e->key.holder->generation;
-        e->renewals = e->key.holder->renewals;
+        e->holder_renewal_count = e->key.holder->renewal_count;
     }
     expiry_set(&ix->expiry, &e->expiry, ttl_s, now_us);
     if (is_changed)
@@ -301,13 +304,13 @@ void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
 void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
-    struct entry *e, *next;
+    struct table_entry *e, *next;
 
     if (h == NULL)
         return;
     DL_FOREACH_SAFE (h->entries, e, next)
         if (!e->is_first_hand || e->generation != h->generation)
-            withdraw(ix, e);
+            withdraw_entry(ix, e);
     detach_pack(ix, hash_set_find(&ix->table.holders, holder));
 }
 
@@ -323,16 +326,16 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
      */
     if (h == NULL)
         return;
-    h->renewals++;
+    h->renewal_count++;
     h->renewed_s = now_us / CLOCK_US_PER_S;
 }
 
 void rfc_index_drop_entries(struct rfc_index *ix, struct rfc_holder *h)
 {
-    struct entry *e, *next;
+    struct table_entry *e, *next;
 
     DL_FOREACH_SAFE (h->entries, e, next)
-        withdraw(ix, e);
+        withdraw_entry(ix, e);
 }
 
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
@@ -349,20 +352,20 @@ void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
 
 size_t rfc_index_document_count(const struct rfc_index *ix)
 {
-    return ix->table.live_documents;
+    return ix->table.live_document_count;
 }
 
 size_t rfc_index_entry_count(const struct rfc_index *ix)
 {
-    return ix->own.live_count + ix->learned.live_count + ix->packs.live_rows;
+    return ix->own_entries.live_count + ix->learned_entries.live_count + ix->packs.live_row_count;
 }
 
 size_t rfc_index_own_count(const struct rfc_index *ix)
 {
-    return ix->own.live_count;
+    return ix->own_entries.live_count;
 }
 
-static bool is_text(const struct entry *e)
+static bool is_text_format(const struct table_entry *e)
 {
     return e->edition->format == 0;
 }
@@ -371,14 +374,15 @@ bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc)
 {
     const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
-    return d != NULL && d->own != NULL && !d->own->entry.is_withdrawn && is_text(&d->own->entry);
+    return d != NULL && d->own_entry != NULL && !d->own_entry->entry.is_withdrawn &&
+           is_text_format(&d->own_entry->entry);
 }
 
 bool rfc_index_has_row(const struct rfc_index *ix, const struct rfc_entry *row)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
-    const struct entry *e = find_live(ix, row->rfc, h);
-    const struct rfc_edition *ed = e != NULL ? e->edition : pack_edition(h, row->rfc);
+    const struct table_entry *e = find_live_entry(ix, row->rfc, h);
+    const struct rfc_edition *ed = e != NULL ? e->edition : pack_find_edition(h, row->rfc);
 
     return ed != NULL && ed->size_bytes == row->size_bytes &&
            sha256_equal(&ed->sha256, &row->sha256);
@@ -387,28 +391,28 @@ bool rfc_index_has_row(const struct rfc_index *ix, const struct rfc_entry *row)
 void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
                        char out[CHANGES_VERSION_SIZE])
 {
-    changes_version(scope == RFC_SCOPE_OWN ? &ix->changes_own : &ix->changes_all, out);
+    changes_format_version(scope == RFC_SCOPE_OWN ? &ix->changes_own : &ix->changes_all, out);
 }
 
 /*
  * Calls visit with a copy of the entry. Other peers can download only texts, so RFC_SCOPE_ALL shows
  * other formats as withdrawn.
  */
-static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,
+static bool visit_entry(const struct table_entry *e, enum rfc_scope scope, int64_t now_us,
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     bool own = e->key.holder == NULL;
     struct rfc_entry copy = {
         .rfc = e->key.document->rfc,
-        .own = own,
-        .withdrawn = e->is_withdrawn || (scope == RFC_SCOPE_ALL && !is_text(e)),
+        .is_own = own,
+        .is_withdrawn = e->is_withdrawn || (scope == RFC_SCOPE_ALL && !is_text_format(e)),
         .attrs = e->edition->attrs,
         .title = e->edition->title,
     };
 
     if (!own)
         copy.holder = e->key.holder->addr;
-    if (!e->is_withdrawn && is_text(e))
+    if (!e->is_withdrawn && is_text_format(e))
         copy.ttl_s = own ? RFC_TTL_S : entry_ttl_s(e, now_us);
     return visit(arg, &copy);
 }
@@ -417,7 +421,7 @@ static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now
 static bool visit_pack(const struct pack *p, uint32_t rfc, int64_t now_us,
                        bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    const size_t at = pack_seek(p, rfc);
+    const size_t at = pack_lower_bound(p, rfc);
 
     if (at == p->count || p->rows[at]->rfc != rfc)
         return true;
@@ -437,11 +441,11 @@ static bool visit_document(const struct rfc_index *ix, const struct rfc_document
                            enum rfc_scope scope, int64_t now_us,
                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    const bool lists_own = d->own != NULL && !d->own->entry.is_withdrawn &&
-                           (scope != RFC_SCOPE_ALL || is_text(&d->own->entry));
-    const struct entry *e;
+    const bool lists_own = d->own_entry != NULL && !d->own_entry->entry.is_withdrawn &&
+                           (scope != RFC_SCOPE_ALL || is_text_format(&d->own_entry->entry));
+    const struct table_entry *e;
 
-    if (lists_own && !visit_entry(&d->own->entry, scope, now_us, visit, arg))
+    if (lists_own && !visit_entry(&d->own_entry->entry, scope, now_us, visit, arg))
         return false;
     if (scope == RFC_SCOPE_OWN)
         return true;
@@ -459,8 +463,8 @@ void rfc_index_walk(struct rfc_index *ix, enum rfc_scope scope, int64_t now_us,
 {
     rfc_index_expire(ix, now_us);
     rfc_table_sort(&ix->table);
-    for (size_t i = 0; i < ix->table.order_count; i++)
-        if (!visit_document(ix, ix->table.order[i], scope, now_us, visit, arg))
+    for (size_t i = 0; i < ix->table.sorted_count; i++)
+        if (!visit_document(ix, ix->table.sorted_documents[i], scope, now_us, visit, arg))
             return;
 }
 
@@ -475,25 +479,25 @@ void rfc_index_find(struct rfc_index *ix, uint32_t rfc, int64_t now_us,
         (void)visit_document(ix, d, RFC_SCOPE_ALL, now_us, visit, arg);
 }
 
-static const struct entry *change_to_entry(struct change *c, enum rfc_scope scope)
+static const struct table_entry *change_to_entry(struct change_node *c, enum rfc_scope scope)
 {
     if (scope == RFC_SCOPE_OWN)
         return &((struct own_entry *)(void *)((char *)c - offsetof(struct own_entry, change_own)))
                     ->entry;
-    return (struct entry *)(void *)((char *)c - offsetof(struct entry, change_all));
+    return (struct table_entry *)(void *)((char *)c - offsetof(struct table_entry, change_all));
 }
 
 bool rfc_index_walk_since(struct rfc_index *ix, enum rfc_scope scope, struct slice version,
                           int64_t now_us, bool (*visit)(void *arg, const struct rfc_entry *e),
                           void *arg)
 {
-    const struct changes *changes = scope == RFC_SCOPE_OWN ? &ix->changes_own : &ix->changes_all;
+    const struct change_log *changes = scope == RFC_SCOPE_OWN ? &ix->changes_own : &ix->changes_all;
     uint64_t after = 0;
 
     rfc_index_expire(ix, now_us);
     if (!changes_parse_version(changes, version, &after))
         return false;
-    for (struct change *c = changes_first_after(changes, after); c != NULL; c = c->next)
+    for (struct change_node *c = changes_first_after(changes, after); c != NULL; c = c->next)
         if (!visit_entry(change_to_entry(c, scope), scope, now_us, visit, arg))
             break;
     return true;

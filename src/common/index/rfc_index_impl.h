@@ -7,21 +7,21 @@
 #include "rfc_table.h"
 
 /* Entries of one scope. Withdrawn ones are kept for deltas. */
-struct scope {
+struct scope_entries {
     size_t live_count;
-    struct entry *withdrawn; /* oldest first */
+    struct table_entry *withdrawn_list; /* oldest first */
     size_t withdrawn_count;
 };
 
 struct rfc_index {
     struct rfc_table table;
-    struct scope own, learned;
+    struct scope_entries own_entries, learned_entries;
     size_t second_hand_count; /* live entries reported by a peer other than their holder */
     size_t entries_max;
-    struct changes changes_all, changes_own;
-    struct expiry expiry;
-    struct packs packs;
-    int64_t packs_due_s; /* no holder's pack expires before this second */
+    struct change_log changes_all, changes_own;
+    struct expiry_wheel expiry;
+    struct pack_set packs;
+    int64_t next_pack_expiry_s; /* no holder's pack expires before this second */
 };
 
 /*

@@ -9,19 +9,19 @@
 
 #include <stdlib.h>
 
-/* Enough for different copies of all RFCs at each of 1,024 holders, if entries_max is a million. */
+/* With entries_max at a million, 1,024 holders can each have a distinct pack of all RFCs. */
 #define ROWS_PER_ENTRY 16
 /*
- * Packing invalidates the clients' deltas for all holders. It is therefore deferred until entries
- * fill 1/FULL_PART of the index, and the holder has ENTRIES_TO_PACK entries. Even 1,024 holders
- * then leave room for second-hand entries.
+ * Packing invalidates the clients' deltas of the index that covers all holders. It is therefore
+ * deferred until entries fill 1/PACK_FILL_DIVISOR of the index, and the holder has ENTRIES_TO_PACK
+ * entries. Even 1,024 holders then leave room for second-hand entries.
  */
 #define PACK_FILL_DIVISOR 8
 #define ENTRIES_TO_PACK 256
 
 static enum di_err append_row(struct rfc_index *ix, struct pack *p, const struct rfc_entry *row)
 {
-    if (ix->packs.stored_rows / ROWS_PER_ENTRY >= ix->entries_max ||
+    if (ix->packs.stored_row_count / ROWS_PER_ENTRY >= ix->entries_max ||
         p->count >= RFC_HOLDER_ENTRIES_MAX)
         return DI_LIMIT;
 
@@ -29,7 +29,7 @@ static enum di_err append_row(struct rfc_index *ix, struct pack *p, const struct
     const enum di_err err = pack_append(&ix->packs, p, row);
     const bool is_new_edition = ix->table.editions.count > editions;
 
-    if (err == DI_OK && is_new_edition && editions >= ix->entries_max + ix->own.live_count)
+    if (err == DI_OK && is_new_edition && editions >= ix->entries_max + ix->own_entries.live_count)
         return DI_LIMIT;
     return err;
 }
@@ -38,17 +38,17 @@ static enum di_err append_row(struct rfc_index *ix, struct pack *p, const struct
 static enum di_err assign_pack(struct rfc_index *ix, struct pack *p, const struct addr *holder,
                                int64_t now_us)
 {
-    struct rfc_holder *h = rfc_table_hold_holder(&ix->table, holder);
+    struct rfc_holder *h = rfc_table_acquire_holder(&ix->table, holder);
 
     if (h == NULL)
         return DI_NOMEM;
-    if (h->pack != p || h->packed_count != p->count || h->live_count > 0) {
+    if (h->pack != p || h->packed_row_count != p->count || h->live_count > 0) {
         rfc_index_drop_entries(ix, h);
         pack_attach(&ix->packs, p, h);
-        changes_touch_all(&ix->changes_all);
+        changes_invalidate_deltas(&ix->changes_all);
     }
     h->renewed_s = now_us / CLOCK_US_PER_S;
-    ix->packs_due_s = DI_MIN(ix->packs_due_s, h->renewed_s + RFC_TTL_S);
+    ix->next_pack_expiry_s = DI_MIN(ix->next_pack_expiry_s, h->renewed_s + RFC_TTL_S);
     rfc_table_release_holder(&ix->table, h);
     return DI_OK;
 }
@@ -83,7 +83,7 @@ enum di_err rfc_index_put_full(struct rfc_index *ix, const struct rfc_full_index
         return DI_NOMEM;
     *p = (struct pack){.has_digest = true, .digest = full->digest};
     err = DI_OK;
-    while (err == DI_OK && full->next(full->arg, &row))
+    while (err == DI_OK && full->next_row(full->arg, &row))
         err = append_row(ix, p, &row);
     if (err == DI_OK)
         err = assign_pack(ix, p, &full->holder, now_us);
@@ -118,7 +118,7 @@ static enum di_err collect_rows(struct rfc_index *ix, const struct rfc_holder *h
         if (pack_has_row(h, i))
             err = append_row(ix, p, &row);
     }
-    for (const struct entry *e = h->entries; e != NULL && err == DI_OK; e = e->next) {
+    for (const struct table_entry *e = h->entries; e != NULL && err == DI_OK; e = e->next) {
         const struct rfc_entry row = edition_to_row(h, e->edition);
 
         err = append_row(ix, p, &row);
@@ -134,7 +134,7 @@ void rfc_index_delta_end(struct rfc_index *ix, const struct addr *holder, int64_
 
     const struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
-    if (ix->learned.live_count < ix->entries_max / PACK_FILL_DIVISOR)
+    if (ix->learned_entries.live_count < ix->entries_max / PACK_FILL_DIVISOR)
         return;
     if (h == NULL || h->live_count < ENTRIES_TO_PACK || h->first_hand_count < h->live_count)
         return;
@@ -155,7 +155,7 @@ size_t rfc_index_packed_rows(const struct rfc_index *ix, const struct addr *hold
 
     if (h == NULL || h->pack == NULL)
         return 0;
-    for (size_t i = pack_seek(h->pack, first); i < h->pack->count && count < max; i++)
+    for (size_t i = pack_lower_bound(h->pack, first); i < h->pack->count && count < max; i++)
         if (pack_has_row(h, i))
             out[count++] = edition_to_row(h, h->pack->rows[i]);
     return count;

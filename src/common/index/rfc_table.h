@@ -26,57 +26,58 @@ struct rfc_edition {
 
 struct rfc_holder {
     struct addr addr;
-    uint32_t refs;             /* the holder's entries, including withdrawn ones, and its pack */
-    uint32_t live_count;       /* entries that are not withdrawn */
-    uint32_t first_hand_count; /* live entries reported by the holder itself */
-    uint32_t generation;       /* incremented for each full response */
-    struct entry *entries;     /* the list of live entries */
-    uint64_t renewals; /* counts renewals; each restores the full TTL of all first-hand entries */
-    int64_t renewed_s; /* the time of the last renewal */
-    struct pack *pack; /* further first-hand rows, which age from renewed_s; may be NULL */
+    uint32_t refs;               /* the holder's entries, including withdrawn ones, and its pack */
+    uint32_t live_count;         /* entries that are not withdrawn */
+    uint32_t first_hand_count;   /* live entries reported by the holder itself */
+    uint32_t generation;         /* incremented for each full response */
+    struct table_entry *entries; /* the list of live entries */
+    uint64_t renewal_count;      /* each renewal restores the full TTL of all first-hand entries */
+    int64_t renewed_s;           /* the time of the last renewal */
+    struct pack *pack;    /* further first-hand rows, which age from renewed_s; may be NULL */
     bool *is_row_removed; /* per row of the pack: the holder no longer has it; NULL if it has all */
-    size_t packed_count;  /* rows of the pack that the holder still has */
+    size_t packed_row_count;                  /* rows of the pack that the holder still has */
     struct rfc_holder *pack_prev, *pack_next; /* links in the pack's list of holders */
 };
 
 struct rfc_document {
     uint32_t rfc;
-    uint32_t live_count;   /* entries that are not withdrawn, and the holders' rows in packs */
-    uint32_t pack_count;   /* how many packs have a row of this document */
-    size_t order_index;    /* index in rfc_table.order */
-    struct entry *entries; /* the entries of other holders */
-    struct own_entry *own; /* this peer's entry, which may be withdrawn; NULL: none */
+    uint32_t live_count; /* entries that are not withdrawn, and the holders' rows in packs */
+    uint32_t pack_count; /* how many packs have a row of this document */
+    size_t sorted_index; /* index in rfc_table.sorted_documents */
+    struct table_entry *entries; /* the entries of other holders */
+    struct own_entry *own_entry; /* this peer's entry, which may be withdrawn; NULL: none */
 };
 
-struct entry {
+struct table_entry {
     struct entry_key {
         struct rfc_document *document;
         struct rfc_holder *holder; /* NULL: this peer holds the document */
     } key;
     struct rfc_edition *edition;
-    struct change change_all;
+    struct change_node change_all;
     /* Fires early if the holder has renewed in the meantime, and is then rescheduled. */
     struct expiry_node expiry;
-    uint64_t renewals;         /* holder->renewals at the time when the entry was learned */
-    struct entry *prev, *next; /* links in the holder's list, or in the list of withdrawn entries */
-    struct entry *doc_prev, *doc_next; /* links in the document's list */
+    uint64_t holder_renewal_count; /* holder->renewal_count when the entry was learned */
+    struct table_entry *prev,
+        *next; /* links in the holder's list, or in the list of withdrawn entries */
+    struct table_entry *doc_prev, *doc_next; /* links in the document's list */
     uint32_t generation; /* holder->generation of the last full response that listed this entry */
     bool is_first_hand;
     bool is_withdrawn;
 };
 
 struct own_entry {
-    struct entry entry; /* must be the first member, since pointers to it are cast */
-    struct change change_own;
+    struct table_entry entry; /* must be the first member, since pointers to it are cast */
+    struct change_node change_own;
 };
 
 struct rfc_table {
     struct hash_set documents, editions, holders, entries;
     /* The documents by number, with new ones unsorted at the end; NULL where one was removed. */
-    struct rfc_document **order;
-    size_t order_count, order_cap;
-    bool is_ordered;
-    size_t live_documents; /* documents whose live_count is not 0 */
+    struct rfc_document **sorted_documents;
+    size_t sorted_count, sorted_cap;
+    bool is_sorted;
+    size_t live_document_count; /* documents whose live_count is not 0 */
 };
 
 void rfc_table_init(struct rfc_table *t);
@@ -84,35 +85,35 @@ void rfc_table_init(struct rfc_table *t);
 void rfc_table_fini(struct rfc_table *t);
 
 /* Finds a holder's entry for a document. NULL: the holder never had that document. */
-struct entry *rfc_table_find_entry(const struct rfc_table *t, struct rfc_document *d,
-                                   struct rfc_holder *h);
+struct table_entry *rfc_table_find_entry(const struct rfc_table *t, struct rfc_document *d,
+                                         struct rfc_holder *h);
 
 /*
  * Finds or creates the row's entry, with its document, holder (NULL for an own row) and edition. A
  * new entry starts as withdrawn, and is linked only into the table's lists. Sets *is_changed if the
  * edition or title changed. On DI_NOMEM, nothing changes.
  */
-enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, struct entry **out,
-                          bool *is_changed) DI_MUST_CHECK;
+enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row,
+                          struct table_entry **out, bool *is_changed) DI_MUST_CHECK;
 /*
  * Frees an entry that is linked only into the table's lists, and any objects that only it
  * references.
  */
-void rfc_table_remove(struct rfc_table *t, struct entry *e);
+void rfc_table_remove(struct rfc_table *t, struct table_entry *e);
 /*
  * Finds or creates the row's edition, and references it and its document for a pack. May fail with
  * DI_NOMEM.
  */
-enum di_err rfc_table_hold_edition(struct rfc_table *t, const struct rfc_entry *row,
-                                   struct rfc_edition **out) DI_MUST_CHECK;
+enum di_err rfc_table_acquire_edition(struct rfc_table *t, const struct rfc_entry *row,
+                                      struct rfc_edition **out) DI_MUST_CHECK;
 void rfc_table_release_edition(struct rfc_table *t, struct rfc_edition *ed);
 /* Finds or creates a holder, and takes a reference to it. Returns NULL if out of memory. */
-struct rfc_holder *rfc_table_hold_holder(struct rfc_table *t, const struct addr *addr);
+struct rfc_holder *rfc_table_acquire_holder(struct rfc_table *t, const struct addr *addr);
 void rfc_table_release_holder(struct rfc_table *t, struct rfc_holder *h);
 /* Update the live counts when a holder gains or loses the document. */
 void rfc_table_increment_live(struct rfc_table *t, struct rfc_document *d);
 void rfc_table_decrement_live(struct rfc_table *t, struct rfc_document *d);
-/* Sorts t->order by RFC number, and removes its NULL slots. */
+/* Sorts t->sorted_documents by RFC number, and removes its NULL slots. */
 void rfc_table_sort(struct rfc_table *t);
 
 #endif

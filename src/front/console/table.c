@@ -212,7 +212,7 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
 {
     struct index_table *t = arg;
 
-    if (e->withdrawn || (t->pattern.n > 0 && !pattern_matches(t->pattern, e->rfc, e->title)))
+    if (e->is_withdrawn || (t->pattern.n > 0 && !pattern_matches(t->pattern, e->rfc, e->title)))
         return true;
     struct index_row row = {.entry = *e, .title = strdup(e->title)};
     row.entry.title = row.title;
@@ -238,8 +238,8 @@ static int compare_documents(const void *a, const void *b)
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
     if (order != 0)
         return order;
-    if (x->own != y->own)
-        return x->own ? -1 : 1;
+    if (x->is_own != y->is_own)
+        return x->is_own ? -1 : 1;
     return addr_compare(&x->holder, &y->holder);
 }
 
@@ -283,8 +283,8 @@ static int compare_holders(const void *a, const void *b)
 
     if (x->row->grade != y->row->grade)
         return x->row->grade < y->row->grade ? -1 : 1;
-    if (x->row->entry.own != y->row->entry.own)
-        return x->row->entry.own ? -1 : 1;
+    if (x->row->entry.is_own != y->row->entry.is_own)
+        return x->row->entry.is_own ? -1 : 1;
     const int order = addr_compare(x->holder, y->holder);
     if (order != 0 || x->row == y->row)
         return order;
@@ -325,7 +325,7 @@ static void append_holder(struct buf *out, const struct copy *c, const struct pe
 {
     char name[ADDR_TEXT_SIZE];
 
-    if (c->row->entry.own) {
+    if (c->row->entry.is_own) {
         buf_append_str(out, "here");
         return;
     }

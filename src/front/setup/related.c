@@ -134,7 +134,7 @@ static bool is_requested(const struct batch_command *c, uint32_t rfc)
 static bool collect_citing_rfc(void *arg, const struct rfc_entry *e)
 {
     struct citing_rfcs *citing = arg;
-    if (e->own && !e->withdrawn && is_requested(citing->request, e->rfc))
+    if (e->is_own && !e->is_withdrawn && is_requested(citing->request, e->rfc))
         (void)number_set_add(&citing->rfcs, e->rfc);
     return true;
 }

@@ -115,7 +115,7 @@ static void own_changed_locked(struct catalog *c)
 void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
 {
     (void)lock_and_expire(c);
-    enum di_err err = rfc_index_own_put(c->index, e);
+    enum di_err err = rfc_index_put_own(c->index, e);
     own_changed_locked(c);
     lock_release(&c->lock);
     if (err != DI_OK) {
@@ -129,7 +129,7 @@ void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
 void catalog_own_drop(struct catalog *c, uint32_t rfc)
 {
     lock_acquire(&c->lock);
-    rfc_index_own_drop(c->index, rfc);
+    rfc_index_drop_own(c->index, rfc);
     own_changed_locked(c);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
@@ -205,7 +205,7 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
     int64_t now_us = lock_and_expire(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
-        err = rfc_index_learn(c->index, &rows[i], own, now_us);
+        err = rfc_index_merge_row(c->index, &rows[i], own, now_us);
         accepted[i] = own || rfc_index_has_row(c->index, &rows[i]);
         if (err == DI_LIMIT) {
             is_full = true;

@@ -115,7 +115,7 @@ static bool select_row(void *arg, const struct rfc_entry *e)
     if (e->rfc > s->last)
         return false;
     const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
-    if (e->own)
+    if (e->is_own)
         s->last_own_rfc = e->rfc;
     else if (!is_holder_allowed || !trust_allows(e->rfc, &e->sha256))
         return true;
@@ -222,10 +222,10 @@ static bool collect_untrusted(void *arg, const struct rfc_entry *e)
     const bool is_added = ends_with(to, e->rfc);
     const bool is_wanted_text = e->format == 0 && select_includes(r->request, e->rfc);
     const bool is_other_holder =
-        !e->own && r->request->has_from && !addr_equal(&e->holder, &r->request->from);
+        !e->is_own && r->request->has_from && !addr_equal(&e->holder, &r->request->from);
     if (!is_wanted_text || is_other_holder)
         return true;
-    if (e->own || trust_allows(e->rfc, &e->sha256)) {
+    if (e->is_own || trust_allows(e->rfc, &e->sha256)) {
         r->last_allowed_rfc = e->rfc;
         if (is_added)
             to->count--;
@@ -318,7 +318,7 @@ struct offer_list {
 static bool collect_offer(void *arg, const struct rfc_entry *e)
 {
     struct offer_list *c = arg;
-    if (e->own || !trust_allows(e->rfc, &e->sha256))
+    if (e->is_own || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (!ARRAY_ROOM(c->offers, c->count, c->cap)) {
         c->err = DI_NOMEM;

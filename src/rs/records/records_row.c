@@ -32,11 +32,11 @@ struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s)
         return NULL;
     row->is_deleted = r->is_deleted;
     row->record = r->record;
-    row->expires_s = r->record.active ? wall_s + r->record.ttl_s : wall_s;
+    row->expires_s = r->record.is_active ? wall_s + r->record.ttl_s : wall_s;
     row->stamps_bytes = count * STAMP_BYTES;
     for (size_t i = 0; i < count; i++) {
-        store_number(row->stamps + i * STAMP_BYTES, (uint64_t)r->stamps[i].at_s, 8);
-        store_number(row->stamps + i * STAMP_BYTES + 8, r->stamps[i].count, 4);
+        store_number(row->stamps + i * STAMP_BYTES, (uint64_t)r->stamps[i].time_s, 8);
+        store_number(row->stamps + i * STAMP_BYTES + 8, r->stamps[i].registration_count, 4);
     }
     return row;
 }
@@ -45,13 +45,13 @@ enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const stru
 {
     const struct peer_record *r = &row->record;
     sqlite3_stmt *stmt = row->is_deleted ? forget : put;
-    (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
+    (void)sqlite3_bind_blob(stmt, 1, &r->cookie_digest, sizeof r->cookie_digest, SQLITE_STATIC);
     if (row->is_deleted)
         return sqlite_step(stmt);
-    (void)sqlite3_bind_int64(stmt, 2, r->peer);
+    (void)sqlite3_bind_int64(stmt, 2, r->peer_id);
     (void)sqlite3_bind_blob(stmt, 3, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
     (void)sqlite3_bind_int(stmt, 4, r->addr.port);
-    (void)sqlite3_bind_int(stmt, 5, r->active);
+    (void)sqlite3_bind_int(stmt, 5, r->is_active);
     (void)sqlite3_bind_int64(stmt, 6, row->expires_s);
     (void)sqlite3_bind_int64(stmt, 7, r->last_registered_s);
     (void)sqlite3_bind_text(stmt, 8, r->name, -1, SQLITE_STATIC);
@@ -64,13 +64,13 @@ enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row)
 {
     const struct peer_record *r = &row->record;
-    const bool is_reached = !row->is_deleted && r->active && r->was_reached;
+    const bool is_reached = !row->is_deleted && r->is_active && r->was_reached;
     sqlite3_stmt *stmt = is_reached ? put : forget;
-    (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
+    (void)sqlite3_bind_blob(stmt, 1, &r->cookie_digest, sizeof r->cookie_digest, SQLITE_STATIC);
     if (is_reached) {
         (void)sqlite3_bind_blob(stmt, 2, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
         (void)sqlite3_bind_int(stmt, 3, r->addr.port);
-        (void)sqlite3_bind_int64(stmt, 4, r->dead ? row->expires_s : 0);
+        (void)sqlite3_bind_int64(stmt, 4, r->is_dead ? row->expires_s : 0);
     }
     return sqlite_step(stmt);
 }
@@ -109,8 +109,8 @@ static bool read_stamps(sqlite3_stmt *row, int column, struct stored_record *out
     if (len % STAMP_BYTES != 0 || out->stamp_count > PEER_STAMPS_MAX)
         return false;
     for (size_t i = 0; i < out->stamp_count; i++) {
-        out->stamps[i].at_s = (int64_t)load_number(bytes + i * STAMP_BYTES, 8);
-        out->stamps[i].count = (uint32_t)load_number(bytes + i * STAMP_BYTES + 8, 4);
+        out->stamps[i].time_s = (int64_t)load_number(bytes + i * STAMP_BYTES, 8);
+        out->stamps[i].registration_count = (uint32_t)load_number(bytes + i * STAMP_BYTES + 8, 4);
     }
     return true;
 }
@@ -119,8 +119,8 @@ static uint32_t count_recent(const struct stored_record *r, int64_t wall_s)
 {
     uint32_t n = 0;
     for (size_t i = 0; i < r->stamp_count; i++)
-        if (r->stamps[i].at_s > wall_s - PEER_WINDOW_S)
-            n += r->stamps[i].count;
+        if (r->stamps[i].time_s > wall_s - PEER_WINDOW_S)
+            n += r->stamps[i].registration_count;
     return n;
 }
 
@@ -130,7 +130,7 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     int64_t peer = 0, port = 0, active = 0, expires_s = 0, dead_until_s = 0;
     memset(r, 0, sizeof *r);
     out->is_deleted = false;
-    const bool has_identity = read_blob(row, 0, &r->cookie, sizeof r->cookie) &&
+    const bool has_identity = read_blob(row, 0, &r->cookie_digest, sizeof r->cookie_digest) &&
                               read_number(row, 1, UINT32_MAX, &peer) && peer != 0;
     if (!has_identity)
         return DI_CORRUPT;
@@ -142,16 +142,16 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
         return DI_CORRUPT;
     if (!read_name(row, 7, r->name) || !read_name(row, 8, r->os) || !read_stamps(row, 9, out))
         return DI_CORRUPT;
-    r->peer = (uint32_t)peer;
+    r->peer_id = (uint32_t)peer;
     r->addr.port = (uint16_t)port;
     /* If the clock was set back, the registration must not last longer than its TTL. */
     int64_t left_s = expires_s - wall_s;
     if (active == 1 && left_s > 0)
         r->ttl_s = (uint32_t)DI_MIN(left_s, PEER_TTL_S);
-    r->active = r->ttl_s > 0;
-    r->ends_s = expires_s;
-    r->was_reached = r->active && read_number(row, 10, INT64_MAX, &dead_until_s);
-    r->dead = r->was_reached && dead_until_s == expires_s;
-    r->registrations = count_recent(out, wall_s);
+    r->is_active = r->ttl_s > 0;
+    r->end_time_s = expires_s;
+    r->was_reached = r->is_active && read_number(row, 10, INT64_MAX, &dead_until_s);
+    r->is_dead = r->was_reached && dead_until_s == expires_s;
+    r->registration_count = count_recent(out, wall_s);
     return DI_OK;
 }

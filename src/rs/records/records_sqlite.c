@@ -124,7 +124,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
     bool full = s->put_count + count > PUTS_MAX;
     if (!full) {
         for (size_t i = 0; i < count; i++)
-            drop_renewal_locked(s, &records[i].record.cookie);
+            drop_renewal_locked(s, &records[i].record.cookie_digest);
         DL_CONCAT(s->puts, puts);
         s->put_count += count;
         if (s->put_count == count)

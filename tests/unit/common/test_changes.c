@@ -8,7 +8,7 @@
 
 #define ENTRIES 40
 
-static uint64_t since(const struct changes *c, const char *version)
+static uint64_t since(const struct change_log *c, const char *version)
 {
     uint64_t after = UINT64_MAX;
 
@@ -18,21 +18,21 @@ static uint64_t since(const struct changes *c, const char *version)
 
 TEST(a_delta_tells_each_change_once_in_order)
 {
-    struct changes c;
-    struct change a = {0}, b = {0}, d = {0};
+    struct change_log c;
+    struct change_node a = {0}, b = {0}, d = {0};
     char version[CHANGES_VERSION_SIZE];
 
     changes_init(&c, 7);
-    changes_touch(&c, &a);
-    changes_touch(&c, &b);
-    changes_version(&c, version);
+    changes_record(&c, &a);
+    changes_record(&c, &b);
+    changes_format_version(&c, version);
     assert_null(changes_first_after(&c, since(&c, version)));
 
-    changes_touch(&c, &d);
-    changes_touch(&c, &a);
-    changes_touch(&c, &d);
+    changes_record(&c, &d);
+    changes_record(&c, &a);
+    changes_record(&c, &d);
 
-    struct change *first = changes_first_after(&c, since(&c, version));
+    struct change_node *first = changes_first_after(&c, since(&c, version));
 
     assert_ptr_equal(first, &a);
     assert_ptr_equal(first->next, &d);
@@ -41,13 +41,13 @@ TEST(a_delta_tells_each_change_once_in_order)
 
 TEST(the_first_version_knows_nothing_and_gets_everything)
 {
-    struct changes c;
-    struct change a = {0};
+    struct change_log c;
+    struct change_node a = {0};
     char version[CHANGES_VERSION_SIZE];
 
     changes_init(&c, UINT64_MAX);
-    changes_version(&c, version);
-    changes_touch(&c, &a);
+    changes_format_version(&c, version);
+    changes_record(&c, &a);
     assert_ptr_equal(changes_first_after(&c, since(&c, version)), &a);
 }
 
@@ -67,12 +67,12 @@ TEST(versions_of_another_process_are_not_known)
                                       "0000000000000007.01",
                                       "000000000000007.1",
                                       "7.1"};
-    struct changes c;
-    struct change a = {0};
+    struct change_log c;
+    struct change_node a = {0};
     uint64_t after;
 
     changes_init(&c, 7);
-    changes_touch(&c, &a);
+    changes_record(&c, &a);
     assert_true(changes_parse_version(&c, SLICE("0000000000000007.1"), &after));
     assert_int_equal(after, 1);
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
@@ -82,13 +82,13 @@ TEST(versions_of_another_process_are_not_known)
 
 TEST(the_longest_version_fits)
 {
-    struct changes c;
+    struct change_log c;
     char version[CHANGES_VERSION_SIZE];
     uint64_t after;
 
     changes_init(&c, UINT64_MAX);
-    c.sequence = UINT64_MAX;
-    changes_version(&c, version);
+    c.last_sequence = UINT64_MAX;
+    changes_format_version(&c, version);
     assert_true(strlen(version) < CHANGES_VERSION_SIZE - 1);
     assert_true(changes_parse_version(&c, slice_of(version), &after));
     assert_true(after == UINT64_MAX);
@@ -96,16 +96,16 @@ TEST(the_longest_version_fits)
 
 TEST(a_client_that_missed_a_forgotten_change_gets_everything)
 {
-    struct changes c;
-    struct change a = {0}, b = {0};
+    struct change_log c;
+    struct change_node a = {0}, b = {0};
     char before[CHANGES_VERSION_SIZE], between[CHANGES_VERSION_SIZE];
     uint64_t after;
 
     changes_init(&c, 7);
-    changes_version(&c, before);
-    changes_touch(&c, &a);
-    changes_version(&c, between);
-    changes_touch(&c, &b);
+    changes_format_version(&c, before);
+    changes_record(&c, &a);
+    changes_format_version(&c, between);
+    changes_record(&c, &b);
     changes_forget(&c, &a);
     assert_int_equal(a.sequence, 0);
     assert_false(changes_parse_version(&c, slice_of(before), &after));
@@ -113,7 +113,7 @@ TEST(a_client_that_missed_a_forgotten_change_gets_everything)
 
     /* What never changed leaves no gap. */
     changes_forget(&c, &a);
-    assert_int_equal(c.forgotten, 1);
+    assert_int_equal(c.min_delta_sequence, 1);
 }
 
 /* Against a list of who changed when. */
@@ -121,8 +121,8 @@ TEST(deltas_agree_with_a_naive_model)
 {
     for (uint64_t seed = 1; seed <= 50; seed++) {
         struct prng prng;
-        struct changes c;
-        struct change entry[ENTRIES] = {0};
+        struct change_log c;
+        struct change_node entry[ENTRIES] = {0};
         uint64_t when[ENTRIES] = {0}, clock = 0, lost = 0;
 
         prng_seed(&prng, seed);
@@ -131,7 +131,7 @@ TEST(deltas_agree_with_a_naive_model)
             size_t i = prng_below(&prng, ENTRIES);
 
             if (prng_below(&prng, 20) > 0) {
-                changes_touch(&c, &entry[i]);
+                changes_record(&c, &entry[i]);
                 when[i] = ++clock;
             } else {
                 changes_forget(&c, &entry[i]);
@@ -142,16 +142,16 @@ TEST(deltas_agree_with_a_naive_model)
             uint64_t version = prng_below(&prng, clock + 1), after = 0, last = version;
             size_t expected = 0, told = 0;
             char text[CHANGES_VERSION_SIZE];
-            struct changes as_of = c;
+            struct change_log as_of = c;
 
-            as_of.sequence = version;
-            changes_version(&as_of, text);
+            as_of.last_sequence = version;
+            changes_format_version(&as_of, text);
             assert_int_equal(changes_parse_version(&c, slice_of(text), &after), version >= lost);
             if (version < lost)
                 continue;
             for (size_t j = 0; j < ENTRIES; j++)
                 expected += when[j] > version;
-            for (struct change *e = changes_first_after(&c, after); e != NULL; e = e->next) {
+            for (struct change_node *e = changes_first_after(&c, after); e != NULL; e = e->next) {
                 assert_true(e->sequence > last);
                 assert_true(when[e - entry] == e->sequence);
                 last = e->sequence;

@@ -10,7 +10,7 @@
 #define NODES 50
 #define S INT64_C(1000000)
 
-static struct expiry wheel;
+static struct expiry_wheel wheel;
 static struct expiry_node nodes[NODES];
 static int64_t due_s[NODES]; /* 0: not on the wheel */
 

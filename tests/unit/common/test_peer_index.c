@@ -19,10 +19,10 @@ static enum di_err enrol_err(struct peer_index *ix, uint32_t n)
 
 static enum di_err restore(struct peer_index *ix, uint32_t n, uint32_t ttl_s)
 {
-    struct peer_record r = {.cookie = cookie_of(n),
-                            .peer = n,
+    struct peer_record r = {.cookie_digest = cookie_of(n),
+                            .peer_id = n,
                             .addr = addr_of(n),
-                            .active = ttl_s > 0,
+                            .is_active = ttl_s > 0,
                             .ttl_s = ttl_s,
                             .last_registered_s = WALL};
 
@@ -56,7 +56,7 @@ TEST(a_registration_ends_even_before_anybody_expires_it)
 
     enrol(ix, 1, 0, WALL);
     assert_int_equal(renew(ix, 1, 7200 * S), DI_CLOSED);
-    assert_false(look(ix, 1, 7200 * S, WALL).active);
+    assert_false(look(ix, 1, 7200 * S, WALL).is_active);
     assert_int_equal(walk(ix, PEER_WALK_ACTIVE, 7200 * S), 0);
     /* Another thread may have read the clock earlier. */
     assert_int_equal(look(ix, 1, -S, WALL).ttl_s, 7200);
@@ -67,8 +67,8 @@ enum { CROWD = 10100 }; /* more than one call expires */
 
 static void count_expiry(void *times, const struct peer_record *r)
 {
-    assert_in_range(r->peer, 1, CROWD);
-    ((int *)times)[r->peer]++;
+    assert_in_range(r->peer_id, 1, CROWD);
+    ((int *)times)[r->peer_id]++;
 }
 
 TEST(each_of_many_registrations_expires_once_and_again_after_its_return)
@@ -80,7 +80,7 @@ TEST(each_of_many_registrations_expires_once_and_again_after_its_return)
         const int64_t start_s = round * DAY, end_s = start_s + 7201;
 
         for (uint32_t n = 1; n <= CROWD; n++)
-            assert_int_equal(enrol(ix, n, start_s * S, WALL + start_s).peer, n);
+            assert_int_equal(enrol(ix, n, start_s * S, WALL + start_s).peer_id, n);
         for (int call = 0; call < 10; call++)
             peer_index_expire(ix, end_s * S, WALL + end_s, count_expiry, times);
         for (uint32_t n = 1; n <= CROWD; n++)
@@ -96,10 +96,10 @@ TEST(a_restored_address_belongs_to_the_latest_registration)
     struct peer_index *ix = make(10);
 
     for (uint32_t n = 1; n <= 3; n++) {
-        struct peer_record r = {.peer = n,
-                                .cookie = cookie_of(n),
+        struct peer_record r = {.peer_id = n,
+                                .cookie_digest = cookie_of(n),
                                 .addr = addr_of(1),
-                                .active = true,
+                                .is_active = true,
                                 .ttl_s = UINT32_MAX,
                                 .last_registered_s = registered_s[n - 1]};
 
@@ -122,12 +122,12 @@ TEST(a_full_registry_forgets_the_peer_that_left_first)
     assert_int_equal(leave(ix, 3, 0), DI_OK);
     assert_int_equal(leave(ix, 1, 0), DI_OK);
     assert_false(peer_index_pop_evicted(ix, &cookie));
-    assert_int_equal(enrol(ix, 4, 0, WALL).peer, 8); /* 7 had no room, but its id is taken */
+    assert_int_equal(enrol(ix, 4, 0, WALL).peer_id, 8); /* 7 had no room, but its id is taken */
     assert_true(peer_index_pop_evicted(ix, &cookie));
     assert_true(sha256_equal(&cookie, &third));
     assert_false(peer_index_pop_evicted(ix, &cookie));
     assert_int_equal(renew(ix, 3, 0), DI_NOT_FOUND);
-    assert_int_equal(enrol(ix, 1, 0, WALL).peer, 1);
+    assert_int_equal(enrol(ix, 1, 0, WALL).peer_id, 1);
     assert_int_equal(peer_index_record_count(ix), 3);
     peer_index_free(ix);
 }
@@ -141,8 +141,8 @@ TEST(restoring_too_many_records_keeps_the_active_ones)
     assert_int_equal(restore(ix, 2, 100), DI_EXISTS);
     assert_int_equal(restore(ix, 0, 100), DI_INVALID);
     assert_int_equal(walk(ix, PEER_WALK_ALL, 0), 2);
-    assert_int_equal(seen.at[0].peer, 2);
-    assert_int_equal(seen.at[1].peer, 4);
+    assert_int_equal(seen.at[0].peer_id, 2);
+    assert_int_equal(seen.at[1].peer_id, 4);
     peer_index_free(ix);
 }
 
@@ -151,7 +151,7 @@ TEST(ids_end_rather_than_begin_again)
     struct peer_index *ix = make(10);
 
     assert_int_equal(restore(ix, UINT32_MAX - 1, 100), DI_OK);
-    assert_int_equal(enrol(ix, 2, 0, WALL).peer, UINT32_MAX);
+    assert_int_equal(enrol(ix, 2, 0, WALL).peer_id, UINT32_MAX);
     assert_int_equal(enrol_err(ix, 3), DI_LIMIT);
     assert_int_equal(enrol_err(ix, 2), DI_OK);
     peer_index_free(ix);
@@ -162,12 +162,12 @@ TEST(replaced_records_leave_no_holes)
     struct peer_index *ix = make(20);
 
     for (uint32_t n = 1; n <= 1000; n++) {
-        assert_int_equal(enrol(ix, n, 0, WALL).peer, n);
+        assert_int_equal(enrol(ix, n, 0, WALL).peer_id, n);
         if (n % 20 != 0) /* these stay */
             assert_int_equal(leave(ix, n, 0), DI_OK);
         assert_int_equal(walk(ix, PEER_WALK_ALL, 0), n < 20 ? n : 20);
         for (size_t i = 1; i < seen.count; i++)
-            assert_true(seen.at[i].peer > seen.at[i - 1].peer);
+            assert_true(seen.at[i].peer_id > seen.at[i - 1].peer_id);
         if (peer_index_active_count(ix) > 10)
             for (uint32_t m = 20; m < n; m += 20)
                 (void)leave(ix, m, 0);
@@ -288,8 +288,8 @@ TEST(samples_are_fair_distinct_and_leave_one_out)
         peer_index_sample(ix, N, 7, seed, 0, WALL, see, &seen);
         assert_int_equal(seen.count, N);
         for (size_t i = 0; i < N; i++) {
-            assert_int_equal(in_this[seen.at[i].peer]++, 0);
-            drawn[seen.at[i].peer]++;
+            assert_int_equal(in_this[seen.at[i].peer_id]++, 0);
+            drawn[seen.at[i].peer_id]++;
         }
     }
     assert_int_equal(drawn[7], 0);
@@ -338,7 +338,7 @@ TEST(without_memory_nothing_changes)
     assert_int_equal(enrol_err(ix, 1), DI_NOMEM);
     assert_true(failing_alloc_off());
     assert_string_equal(look(ix, 1, 0, WALL).name, "a");
-    assert_int_equal(look(ix, 1, 0, WALL).registrations, 1);
+    assert_int_equal(look(ix, 1, 0, WALL).registration_count, 1);
     peer_index_free(ix);
 }
 

@@ -34,7 +34,7 @@ static void expire(struct peer_index *ix, struct model m[PEERS], int64_t now_us)
     peer_index_expire(ix, now_us, WALL, see_expired, &seen);
     assert_int_equal(seen.count, expired);
     for (size_t i = 0; i < expired; i++)
-        assert_false(seen.at[i].active);
+        assert_false(seen.at[i].is_active);
 }
 
 /* The RS stores all records and starts again. */
@@ -46,7 +46,7 @@ static struct peer_index *restart(struct peer_index *ix, int64_t now_us)
     (void)walk(ix, PEER_WALK_ALL, now_us);
     for (size_t i = 0; i < seen.count; i++) {
         struct peer_stamp stamps[PEER_STAMPS_MAX];
-        size_t count = peer_index_stamps(ix, &seen.at[i].cookie, stamps);
+        size_t count = peer_index_copy_stamps(ix, &seen.at[i].cookie_digest, stamps);
 
         assert_int_equal(peer_index_restore(again, &seen.at[i], stamps, count, now_us), DI_OK);
     }
@@ -67,14 +67,14 @@ static void check_model(struct peer_index *ix, const struct model m[PEERS], int6
 
         known++;
         active += m[n].active;
-        assert_int_equal(r.peer, m[n].peer);
-        assert_int_equal(r.active, m[n].active);
+        assert_int_equal(r.peer_id, m[n].peer);
+        assert_int_equal(r.is_active, m[n].active);
         assert_int_equal(r.ttl_s, m[n].active ? m[n].expires_s - now_us / S : 0);
-        assert_int_equal(r.registrations, m[n].registrations);
+        assert_int_equal(r.registration_count, m[n].registrations);
         assert_true(addr_equal(&r.addr, &addr));
         if (m[n].active) {
             assert_int_equal(peer_index_find_addr(ix, &addr, now_us, WALL, &r), DI_OK);
-            assert_int_equal(r.peer, m[n].peer);
+            assert_int_equal(r.peer_id, m[n].peer);
         }
     }
     assert_int_equal(peer_index_active_count(ix), active);
@@ -82,7 +82,7 @@ static void check_model(struct peer_index *ix, const struct model m[PEERS], int6
     assert_int_equal(walk(ix, PEER_WALK_ACTIVE, now_us), active);
     assert_int_equal(walk(ix, PEER_WALK_ALL, now_us), known);
     for (size_t i = 1; i < seen.count; i++)
-        assert_true(seen.at[i].peer > seen.at[i - 1].peer);
+        assert_true(seen.at[i].peer_id > seen.at[i - 1].peer_id);
 }
 
 /* What a client that took a whole answer and then deltas believes to be active. */
@@ -98,7 +98,7 @@ static void follow(struct peer_index *ix, struct replica *c, int64_t now_us)
         (void)walk(ix, PEER_WALK_ACTIVE, now_us);
     }
     for (size_t i = 0; i < seen.count; i++)
-        c->active[seen.at[i].peer] = seen.at[i].active;
+        c->active[seen.at[i].peer_id] = seen.at[i].is_active;
     peer_index_version(ix, c->version);
 }
 

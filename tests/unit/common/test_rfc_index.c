@@ -25,7 +25,7 @@ TEST(rows_come_in_ascending_order_own_before_learned)
         /* In order after each addition, not just at the end. */
         assert_int_equal(walk(ix, RFC_SCOPE_ALL, 0), 3 * (i + 1));
         for (size_t j = 0; j < seen.count; j++) {
-            assert_int_equal(seen.at[j].own, j % 3 == 0);
+            assert_int_equal(seen.at[j].is_own, j % 3 == 0);
             assert_true(j == 0 || seen.at[j].rfc >= seen.at[j - 1].rfc);
         }
     }
@@ -33,8 +33,8 @@ TEST(rows_come_in_ascending_order_own_before_learned)
     assert_int_equal(rfc_index_document_count(ix), 8);
     assert_int_equal(rfc_index_entry_count(ix), 24);
     assert_int_equal(rfc_index_own_count(ix), 8);
-    rfc_index_own_drop(ix, 5);
-    rfc_index_own_drop(ix, 6);
+    rfc_index_drop_own(ix, 5);
+    rfc_index_drop_own(ix, 6);
     assert_false(rfc_index_has_own(ix, 5));
     assert_true(rfc_index_has_own(ix, 7));
     assert_int_equal(find(ix, 5, 0), 2);
@@ -57,21 +57,21 @@ TEST(a_document_without_text_is_in_our_own_list_only)
     learn(ix, 1, 1, 1, 7200, 0);
     rfc_index_version(ix, RFC_SCOPE_ALL, before);
     pdf.format = 1; /* takes the place of the text */
-    assert_int_equal(rfc_index_own_put(ix, &pdf), DI_OK);
+    assert_int_equal(rfc_index_put_own(ix, &pdf), DI_OK);
     assert_int_equal(walk(ix, RFC_SCOPE_OWN, 0), 1);
     assert_int_equal(seen.at[0].format, 1);
     assert_int_equal(seen.at[0].ttl_s, 0);
-    assert_false(seen.at[0].withdrawn);
+    assert_false(seen.at[0].is_withdrawn);
     assert_int_equal(walk(ix, RFC_SCOPE_ALL, 0), 1);
-    assert_false(seen.at[0].own);
+    assert_false(seen.at[0].is_own);
     assert_int_equal(walk(ix, RFC_SCOPE_DASHBOARD, 0), 2);
     assert_int_equal(seen.at[0].format, 1);
-    assert_false(seen.at[1].own);
+    assert_false(seen.at[1].is_own);
     assert_int_equal(find(ix, 1, 0), 1);
     assert_false(rfc_index_has_own(ix, 1));
     assert_true(walk_since(ix, RFC_SCOPE_ALL, before, 0));
     assert_int_equal(seen.count, 1);
-    assert_true(seen.at[0].own && seen.at[0].withdrawn);
+    assert_true(seen.at[0].is_own && seen.at[0].is_withdrawn);
     own(ix, 1, 1);
     assert_true(rfc_index_has_own(ix, 1));
     rfc_index_free(ix);
@@ -84,24 +84,24 @@ TEST(our_own_title_replaces_learned_ones)
     char longest[RFC_TITLE_SIZE + 50];
 
     e.title = NULL;
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_OK);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_OK);
     find(ix, 1, 0);
     assert_string_equal(seen.title, "");
     e = row(1, 2, 10, 7200);
     e.title = "heard first";
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_OK);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_OK);
     e.title = "heard later";
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_OK);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_OK);
     find(ix, 1, 0);
     assert_string_equal(seen.title, "heard first");
     e.title = "ours";
-    assert_int_equal(rfc_index_own_put(ix, &e), DI_OK);
+    assert_int_equal(rfc_index_put_own(ix, &e), DI_OK);
     find(ix, 1, 0);
     assert_string_equal(seen.title, "ours");
     memset(longest, 'x', sizeof(longest));
     longest[sizeof(longest) - 1] = '\0';
     e.title = longest;
-    assert_int_equal(rfc_index_own_put(ix, &e), DI_OK);
+    assert_int_equal(rfc_index_put_own(ix, &e), DI_OK);
     find(ix, 1, 0);
     assert_int_equal(strlen(seen.title), RFC_TITLE_SIZE - 1);
     rfc_index_free(ix);
@@ -112,9 +112,9 @@ TEST(zero_is_no_document)
     struct rfc_index *ix = make(100);
     struct rfc_entry e = row(0, 1, 1, 7200);
 
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_INVALID);
-    assert_int_equal(rfc_index_own_put(ix, &e), DI_INVALID);
-    rfc_index_own_drop(ix, 0);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_INVALID);
+    assert_int_equal(rfc_index_put_own(ix, &e), DI_INVALID);
+    rfc_index_drop_own(ix, 0);
     assert_int_equal(rfc_index_entry_count(ix), 0);
     rfc_index_free(ix);
 }
@@ -154,7 +154,7 @@ TEST(renewing_or_repeating_a_row_is_no_change)
     own(ix, 1, 1);
     learn(ix, 1, 1, 1, 7200, 10 * S);
     rfc_index_renew(ix, &a, 20 * S);
-    rfc_index_own_drop(ix, 2);
+    rfc_index_drop_own(ix, 2);
     rfc_index_version(ix, RFC_SCOPE_ALL, after);
     assert_string_equal(before, after);
     own(ix, 1, 2);
@@ -163,7 +163,7 @@ TEST(renewing_or_repeating_a_row_is_no_change)
     assert_int_equal(seen.count, 2);
     assert_true(walk_since(ix, RFC_SCOPE_ALL, before, 20 * S + 7200 * S));
     assert_int_equal(seen.count, 2);
-    assert_true(seen.at[1].withdrawn && seen.at[1].ttl_s == 0 && !seen.at[1].own);
+    assert_true(seen.at[1].is_withdrawn && seen.at[1].ttl_s == 0 && !seen.at[1].is_own);
     rfc_index_free(ix);
 }
 
@@ -176,7 +176,7 @@ TEST(a_delta_tells_of_a_new_title)
     own(ix, 1, 1);
     rfc_index_version(ix, RFC_SCOPE_OWN, before);
     e.title = "a better title";
-    assert_int_equal(rfc_index_own_put(ix, &e), DI_OK);
+    assert_int_equal(rfc_index_put_own(ix, &e), DI_OK);
     assert_true(walk_since(ix, RFC_SCOPE_OWN, before, 0));
     assert_int_equal(seen.count, 1);
     assert_string_equal(seen.title, "a better title");
@@ -192,7 +192,7 @@ TEST(withdrawn_rows_are_bounded_for_each_scope)
     own(ix, 9999, 1);
     rfc_index_version(ix, RFC_SCOPE_OWN, own_start);
     own(ix, 9998, 1);
-    rfc_index_own_drop(ix, 9998);
+    rfc_index_drop_own(ix, 9998);
     rfc_index_version(ix, RFC_SCOPE_ALL, start);
     for (int round = 0; round < 5; round++) {
         for (uint32_t rfc = 1; rfc <= 600; rfc++)
@@ -203,7 +203,7 @@ TEST(withdrawn_rows_are_bounded_for_each_scope)
     /* Clients that follow the own rows lose nothing. */
     assert_true(walk_since(ix, RFC_SCOPE_OWN, own_start, 0));
     assert_int_equal(seen.count, 1);
-    assert_true(seen.at[0].withdrawn && seen.at[0].own && seen.at[0].rfc == 9998);
+    assert_true(seen.at[0].is_withdrawn && seen.at[0].is_own && seen.at[0].rfc == 9998);
     assert_int_equal(rfc_index_document_count(ix), 1);
     rfc_index_free(ix);
 }
@@ -218,18 +218,18 @@ TEST(a_full_index_refuses_and_second_hand_rows_get_half)
     for (uint32_t rfc = 1; rfc <= 5; rfc++)
         hear(ix, rfc, 1, 1, 7200, 0);
     e = row(6, 1, 1, 7200);
-    assert_int_equal(rfc_index_learn(ix, &e, false, 0), DI_LIMIT);
+    assert_int_equal(rfc_index_merge_row(ix, &e, false, 0), DI_LIMIT);
     for (uint32_t rfc = 1; rfc <= 5; rfc++)
         learn(ix, rfc, 2, 1, 7200, 0);
     e = row(6, 2, 1, 7200);
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_LIMIT);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_LIMIT);
     /* Known rows can still be renewed and withdrawn. Own ones do not count. */
     learn(ix, 5, 2, 3, 7200, 0);
     for (uint32_t rfc = 1; rfc <= 100; rfc++)
         own(ix, rfc, 1);
     e.rfc = 5;
-    e.withdrawn = true;
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_OK);
+    e.is_withdrawn = true;
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_OK);
     learn(ix, 6, 2, 1, 7200, 0);
     assert_int_equal(rfc_index_entry_count(ix), 110);
     rfc_index_free(ix);
@@ -242,7 +242,7 @@ TEST(one_holder_does_not_fill_the_index)
 
     for (uint32_t rfc = 1; rfc <= RFC_HOLDER_ENTRIES_MAX; rfc++)
         learn(ix, rfc, 1, 1, 7200, 0);
-    assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_LIMIT);
+    assert_int_equal(rfc_index_merge_row(ix, &e, true, 0), DI_LIMIT);
     learn(ix, RFC_HOLDER_ENTRIES_MAX + 1, 2, 1, 7200, 0);
     rfc_index_free(ix);
 }
@@ -250,7 +250,7 @@ TEST(one_holder_does_not_fill_the_index)
 TEST(a_holder_is_freed_with_its_last_entry)
 {
     struct rfc_table t;
-    struct entry *entries[2];
+    struct table_entry *entries[2];
     bool is_other;
 
     rfc_table_init(&t);
@@ -287,7 +287,7 @@ TEST(without_memory_nothing_changes)
         rfc_index_version(ix, RFC_SCOPE_ALL, before);
         for (int k = 1; err != DI_OK; k++) {
             failing_alloc_at(k);
-            err = is_own ? rfc_index_own_put(ix, &e) : rfc_index_learn(ix, &e, true, 0);
+            err = is_own ? rfc_index_put_own(ix, &e) : rfc_index_merge_row(ix, &e, true, 0);
             if (!failing_alloc_off())
                 break;
             assert_int_equal(err, DI_NOMEM);

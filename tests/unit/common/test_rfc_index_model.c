@@ -50,7 +50,7 @@ static void model_learn(struct model *m, unsigned d, unsigned h, uint8_t edition
 
 static unsigned holder_at(const struct rfc_entry *e)
 {
-    return e->own ? OWN : e->holder.ip[15];
+    return e->is_own ? OWN : e->holder.ip[15];
 }
 
 static void check_model(struct rfc_index *ix, const struct model *m, int64_t now_us)
@@ -77,7 +77,7 @@ static void check_model(struct rfc_index *ix, const struct model *m, int64_t now
         const struct rfc_entry *e = &seen.at[i];
         unsigned h = holder_at(e);
 
-        assert_true(m->live[e->rfc][h] && !e->withdrawn);
+        assert_true(m->live[e->rfc][h] && !e->is_withdrawn);
         assert_int_equal(e->sha256.byte[0], m->edition[e->rfc][h]);
         assert_int_equal(e->ttl_s, h == OWN ? 7200 : m->expires_s[e->rfc][h] - now_us / S);
         assert_true(i == 0 || e->rfc >= seen.at[i - 1].rfc);
@@ -106,7 +106,7 @@ static void follow(struct rfc_index *ix, struct replica *c, int64_t now_us)
     }
     for (size_t i = 0; i < seen.count; i++)
         c->edition[seen.at[i].rfc][holder_at(&seen.at[i])] =
-            seen.at[i].withdrawn ? 0 : seen.at[i].sha256.byte[0];
+            seen.at[i].is_withdrawn ? 0 : seen.at[i].sha256.byte[0];
     rfc_index_version(ix, c->scope, c->version);
 }
 
@@ -134,7 +134,7 @@ static void operate(struct rfc_index *ix, struct model *m, struct prng *prng, in
         m->edition[d][OWN] = edition;
         break;
     case 1:
-        rfc_index_own_drop(ix, d);
+        rfc_index_drop_own(ix, d);
         m->live[d][OWN] = false;
         break;
     case 2:
@@ -173,7 +173,7 @@ static void operate(struct rfc_index *ix, struct model *m, struct prng *prng, in
 
         rfc_index_expire(ix, now_us);
         rfc_index_version(ix, RFC_SCOPE_ALL, before);
-        assert_int_equal(rfc_index_learn(ix, &e, first_hand, now_us), DI_OK);
+        assert_int_equal(rfc_index_merge_row(ix, &e, first_hand, now_us), DI_OK);
         rfc_index_version(ix, RFC_SCOPE_ALL, after);
         if (e.ttl_s == 0 && !m->live[d][h]) /* it withdraws nothing */
             assert_string_equal(before, after);

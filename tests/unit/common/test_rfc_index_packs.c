@@ -54,7 +54,7 @@ static void put_plain(struct rfc_index *ix, struct library_rows l, int64_t now_u
 
     rfc_index_full_begin(ix, &holder);
     while (next_row(&l, &e))
-        assert_int_equal(rfc_index_learn(ix, &e, true, now_us), DI_OK);
+        assert_int_equal(rfc_index_merge_row(ix, &e, true, now_us), DI_OK);
     rfc_index_full_end(ix, &holder);
 }
 
@@ -75,10 +75,11 @@ static bool draw(struct rfc_index *ix, int64_t now_us, struct picture *out)
     memset(out, 0, sizeof(*out));
     for (size_t i = 0; i < count; i++) {
         const struct rfc_entry *e = &seen.at[i];
-        struct cell *cell = &out->of[e->rfc][e->own ? 0 : e->holder.ip[15]];
-        const bool is_in_order = i == 0 || e->rfc > e[-1].rfc || (e->rfc == e[-1].rfc && !e->own);
+        struct cell *cell = &out->of[e->rfc][e->is_own ? 0 : e->holder.ip[15]];
+        const bool is_in_order =
+            i == 0 || e->rfc > e[-1].rfc || (e->rfc == e[-1].rfc && !e->is_own);
 
-        if (!is_in_order || cell->ttl_s != 0 || !(e->own || rfc_index_has_row(ix, e)))
+        if (!is_in_order || cell->ttl_s != 0 || !(e->is_own || rfc_index_has_row(ix, e)))
             return seeded_same_number("the RFC of a misplaced, repeated or unknown row", e->rfc, 0);
         *cell = (struct cell){e->ttl_s, e->sha256.byte[0]};
     }
@@ -151,7 +152,7 @@ static bool is_delta_right(struct rfc_index *ix, const char *version, int64_t no
     if (!walk_since(ix, RFC_SCOPE_ALL, version, now_us))
         return true;
     for (const struct rfc_entry *e = seen.at; e < seen.at + seen.count; e++)
-        old->of[e->rfc][e->own ? 0 : e->holder.ip[15]].ttl_s = e->ttl_s;
+        old->of[e->rfc][e->is_own ? 0 : e->holder.ip[15]].ttl_s = e->ttl_s;
     return look_alike("the rows after a delta", old, current, true);
 }
 

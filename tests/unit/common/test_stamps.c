@@ -22,7 +22,7 @@ TEST(registrations_count_for_30_days)
         wall_s += (int64_t)prng_below(&prng, DAY / 5);
     }
     for (size_t i = 0, n = day_counts_copy(&s, stored); i < n; i++)
-        day_counts_add(&restored, stored[i].at_s, stored[i].count);
+        day_counts_add(&restored, stored[i].time_s, stored[i].registration_count);
     for (int64_t now_s = wall_s; now_s < wall_s + 32 * DAY; now_s += DAY / 7) {
         uint32_t expected = 0;
 
@@ -31,7 +31,7 @@ TEST(registrations_count_for_30_days)
         assert_int_equal(day_counts_total(&s, now_s), expected);
         assert_int_equal(day_counts_total(&restored, now_s), expected);
     }
-    assert_true(restored.last_s == at[499]);
+    assert_true(restored.last_registered_s == at[499]);
     day_counts_fini(&s);
     day_counts_fini(&restored);
 }
@@ -64,6 +64,6 @@ TEST(a_registration_before_1970_counts_as_one_at_its_start)
     struct day_counts s = {0};
 
     day_counts_add(&s, -5, 1);
-    assert_int_equal(s.last_s, 0);
+    assert_int_equal(s.last_registered_s, 0);
     day_counts_fini(&s);
 }

@@ -346,10 +346,10 @@ TEST(the_index_groups_holders_by_version_of_a_document)
     const struct rfc_entry entries[] = {
         {.rfc = 2, .holder = addr_ipv4(10, 0, 0, 2, 2), .size_bytes = 10, .title = "Two"},
         {.rfc = 2, .holder = peer.addr, .size_bytes = 10, .title = "Two"},
-        {.rfc = 2, .own = true, .size_bytes = 10, .title = "Two"},
+        {.rfc = 2, .is_own = true, .size_bytes = 10, .title = "Two"},
         {.rfc = 2, .holder = peer.addr, .size_bytes = 10, .title = "Two", .sha256 = {{1}}},
         {.rfc = 1, .holder = peer.addr, .size_bytes = 10, .title = "One", .sha256 = {{1}}},
-        {.rfc = 3, .holder = peer.addr, .title = "Two", .withdrawn = true},
+        {.rfc = 3, .holder = peer.addr, .title = "Two", .is_withdrawn = true},
         {.rfc = 4, .holder = peer.addr, .title = "Unlike the pattern"},
     };
     struct index_table t;

@@ -445,7 +445,7 @@ struct holding_of {
 static bool find_holding(void *arg, const struct rfc_entry *e)
 {
     struct holding_of *h = arg;
-    if (e->rfc == h->rfc && !e->own && e->holder.port == h->holder->port)
+    if (e->rfc == h->rfc && !e->is_own && e->holder.port == h->holder->port)
         h->size_bytes = e->size_bytes;
     return true;
 }

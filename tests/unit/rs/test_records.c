@@ -26,18 +26,18 @@ TEST_WITH(a_record_comes_back_as_it_was_put, records_make_dir, NULL)
     records_load_at(NOW_S + 200, &l);
     assert_int_equal(l.count, 1);
     const struct peer_record *back = &l.record[0].record;
-    assert_int_equal(back->peer, 7);
-    assert_true(sha256_equal(&back->cookie, &r.record.cookie));
+    assert_int_equal(back->peer_id, 7);
+    assert_true(sha256_equal(&back->cookie_digest, &r.record.cookie_digest));
     assert_true(addr_equal(&back->addr, &r.record.addr));
-    assert_true(back->active);
+    assert_true(back->is_active);
     assert_int_equal(back->ttl_s, PEER_TTL_S - 200);
-    assert_int_equal(back->registrations, 2); /* the others are older than 30 days */
+    assert_int_equal(back->registration_count, 2); /* the others are older than 30 days */
     assert_int_equal(back->last_registered_s, NOW_S - 5);
     assert_string_equal(back->name, "host-7");
     assert_string_equal(back->os, "Linux");
     assert_int_equal(l.record[0].stamp_count, 2);
-    assert_int_equal(l.record[0].stamps[0].count, 7);
-    assert_int_equal(l.record[0].stamps[0].at_s, r.stamps[0].at_s);
+    assert_int_equal(l.record[0].stamps[0].registration_count, 7);
+    assert_int_equal(l.record[0].stamps[0].time_s, r.stamps[0].time_s);
     free(l.record);
 }
 
@@ -51,7 +51,7 @@ TEST_WITH(a_ttl_stays_within_its_bounds_whatever_the_clock_says, records_make_di
     free(l.record);
     records_load_at(NOW_S + PEER_TTL_S, &l);
     assert_int_equal(l.record[0].record.ttl_s, 0);
-    assert_false(l.record[0].record.active);
+    assert_false(l.record[0].record.is_active);
     free(l.record);
 }
 
@@ -112,20 +112,21 @@ TEST_WITH(only_active_records_can_be_renewed, records_make_dir, NULL)
     records_make(&a, 1);
     records_make(&b, 2);
     records_make(&unknown, 3);
-    b.record.active = false;
+    b.record.is_active = false;
     b.record.ttl_s = 0;
     assert_int_equal(records_put(s, &a), DI_OK);
     assert_int_equal(records_put(s, &b), DI_OK);
-    assert_int_equal(record_store_renew(s, &a.record.cookie, NOW_S + 50), DI_OK);
-    assert_int_equal(record_store_renew(s, &a.record.cookie, NOW_S + 100), DI_OK);
-    assert_int_equal(record_store_renew(s, &b.record.cookie, NOW_S + 100), DI_OK);
-    assert_int_equal(record_store_renew(s, &unknown.record.cookie, NOW_S + 100), DI_OK);
+    assert_int_equal(record_store_renew(s, &a.record.cookie_digest, NOW_S + 50), DI_OK);
+    assert_int_equal(record_store_renew(s, &a.record.cookie_digest, NOW_S + 100), DI_OK);
+    assert_int_equal(record_store_renew(s, &b.record.cookie_digest, NOW_S + 100), DI_OK);
+    assert_int_equal(record_store_renew(s, &unknown.record.cookie_digest, NOW_S + 100), DI_OK);
     record_store_close(s);
 
     records_load_at(NOW_S + 100, &l);
     assert_int_equal(l.count, 2);
     for (size_t i = 0; i < l.count; i++)
-        assert_int_equal(l.record[i].record.ttl_s, l.record[i].record.peer == 1 ? PEER_TTL_S : 0);
+        assert_int_equal(l.record[i].record.ttl_s,
+                         l.record[i].record.peer_id == 1 ? PEER_TTL_S : 0);
     free(l.record);
 }
 
@@ -151,7 +152,7 @@ TEST_WITH(a_renewal_is_written_within_about_a_second, records_make_dir, NULL)
     assert_int_equal(sqlite3_busy_timeout(db, 10000), SQLITE_OK);
     int64_t start_us = clock_mono_us();
     for (int i = 1; i <= 1000; i++) /* they change one row */
-        assert_int_equal(record_store_renew(s, &r.record.cookie, NOW_S + i), DI_OK);
+        assert_int_equal(record_store_renew(s, &r.record.cookie_digest, NOW_S + i), DI_OK);
     while (stored_expiry(db) != NOW_S + 1000 + PEER_TTL_S)
         if (clock_mono_us() - start_us > 30 * CLOCK_US_PER_S)
             fail_msg("not written after 30 s");
@@ -170,12 +171,12 @@ TEST_WITH(a_renewal_for_later_is_written_with_an_urgent_one_or_at_the_end, recor
     assert_int_equal(sqlite3_open_v2(records_path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_busy_timeout(db, 10000), SQLITE_OK);
     int64_t start_us = clock_mono_us();
-    assert_int_equal(record_store_renew_later(s, &r.record.cookie, NOW_S + 1), DI_OK);
-    assert_int_equal(record_store_renew(s, &unknown.record.cookie, NOW_S + 1), DI_OK);
+    assert_int_equal(record_store_renew_later(s, &r.record.cookie_digest, NOW_S + 1), DI_OK);
+    assert_int_equal(record_store_renew(s, &unknown.record.cookie_digest, NOW_S + 1), DI_OK);
     while (stored_expiry(db) != NOW_S + 1 + PEER_TTL_S)
         if (clock_mono_us() - start_us > 30 * CLOCK_US_PER_S)
             fail_msg("not written after 30 s");
-    assert_int_equal(record_store_renew_later(s, &r.record.cookie, NOW_S + 2), DI_OK);
+    assert_int_equal(record_store_renew_later(s, &r.record.cookie_digest, NOW_S + 2), DI_OK);
     record_store_close(s);
     assert_int_equal(stored_expiry(db), NOW_S + 2 + PEER_TTL_S);
     sqlite3_close(db);
@@ -188,7 +189,7 @@ TEST_WITH(a_put_replaces_an_earlier_renewal, records_make_dir, NULL)
     struct record_store *s = records_open();
     records_make(&r, 1);
     assert_int_equal(records_put(s, &r), DI_OK);
-    assert_int_equal(record_store_renew(s, &r.record.cookie, NOW_S + 500), DI_OK);
+    assert_int_equal(record_store_renew(s, &r.record.cookie_digest, NOW_S + 500), DI_OK);
     r.record.ttl_s = 100; /* as of NOW_S */
     assert_int_equal(record_store_put(s, &r, 1, NOW_S, NULL, NULL), DI_OK);
     record_store_close(s);
@@ -235,15 +236,15 @@ TEST_WITH(a_record_is_deleted_together_with_other_changes, records_make_dir, NUL
         records_make(&r[i], i + 1);
     struct record_store *s = records_open();
     assert_int_equal(records_put_all(s, r, 2), DI_OK);
-    assert_int_equal(record_store_renew(s, &r[1].record.cookie, NOW_S), DI_OK);
+    assert_int_equal(record_store_renew(s, &r[1].record.cookie_digest, NOW_S), DI_OK);
     r[1].is_deleted = true;
     assert_int_equal(records_put_all(s, r + 1, 2), DI_OK);
     assert_int_equal(records_put(s, &r[1]), DI_OK); /* a second time does no harm */
     record_store_close(s);
     records_load_at(NOW_S, &l);
     assert_int_equal(l.count, 2);
-    assert_int_equal(l.record[0].record.peer, 1);
-    assert_int_equal(l.record[1].record.peer, 3);
+    assert_int_equal(l.record[0].record.peer_id, 1);
+    assert_int_equal(l.record[1].record.peer_id, 3);
     free(l.record);
 }
 
@@ -304,7 +305,7 @@ TEST_WITH(a_full_queue_refuses_a_put_loses_none_and_takes_the_next, records_make
         fail_msg("record_store_put took %u records around its limit PUTS_MAX, but %zu are stored",
                  refused, l.count);
     for (uint32_t peer = 1; peer <= refused; peer++)
-        assert_int_equal(l.record[peer - 1].record.peer, peer < refused ? peer : refused + 1);
+        assert_int_equal(l.record[peer - 1].record.peer_id, peer < refused ? peer : refused + 1);
     assert_int_equal(groups_written, refused - 1);
     free(l.record);
 }
@@ -314,7 +315,7 @@ static void keep_inactive(uint32_t peer, int64_t registered_s, int64_t left_s)
     struct stored_record r;
     struct record_store *s = records_open();
     records_make(&r, peer);
-    r.record.active = false;
+    r.record.is_active = false;
     r.record.ttl_s = 0;
     r.record.last_registered_s = registered_s;
     assert_int_equal(record_store_put(s, &r, 1, left_s, NULL, NULL), DI_OK);
@@ -328,7 +329,7 @@ static void assert_loaded(int64_t wall_s, size_t keep_max, const char *ids)
     size_t len = 0;
     records_load_most(wall_s, keep_max, &l);
     for (size_t i = 0; i < l.count; i++)
-        len += (size_t)snprintf(got + len, sizeof got - len, " %u", l.record[i].record.peer);
+        len += (size_t)snprintf(got + len, sizeof got - len, " %u", l.record[i].record.peer_id);
     assert_string_equal(got, ids);
     free(l.record);
 }

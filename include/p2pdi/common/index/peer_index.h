@@ -29,26 +29,27 @@ struct peer_index;
 
 /* A timestamp, and the number of registrations attributed to it. */
 struct peer_stamp {
-    int64_t at_s;
-    uint32_t count;
+    int64_t time_s;
+    uint32_t registration_count;
 };
 
 /* A copy of a peer's record, for callers. */
 struct peer_record {
-    uint32_t peer;        /* public id, from 1, stable for a cookie */
-    struct sha256 cookie; /* digest of the cookie's decimal text; never shown */
-    struct addr addr;     /* the host that the registration came from, and the announced port */
-    bool active;
-    bool dead;              /* still registered, but the peer exited without LEAVE */
-    bool reachable;         /* the RS could connect to that address. Not stored */
-    bool was_reached;       /* like `reachable`, but it survives a restart of the RS */
-    bool on_all_interfaces; /* the peer listens on all addresses of the RS's machine. Not stored */
-    uint32_t ttl_s;         /* remaining seconds, 1 to 7200; 0 if inactive */
-    int64_t expires_us;     /* monotonic; only while active */
-    uint32_t registrations; /* in the last 30 days */
-    int64_t last_registered_s; /* wall clock */
-    int64_t ends_s; /* wall clock: when the peer left or expires; only the store sets it */
-    char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
+    uint32_t peer_id;            /* public id, from 1, stable for a cookie */
+    struct sha256 cookie_digest; /* digest of the cookie's decimal text; never shown */
+    struct addr addr; /* the host that the registration came from, and the announced port */
+    bool is_active;
+    bool is_dead;      /* still registered, but the peer exited without LEAVE */
+    bool is_reachable; /* the RS could connect to that address. Not stored */
+    bool was_reached;  /* like `is_reachable`, but survives a restart of the RS */
+    bool
+        is_on_all_interfaces; /* the peer listens on all addresses of the RS's machine. Not stored */
+    uint32_t ttl_s;           /* remaining seconds, 1 to 7200; 0 if inactive */
+    int64_t expires_us;       /* monotonic; only while active */
+    uint32_t registration_count; /* in the last 30 days */
+    int64_t last_registered_s;   /* wall clock */
+    int64_t end_time_s; /* wall clock: when the peer left or expires; only the store sets it */
+    char name[PEER_NAME_SIZE]; /* the Host field, sanitised; for display only */
     char os[PEER_NAME_SIZE];
     char version[PEER_VERSION_SIZE]; /* the peer's program version; empty: unknown. Not stored */
     /*
@@ -97,8 +98,8 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
                                 int64_t now_us, int64_t wall_s, struct peer_record *out)
     DI_MUST_CHECK;
 /*
- * Records the peer's program version. This causes no delta. If there are too many distinct
- * versions, some remain unknown.
+ * Records the peer's program version. The change does not appear in deltas. If there are too many
+ * distinct versions, some remain unknown.
  */
 void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
                             const char *version);
@@ -161,8 +162,8 @@ size_t peer_index_active_count(const struct peer_index *ix);
 size_t peer_index_record_count(const struct peer_index *ix);
 void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SIZE]);
 /* Copies the record's registration stamps for the store, oldest first. Returns their number. */
-size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
-                         struct peer_stamp out[PEER_STAMPS_MAX]);
+size_t peer_index_copy_stamps(struct peer_index *ix, const struct sha256 *cookie,
+                              struct peer_stamp out[PEER_STAMPS_MAX]);
 
 /*
  * The order is by ascending peer id for ALL, descending for INACTIVE, and unspecified for ACTIVE.

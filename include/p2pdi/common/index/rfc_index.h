@@ -32,8 +32,8 @@ struct rfc_entry {
     uint32_t ttl_s; /* always 7200 for this peer's own documents */
     RFC_ATTRS;
     struct addr holder;
-    bool own;          /* held by this peer: holder is unset, and the row never expires */
-    bool withdrawn;    /* only in deltas: the entry was removed, and ttl_s is 0 */
+    bool is_own;       /* held by this peer: holder is unset, and the row never expires */
+    bool is_withdrawn; /* only in deltas: the entry was removed, and ttl_s is 0 */
     const char *title; /* copied on insertion; sanitised UTF-8, shorter than RFC_TITLE_SIZE */
 };
 
@@ -49,8 +49,8 @@ void rfc_index_free(struct rfc_index *ix);
 /*
  * Adds or replaces a document that this peer holds. Fails with DI_INVALID (number 0) or DI_NOMEM.
  */
-enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row) DI_MUST_CHECK;
-void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc);
+enum di_err rfc_index_put_own(struct rfc_index *ix, const struct rfc_entry *row) DI_MUST_CHECK;
+void rfc_index_drop_own(struct rfc_index *ix, uint32_t rfc);
 
 /*
  * Merges one row from another peer. The row is first-hand if it describes that peer itself. It
@@ -62,8 +62,8 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc);
  * (number 0), DI_NOMEM, or DI_LIMIT if the index is full or the holder has RFC_HOLDER_ENTRIES_MAX
  * entries.
  */
-enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
-                            int64_t now_us) DI_MUST_CHECK;
+enum di_err rfc_index_merge_row(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
+                                int64_t now_us) DI_MUST_CHECK;
 /*
  * Call these before and after merging the rows of a holder's full response (not a delta).
  * rfc_index_full_end drops the holder's entries that the response did not list, so omit it if the
@@ -88,7 +88,7 @@ struct rfc_full_index {
     struct addr holder;
     struct sha256 digest; /* identifies the rows; computed from them by the caller */
     /* Writes the next row; false at the end. Must not call the index. */
-    bool (*next)(void *arg, struct rfc_entry *row);
+    bool (*next_row)(void *arg, struct rfc_entry *row);
     void *arg;
 };
 /*
