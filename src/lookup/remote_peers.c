@@ -127,7 +127,7 @@ static bool is_needed_locked(const struct request_round *r, const struct remote_
 void remote_peers_record_result(const struct remote_peers *o, struct remote_peer *p,
                                 enum di_err err)
 {
-    const struct unreached why = unreached_diagnose(&o->rows[p - o->items], err);
+    const struct unreached_diagnosis why = unreached_diagnose(&o->rows[p - o->items], err);
 
     p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->items];
     if (err == DI_OK)

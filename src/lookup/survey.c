@@ -448,7 +448,7 @@ void survey_report_silent(const struct survey *s, struct lookup_holders *h)
         enum di_err err = p->err;
         if (err == DI_CANCELLED && (!p->has_responded || s->has_abandoned_slow))
             err = DI_TIMEOUT;
-        const struct unreached why = unreached_diagnose(p->row, err);
+        const struct unreached_diagnosis why = unreached_diagnose(p->row, err);
         if (err == DI_TIMEOUT && why.cause == UNREACHED_TUNNEL_LIMIT)
             err = DI_NO_TUNNEL;
         const bool has_accepted = i < o->count && o->has_accepted[i];

@@ -56,7 +56,7 @@ static bool is_for_us(struct slice query)
     struct slice name = wire_find_key_name(query);
 
     if (net_keys_are_used())
-        return net_keys_have(name);
+        return net_keys_contains(name);
     return name.n == 0;
 }
 

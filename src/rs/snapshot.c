@@ -283,7 +283,7 @@ static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t stor
     s->load = stats_load(&rs->stats);
     s->poll_count = rs->tracer.poll_count;
     s->addr = *server_addr(rs->service.server);
-    net_keys_newest(s->key_name);
+    net_keys_newest_name(s->key_name);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;

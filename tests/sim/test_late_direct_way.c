@@ -103,7 +103,7 @@ static int64_t connect_after_pause(int pause_s)
     scene_sleep(pause_s * SECOND);
     EXPECT(!net_route_is_tunnel(&holder) && net_stream_is_stale(tunnel));
     const struct net_stream *direct = open_to_holder();
-    EXPECT(!net_stream_is_tunnel(direct) && net_stream_extend(direct, 0) < 100 * MS);
+    EXPECT(!net_stream_is_tunnel(direct) && net_stream_extend_deadline(direct, 0) < 100 * MS);
     const bool is_same_attempt = scene_last(PEER, HOLDER, CONNECTS) < won_us;
     EXPECT(is_same_attempt == (pause_s < 5));
     EXPECT(!net_stream_is_tunnel(open_to_holder()));

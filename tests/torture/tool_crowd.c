@@ -130,7 +130,7 @@ static bool await(int fd, enum net_io result)
 
 static bool send_text(int fd, const char *text, size_t len)
 {
-    struct iovec v = net_link_vector(text, len);
+    struct iovec v = net_link_iovec(text, len);
 
     return net_link_send(&links[fd], &v, 1, false, &len) == NET_IO_DONE;
 }

@@ -20,7 +20,7 @@ enum di_err holds_query_read(const struct reply *reply, const struct addr *serve
     struct wire_peer_row row;
 
     while (reply->head.status == 200 && wire_peer_rows_next(&cursor, table, &row)) {
-        net_route_locate(&row, server);
+        net_route_locate_peer(&row, server);
         visit(arg, &row, cursor.holds.n <= WIRE_HOLDS_MAX ? cursor.holds : SLICE(""));
     }
     return cursor.fault[0] != '\0' ? warn_bad_response(server, "invalid table: %s", cursor.fault)

@@ -178,7 +178,7 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
         if (row.dead)
             continue;
-        net_route_locate(&row, rs);
+        net_route_locate_peer(&row, rs);
         net_route_record(&row, rs, reply.rtt_us);
         oneshot_record_peer(a, &row);
         if (!visit(arg, &row))

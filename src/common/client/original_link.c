@@ -327,7 +327,7 @@ static enum di_err request_index(struct original_link *l, struct net_stream **s,
     enum di_err err = net_stream_open(&l->to, next_deadline_us(l), l->waker, s);
     if (err != DI_OK)
         return err;
-    net_stream_limit(*s, l->limit);
+    net_stream_set_rate_limit(*s, l->limit);
     err = send_line(l, *s, (struct wire_request){.method = WIRE_GET_INDEX});
     return err == DI_OK ? receive_pickle(l, *s, pickle) : err;
 }

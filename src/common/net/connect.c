@@ -15,7 +15,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/* The source address that net_connect_from has set. If it is the wildcard, the kernel chooses. */
+/* The source address that net_set_source_address has set. If it is the wildcard, the kernel chooses. */
 static struct addr own_address;
 /* The interface on which we last reached a link-local address. We try that interface first. */
 static _Atomic(uint16_t) last_interface;
@@ -118,11 +118,11 @@ enum di_err connect_outcome(int fd)
     return errnum == 0 ? DI_OK : socket_error(errnum);
 }
 
-static size_t lane_of(const struct race *r, size_t attempt)
+static size_t lane_of_attempt(const struct race *r, size_t attempt)
 {
     size_t lane = 0;
 
-    while (attempt >= r->lanes[lane].end)
+    while (attempt >= r->lanes[lane].end_attempt)
         lane++;
     return lane;
 }
@@ -130,13 +130,13 @@ static size_t lane_of(const struct race *r, size_t attempt)
 /* Records the result of attempt i. A failure also ends the other attempt to the same address. */
 static void end_attempt(struct race *r, size_t i, enum di_err err)
 {
-    const size_t lane = lane_of(r, i);
+    const size_t lane = lane_of_attempt(r, i);
 
     if (err == DI_OK || lane == 0)
-        r->took_us = clock_mono_us() - r->began_us[i];
+        r->connect_us = clock_mono_us() - r->began_us[i];
     if (err == DI_OK) {
         r->is_won = true;
-        r->winner = i;
+        r->winning_attempt = i;
         return;
     }
     const size_t first = i - i % 2;
@@ -147,15 +147,15 @@ static void end_attempt(struct race *r, size_t i, enum di_err err)
     }
     if (lane == 0 && r->err != DI_REFUSED)
         r->err = err;
-    r->lanes[lane].next_us = 0;
+    r->lanes[lane].next_start_us = 0;
 }
 
 static void begin_attempt(struct race *r, struct race_lane *lane)
 {
-    const size_t i = lane->next++;
-    const struct addr *to = &r->to[i / 2];
-    const bool is_last_address = i / 2 + 1 >= lane->end / 2;
-    /* Of two equal addresses in a row, the first is tried with own_address as the source. */
+    const size_t i = lane->next_attempt++;
+    const struct addr *to = &r->addrs[i / 2];
+    const bool is_last_address = i / 2 + 1 >= lane->end_attempt / 2;
+    /* If an address is listed twice in a row, its first entry uses own_address as the source. */
     const bool from_own = !is_last_address && addr_equal(to, to + 1);
     const bool is_second = i % 2 == 1;
     bool is_open = false;
@@ -165,26 +165,27 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
     r->began_us[i] = clock_mono_us();
     const enum di_err err = start_connect(to, from_own, &r->fds[i].fd, &is_open);
     if (!is_second)
-        lane->next_us = r->began_us[i] + NET_STAGGER_US;
+        lane->next_start_us = r->began_us[i] + NET_STAGGER_US;
     if (is_open || (err != DI_OK && !is_second))
         end_attempt(r, i, err);
 }
 
-/* Returns the series of connection attempts that is due next; NULL if all attempts have begun. */
+/* Returns the lane whose next attempt is due first, or NULL if all attempts have begun. */
 static struct race_lane *next_lane(struct race *r)
 {
     struct race_lane *first = NULL;
 
     for (struct race_lane *l = r->lanes; l < r->lanes + r->lane_count; l++)
-        if (l->next < l->end && (first == NULL || l->next_us < first->next_us))
+        if (l->next_attempt < l->end_attempt &&
+            (first == NULL || l->next_start_us < first->next_start_us))
             first = l;
     return first;
 }
 
 static bool has_open_attempt(const struct race *r, size_t lane)
 {
-    for (size_t i = 0; i < r->count; i++)
-        if (r->fds[i].fd >= 0 && lane_of(r, i) == lane)
+    for (size_t i = 0; i < r->attempt_count; i++)
+        if (r->fds[i].fd >= 0 && lane_of_attempt(r, i) == lane)
             return true;
     return false;
 }
@@ -204,7 +205,7 @@ static enum di_err poll_with_final_check(struct pollfd *fds, size_t count, int64
 
 static void end_ready_attempts(struct race *r)
 {
-    for (size_t i = 0; i < r->count && !r->is_won; i++)
+    for (size_t i = 0; i < r->attempt_count && !r->is_won; i++)
         if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
             end_attempt(r, i, connect_outcome(r->fds[i].fd));
 }
@@ -212,11 +213,11 @@ static void end_ready_attempts(struct race *r)
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_fds, size_t count)
 {
     struct race_lane *next = next_lane(r);
-    const bool has_attempt_ahead = next != NULL && next->next_us < deadline_us;
-    const int64_t until_us = has_attempt_ahead ? next->next_us : deadline_us;
-    const size_t own = r->count + 1;
+    const bool has_attempt_ahead = next != NULL && next->next_start_us < deadline_us;
+    const int64_t until_us = has_attempt_ahead ? next->next_start_us : deadline_us;
+    const size_t own = r->attempt_count + 1;
 
-    if (next != NULL && !has_open_attempt(r, lane_of(r, next->next))) {
+    if (next != NULL && !has_open_attempt(r, lane_of_attempt(r, next->next_attempt))) {
         begin_attempt(r, next);
         return DI_OK;
     }
@@ -229,7 +230,7 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_
     }
     if (err != DI_OK)
         return err;
-    if (r->fds[r->count].revents != 0)
+    if (r->fds[r->attempt_count].revents != 0)
         return DI_CANCELLED;
     for (size_t i = 0; i < count; i++)
         extra_fds[i] = r->fds[own + i];
@@ -245,27 +246,27 @@ static void add_lane(struct race *r, const struct addr *to, size_t count)
 {
     struct race_lane *lane = &r->lanes[r->lane_count++];
 
-    lane->next = r->count;
-    for (size_t i = 0; i < count && r->count / 2 < CONNECT_MAX; i++) {
-        r->to[r->count / 2] = to[i];
-        r->count += 2;
+    lane->next_attempt = r->attempt_count;
+    for (size_t i = 0; i < count && r->attempt_count / 2 < CONNECT_MAX; i++) {
+        r->addrs[r->attempt_count / 2] = to[i];
+        r->attempt_count += 2;
     }
-    lane->end = r->count;
+    lane->end_attempt = r->attempt_count;
 }
 
 /* Initialises the race's descriptors and result. Call it after the last add_lane. */
 static void prepare_race(struct race *r, const struct net_waker *cancel)
 {
-    for (size_t i = 0; i < r->count; i++)
+    for (size_t i = 0; i < r->attempt_count; i++)
         r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
-    r->fds[r->count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
-    r->fds[r->count].events = POLLIN;
+    r->fds[r->attempt_count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
+    r->fds[r->attempt_count].events = POLLIN;
     r->err = DI_UNREACHABLE;
 }
 
 void race_forget_waker(struct race *r)
 {
-    r->fds[r->count].fd = -1;
+    r->fds[r->attempt_count].fd = -1;
 }
 
 bool race_is_won(const struct race *r)
@@ -275,7 +276,7 @@ bool race_is_won(const struct race *r)
 
 bool race_lane_has_failed(const struct race *r, size_t lane)
 {
-    return r->lanes[lane].next == r->lanes[lane].end && !has_open_attempt(r, lane);
+    return r->lanes[lane].next_attempt == r->lanes[lane].end_attempt && !has_open_attempt(r, lane);
 }
 
 bool race_is_over(const struct race *r)
@@ -288,25 +289,25 @@ bool race_is_over(const struct race *r)
     return true;
 }
 
-size_t race_winner(const struct race *r)
+size_t race_winning_lane(const struct race *r)
 {
-    return lane_of(r, r->winner);
+    return lane_of_attempt(r, r->winning_attempt);
 }
 
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
 {
     *fd = -1;
-    for (size_t i = 0; i < r->count; i++) {
-        if (r->is_won && i == r->winner)
+    for (size_t i = 0; i < r->attempt_count; i++) {
+        if (r->is_won && i == r->winning_attempt)
             *fd = r->fds[i].fd;
         else
             close_if_open(r->fds[i].fd);
     }
-    *took_us = r->took_us;
+    *took_us = r->connect_us;
     if (*fd < 0)
         return err != DI_OK ? err : r->err;
-    if (addr_is_link_local(&r->to[r->winner / 2]))
-        atomic_store(&last_interface, addr_zone(&r->to[r->winner / 2]));
+    if (addr_is_link_local(&r->addrs[r->winning_attempt / 2]))
+        atomic_store(&last_interface, addr_zone(&r->addrs[r->winning_attempt / 2]));
     return DI_OK;
 }
 
@@ -330,7 +331,7 @@ bool net_prefer_reachable(struct addr *list, size_t count, int64_t deadline_us)
         return false;
     close(fd);
 
-    size_t won = r.winner / 2;
+    size_t won = r.winning_attempt / 2;
     struct addr first = list[won];
 
     for (; won > 0; won--)
@@ -367,7 +368,7 @@ size_t connect_expand_zones(const struct addr *a, struct addr out[CONNECT_MAX])
     return count;
 }
 
-void net_connect_from(const struct addr *own)
+void net_set_source_address(const struct addr *own)
 {
     if (addr_is_loopback(own))
         return;

@@ -35,11 +35,11 @@ static struct {
     struct cond wake;
     bool should_stop;
     struct key_list list;
-    uint64_t accepted[KEYS_MAX]; /* connections accepted per key, parallel to `list` */
-    struct key_name preferred;
+    uint64_t accepted_counts[KEYS_MAX]; /* connections accepted per key, parallel to `list` */
+    struct key_name preferred_key;
     int64_t preferred_until_us;
-    struct key_name *bound; /* each socket's key, indexed by descriptor */
-    size_t bound_count, bound_cap;
+    struct key_name *socket_keys; /* each socket's key, indexed by descriptor */
+    size_t socket_key_count, socket_key_cap;
 } keys = {.lock = LOCK_INITIALIZER};
 
 /* Returns the index of the named key in keys.list, or KEYS_MAX if there is no such key. */
@@ -67,19 +67,19 @@ static bool find_key(struct slice name, struct key *out)
  * Replaces the keys, and shuts down the sockets whose key is gone. That wakes the thread which
  * waits on such a socket, and that thread closes the socket.
  */
-static void replace_locked(const struct key_list *list)
+static void replace_keys_locked(const struct key_list *list)
 {
-    uint64_t accepted[KEYS_MAX] = {0};
+    uint64_t accepted_counts[KEYS_MAX] = {0};
 
     for (size_t i = 0; i < list->count; i++) {
         size_t at = key_index_locked(slice_of(list->key[i].name));
 
-        accepted[i] = at < KEYS_MAX ? keys.accepted[at] : 0;
+        accepted_counts[i] = at < KEYS_MAX ? keys.accepted_counts[at] : 0;
     }
-    memcpy(keys.accepted, accepted, sizeof(accepted));
+    memcpy(keys.accepted_counts, accepted_counts, sizeof(accepted_counts));
     keys.list = *list;
-    for (size_t fd = 0; fd < keys.bound_count; fd++) {
-        struct slice name = slice_of(keys.bound[fd].text);
+    for (size_t fd = 0; fd < keys.socket_key_count; fd++) {
+        struct slice name = slice_of(keys.socket_keys[fd].text);
 
         if (name.n > 0 && key_index_locked(name) == KEYS_MAX)
             (void)shutdown((int)fd, SHUT_RDWR);
@@ -95,7 +95,7 @@ static void update_keys(const struct key_list *list)
                    memcmp(list->key, keys.list.key, list->count * sizeof(list->key[0])) == 0;
 
     if (!is_same)
-        replace_locked(list);
+        replace_keys_locked(list);
     lock_release(&keys.lock);
     if (is_same)
         return;
@@ -147,7 +147,7 @@ enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE])
         err = DI_NOMEM;
     } else {
         cond_init(&keys.wake);
-        err = tls_start(find_key);
+        err = tls_library_init(find_key);
     }
     if (err == DI_OK)
         err = thread_start(&keys.thread, "keys", watch_key_file, NULL);
@@ -167,9 +167,9 @@ void net_keys_close(void)
     cond_signal(&keys.wake);
     lock_release(&keys.lock);
     thread_join(&keys.thread);
-    tls_stop();
+    tls_library_fini();
     cond_fini(&keys.wake);
-    free(keys.bound);
+    free(keys.socket_keys);
     free(keys.path);
     lock_fini(&keys.lock);
     memset(&keys, 0, sizeof(keys));
@@ -181,7 +181,7 @@ void net_keys_close(void)
 void net_keys_to_try(struct key_list *out)
 {
     lock_acquire(&keys.lock);
-    size_t at = key_index_locked(slice_of(keys.preferred.text));
+    size_t at = key_index_locked(slice_of(keys.preferred_key.text));
 
     *out = keys.list;
     if (at < KEYS_MAX && clock_mono_us() < keys.preferred_until_us) {
@@ -194,43 +194,44 @@ void net_keys_to_try(struct key_list *out)
 void net_keys_prefer(const char *name)
 {
     lock_acquire(&keys.lock);
-    memcpy(keys.preferred.text, name, KEY_NAME_SIZE);
+    memcpy(keys.preferred_key.text, name, KEY_NAME_SIZE);
     keys.preferred_until_us = clock_mono_us() + PREFER_US;
     lock_release(&keys.lock);
 }
 
-void net_keys_count(const char *name)
+void net_keys_count_connection(const char *name)
 {
     lock_acquire(&keys.lock);
     size_t at = key_index_locked(slice_of(name));
 
     if (at < KEYS_MAX)
-        keys.accepted[at]++;
+        keys.accepted_counts[at]++;
     lock_release(&keys.lock);
 }
 
-bool net_keys_bind(int fd, const char *name)
+bool net_keys_bind_socket(int fd, const char *name)
 {
     lock_acquire(&keys.lock);
-    while (keys.bound_count <= (size_t)fd &&
-           ARRAY_ROOM(keys.bound, keys.bound_count, keys.bound_cap))
-        keys.bound[keys.bound_count++].text[0] = '\0';
+    while (keys.socket_key_count <= (size_t)fd &&
+           ARRAY_ROOM(keys.socket_keys, keys.socket_key_count, keys.socket_key_cap))
+        keys.socket_keys[keys.socket_key_count++].text[0] = '\0';
 
-    bool is_bound = (size_t)fd < keys.bound_count && key_index_locked(slice_of(name)) < KEYS_MAX;
+    bool is_bound =
+        (size_t)fd < keys.socket_key_count && key_index_locked(slice_of(name)) < KEYS_MAX;
 
     if (is_bound)
-        memcpy(keys.bound[fd].text, name, KEY_NAME_SIZE);
+        memcpy(keys.socket_keys[fd].text, name, KEY_NAME_SIZE);
     lock_release(&keys.lock);
     return is_bound;
 }
 
-void net_keys_unbind(int fd)
+void net_keys_unbind_socket(int fd)
 {
     if (!net_keys_are_used())
         return;
     lock_acquire(&keys.lock);
-    if ((size_t)fd < keys.bound_count)
-        keys.bound[fd].text[0] = '\0';
+    if ((size_t)fd < keys.socket_key_count)
+        keys.socket_keys[fd].text[0] = '\0';
     lock_release(&keys.lock);
 }
 
@@ -254,7 +255,7 @@ size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE])
     return count;
 }
 
-void net_keys_newest(char out[KEY_NAME_SIZE])
+void net_keys_newest_name(char out[KEY_NAME_SIZE])
 {
     char names[KEYS_MAX][KEY_NAME_SIZE] = {""};
 
@@ -262,7 +263,7 @@ void net_keys_newest(char out[KEY_NAME_SIZE])
     memcpy(out, names[0], KEY_NAME_SIZE);
 }
 
-bool net_keys_have(struct slice name)
+bool net_keys_contains(struct slice name)
 {
     struct key k;
 
@@ -278,11 +279,11 @@ void net_keys_format_prometheus(struct buf *out, const char *role)
     lock_acquire(&keys.lock);
     for (size_t i = 0; i < keys.list.count; i++)
         buf_printf(out, "p2pdi_key_connections_total{role=\"%s\",key=\"%s\"} %" PRIu64 "\n", role,
-                   keys.list.key[i].name, keys.accepted[i]);
+                   keys.list.key[i].name, keys.accepted_counts[i]);
     lock_release(&keys.lock);
 }
 
-const char *net_keys_hint(enum di_err err)
+const char *net_keys_error_hint(enum di_err err)
 {
     static _Thread_local char hint[96];
     char name[KEY_NAME_SIZE];
@@ -294,7 +295,7 @@ const char *net_keys_hint(enum di_err err)
                "restart p2pdi there";
     if (err != DI_KEY_UNKNOWN)
         return NULL;
-    net_keys_newest(name);
+    net_keys_newest_name(name);
     snprintf(hint, sizeof(hint),
              HINT_VERBATIM
              "run `p2pdi key` on that machine and compare the output with your key, %s",

@@ -30,7 +30,7 @@ static enum net_io receive_with_flags(int fd, int flags, void *bytes, size_t cap
     return n == 0 ? NET_IO_ENDED : NET_IO_DONE;
 }
 
-static enum net_io peek(int fd, uint8_t *byte)
+static enum net_io peek_byte(int fd, uint8_t *byte)
 {
     size_t got;
 
@@ -64,7 +64,7 @@ static enum net_io raw_send(struct net_link *l, struct iovec *v, size_t count, b
     return *taken < total ? NET_IO_WANTS_WRITE : NET_IO_DONE;
 }
 
-struct iovec net_link_vector(const void *bytes, size_t len)
+struct iovec net_link_iovec(const void *bytes, size_t len)
 {
     struct iovec v = {.iov_len = len};
 
@@ -79,13 +79,13 @@ bool net_link_is_flushed(const struct net_link *l)
     return l->tls == NULL || tls_output(l->tls)->len == 0;
 }
 
-static enum net_io flush(struct net_link *l, bool has_more)
+static enum net_io flush_tls_output(struct net_link *l, bool has_more)
 {
     if (net_link_is_flushed(l))
         return NET_IO_DONE;
 
     struct buf *output = tls_output(l->tls);
-    struct iovec v = net_link_vector(buf_bytes(output), output->len);
+    struct iovec v = net_link_iovec(buf_bytes(output), output->len);
     size_t taken;
     enum net_io result = raw_send(l, &v, 1, has_more, &taken);
 
@@ -97,14 +97,14 @@ static enum net_io flush(struct net_link *l, bool has_more)
 
 enum net_io net_link_flush(struct net_link *l)
 {
-    return flush(l, false);
+    return flush_tls_output(l, false);
 }
 
 /* Encrypts and sends TLS_BATCH_BYTES at a time, so a slow reader costs only that much memory. */
 static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t count,
                                bool has_more, size_t *taken)
 {
-    enum net_io result = flush(l, false);
+    enum net_io result = flush_tls_output(l, false);
     size_t room = TLS_BATCH_BYTES;
 
     *taken = 0;
@@ -121,7 +121,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
             at = 0;
         }
         if (room == 0 || i == count) {
-            result = flush(l, has_more || i < count);
+            result = flush_tls_output(l, has_more || i < count);
             room = TLS_BATCH_BYTES;
         }
     }
@@ -165,7 +165,7 @@ bool net_link_start_tls(struct net_link *l, const struct key *key)
 enum net_io net_link_detect_tls(struct net_link *l)
 {
     uint8_t byte = 0;
-    enum net_io result = peek(l->fd, &byte);
+    enum net_io result = peek_byte(l->fd, &byte);
 
     if (result != NET_IO_DONE)
         return result;
@@ -179,7 +179,8 @@ enum net_io net_link_detect_tls(struct net_link *l)
 enum net_io net_link_handshake(struct net_link *l)
 {
     enum net_io result = tls_handshake(l->tls);
-    enum net_io sent = flush(l, false); /* after a failed handshake, this sends the TLS alert */
+    enum net_io sent =
+        flush_tls_output(l, false); /* after a failed handshake, this sends the TLS alert */
 
     if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
         return result;
@@ -187,7 +188,7 @@ enum net_io net_link_handshake(struct net_link *l)
         return sent;
     if (result == NET_IO_WANTS_READ)
         return result;
-    if (!net_keys_bind(l->fd, tls_key_name(l->tls)))
+    if (!net_keys_bind_socket(l->fd, tls_key_name(l->tls)))
         return NET_IO_ENDED;
     l->state = LINK_SECURE;
     return NET_IO_DONE;
@@ -218,14 +219,15 @@ enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, boo
 }
 
 /*
- * Any waiting byte counts as input, without decrypting it. That is right because p2pdi sends no TLS
- * records after the handshake except messages and close_notify.
+ * Any pending byte counts as input, and is not decrypted. This is safe because after the handshake
+ * p2pdi sends no TLS records except messages and close_notify.
  */
-bool net_link_is_quiet(const struct net_link *l)
+bool net_link_is_idle_alive(const struct net_link *l)
 {
     uint8_t byte;
 
-    return (l->tls == NULL || !tls_has_pending(l->tls)) && peek(l->fd, &byte) == NET_IO_WANTS_READ;
+    return (l->tls == NULL || !tls_has_pending(l->tls)) &&
+           peek_byte(l->fd, &byte) == NET_IO_WANTS_READ;
 }
 
 uint64_t net_link_acked_bytes(const struct net_link *l)
@@ -242,8 +244,8 @@ static void send_close_notify(struct net_link *l)
 {
     if (l->state != LINK_SECURE || !net_link_is_flushed(l))
         return;
-    tls_end(l->tls);
-    (void)flush(l, true);
+    tls_queue_close_notify(l->tls);
+    (void)flush_tls_output(l, true);
 }
 
 void net_link_shutdown(struct net_link *l)
@@ -262,7 +264,7 @@ int net_link_duplicate(const struct net_link *l)
 {
     int fd = fcntl(l->fd, F_DUPFD_CLOEXEC, 0);
 
-    if (fd < 0 || l->tls == NULL || net_keys_bind(fd, tls_key_name(l->tls)))
+    if (fd < 0 || l->tls == NULL || net_keys_bind_socket(fd, tls_key_name(l->tls)))
         return fd;
     close_if_open(fd);
     return -1;
@@ -278,7 +280,7 @@ void net_link_release(struct net_link *l)
 {
     tls_free(l->tls);
     if (l->fd >= 0)
-        net_keys_unbind(l->fd);
+        net_keys_unbind_socket(l->fd);
     close_if_open(l->fd);
     *l = (struct net_link){.fd = -1};
 }

@@ -1,6 +1,6 @@
 /*
  * Sends and receives UDP multicast on the local network, with one socket for IPv4 and one for IPv6.
- * In this file a "link" is a network interface. Runs on the caller's thread.
+ * In this file's variables a "link" is a network interface. Runs on the caller's thread.
  */
 #include "p2pdi/common/net/multicast.h"
 
@@ -44,16 +44,16 @@ struct membership_sockets {
 };
 
 struct net_multicast {
-    struct addr own;
+    struct addr own_addr;
     bool is_listening;
     int fd4, fd6; /* the sockets for IPv4 and IPv6; -1 if that family is not used */
     struct lock lock;
-    struct membership_sockets members; /* guarded by lock */
+    struct membership_sockets memberships; /* guarded by lock */
 };
 
-/* ---- links ----------------------------------------------------------------------------------- */
+/* ---- interfaces ------------------------------------------------------------------------------ */
 
-static bool address_of(const struct ifaddrs *i, struct addr *out)
+static bool get_interface_address(const struct ifaddrs *i, struct addr *out)
 {
     struct sockaddr_storage sa = {0};
 
@@ -70,16 +70,17 @@ static bool address_of(const struct ifaddrs *i, struct addr *out)
 }
 
 /* Can g use this interface address for multicast in the given IP version? */
-static bool is_usable(const struct net_multicast *g, const struct ifaddrs *i, bool ipv4)
+static bool is_usable_interface(const struct net_multicast *g, const struct ifaddrs *i, bool ipv4)
 {
     struct addr a;
 
-    if (!address_of(i, &a) || addr_is_ipv4(&a) != ipv4 || (i->ifa_flags & IFF_MULTICAST) == 0)
+    if (!get_interface_address(i, &a) || addr_is_ipv4(&a) != ipv4 ||
+        (i->ifa_flags & IFF_MULTICAST) == 0)
         return false;
-    return addr_is_any(&g->own) || addr_same_host(&a, &g->own);
+    return addr_is_any(&g->own_addr) || addr_same_host(&a, &g->own_addr);
 }
 
-static bool has_link(const unsigned *links, size_t count, unsigned link)
+static bool contains_interface(const unsigned *links, size_t count, unsigned link)
 {
     for (size_t i = 0; i < count; i++)
         if (links[i] == link)
@@ -92,7 +93,7 @@ static bool has_link(const unsigned *links, size_t count, unsigned link)
  * sandbox may forbid listing interfaces. Then the only index is 0, which stands for the interface
  * of the default route.
  */
-static size_t find_links(const struct net_multicast *g, bool ipv4, unsigned out[LINKS_MAX])
+static size_t list_interfaces(const struct net_multicast *g, bool ipv4, unsigned out[LINKS_MAX])
 {
     struct ifaddrs *all = NULL;
     size_t count = 0;
@@ -104,12 +105,12 @@ static size_t find_links(const struct net_multicast *g, bool ipv4, unsigned out[
         return 1;
     }
     for (const struct ifaddrs *i = all; i != NULL && count < LINKS_MAX; i = i->ifa_next) {
-        if (!is_usable(g, i, ipv4))
+        if (!is_usable_interface(g, i, ipv4))
             continue;
 
         const unsigned link = if_nametoindex(i->ifa_name);
 
-        if (link != 0 && !has_link(out, count, link))
+        if (link != 0 && !contains_interface(out, count, link))
             out[count++] = link;
     }
     freeifaddrs(all);
@@ -174,7 +175,7 @@ bool net_own_address(struct addr *out)
         return has_route;
     }
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
-        if (!address_of(i, &a) || addr_is_link_local(&a))
+        if (!get_interface_address(i, &a) || addr_is_link_local(&a))
             continue;
         const int score = score_address(i, &a, &source);
         if (score > best) {
@@ -233,7 +234,7 @@ enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net
 
     if (g == NULL)
         return DI_NOMEM;
-    *g = (struct net_multicast){.own = *own, .is_listening = port != 0, .fd4 = -1, .fd6 = -1};
+    *g = (struct net_multicast){.own_addr = *own, .is_listening = port != 0, .fd4 = -1, .fd6 = -1};
     /* The IPv6 wildcard address "::" includes IPv4. */
     if (addr_is_ipv4(own) || addr_is_any(own))
         g->fd4 = open_socket(g, AF_INET, port);
@@ -249,7 +250,7 @@ enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net
     return DI_OK;
 }
 
-static void close_members(const struct membership_sockets *m)
+static void close_membership_sockets(const struct membership_sockets *m)
 {
     for (size_t i = 0; i < m->count; i++)
         close_if_open(m->fds[i]);
@@ -261,12 +262,12 @@ void net_multicast_close(struct net_multicast *g)
         return;
     close_if_open(g->fd4);
     close_if_open(g->fd6);
-    close_members(&g->members);
+    close_membership_sockets(&g->memberships);
     lock_fini(&g->lock);
     free(g);
 }
 
-static void join_link(int fd, bool ipv4, unsigned link)
+static void join_on_interface(int fd, bool ipv4, unsigned link)
 {
     /*
      * macOS ignores imr_ifindex here, but reads an imr_address in 0.0.0.0/8 as an interface index.
@@ -285,18 +286,19 @@ static void join_link(int fd, bool ipv4, unsigned link)
     }
 }
 
-static void join_links(const struct net_multicast *g, bool ipv4, struct membership_sockets *m)
+static void join_on_interfaces(const struct net_multicast *g, bool ipv4,
+                               struct membership_sockets *m)
 {
     unsigned links[LINKS_MAX];
     int fd = ipv4 ? g->fd4 : g->fd6;
-    const size_t count = find_links(g, ipv4, links);
+    const size_t count = list_interfaces(g, ipv4, links);
 
     for (size_t i = 0; i < count; i++) {
         if (system_shares_multicast_groups && i % LINKS_PER_SOCKET == 0) {
             fd = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
             m->fds[m->count++] = fd;
         }
-        join_link(fd, ipv4, links[i]);
+        join_on_interface(fd, ipv4, links[i]);
     }
 }
 
@@ -306,12 +308,12 @@ static void join_links(const struct net_multicast *g, bool ipv4, struct membersh
 void net_multicast_join(struct net_multicast *g)
 {
     lock_acquire(&g->lock);
-    const struct membership_sockets old = g->members;
-    g->members.count = 0;
-    join_links(g, true, &g->members);
-    join_links(g, false, &g->members);
+    const struct membership_sockets old = g->memberships;
+    g->memberships.count = 0;
+    join_on_interfaces(g, true, &g->memberships);
+    join_on_interfaces(g, false, &g->memberships);
     lock_release(&g->lock);
-    close_members(&old);
+    close_membership_sockets(&old);
 }
 
 static bool send_ipv4(const struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
@@ -321,7 +323,7 @@ static bool send_ipv4(const struct net_multicast *g, uint16_t port, const void *
     bool sent = false;
 
     memcpy(&to.sin_addr, group4.ip + 12, 4);
-    for (size_t i = find_links(g, true, links); i > 0; i--) {
+    for (size_t i = list_interfaces(g, true, links); i > 0; i--) {
         struct ip_mreqn at = {.imr_ifindex = (int)links[i - 1]};
 
         if (setsockopt(g->fd4, IPPROTO_IP, IP_MULTICAST_IF, &at, sizeof(at)) != 0)
@@ -338,7 +340,7 @@ static bool send_ipv6(const struct net_multicast *g, uint16_t port, const void *
     struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
     bool sent = false;
 
-    for (size_t i = find_links(g, false, links); i > 0; i--) {
+    for (size_t i = list_interfaces(g, false, links); i > 0; i--) {
         to.sin6_scope_id = links[i - 1];
         for (size_t k = 0; k < GROUPS6; k++) {
             memcpy(&to.sin6_addr, groups6[k].ip, 16);
@@ -365,7 +367,7 @@ union control {
 };
 
 /* Sets the source address of the message m to own. */
-static void set_sender(struct msghdr *m, const struct addr *own)
+static void set_source_address(struct msghdr *m, const struct addr *own)
 {
     struct cmsghdr *c = CMSG_FIRSTHDR(m);
 
@@ -401,10 +403,10 @@ bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const v
                        .msg_iovlen = 1};
 
     memcpy(&part.iov_base, &bytes, sizeof(bytes)); /* drops const; sendmsg only reads the bytes */
-    if (!addr_is_any(&g->own)) {
+    if (!addr_is_any(&g->own_addr)) {
         m.msg_control = &control;
         m.msg_controllen = sizeof(control);
-        set_sender(&m, &g->own);
+        set_source_address(&m, &g->own_addr);
     }
     return sendmsg(addr_is_ipv4(to) ? g->fd4 : g->fd6, &m, 0) == (ssize_t)len;
 }

@@ -12,22 +12,22 @@
 #include <stdlib.h>
 
 /*
- * A busy machine may let a stream wait too long. Streams that have input may then catch up on at
- * most this much lost time.
+ * On a busy machine a stream may wake up late. Streams that have input may then catch up on at most
+ * this much lost time.
  */
 #define CATCH_UP_US (250 * CLOCK_US_PER_MS)
 #define DEBT_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
     /* The most bytes that a stream receives at a time; UINT64_MAX: no limit. Written under lock. */
-    _Atomic(uint64_t) read_max;
+    _Atomic(uint64_t) read_max_bytes;
     struct lock lock;
     /* The lock guards the fields from here on. */
     struct bucket bucket;
     unsigned active_streams; /* how many streams have something to receive */
 };
 
-void net_limit_set(struct net_limit *l, uint64_t rate)
+void net_limit_set_rate(struct net_limit *l, uint64_t rate)
 {
     int64_t now_us = clock_mono_us();
 
@@ -35,7 +35,7 @@ void net_limit_set(struct net_limit *l, uint64_t rate)
     bucket_init(&l->bucket, rate, now_us);
     if (l->active_streams > 0)
         bucket_set_burst(&l->bucket, CATCH_UP_US, now_us);
-    l->read_max = rate == 0 ? UINT64_MAX : bucket_chunk_size(&l->bucket);
+    l->read_max_bytes = rate == 0 ? UINT64_MAX : bucket_chunk_size(&l->bucket);
     lock_release(&l->lock);
 }
 
@@ -45,7 +45,7 @@ enum di_err net_limit_new(uint64_t rate, struct net_limit **out)
     if (*out == NULL)
         return DI_NOMEM;
     lock_init(&(*out)->lock);
-    net_limit_set(*out, rate);
+    net_limit_set_rate(*out, rate);
     return DI_OK;
 }
 
@@ -59,12 +59,12 @@ void net_limit_free(struct net_limit *l)
 
 uint64_t net_limit_read_max(const struct net_limit *l)
 {
-    return l->read_max;
+    return l->read_max_bytes;
 }
 
 int64_t net_limit_charge(struct net_limit *l, bool *joined, uint64_t n)
 {
-    if (l->read_max == UINT64_MAX)
+    if (l->read_max_bytes == UINT64_MAX)
         return 0;
 
     int64_t now_us = clock_mono_us();
@@ -83,7 +83,7 @@ int64_t net_limit_charge(struct net_limit *l, bool *joined, uint64_t n)
     return at_us;
 }
 
-void net_limit_leave(struct net_limit *l, bool *joined)
+void net_limit_mark_idle(struct net_limit *l, bool *joined)
 {
     if (!*joined)
         return;

@@ -19,7 +19,7 @@ static bool no_server_runs_here; /* stays false on a system without /proc/net/un
  * Looks for a server's `p2pdi top` socket in the system's list of Unix sockets. That list hides
  * paths longer than 107 bytes, so a server with such a long state path is missed.
  */
-static void look_for_server(void)
+static void detect_local_server(void)
 {
     FILE *sockets = fopen(text_file_system_path("/proc/net/unix", (char[PATH_MAX]){0}), "re");
     char line[256];
@@ -42,17 +42,17 @@ static enum wire_place locate_peer(const struct wire_peer_row *row, const struct
     if (!net_is_own_address(server))
         return WIRE_PLACE_AT_SERVER;
     /*
-     * look_for_server finds only p2pdi's own server, so another P2P-DI server would look like a port
+     * detect_local_server finds only p2pdi's own server, so another P2P-DI server would look like a port
      * forward. Most other servers never mark a peer as reachable. So suspect a forward only if the
      * server has reached the peer at a loopback address.
      */
     if (!addr_is_loopback(&row->addr) || row->reachable != WIRE_REACHABLE_YES)
         return WIRE_PLACE_HERE;
-    (void)pthread_once(&once, look_for_server);
+    (void)pthread_once(&once, detect_local_server);
     return no_server_runs_here ? WIRE_PLACE_FORWARDED : WIRE_PLACE_HERE;
 }
 
-void net_route_locate(struct wire_peer_row *row, const struct addr *server)
+void net_route_locate_peer(struct wire_peer_row *row, const struct addr *server)
 {
     row->place = locate_peer(row, server);
     if (row->place == WIRE_PLACE_AT_SERVER && addr_is_loopback(&row->addr))

@@ -17,14 +17,15 @@ struct route_target {
 
 struct route_conn {
     int fd;
-    int64_t took_us; /* how long connecting took; for a tunnel, the tunnel's round trip */
+    int64_t connect_us; /* how long connecting took; for a tunnel, the tunnel's round trip */
     bool is_tunnel;
     /* For a tunnel: when a direct connection to the peer was last tried without success. */
     int64_t direct_lost_us;
     struct addr remote; /* the address that has accepted a direct connection */
     /* Another program may have accepted. Send PROBE and call route_check_probe before any use. */
     bool needs_probe;
-    uint64_t tag; /* the peer's identifier, which PROBE must return at an alternative address */
+    uint64_t
+        peer_tag; /* the peer's identifier, which PROBE must return at an alternative address */
 };
 
 /*

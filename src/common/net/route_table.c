@@ -44,7 +44,7 @@ static struct route *find_or_add_locked(const struct addr *addr, const struct ad
     struct route *oldest = routes.at;
 
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        if (addr_equal(&r->addr, addr) && addr_equal(&r->request.server, server))
+        if (addr_equal(&r->addr, addr) && addr_equal(&r->dial_request.server, server))
             return r;
         if (r->update_seq < oldest->update_seq)
             oldest = r;
@@ -64,14 +64,14 @@ static void expire_outdated_locked(const struct wire_peer_row *row, const struct
                                    int64_t now_us)
 {
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        const bool has_id = r->request.peer == row->peer;
+        const bool has_id = r->dial_request.peer_id == row->peer;
         const bool has_addr = addr_equal(&r->addr, &row->addr);
 
-        if (!addr_equal(&r->request.server, server))
+        if (!addr_equal(&r->dial_request.server, server))
             continue;
-        if (r->tag == row->tunnel.tag) {
+        if (r->peer_tag == row->tunnel.tag) {
             if (!has_addr)
-                r->is_reached = false; /* the peer has moved to another address */
+                r->is_reached_by_server = false; /* the peer has moved to another address */
         } else if (has_id && has_addr) {
             r->expires_us = DI_MIN(r->expires_us, now_us + GRACE_US);
         } else if (has_id || has_addr) {
@@ -86,21 +86,21 @@ static void update_route_locked(const struct wire_peer_row *row, const struct ad
     struct route *r = find_or_add_locked(&row->addr, server);
     const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
 
-    if (r->tag != row->tunnel.tag || r->is_reached != is_reached)
+    if (r->peer_tag != row->tunnel.tag || r->is_reached_by_server != is_reached)
         r->direct_lost_us = 0;
-    if (r->tag != row->tunnel.tag)
+    if (r->peer_tag != row->tunnel.tag)
         r->is_verified = false;
-    r->tag = row->tunnel.tag;
-    r->request = (struct dial_request){
-        .server = *server, .rtt_us = rtt_us, .peer = row->peer, .port = row->addr.port};
+    r->peer_tag = row->tunnel.tag;
+    r->dial_request = (struct dial_request){
+        .server = *server, .rtt_us = rtt_us, .peer_id = row->peer, .port = row->addr.port};
     r->rtt_us = rtt_us + (row->tunnel.rtt_us != 0 ? row->tunnel.rtt_us : rtt_us);
     r->margin_us = row->tunnel.rtt_us != 0 ? MARGIN_US : UNKNOWN_RTT_US;
-    r->is_reached = is_reached;
+    r->is_reached_by_server = is_reached;
     r->update_seq = ++routes.update_count;
     r->expires_us = INT64_MAX;
 }
 
-static void record_port_locked(const struct wire_peer_row *row)
+static void record_loopback_port_locked(const struct wire_peer_row *row)
 {
     uint8_t *byte = &routes.untagged_ports[row->addr.port / 8];
     const unsigned bit = 1U << row->addr.port % 8;
@@ -117,7 +117,7 @@ void net_route_record(const struct wire_peer_row *row, const struct addr *server
         return;
     (void)pthread_mutex_lock(&routes.lock);
     if (addr_is_loopback(&row->addr))
-        record_port_locked(row);
+        record_loopback_port_locked(row);
     if (routes.count > 0)
         expire_outdated_locked(row, server, clock_mono_us());
     if (row->tunnel.tag != 0)
@@ -125,23 +125,24 @@ void net_route_record(const struct wire_peer_row *row, const struct addr *server
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-bool net_route_alias(struct wire_peer_row *row)
+bool net_route_assign_alias_port(struct wire_peer_row *row)
 {
     struct route copy = {0};
 
     (void)pthread_mutex_lock(&routes.lock);
     for (const struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (r->tag == row->tunnel.tag && addr_equal(&r->addr, &row->addr))
+        if (r->peer_tag == row->tunnel.tag && addr_equal(&r->addr, &row->addr))
             copy = *r;
-    if (copy.tag != 0) {
-        copy.addr.port = row->addr.port = net_route_alias_port(copy.tag);
+    if (copy.peer_tag != 0) {
+        copy.addr.port = row->addr.port = net_route_alias_port(copy.peer_tag);
         copy.is_tunnel = true;
-        copy.is_reached = false; /* the port is only an alias, so no program listens on it */
+        copy.is_reached_by_server =
+            false; /* the port is only an alias, so no program listens on it */
         copy.update_seq = ++routes.update_count;
-        *find_or_add_locked(&copy.addr, &copy.request.server) = copy;
+        *find_or_add_locked(&copy.addr, &copy.dial_request.server) = copy;
     }
     (void)pthread_mutex_unlock(&routes.lock);
-    return copy.tag != 0;
+    return copy.peer_tag != 0;
 }
 
 uint16_t net_route_alias_port(uint64_t random)
@@ -149,13 +150,13 @@ uint16_t net_route_alias_port(uint64_t random)
     return (uint16_t)(ALIAS_PORT_MIN + random % (UINT16_MAX - ALIAS_PORT_MIN));
 }
 
-void net_route_choose(const struct wire_peer_row *row)
+void net_route_choose_peer(const struct wire_peer_row *row)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
         if (addr_equal(&r->addr, &row->addr))
-            r->is_chosen = r->tag == row->tunnel.tag;
-        else if (r->tag == row->tunnel.tag)
+            r->is_chosen = r->peer_tag == row->tunnel.tag;
+        else if (r->peer_tag == row->tunnel.tag)
             r->is_chosen = false;
     (void)pthread_mutex_unlock(&routes.lock);
 }
@@ -182,7 +183,7 @@ bool net_route_is_chosen(const struct wire_peer_row *row)
 {
     (void)pthread_mutex_lock(&routes.lock);
     const struct route *r = find_locked(&row->addr);
-    const bool is_chosen = r != NULL && r->is_chosen && r->tag == row->tunnel.tag;
+    const bool is_chosen = r != NULL && r->is_chosen && r->peer_tag == row->tunnel.tag;
     (void)pthread_mutex_unlock(&routes.lock);
     return is_chosen;
 }
@@ -194,13 +195,13 @@ struct addr net_route_chosen_addr(const struct addr *at)
     (void)pthread_mutex_lock(&routes.lock);
     const struct route *there = find_locked(at);
     for (const struct route *r = routes.at; there != NULL && r < routes.at + routes.count; r++)
-        if (there->is_reached && r->tag == there->tag && r->is_chosen)
+        if (there->is_reached_by_server && r->peer_tag == there->peer_tag && r->is_chosen)
             addr = r->addr;
     (void)pthread_mutex_unlock(&routes.lock);
     return addr;
 }
 
-size_t route_table_copy(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX])
+size_t route_table_get_routes(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX])
 {
     size_t count = 0;
 
@@ -209,7 +210,7 @@ size_t route_table_copy(const struct addr *addr, struct route out[ROUTE_SERVERS_
     if (first != NULL)
         out[count++] = *first;
     for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++)
-        if (r != first && r->tag == first->tag && clock_mono_us() < r->expires_us &&
+        if (r != first && r->peer_tag == first->peer_tag && clock_mono_us() < r->expires_us &&
             count < ROUTE_SERVERS_MAX)
             out[count++] = *r;
     (void)pthread_mutex_unlock(&routes.lock);
@@ -222,14 +223,14 @@ void route_table_addresses(const struct addr *addr, struct route_addresses *out)
     (void)pthread_mutex_lock(&routes.lock);
     const struct route *first = find_locked(addr);
     for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++) {
-        if (r->tag != first->tag || !r->is_reached ||
+        if (r->peer_tag != first->peer_tag || !r->is_reached_by_server ||
             addr_is_among(out->addrs, out->count, &r->addr))
             continue;
         const int64_t now_us = clock_mono_us();
         if (now_us >= r->suspended_until_us && now_us < r->expires_us &&
             out->count < RACE_LANES_MAX)
             out->addrs[out->count++] = r->addr;
-        out->tag = r->tag;
+        out->peer_tag = r->peer_tag;
     }
     (void)pthread_mutex_unlock(&routes.lock);
 }
@@ -249,7 +250,7 @@ void route_table_record_connect(const struct addr *addr, bool is_tunnel)
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-void route_table_record_loss(const struct addr *addr, int64_t direct_lost_us)
+void route_table_record_direct_loss(const struct addr *addr, int64_t direct_lost_us)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
@@ -258,11 +259,11 @@ void route_table_record_loss(const struct addr *addr, int64_t direct_lost_us)
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-void route_table_suspend(const struct addr *at, uint64_t tag)
+void route_table_suspend_address(const struct addr *at, uint64_t tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (r->tag == tag && addr_equal(&r->addr, at))
+        if (r->peer_tag == tag && addr_equal(&r->addr, at))
             r->suspended_until_us = clock_mono_us() + SUSPEND_US;
     (void)pthread_mutex_unlock(&routes.lock);
 }
@@ -281,7 +282,7 @@ bool net_route_is_at_server(const struct addr *peer)
 
     (void)pthread_mutex_lock(&routes.lock);
     for (size_t i = 0; i < routes.count && !is_there; i++)
-        is_there = addr_same_host(&routes.at[i].request.server, peer);
+        is_there = addr_same_host(&routes.at[i].dial_request.server, peer);
     (void)pthread_mutex_unlock(&routes.lock);
     return is_there;
 }
@@ -298,7 +299,7 @@ void net_route_record_displaced(uint64_t own_tag)
 /* Is the peer listed at loopback under a synthetic port, since another peer has its real one? */
 static bool is_displaced(const struct route *r)
 {
-    return addr_is_loopback(&r->addr) && r->addr.port >= ALIAS_PORT_MIN && !r->is_reached;
+    return addr_is_loopback(&r->addr) && r->addr.port >= ALIAS_PORT_MIN && !r->is_reached_by_server;
 }
 
 static bool needs_probe_locked(const struct addr *addr)
@@ -308,8 +309,8 @@ static bool needs_probe_locked(const struct addr *addr)
     if (listed != NULL && listed->expires_us == INT64_MAX)
         return !listed->is_verified;
     /*
-     * The server lists no tag to identify the peer at this address. So PROBE can only reveal a
-     * wrong peer whose tag is known to belong elsewhere.
+     * The server lists no tag for the peer at this address, so PROBE can only detect a wrong peer
+     * by a tag that is known to belong to another address.
      */
     if ((routes.untagged_ports[addr->port / 8] >> addr->port % 8 & 1) == 0)
         return false;
@@ -329,7 +330,7 @@ bool route_table_needs_probe(const struct addr *addr)
     return needs_probe;
 }
 
-static bool confirm_locked(const struct addr *addr, uint64_t tag)
+static bool confirm_peer_locked(const struct addr *addr, uint64_t tag)
 {
     struct route *listed = find_locked(addr);
     /*
@@ -341,11 +342,11 @@ static bool confirm_locked(const struct addr *addr, uint64_t tag)
     if (tag != 0 && tag == routes.displaced_tag)
         return false;
     for (const struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        if (r->tag != tag)
+        if (r->peer_tag != tag)
             continue;
         if (addr_equal(&r->addr, addr))
             has_this_addr = true;
-        else if (is_displaced(r) && (listed == NULL || listed->tag != tag))
+        else if (is_displaced(r) && (listed == NULL || listed->peer_tag != tag))
             return false;
     }
     if (listed == NULL)
@@ -354,10 +355,10 @@ static bool confirm_locked(const struct addr *addr, uint64_t tag)
     return has_this_addr;
 }
 
-bool route_table_confirm(const struct addr *addr, uint64_t tag)
+bool route_table_confirm_peer(const struct addr *addr, uint64_t tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
-    const bool is_listed_peer = confirm_locked(addr, tag);
+    const bool is_listed_peer = confirm_peer_locked(addr, tag);
     (void)pthread_mutex_unlock(&routes.lock);
     return is_listed_peer;
 }

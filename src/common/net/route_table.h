@@ -8,15 +8,15 @@
 
 #define ROUTE_SERVERS_MAX 4 /* one connection asks at most this many servers for a tunnel */
 
-/* What one server has listed about one peer that allows tunnels. */
+/* A tunnel route to one peer through one server, built from that server's peer list. */
 struct route {
-    struct addr addr;            /* the address that callers use for the peer */
-    uint64_t tag;                /* identifies the peer's process at all of its servers */
-    struct dial_request request; /* asks the server for a tunnel to the peer */
-    int64_t rtt_us;              /* round trip via the tunnel; a direct one is not much longer */
-    int64_t margin_us;           /* timeouts add this margin to the round trip */
-    uint64_t update_seq;         /* sequence number of the route's last update */
-    int64_t expires_us; /* when the route expires; INT64_MAX while the server offers the tunnel */
+    struct addr addr;                 /* the address that callers use for the peer */
+    uint64_t peer_tag;                /* identifies the peer's process at all of its servers */
+    struct dial_request dial_request; /* asks the server for a tunnel to the peer */
+    int64_t rtt_us;      /* round trip via the tunnel; a direct one is not much longer */
+    int64_t margin_us;   /* timeouts add this margin to the round trip */
+    uint64_t update_seq; /* sequence number of the route's last update */
+    int64_t expires_us;  /* when the route expires; INT64_MAX while the server offers the tunnel */
     /*
      * After PROBE has failed at `addr`, connections to the peer's other addresses skip `addr` until
      * this time.
@@ -27,10 +27,11 @@ struct route {
      * connection at once.
      */
     int64_t direct_lost_us;
-    int64_t direct_opened_us; /* when a direct connection last opened; 0: never */
-    bool is_reached;          /* the server could connect to the peer at `addr` */
-    bool is_verified;         /* PROBE has confirmed this peer at the loopback address `addr` */
-    bool is_chosen; /* among several peers at one address, net_route_choose has picked this peer */
+    int64_t direct_opened_us;  /* when a direct connection last opened; 0: never */
+    bool is_reached_by_server; /* the server could connect to the peer at `addr` */
+    bool is_verified;          /* PROBE has confirmed this peer at the loopback address `addr` */
+    bool
+        is_chosen; /* among several peers at one address, net_route_choose_peer has picked this peer */
     bool is_tunnel; /* the last connection to the peer went through a tunnel */
 };
 
@@ -42,14 +43,14 @@ struct route_addresses {
      */
     struct addr addrs[RACE_LANES_MAX];
     size_t count;
-    uint64_t tag; /* identifies the peer's process; set if there are several addresses */
+    uint64_t peer_tag; /* identifies the peer's process; set if there are several addresses */
 };
 
 /*
  * Copies the routes to a peer, including those that list it under another address. Returns the
  * count.
  */
-size_t route_table_copy(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX]);
+size_t route_table_get_routes(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX]);
 /* Lists `addr`, and every other address at which a server has reached the same peer. */
 void route_table_addresses(const struct addr *addr, struct route_addresses *out);
 /* Records whether a new connection to the peer is a tunnel or direct. */
@@ -58,15 +59,15 @@ void route_table_record_connect(const struct addr *addr, bool is_tunnel);
  * Records when a tunnel to the peer beat a direct connection. With 0, the next attempt tries a
  * direct connection immediately.
  */
-void route_table_record_loss(const struct addr *addr, int64_t direct_lost_us);
+void route_table_record_direct_loss(const struct addr *addr, int64_t direct_lost_us);
 /* For a minute, stops trying `at` as an alternative address of the peer with this tag. */
-void route_table_suspend(const struct addr *at, uint64_t tag);
+void route_table_suspend_address(const struct addr *at, uint64_t tag);
 /*
  * Could another local peer be listening at this loopback address, instead of the one that a server
  * lists there?
  */
 bool route_table_needs_probe(const struct addr *addr);
 /* Is the peer that responded to PROBE with this tag the one that servers list at `addr`? */
-bool route_table_confirm(const struct addr *addr, uint64_t tag);
+bool route_table_confirm_peer(const struct addr *addr, uint64_t tag);
 
 #endif

@@ -45,11 +45,11 @@ struct tls {
     bool saw_certificate;
 };
 
-/* State shared by all TLS sessions. Constant between tls_start and tls_stop. */
+/* State shared by all TLS sessions. Constant between tls_library_init and tls_library_fini. */
 static struct {
     SSL_CTX *ctx;
-    BIO_METHOD *method;
-    tls_find_fn *find;
+    BIO_METHOD *bio_method;
+    tls_find_fn *find_key;
     char number[PROCESS_ID_DIGITS + 1]; /* a random id of this process, in hexadecimal */
 } shared;
 
@@ -139,7 +139,7 @@ static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_S
         memcmp(identity + PROCESS_ID_OFFSET, shared.number, PROCESS_ID_DIGITS) == 0;
     const struct slice key_name = {identity + NAME_OFFSET, KEY_NAME_SIZE - 1};
 
-    if (!is_reflected && shared.find(key_name, &t->key))
+    if (!is_reflected && shared.find_key(key_name, &t->key))
         *out = session_new(ssl, &t->key, (struct slice){identity, len});
     return 1;
 }
@@ -160,22 +160,22 @@ static int on_certificate(X509_STORE_CTX *store, void *arg)
 
 /* ---- setup and teardown ---------------------------------------------------------------------- */
 
-enum di_err tls_start(tls_find_fn *find)
+enum di_err tls_library_init(tls_find_fn *find_key)
 {
     snprintf(shared.number, sizeof(shared.number), "%016" PRIx64, random_cookie());
-    shared.find = find;
+    shared.find_key = find_key;
     if (OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_LOAD_SSL_STRINGS |
                              OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS,
                          NULL) != 1)
         return DI_NOMEM;
-    shared.method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
+    shared.bio_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
     shared.ctx = SSL_CTX_new(TLS_method());
-    if (shared.method == NULL || shared.ctx == NULL)
+    if (shared.bio_method == NULL || shared.ctx == NULL)
         return DI_NOMEM;
     /* Send no session tickets: an unexpected byte makes an idle connection look closed. */
-    if (BIO_meth_set_read_ex(shared.method, bio_read) != 1 ||
-        BIO_meth_set_write_ex(shared.method, bio_write) != 1 ||
-        BIO_meth_set_ctrl(shared.method, bio_control) != 1 ||
+    if (BIO_meth_set_read_ex(shared.bio_method, bio_read) != 1 ||
+        BIO_meth_set_write_ex(shared.bio_method, bio_write) != 1 ||
+        BIO_meth_set_ctrl(shared.bio_method, bio_control) != 1 ||
         SSL_CTX_set_min_proto_version(shared.ctx, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set_ciphersuites(shared.ctx, "TLS_AES_128_GCM_SHA256") != 1 ||
         SSL_CTX_set1_groups(shared.ctx, (int[]){NID_X25519}, 1) != 1 ||
@@ -191,10 +191,10 @@ enum di_err tls_start(tls_find_fn *find)
     return DI_OK;
 }
 
-void tls_stop(void)
+void tls_library_fini(void)
 {
     SSL_CTX_free(shared.ctx);
-    BIO_meth_free(shared.method);
+    BIO_meth_free(shared.bio_method);
     memset(&shared, 0, sizeof(shared));
 }
 
@@ -210,7 +210,7 @@ struct tls *tls_new(const struct key *key, tls_recv_fn *wire, struct net_link *l
     BIO *b = NULL;
 
     if (t->ssl != NULL && SSL_set_app_data(t->ssl, t) == 1)
-        b = BIO_new(shared.method);
+        b = BIO_new(shared.bio_method);
     if (b == NULL) {
         tls_free(t);
         return NULL;
@@ -331,7 +331,7 @@ bool tls_write(struct tls *t, const void *bytes, size_t len)
     return false;
 }
 
-void tls_end(struct tls *t)
+void tls_queue_close_notify(struct tls *t)
 {
     if (t->has_failed || (SSL_get_shutdown(t->ssl) & SSL_SENT_SHUTDOWN) != 0)
         return;

@@ -29,7 +29,7 @@ static void start_connect(struct dial *d, bool is_second)
 {
     net_link_release(&d->link);
     d->state = DIAL_CONNECTING;
-    d->events = POLLOUT;
+    d->poll_events = POLLOUT;
     d->began_us = clock_mono_us();
     d->next_step_us =
         is_second ? INT64_MAX : d->began_us + TIMEOUT_RETRY_US + 2 * d->request.rtt_us;
@@ -44,18 +44,18 @@ static void start_connect(struct dial *d, bool is_second)
 static void send_request(struct dial *d)
 {
     const struct wire_request request = {.method = WIRE_TUNNEL,
-                                         .peer = d->request.peer,
-                                         .has_port = d->request.peer != 0,
+                                         .peer = d->request.peer_id,
+                                         .has_port = d->request.peer_id != 0,
                                          .port = d->request.port,
-                                         .has_cookie = d->request.peer == 0,
+                                         .has_cookie = d->request.peer_id == 0,
                                          .cookie = d->request.cookie};
     struct buf text;
 
     buf_init(&text, WIRE_HEAD_MAX);
     wire_request_format(&text, &request);
-    struct iovec v = net_link_vector(buf_bytes(&text), text.len);
+    struct iovec v = net_link_iovec(buf_bytes(&text), text.len);
     d->state = DIAL_READING;
-    d->events = POLLIN;
+    d->poll_events = POLLIN;
     if (buf_status(&text) != DI_OK ||
         net_link_send(&d->link, &v, 1, false, &(size_t){0}) != NET_IO_DONE)
         finish_dial(d, DI_CLOSED);
@@ -71,7 +71,7 @@ static void continue_handshake(struct dial *d)
     if (result == NET_IO_DONE) {
         send_request(d);
     } else if (result == NET_IO_WANTS_READ || result == NET_IO_WANTS_WRITE) {
-        d->events = result == NET_IO_WANTS_READ ? POLLIN : POLLOUT;
+        d->poll_events = result == NET_IO_WANTS_READ ? POLLIN : POLLOUT;
     } else if (tls_handshake_error(d->link.tls) == DI_KEY_UNKNOWN) {
         d->key_index++;
         start_connect(d, false);
@@ -146,7 +146,7 @@ void dial_begin(struct dial *d, const struct dial_request *to)
 
 struct pollfd dial_pollfd(const struct dial *d)
 {
-    return (struct pollfd){.fd = d->state == DIAL_OVER ? -1 : d->link.fd, .events = d->events};
+    return (struct pollfd){.fd = d->state == DIAL_OVER ? -1 : d->link.fd, .events = d->poll_events};
 }
 
 void dial_step(struct dial *d, bool is_ready)

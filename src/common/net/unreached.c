@@ -36,12 +36,12 @@ static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di
     return is_reached ? UNREACHED_ISOLATED : UNREACHED_BEHIND_NAT;
 }
 
-struct unreached unreached_diagnose(const struct wire_peer_row *row, enum di_err err)
+struct unreached_diagnosis unreached_diagnose(const struct wire_peer_row *row, enum di_err err)
 {
     const enum unreached_cause cause = infer_cause(row, err);
     const bool is_blocked = cause == UNREACHED_BEHIND_NAT || cause == UNREACHED_ISOLATED ||
                             cause == UNREACHED_AT_SERVER;
     const bool is_original = strcmp(row->version, WIRE_LINE_VERSION) == 0;
 
-    return (struct unreached){cause, is_blocked && row->tunnel.tag == 0 && !is_original};
+    return (struct unreached_diagnosis){cause, is_blocked && row->tunnel.tag == 0 && !is_original};
 }

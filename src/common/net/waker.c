@@ -12,7 +12,7 @@
 
 struct net_waker {
     struct wake_fd wake_fd;
-    atomic_bool awake;
+    atomic_bool is_awake;
 };
 
 enum di_err net_waker_new(struct net_waker **out)
@@ -27,7 +27,7 @@ enum di_err net_waker_new(struct net_waker **out)
         free(w);
         return err;
     }
-    atomic_init(&w->awake, false);
+    atomic_init(&w->is_awake, false);
     *out = w;
     return DI_OK;
 }
@@ -42,14 +42,14 @@ void net_waker_free(struct net_waker *w)
 
 void net_waker_wake(struct net_waker *w)
 {
-    atomic_store(&w->awake, true);
+    atomic_store(&w->is_awake, true);
     wake_fd_signal(w->wake_fd);
 }
 
 void net_waker_reset(struct net_waker *w)
 {
     wake_fd_clear(w->wake_fd);
-    atomic_store(&w->awake, false);
+    atomic_store(&w->is_awake, false);
 }
 
 int net_waker_fd(const struct net_waker *w)
@@ -59,5 +59,5 @@ int net_waker_fd(const struct net_waker *w)
 
 bool net_waker_is_awake(const struct net_waker *w)
 {
-    return atomic_load(&w->awake);
+    return atomic_load(&w->is_awake);
 }

@@ -27,9 +27,9 @@ static bool to_addr(const struct sockaddr *sa, struct addr *out)
 }
 
 /* Would this machine use another of its addresses to reach a host in the subnet? */
-static bool is_bypassed(const struct net_subnet *subnet)
+static bool is_routed_elsewhere(const struct net_subnet *subnet)
 {
-    struct addr other = subnet->own, source;
+    struct addr other = subnet->own_addr, source;
 
     /*
      * Make up another address in the subnet by inverting the host bits of our own. The result is
@@ -37,7 +37,7 @@ static bool is_bypassed(const struct net_subnet *subnet)
      */
     for (size_t i = addr_is_ipv4(&other) ? 12 : 0; i < sizeof(other.ip); i++)
         other.ip[i] ^= (uint8_t)~subnet->mask.ip[i];
-    return net_source_address(&other, &source) && !addr_same_host(&source, &subnet->own);
+    return net_source_address(&other, &source) && !addr_same_host(&source, &subnet->own_addr);
 }
 
 static bool read_wireless_subnet(const struct ifaddrs *i, struct net_subnet *out)
@@ -47,7 +47,7 @@ static bool read_wireless_subnet(const struct ifaddrs *i, struct net_subnet *out
     if ((i->ifa_flags & IFF_UP) == 0 || !is_ip(i->ifa_addr) || !is_ip(i->ifa_netmask))
         return false;
     return host_is_wireless(text_file_system_path("", root), i->ifa_name) &&
-           to_addr(i->ifa_addr, &out->own) && to_addr(i->ifa_netmask, &out->mask);
+           to_addr(i->ifa_addr, &out->own_addr) && to_addr(i->ifa_netmask, &out->mask);
 }
 
 struct net_wifi net_wifi_read(void)
@@ -61,7 +61,7 @@ struct net_wifi net_wifi_read(void)
         struct net_subnet subnet;
 
         if (wifi.count < NET_WIFI_SUBNETS_MAX && read_wireless_subnet(i, &subnet) &&
-            !is_bypassed(&subnet))
+            !is_routed_elsewhere(&subnet))
             wifi.subnets[wifi.count++] = subnet;
     }
     freeifaddrs(all);
@@ -71,12 +71,12 @@ struct net_wifi net_wifi_read(void)
 static bool is_in_subnet(const struct net_subnet *subnet, const struct addr *a)
 {
     for (size_t i = 0; i < sizeof(a->ip); i++)
-        if (((a->ip[i] ^ subnet->own.ip[i]) & subnet->mask.ip[i]) != 0)
+        if (((a->ip[i] ^ subnet->own_addr.ip[i]) & subnet->mask.ip[i]) != 0)
             return false;
-    return addr_is_ipv4(a) == addr_is_ipv4(&subnet->own);
+    return addr_is_ipv4(a) == addr_is_ipv4(&subnet->own_addr);
 }
 
-const struct net_subnet *net_wifi_find(const struct net_wifi *wifi, const struct addr *a)
+const struct net_subnet *net_wifi_find_subnet(const struct net_wifi *wifi, const struct addr *a)
 {
     for (size_t i = 0; i < wifi->count; i++)
         if (is_in_subnet(&wifi->subnets[i], a))
@@ -84,9 +84,9 @@ const struct net_subnet *net_wifi_find(const struct net_wifi *wifi, const struct
     return NULL;
 }
 
-bool net_wifi_has_other(const struct net_wifi *wifi, const struct addr *a)
+bool net_wifi_is_neighbour(const struct net_wifi *wifi, const struct addr *a)
 {
-    const struct net_subnet *subnet = net_wifi_find(wifi, a);
+    const struct net_subnet *subnet = net_wifi_find_subnet(wifi, a);
 
-    return subnet != NULL && !addr_same_host(a, &subnet->own);
+    return subnet != NULL && !addr_same_host(a, &subnet->own_addr);
 }

@@ -71,7 +71,7 @@ static enum step open_link(struct server_conn *c, const struct turn_budget *w)
         return STEP_CLOSE;
     }
     if (c->link.state == LINK_SECURE)
-        net_keys_count(tls_key_name(c->link.tls));
+        net_keys_count_connection(tls_key_name(c->link.tls));
     c->is_readable = result != NET_IO_WANTS_READ;
     c->is_write_blocked = result == NET_IO_WANTS_WRITE;
     return STEP_CONTINUE;

@@ -59,7 +59,7 @@ static void reject_client(struct server *s, int fd, enum server_refusal why)
     buf_init(&response, REFUSAL_MAX);
     s->service.refuse(s->ctx, why, bytes, n, &response);
 
-    struct iovec v = net_link_vector(buf_bytes(&response), response.len);
+    struct iovec v = net_link_iovec(buf_bytes(&response), response.len);
 
     if (response.len > 0)
         (void)net_link_send(&link, &v, 1, false, &n);

@@ -108,7 +108,7 @@ static enum net_io send_pieces(const struct server_output *o, struct net_link *l
                 break;
             bytes = chunk;
         }
-        v[count++] = net_link_vector(bytes, len);
+        v[count++] = net_link_iovec(bytes, len);
         total += len;
     }
     if (count == 0)

@@ -55,7 +55,7 @@ int server_tether_new(struct server_conn *c)
 
 bool server_tether_is_open(int fd)
 {
-    return net_link_is_quiet(&(struct net_link){.fd = fd});
+    return net_link_is_idle_alive(&(struct net_link){.fd = fd});
 }
 
 void server_tether_close(int fd)

@@ -67,7 +67,7 @@ enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved)
     char bytes[COPY_BYTES];
     size_t got = 0, taken = 0;
     enum net_io result = net_link_peek(&in, bytes, DI_MIN(max, sizeof(bytes)), &got);
-    struct iovec v = net_link_vector(bytes, got);
+    struct iovec v = net_link_iovec(bytes, got);
 
     if (result == NET_IO_DONE)
         result = net_link_send(&out, &v, 1, false, &taken);

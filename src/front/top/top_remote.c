@@ -410,8 +410,8 @@ static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
 static const char *hint_for(enum di_err err, bool resolved)
 {
-    if (net_keys_hint(err) != NULL)
-        return net_keys_hint(err);
+    if (net_keys_error_hint(err) != NULL)
+        return net_keys_error_hint(err);
     if (!resolved)
         return "check the host name, or use an IP address";
     switch (err) {

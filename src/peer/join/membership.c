@@ -193,7 +193,7 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
     struct wire_response nothing;
     enum di_err err;
     if (m->has_tunnel_notices)
-        err = net_stream_await_ring(client_stream(m->tether), until_us);
+        err = net_stream_await_tunnel_signal(client_stream(m->tether), until_us);
     else
         err = client_read_head(m->tether, &nothing, until_us);
     if (err == DI_OK && m->has_tunnel_notices) {

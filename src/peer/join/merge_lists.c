@@ -148,7 +148,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         bool is_distinct =
             kept == 0 || !addr_equal(&all[i].canonical_addr, &all[kept - 1].canonical_addr);
         if (!is_distinct && is_another_peer(&all[i].row, &all[kept - 1].row))
-            is_distinct = net_route_alias(&all[i].row);
+            is_distinct = net_route_assign_alias_port(&all[i].row);
         if (is_distinct)
             all[kept++] = all[i];
         else
@@ -158,7 +158,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
     for (size_t i = 0; i < kept; i++) {
         bool is_taken = i > 0 && all[i].row.peer == all[i - 1].row.peer;
         rows[i] = all[i].row;
-        net_route_choose(&rows[i]);
+        net_route_choose_peer(&rows[i]);
         if (is_taken) /* two servers gave this id to different peers: make it unique */
             rows[i].peer = rows[i - 1].peer + ID_OFFSET;
     }

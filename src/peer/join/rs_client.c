@@ -377,7 +377,7 @@ static const char *hint_for(enum di_err err)
     case DI_KEY_NEEDED:
     case DI_KEY_NONE:
     case DI_KEY_UNKNOWN:
-        return net_keys_hint(err);
+        return net_keys_error_hint(err);
     case DI_BUSY:
         return "the server is overloaded; try again later";
     case DI_REMOTE:
@@ -463,7 +463,8 @@ void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, st
     if (l->endpoint.count == 0) {
         out->err = DI_UNREACHABLE;
         snprintf(out->name, sizeof(out->name), "%s", l->endpoint.host);
-    } else if (l->err == DI_OK && !is_transport_error(refusal) && net_keys_hint(refusal) == NULL) {
+    } else if (l->err == DI_OK && !is_transport_error(refusal) &&
+               net_keys_error_hint(refusal) == NULL) {
         out->err = refusal;
     }
     if (out->err != DI_OK) {

@@ -312,7 +312,8 @@ static void adopt_tether(struct membership *m, const struct wire_request *q, str
     m->serves_by_tunnel = m->has_tunnel_notices;
     lock_release(&m->registrar->lock);
     if (m->has_tunnel_notices)
-        net_stream_expect_rings(client_stream(m->tether), m->reachable != WIRE_REACHABLE_YES);
+        net_stream_expect_tunnel_signals(client_stream(m->tether),
+                                         m->reachable != WIRE_REACHABLE_YES);
 }
 
 static void close_tether(struct membership *m)

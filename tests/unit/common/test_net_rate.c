@@ -321,7 +321,7 @@ static void take(void *arg)
     t->err = net_stream_open(&t->from, LATE, NULL, &s);
     if (t->err != DI_OK)
         return;
-    net_stream_limit(s, t->limit);
+    net_stream_set_rate_limit(s, t->limit);
     t->err = net_stream_send(s, request, strlen(request), LATE);
     while (t->err == DI_OK && got < t->bytes) {
         size_t n = 0;
@@ -372,7 +372,7 @@ static struct one start_one(uint64_t rate, unsigned bytes)
     assert_int_equal(net_waker_new(&o.waker), DI_OK);
     assert_int_equal(net_limit_new(rate, &o.limit), DI_OK);
     assert_int_equal(net_stream_open(server_addr(o.ls->server), LATE, o.waker, &o.stream), DI_OK);
-    net_stream_limit(o.stream, o.limit);
+    net_stream_set_rate_limit(o.stream, o.limit);
     assert_int_equal(net_stream_send(o.stream, request, (size_t)len, LATE), DI_OK);
     return o;
 }
@@ -444,7 +444,7 @@ TEST(a_stream_that_is_taken_from_a_limit_leaves_it)
     size_t n = 0;
 
     assert_int_equal(net_stream_recv(o.stream, bytes, sizeof(bytes), &n, LATE), DI_OK);
-    net_stream_limit(o.stream, NULL);
+    net_stream_set_rate_limit(o.stream, NULL);
     for (int64_t end_us = clock_mono_us() + 300 * CLOCK_US_PER_MS; clock_mono_us() < end_us;)
         line_nap();
 

@@ -171,8 +171,8 @@ TEST_PEER(each_address_leads_to_the_name_that_was_chosen_last)
 {
     const struct addr further = open_port(REFUSES), name = list_both(REFUSES, further);
 
-    net_route_choose(&(struct wire_peer_row){.addr = further, .tunnel.tag = tag});
-    net_route_choose(&(struct wire_peer_row){.addr = name, .tunnel.tag = tag});
+    net_route_choose_peer(&(struct wire_peer_row){.addr = further, .tunnel.tag = tag});
+    net_route_choose_peer(&(struct wire_peer_row){.addr = name, .tunnel.tag = tag});
     assert_int_equal(net_route_chosen_addr(&further).port, name.port);
     assert_int_equal(net_route_chosen_addr(&name).port, name.port);
     assert_int_equal(net_route_chosen_addr(&deaf).port, deaf.port);

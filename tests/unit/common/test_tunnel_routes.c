@@ -61,11 +61,11 @@ TEST(another_servers_list_does_not_take_an_address_from_the_chosen_peer)
     const struct wire_peer_row second = {.addr = first.addr, .tunnel.tag = 11};
 
     list(4, 40004, 10);
-    net_route_choose(&first);
+    net_route_choose_peer(&first);
     list(5, 40004, 11);
     assert_true(net_route_is_chosen(&first));
     assert_false(net_route_is_chosen(&second));
-    net_route_choose(&second);
+    net_route_choose_peer(&second);
     list(4, 40004, 10);
     assert_false(net_route_is_chosen(&first));
     assert_true(net_route_is_chosen(&second));
@@ -94,10 +94,10 @@ static int keep_attempts(int fds[ATTEMPTS])
     for (int i = 0; i < ATTEMPTS; i++) {
         const struct addr name = attempt_name(i);
         const int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-        struct race race = {.count = 1, .is_won = true, .fds = {{.fd = fd}}};
+        struct race race = {.attempt_count = 1, .is_won = true, .fds = {{.fd = fd}}};
 
         assert_true(fd >= 0);
-        route_pending_add(&name, &race, &(struct route_addresses){.tag = (uint64_t)i});
+        route_pending_add(&name, &race, &(struct route_addresses){.peer_tag = (uint64_t)i});
         if (is_open(fd))
             fds[kept++] = fd;
         skipped_s--;
@@ -122,8 +122,8 @@ TEST(attempts_beyond_the_limit_are_closed_and_the_others_stay_with_their_peers)
                      ATTEMPTS, i + 1, is_taken ? "in its table" : "not in its table (PENDING_MAX)");
         if (!is_taken)
             continue;
-        assert_int_equal(addresses.tag, i);
-        assert_int_equal(race.fds[race.winner].fd, fds[i]);
+        assert_int_equal(addresses.peer_tag, i);
+        assert_int_equal(race.fds[race.winning_attempt].fd, fds[i]);
         assert_int_equal(close(fds[i]), 0);
     }
     assert_in_range(kept, 1, ATTEMPTS - 1);

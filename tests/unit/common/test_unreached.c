@@ -12,7 +12,7 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
     static const struct {
         struct wire_peer_row row;
         enum di_err err;
-        struct unreached why;
+        struct unreached_diagnosis why;
     } cases[] = {
         {{AT(ELSEWHERE), REACHED}, DI_REFUSED, {UNREACHED_ENDED, false}},
         {{AT(ELSEWHERE), REACHED}, DI_TIMEOUT, {UNREACHED_ISOLATED, true}},
@@ -34,7 +34,7 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const struct unreached why = unreached_diagnose(&cases[i].row, cases[i].err);
+        const struct unreached_diagnosis why = unreached_diagnose(&cases[i].row, cases[i].err);
 
         if (why.cause != cases[i].why.cause || why.needs_tunnel != cases[i].why.needs_tunnel)
             fail_msg("case %zu: cause %d, advice %d", i, (int)why.cause, why.needs_tunnel);

@@ -12,7 +12,7 @@
 
 /*
  * Connects to `to`, with a second attempt if the first gets no response. A link-local address
- * without a zone is tried on every interface. Sets *took_us to the duration of the attempt that
+ * without a zone is tried on every interface. Sets *connect_us to the duration of the attempt that
  * ended last. cancel may be NULL.
  */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
@@ -26,8 +26,8 @@ enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct
  * parallel.
  */
 struct race_lane {
-    size_t next, end; /* the attempts from next to end - 1 have not begun yet */
-    int64_t next_us;  /* when the next connection attempt of this series begins */
+    size_t next_attempt, end_attempt; /* half-open range of the attempts not yet begun */
+    int64_t next_start_us;            /* when the lane's next attempt begins */
 };
 
 /*
@@ -35,18 +35,18 @@ struct race_lane {
  * address i. The second of them begins only if the first gets no response.
  */
 struct race {
-    struct addr to[CONNECT_MAX];
+    struct addr addrs[CONNECT_MAX];
     /*
      * One socket for each attempt, then the waker, then the descriptors that race_step was given.
      */
     struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_EXTRA_FDS_MAX];
     int64_t began_us[2 * CONNECT_MAX];
     struct race_lane lanes[RACE_LANES_MAX];
-    size_t count, lane_count;
+    size_t attempt_count, lane_count;
     bool is_won;
-    size_t winner; /* index of the winning attempt; valid if is_won */
+    size_t winning_attempt; /* valid if is_won */
     /* Duration of the winning connection attempt, or else of the last failed one in lanes[0]. */
-    int64_t took_us;
+    int64_t connect_us;
     /*
      * Why the connection attempts of lanes[0] have failed. The error is DI_REFUSED if any address
      * refused, since that shows that a machine is there. Otherwise it is the latest error.
@@ -55,9 +55,9 @@ struct race {
 };
 
 /*
- * Prepares a race to count addresses, 0 to RACE_LANES_MAX. Each address gets its own lane, so the
- * nearest one wins. With race_step and race_end, a caller can connect while it also waits for other
- * sockets.
+ * Prepares a race to `count` addresses (0 to RACE_LANES_MAX). Each address gets its own lane, so
+ * the nearest one wins. With race_step and race_end, a caller can connect while it also waits for
+ * other sockets.
  */
 void race_begin(struct race *r, const struct addr *to, size_t count,
                 const struct net_waker *cancel);
@@ -73,8 +73,7 @@ bool race_is_won(const struct race *r);
 bool race_is_over(const struct race *r);
 /* Have all connection attempts of the given lane failed? */
 bool race_lane_has_failed(const struct race *r, size_t lane);
-/* Returns the lane of the attempt that has won. */
-size_t race_winner(const struct race *r);
+size_t race_winning_lane(const struct race *r);
 /*
  * Closes the losing attempts, and puts the winner's socket into *fd. Without a winner, returns an
  * error. Pass in err the error that has ended the race early, or DI_OK.
@@ -85,7 +84,7 @@ enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took
 
 /*
  * Begins a single non-blocking connect. With from_own, it uses the source address set by
- * net_connect_from. Once *fd is writable, connect_outcome returns the result.
+ * net_set_source_address. Once *fd is writable, connect_outcome returns the result.
  */
 enum di_err connect_begin(const struct addr *to, bool from_own, int *fd) DI_MUST_CHECK;
 enum di_err connect_outcome(int fd);

@@ -12,14 +12,14 @@ void net_keys_to_try(struct key_list *out);
  */
 void net_keys_prefer(const char *name);
 /* Counts, for /metrics, a connection that a client made with the named key. */
-void net_keys_count(const char *name);
+void net_keys_count_connection(const char *name);
 
 /*
  * Registers the socket fd to be shut down when the named key is removed from the key file. Returns
  * false if the key is already gone, or if out of memory.
  */
-bool net_keys_bind(int fd, const char *name) DI_MUST_CHECK;
-/* Undoes net_keys_bind for fd, if fd was bound. Call it before the socket is closed. */
-void net_keys_unbind(int fd);
+bool net_keys_bind_socket(int fd, const char *name) DI_MUST_CHECK;
+/* Undoes net_keys_bind_socket for fd, if fd was bound. Call it before the socket is closed. */
+void net_keys_unbind_socket(int fd);
 
 #endif

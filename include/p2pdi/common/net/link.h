@@ -63,7 +63,7 @@ enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t
 enum net_io net_link_peek(const struct net_link *l, void *bytes, size_t cap, size_t *got);
 
 /* Makes an iovec of const bytes, for sending. iov_base is not const, but sending only reads it. */
-struct iovec net_link_vector(const void *bytes, size_t len);
+struct iovec net_link_iovec(const void *bytes, size_t len);
 /*
  * Sends the vectors. Sets *taken to the number of bytes consumed, whatever the result; with
  * NET_IO_DONE that is all of them. has_more means that more bytes follow immediately, so the kernel
@@ -77,7 +77,7 @@ enum net_io net_link_flush(struct net_link *l);
 bool net_link_is_flushed(const struct net_link *l);
 
 /* Is the connection still open, with no input waiting? */
-bool net_link_is_quiet(const struct net_link *l);
+bool net_link_is_idle_alive(const struct net_link *l);
 /* Returns how many sent bytes the other side's TCP has acknowledged, TLS overhead included. */
 uint64_t net_link_acked_bytes(const struct net_link *l);
 

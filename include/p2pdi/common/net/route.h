@@ -15,7 +15,7 @@ struct wire_peer_row;
  * another machine, a loopback address in the row is replaced by the server's address (PROTOCOL.md,
  * "Older versions"). Call this before net_route_record.
  */
-void net_route_locate(struct wire_peer_row *row, const struct addr *server);
+void net_route_locate_peer(struct wire_peer_row *row, const struct addr *server);
 /* Records that a server has listed the row. rtt_us is the round-trip time to that server. */
 void net_route_record(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
 /*
@@ -28,14 +28,14 @@ void net_route_record_displaced(uint64_t own_tag);
  * Makes connections to the row's address go to the row's peer, even if other servers list other
  * peers at that address.
  */
-void net_route_choose(const struct wire_peer_row *row);
+void net_route_choose_peer(const struct wire_peer_row *row);
 /*
  * Servers may list different peers at one address. Do connections to row->addr go to the peer that
- * this row describes? net_route_choose decides that.
+ * this row describes? net_route_choose_peer decides that.
  */
 bool net_route_is_chosen(const struct wire_peer_row *row);
 /*
- * Maps any address at which a server has reached a peer to the address that net_route_choose has
+ * Maps any address at which a server has reached a peer to the address that net_route_choose_peer has
  * picked for that peer. Returns other addresses unchanged.
  */
 struct addr net_route_chosen_addr(const struct addr *at);
@@ -43,7 +43,7 @@ struct addr net_route_chosen_addr(const struct addr *at);
  * Gives the row a synthetic port, to distinguish its peer from another with the same address and
  * port. Only this process knows the new port. Returns false if no tunnel leads to the row's peer.
  */
-bool net_route_alias(struct wire_peer_row *row);
+bool net_route_assign_alias_port(struct wire_peer_row *row);
 /* Turns a random number into a synthetic port, which identifies a peer but has no listener. */
 uint16_t net_route_alias_port(uint64_t random);
 

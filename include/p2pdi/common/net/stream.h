@@ -49,7 +49,7 @@ bool net_prefer_reachable(struct addr *list, size_t count, int64_t deadline_us);
  * peer at its source address. The wildcard and loopback addresses change nothing. Call it before
  * the first stream is opened.
  */
-void net_connect_from(const struct addr *own);
+void net_set_source_address(const struct addr *own);
 
 /*
  * A receive rate limit shared by several streams. Each stream reads 10 ms worth of bytes at a time.
@@ -58,12 +58,12 @@ void net_connect_from(const struct addr *own);
 struct net_limit;
 /* Creates a limit of `rate` bytes per second; 0 means unlimited. */
 enum di_err net_limit_new(uint64_t rate, struct net_limit **out) DI_MUST_CHECK;
-void net_limit_set(struct net_limit *l, uint64_t rate);
+void net_limit_set_rate(struct net_limit *l, uint64_t rate);
 /* Frees the limit, which may be NULL. Close all streams that share it first. */
 void net_limit_free(struct net_limit *l);
 /*
- * Charges the limit for n bytes that were too urgent to wait for it. The streams that share the
- * limit wait instead, but for five seconds at most. l may be NULL.
+ * Charges the limit for n bytes that were received without waiting, because they were urgent. The
+ * streams that share the limit wait instead, but for five seconds at most. l may be NULL.
  */
 void net_limit_spend(struct net_limit *l, uint64_t n);
 
@@ -84,8 +84,8 @@ enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct n
 enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_deadline_us,
                                      int64_t deadline_us, struct net_waker *cancel, struct rtt *rtt,
                                      struct net_stream **out) DI_MUST_CHECK;
-/* Returns deadline_us plus an allowance for this stream's round trips and slow connecting. */
-int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
+/* Returns deadline_us plus an allowance for the stream's round trips and connection setup. */
+int64_t net_stream_extend_deadline(const struct net_stream *s, int64_t deadline_us);
 /*
  * Checks whether `to` accepts a TCP connection, and sends nothing. The errors are those of
  * net_stream_open without keys.
@@ -100,7 +100,7 @@ enum di_err net_probe_peer(const struct addr *to, int64_t deadline_us, struct ne
     DI_MUST_CHECK;
 /*
  * Sends PROBE to get the other end's tag, the number that identifies a peer. Returns DI_REFUSED if
- * it differs from `tag`. Applies net_stream_extend to the deadline.
+ * it differs from `tag`. Applies net_stream_extend_deadline to the deadline.
  */
 enum di_err net_stream_check_tag(struct net_stream *s, uint64_t tag, int64_t deadline_us)
     DI_MUST_CHECK;
@@ -109,7 +109,7 @@ void net_stream_close(struct net_stream *s);
  * Applies the rate limit l to the stream, replacing any earlier limit; NULL means no limit. Time
  * spent waiting for the limit does not count against the stream's deadlines.
  */
-void net_stream_limit(struct net_stream *s, struct net_limit *l);
+void net_stream_set_rate_limit(struct net_stream *s, struct net_limit *l);
 /* Replaces the waker that cancels the stream's waits. With NULL, only deadlines end them. */
 void net_stream_set_waker(struct net_stream *s, struct net_waker *cancel);
 /* Returns the round-trip time that was measured while connecting; at least 1. */
@@ -135,14 +135,12 @@ bool net_stream_probe_direct(struct net_stream *s, const struct addr *to);
 bool net_stream_is_idle_alive(struct net_stream *s);
 
 /*
- * Notifies the registration server that it may announce tunnels ("ring") on the idle stream s.
- * is_vital means that this peer is reachable only by tunnel; s then gets more keep-alive probes.
+ * Notifies the registration server that it may signal tunnel requests ("ring") on the idle stream
+ * s. is_vital means that this peer is reachable only by tunnel; s then gets more keep-alive probes.
  */
-void net_stream_expect_rings(struct net_stream *s, bool is_vital);
-/*
- * Waits until the server announces one tunnel ("rings"). The errors are those of net_stream_recv.
- */
-enum di_err net_stream_await_ring(struct net_stream *s, int64_t deadline_us) DI_MUST_CHECK;
+void net_stream_expect_tunnel_signals(struct net_stream *s, bool is_vital);
+/* Waits until the server signals one tunnel request. Errors as for net_stream_recv. */
+enum di_err net_stream_await_tunnel_signal(struct net_stream *s, int64_t deadline_us) DI_MUST_CHECK;
 /*
  * Sends a few bytes on the raw socket, without TLS: a signal on an idle connection, or the response
  * that opens a tunnel. Does not block.

@@ -17,9 +17,9 @@ typedef bool tls_find_fn(struct slice name, struct key *out);
 /* Receives encrypted bytes from the link's socket, with the results of net_link_receive. */
 typedef enum net_io tls_recv_fn(struct net_link *l, void *bytes, size_t cap, size_t *got);
 
-/* Sets OpenSSL up for this process, on the main thread. Call tls_stop even after a failure. */
-enum di_err tls_start(tls_find_fn *find) DI_MUST_CHECK;
-void tls_stop(void);
+/* Sets OpenSSL up for this process, on the main thread. Call tls_library_fini even after a failure. */
+enum di_err tls_library_init(tls_find_fn *find_key) DI_MUST_CHECK;
+void tls_library_fini(void);
 
 /*
  * Creates a client session with key, or a server session if key is NULL. Returns NULL if out of
@@ -53,6 +53,6 @@ bool tls_has_pending(const struct tls *t);
  */
 bool tls_write(struct tls *t, const void *bytes, size_t len) DI_MUST_CHECK;
 /* Adds TLS's close_notify to the output, unless it was sent already or the session has failed. */
-void tls_end(struct tls *t);
+void tls_queue_close_notify(struct tls *t);
 
 #endif

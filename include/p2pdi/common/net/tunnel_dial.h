@@ -16,10 +16,10 @@ struct dial_request {
     struct addr server;
     int64_t rtt_us; /* the round-trip time to the server */
     /*
-     * The id of the peer to reach. It is 0 if we are the peer that a client wants to reach; then
-     * cookie identifies us.
+     * The id of the peer to reach. 0 if this peer is accepting a client's tunnel, in which case
+     * `cookie` identifies it.
      */
-    uint32_t peer;
+    uint32_t peer_id;
     uint16_t port; /* the port that the server lists for the peer to reach */
     uint64_t cookie;
 };
@@ -32,7 +32,7 @@ struct dial {
     enum { DIAL_OVER, DIAL_CONNECTING, DIAL_HANDSHAKING, DIAL_READING } state;
     struct dial_request request;
     struct net_link link;
-    short events;
+    short poll_events;
     size_t key_index; /* the index of the key in use, in the order of net_keys_to_try */
     int64_t began_us;
     int64_t next_step_us; /* when to call dial_step even if the socket has no event */

@@ -17,15 +17,15 @@ enum unreached_cause {
     UNREACHED_CAUSES
 };
 
-struct unreached {
+struct unreached_diagnosis {
     enum unreached_cause cause;
     bool needs_tunnel; /* --tunnel at the peer would help */
 };
 
 /*
  * Diagnoses why a request to this row's peer failed with err. DI_CANCELLED counts as a timeout. The
- * row must have been through net_route_locate, unless no server currently lists the peer.
+ * row must have been through net_route_locate_peer, unless no server currently lists the peer.
  */
-struct unreached unreached_diagnose(const struct wire_peer_row *row, enum di_err err);
+struct unreached_diagnosis unreached_diagnose(const struct wire_peer_row *row, enum di_err err);
 
 #endif

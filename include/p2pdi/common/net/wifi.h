@@ -7,7 +7,7 @@
 #define NET_WIFI_SUBNETS_MAX 8
 
 struct net_subnet {
-    struct addr own; /* this machine's address in the subnet */
+    struct addr own_addr; /* this machine's address in the subnet */
     struct addr mask;
 };
 
@@ -23,8 +23,8 @@ struct net_wifi {
  */
 struct net_wifi net_wifi_read(void);
 /* Returns the subnet in which the address lies, or NULL. */
-const struct net_subnet *net_wifi_find(const struct net_wifi *wifi, const struct addr *a);
+const struct net_subnet *net_wifi_find_subnet(const struct net_wifi *wifi, const struct addr *a);
 /* Is this the address of another machine in one of the subnets? */
-bool net_wifi_has_other(const struct net_wifi *wifi, const struct addr *a);
+bool net_wifi_is_neighbour(const struct net_wifi *wifi, const struct addr *a);
 
 #endif

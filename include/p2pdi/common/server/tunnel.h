@@ -44,7 +44,7 @@ int server_tunnel_detach(struct server_conn *c, bool is_client);
 /* Exempts c from the limit on how often one address may connect. Only serve() may call this. */
 void server_conn_exempt_from_quota(struct server_conn *c);
 /*
- * Has the peer sent the LF that signals it is ready for tunnels (net_stream_expect_rings)? Consumes
+ * Has the peer sent the LF that signals it is ready for tunnels (net_stream_expect_tunnel_signals)? Consumes
  * that byte from fd, the peer's tether.
  */
 bool server_tunnel_is_ready(int fd);

@@ -48,7 +48,7 @@ struct wire_peer_row {
      */
     int64_t last_absent_us;
     enum wire_reachable reachable;
-    enum wire_place place;           /* not from the wire: net_route_locate sets it */
+    enum wire_place place;           /* not from the wire: net_route_locate_peer sets it */
     char version[WIRE_VERSION_SIZE]; /* the peer's program version; empty: unknown */
     char name[WIRE_NAME_SIZE];       /* the peer's machine, in clean UTF-8; empty: unknown */
 };

@@ -15,7 +15,7 @@ void doctor_check_link(struct doctor *d)
     } else if (wifi.count == 0) {
         doctor_report(d, CLI_EXIT_OK, "link", "", "no Wi-Fi detected (see --wifi)");
     } else {
-        addr_format_host(&wifi.subnets[0].own, own);
+        addr_format_host(&wifi.subnets[0].own_addr, own);
         doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi detected on %s", own);
     }
 }

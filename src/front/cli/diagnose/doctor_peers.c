@@ -79,7 +79,7 @@ static size_t report_cause(struct doctor *d, const struct peer_probes *t,
     size_t failed = 0;
 
     for (size_t i = 0; i < t->count; i++) {
-        const struct unreached why = unreached_diagnose(&t->rows[i], t->err[i]);
+        const struct unreached_diagnosis why = unreached_diagnose(&t->rows[i], t->err[i]);
 
         if (t->err[i] == DI_OK || why.cause != cause)
             continue;
