@@ -57,10 +57,10 @@ static void make_code(char code[CODE_LENGTH + 1])
 enum di_err leader_server_open(const struct experiment_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
 {
-    struct server_config server = {.listen = cfg->listen,
-                                   .workers = 2,
-                                   .message_max = EXPERIMENT_MSG_LINE_MAX,
-                                   .name = "leader"};
+    struct server_config server = {.listen_addr = cfg->listen,
+                                   .worker_count = 2,
+                                   .message_max_bytes = EXPERIMENT_MSG_LINE_MAX,
+                                   .thread_prefix = "leader"};
     struct leader_server *r = calloc(1, sizeof(*r));
     struct addr own = cfg->listen;
     char addr_text[ADDR_TEXT_SIZE];

@@ -213,7 +213,7 @@ static bool handle_request(struct leader_server *r, struct server_conn *c,
         leader_server_flush(r);
     else if (is_valid && m->kind == EXPERIMENT_MSG_PULL && m->n[1] > 0 &&
              m->n[1] <= EXPERIMENT_MSG_PROBE_MAX)
-        server_conn_send_read(c, read_zeros, 0, m->n[1], release_nothing, NULL);
+        server_conn_send_from_reader(c, read_zeros, 0, m->n[1], release_nothing, NULL);
     else if (is_valid && m->kind == EXPERIMENT_MSG_FETCH)
         is_valid =
             m->n[1] < r->docs->count && documents_read(r->docs, (size_t)m->n[1], &out) == DI_OK;
@@ -247,7 +247,7 @@ static void pass_to_rs(struct leader_server *r, struct server_conn *c)
     if (has_joined && r->rs != NULL)
         rs_adopt(r->rs, c);
     else
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     lock_release(&r->lock);
 }
 
@@ -265,26 +265,26 @@ static void serve(void *ctx, struct server_conn *c, const char *bytes, size_t le
     struct experiment_message m;
 
     if (line == NULL || !parse_message(bytes, len, line, &m) || !handle_request(ctx, c, &m))
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     free(line);
 }
 
 static enum frame_status frame_message(void *ctx, struct server_frame *f, const char *data,
                                        size_t len)
 {
-    const char *end = memchr(data + f->scanned, '\n', len - f->scanned);
+    const char *end = memchr(data + f->scanned_bytes, '\n', len - f->scanned_bytes);
     char line[64];
     struct experiment_message m;
 
     (void)ctx;
-    f->scanned = len;
+    f->scanned_bytes = len;
     if (end == NULL)
         return FRAME_INCOMPLETE;
     f->message_len = (size_t)(end - data) + 1;
     if (f->message_len <= sizeof(line) && parse_message(data, f->message_len, line, &m) &&
         m.kind == EXPERIMENT_MSG_PUSH)
-        f->skip_len = m.n[1];
-    return f->skip_len <= EXPERIMENT_MSG_PROBE_MAX ? FRAME_COMPLETE : FRAME_MALFORMED;
+        f->discard_len = m.n[1];
+    return f->discard_len <= EXPERIMENT_MSG_PROBE_MAX ? FRAME_COMPLETE : FRAME_MALFORMED;
 }
 
 static void refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
@@ -317,8 +317,8 @@ static void on_tick(void *ctx, int64_t now_us)
     leader_server_flush(ctx);
 }
 
-const struct server_callbacks leader_service = {.frame = frame_message,
+const struct server_callbacks leader_service = {.find_frame = frame_message,
                                                 .serve = serve,
-                                                .refuse = refuse,
-                                                .on_dropped = on_dropped,
+                                                .write_refusal = refuse,
+                                                .on_parked_closed = on_dropped,
                                                 .tick = on_tick};

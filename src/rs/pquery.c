@@ -200,7 +200,7 @@ static void send_pickle(struct service_request *q)
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&pickle),
                   pickle.len, NULL, 0);
     service_send(q, &head, NULL);
-    server_conn_send_later(q->conn, &pickle);
+    server_conn_send_delayed(q->conn, &pickle);
     shared_body_unref(page);
 }
 

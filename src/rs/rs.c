@@ -111,9 +111,9 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
         err = rs_view_start(rs, cfg);
     if (err == DI_OK)
         err = service_start(&rs->service,
-                            (struct server_config){.listen = cfg->listen,
+                            (struct server_config){.listen_addr = cfg->listen,
                                                    .listen_failed = cfg->listen_failed,
-                                                   .workers = cfg->workers,
+                                                   .worker_count = cfg->workers,
                                                    .idle_timeout_us = IDLE_TIMEOUT_US},
                             why);
     if (err != DI_OK) {

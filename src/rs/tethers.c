@@ -216,7 +216,8 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
     struct tether *e = find_tether(t, &id);
     if (e == NULL || e->fd < 0 || server_tether_is_open(e->fd))
         return;
-    const bool has_become_ready = e->ring_state == RINGS_SOON && server_tunnel_is_ready(e->fd) &&
+    const bool has_become_ready = e->ring_state == RINGS_SOON &&
+                                  server_tunnel_consume_ready_signal(e->fd) &&
                                   server_tether_is_open(e->fd);
     if (!has_become_ready) {
         disconnect(t, e, check_us);

@@ -39,7 +39,7 @@ struct tunnel {
 
     /* Once both ends are joined, only the thread "tunnels" uses the fields below. */
     int64_t deadline_us;
-    enum server_copy copy_state[2];
+    enum server_copy_status copy_state[2];
     uint32_t watched_events[2];
     /* Links in the queue of tunnels that have bytes to copy. prev is NULL outside that queue. */
     struct tunnel *prev, *next;

@@ -45,15 +45,15 @@ static enum frame_status frame(void *ctx, struct server_frame *f, const char *da
     if (len == 6 && memcmp(data, "stall\n", 6) == 0)
         hold(ctx);
 
-    const char *end = memchr(data + f->scanned, '\n', len - f->scanned);
+    const char *end = memchr(data + f->scanned_bytes, '\n', len - f->scanned_bytes);
 
-    f->scanned = len;
-    f->ends_by_pause = len > 6 && memcmp(data, "pause ", 6) == 0;
+    f->scanned_bytes = len;
+    f->can_end_by_pause = len > 6 && memcmp(data, "pause ", 6) == 0;
     if (end == NULL)
         return FRAME_INCOMPLETE;
     f->message_len = (size_t)(end - data) + 1;
     if (len > 5 && memcmp(data, "body ", 5) == 0)
-        f->skip_len = strtoull(data + 5, NULL, 10);
+        f->discard_len = strtoull(data + 5, NULL, 10);
     return FRAME_COMPLETE;
 }
 
@@ -145,20 +145,20 @@ static void serve(void *ctx, struct server_conn *c, const char *message, size_t 
     } else if (strncmp(line, "close ", 6) == 0) {
         buf_append(&b, line + 6, len - 6);
         server_conn_send_buf(c, &b);
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     } else if (strncmp(line, "tie ", 4) == 0) {
         send_copy(c, line + 4, len - 4);
         ls->tether = server_tether_new(c);
     } else if (strncmp(line, "pause ", 6) == 0) {
         send_copy(c, line + 6, len - 6);
         buf_append_str(&b, "later");
-        server_conn_send_later(c, &b);
+        server_conn_send_delayed(c, &b);
     } else if (strncmp(line, "zeros ", 6) == 0) {
         send_zeros(ls, c, strtoull(line + 6, NULL, 10));
     } else if (strcmp(line, "file\n") == 0) {
         send_copy(c, "file:", 5);
         borrow(ls);
-        server_conn_send_read(c, read_file, 0, ls->file_len, give_back, ls);
+        server_conn_send_from_reader(c, read_file, 0, ls->file_len, give_back, ls);
         send_copy(c, "\n", 1);
     } else if (strncmp(line, "body ", 5) == 0) {
         send_copy(c, "ok\n", 3);
@@ -167,7 +167,7 @@ static void serve(void *ctx, struct server_conn *c, const char *message, size_t 
     } else if (strcmp(line, "self\n") == 0) {
         struct server_token token = server_conn_park(c);
 
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
         answer(ls, token, "self\n", NULL);
     } else if (strcmp(line, "hold\n") == 0) {
         hold(ls);
@@ -175,7 +175,7 @@ static void serve(void *ctx, struct server_conn *c, const char *message, size_t 
     } else if (strcmp(line, "last\n") == 0) {
         hold(ls);
         send_copy(c, "last\n", 5);
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     } else if (strcmp(line, "slow\n") == 0) {
         be_slow(ls);
         send_copy(c, "slow\n", 5);
@@ -237,20 +237,20 @@ static void on_tick(void *ctx, int64_t now_us)
 struct server_config line_config(void)
 {
     return (struct server_config){
-        .listen = addr_ipv4(127, 0, 0, 1, 0),
-        .workers = 2,
-        .message_max = LINE_MAX_BYTES,
-        .name = "line",
+        .listen_addr = addr_ipv4(127, 0, 0, 1, 0),
+        .worker_count = 2,
+        .message_max_bytes = LINE_MAX_BYTES,
+        .thread_prefix = "line",
     };
 }
 
 struct line_service *line_service_start(const struct server_config *cfg)
 {
     static const struct server_callbacks service = {
-        .frame = frame,
+        .find_frame = frame,
         .serve = serve,
-        .refuse = refuse,
-        .on_dropped = on_dropped,
+        .write_refusal = refuse,
+        .on_parked_closed = on_dropped,
         .tick = on_tick,
     };
     struct line_service *ls = calloc(1, sizeof(*ls));

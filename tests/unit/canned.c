@@ -37,7 +37,7 @@ static void serve(void *ctx, struct server_conn *conn, const char *message, size
     if (answer != NULL)
         send_copy(conn, answer, bytes);
     else
-        server_conn_close_after(conn);
+        server_conn_close_after_send(conn);
     lock_release(&c->lock);
 }
 
@@ -75,15 +75,15 @@ void canned_wait(struct canned *c, enum wire_method method, size_t times)
 void canned_start(struct canned *c)
 {
     static const struct server_callbacks service = {
-        .frame = service_frame,
+        .find_frame = service_frame,
         .serve = serve,
-        .refuse = service_refuse,
+        .write_refusal = service_refuse,
     };
     struct server_config cfg = {
-        .listen = addr_ipv4(127, 0, 0, 1, 0),
-        .workers = 2,
-        .message_max = WIRE_HEAD_MAX,
-        .name = "canned",
+        .listen_addr = addr_ipv4(127, 0, 0, 1, 0),
+        .worker_count = 2,
+        .message_max_bytes = WIRE_HEAD_MAX,
+        .thread_prefix = "canned",
     };
     char why[160];
 

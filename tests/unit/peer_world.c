@@ -324,7 +324,7 @@ static void fake_compressed(const struct fake *f, struct server_conn *c)
                                                 : "Content-Encoding: zstd\r\n",
               buf_bytes(&body), len, breaks_off ? f->bytes : len);
     if (f->manner == FAKE_ZSTD_DIES)
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     buf_fini(&body);
     free(text);
 }
@@ -338,7 +338,7 @@ static void fake_refuse(const struct fake *f, struct server_conn *c)
     wire_error_format(&out, WIRE_FRAMED, &fault);
     server_conn_send_buf(c, &out);
     if (f->manner != FAKE_LACKS)
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
 }
 
 static void fake_document(struct fake *f, struct server_conn *c, const struct wire_request *q)
@@ -351,7 +351,7 @@ static void fake_document(struct fake *f, struct server_conn *c, const struct wi
         return;
     }
     if (f->manner == FAKE_ZSTD_DIES) {
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
         return;
     }
     int status = wire_range_apply(&q->range, f->size, &first, &len);
@@ -375,7 +375,7 @@ static void fake_document(struct fake *f, struct server_conn *c, const struct wi
         sent = until;
     fake_send(f, c, status, range, bytes, (size_t)len, sent);
     if (f->manner == FAKE_DIES)
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     free(bytes);
 }
 
@@ -385,7 +385,7 @@ static void fake_serve(void *ctx, struct server_conn *c, const char *message, si
     struct wire_request q = {0};
     struct wire_fault fault = {0};
     if (wire_request_parse(message, len, &q, &fault) != 0) {
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
     } else if (q.method == WIRE_GET_INDEX && q.limit > 0) { /* as if its index were long */
         static const char refusal[] = "P2P-DI/1.0 416 Range Not Satisfiable\r\n\r\n";
         send_copy(c, refusal, sizeof(refusal) - 1);
@@ -425,15 +425,15 @@ void fake_start(struct fake *f, const struct world *w, enum fake_manner manner, 
 static void fake_open(struct fake *f, const struct world *w, uint64_t seed, size_t size)
 {
     static const struct server_callbacks service = {
-        .frame = service_frame,
+        .find_frame = service_frame,
         .serve = fake_serve,
-        .refuse = service_refuse,
+        .write_refusal = service_refuse,
     };
     struct server_config cfg = {
-        .listen = any_port(),
-        .workers = 2,
-        .message_max = WIRE_HEAD_MAX,
-        .name = "fake",
+        .listen_addr = any_port(),
+        .worker_count = 2,
+        .message_max_bytes = WIRE_HEAD_MAX,
+        .thread_prefix = "fake",
     };
     char why[160];
     f->document = make_document(f->rfc, seed, size, &f->size);

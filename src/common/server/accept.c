@@ -123,7 +123,7 @@ void server_acceptor_close(struct server_acceptor *a)
 }
 
 /* Does this error of accept() concern only one connection, so that the next call may succeed? */
-static bool is_transient(int errnum)
+static bool is_transient_accept_error(int errnum)
 {
     switch (errnum) {
     case EINTR:
@@ -155,14 +155,15 @@ static int accept_one(struct server_acceptor *a, struct addr *remote)
             return fd;
         if (fd >= 0)
             close(fd);
-        else if (!is_transient(errno))
+        else if (!is_transient_accept_error(errno))
             return -1;
     }
     errno = EAGAIN;
     return -1;
 }
 
-enum server_accepted server_acceptor_accept(struct server_acceptor *a, int *fd, struct addr *remote)
+enum server_accept_result server_acceptor_accept(struct server_acceptor *a, int *fd,
+                                                 struct addr *remote)
 {
     *fd = accept_one(a, remote);
     if (*fd >= 0)
@@ -180,7 +181,7 @@ enum server_accepted server_acceptor_accept(struct server_acceptor *a, int *fd, 
     return ACCEPTED_FAILED;
 }
 
-void server_acceptor_restore(struct server_acceptor *a)
+void server_acceptor_restore_spare(struct server_acceptor *a)
 {
     if (a->spare_fd < 0)
         a->spare_fd = open_spare();

@@ -31,10 +31,10 @@ struct server_acceptor {
     int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
 };
 
-enum server_accepted {
+enum server_accept_result {
     ACCEPTED,
     ACCEPTED_NONE,
-    /* Accepted with the reserve descriptor: refuse the client, then call server_acceptor_restore. */
+    /* Accepted with the reserve descriptor: refuse the client, then call server_acceptor_restore_spare. */
     ACCEPTED_SPARE,
     ACCEPTED_FAILED /* descriptors or memory have run out: pause accepting */
 };
@@ -47,10 +47,10 @@ void server_acceptor_close(struct server_acceptor *a);
 /* Limits the unsent bytes that the kernel keeps for fd. Accepted sockets inherit that limit. */
 void server_limit_unsent(int fd);
 
-enum server_accepted server_acceptor_accept(struct server_acceptor *a, int *fd,
-                                            struct addr *remote);
+enum server_accept_result server_acceptor_accept(struct server_acceptor *a, int *fd,
+                                                 struct addr *remote);
 /* Opens the reserve descriptor again, if server_acceptor_accept has used it up. */
-void server_acceptor_restore(struct server_acceptor *a);
+void server_acceptor_restore_spare(struct server_acceptor *a);
 
 /*
  * Stops watching the listening socket, and sets resume_us. The first pause lasts 10 ms, and each

@@ -36,10 +36,10 @@ enum step {
 /* The budget of one thread's turn with one connection. */
 struct turn_budget {
     bool is_listener;
-    unsigned reads_left; /* how many more reads this turn may make */
-    uint64_t bytes_left; /* how many more bytes this turn may send */
-    bool has_served;     /* this turn has begun to serve messages */
-    int64_t until_us;    /* when this turn stops serving; valid if has_served */
+    unsigned reads_left;    /* reads that this turn may still make */
+    uint64_t bytes_left;    /* bytes that this turn may still send */
+    bool has_served;        /* this turn has begun to serve messages */
+    int64_t serve_until_us; /* when this turn stops serving; valid if has_served */
 };
 
 /* ---- the TLS handshake, if the process has keys ---- */
@@ -48,7 +48,7 @@ struct turn_budget {
  * Detects whether the client begins a TLS handshake, and advances the handshake. The listener
  * leaves the handshake to a worker, since it is CPU-intensive.
  */
-static enum step open_link(struct server_conn *c, const struct turn_budget *w)
+static enum step negotiate_tls(struct server_conn *c, const struct turn_budget *w)
 {
     const bool is_handshaking = c->link.state == LINK_HANDSHAKE;
 
@@ -84,11 +84,11 @@ static uint64_t send_allowance(struct server_conn *c, const struct turn_budget *
 {
     struct server_throttle *t = &c->server->throttle;
 
-    if (t->quantum == 0 || c->is_refused)
+    if (t->quantum_bytes == 0 || c->is_refused)
         return w->bytes_left;
-    if (c->allowance == 0 && !server_throttle_acquire(t, c))
+    if (c->send_allowance_bytes == 0 && !server_throttle_acquire(t, c))
         return 0;
-    return DI_MIN(c->allowance, w->bytes_left);
+    return DI_MIN(c->send_allowance_bytes, w->bytes_left);
 }
 
 static void count_sent(struct server_conn *c, struct turn_budget *w, uint64_t n)
@@ -100,20 +100,21 @@ static void count_sent(struct server_conn *c, struct turn_budget *w, uint64_t n)
     if (c->sent_counter != NULL)
         atomic_fetch_add_explicit(c->sent_counter, n, memory_order_relaxed);
     w->bytes_left -= n;
-    if (t->quantum > 0 && c->is_refused) {
+    if (t->quantum_bytes > 0 && c->is_refused) {
         server_throttle_spend(t, n);
     } else {
         /* n may exceed the allowance if there was no rate limit when the bytes were sent. */
-        c->allowance -= DI_MIN(n, c->allowance);
+        c->send_allowance_bytes -= DI_MIN(n, c->send_allowance_bytes);
     }
 }
 
 /* Will the TCP connection close right after a send of at most max bytes? */
 static bool is_last_send(const struct server_conn *c, uint64_t max)
 {
-    const bool more_follows = c->is_parked || c->delayed.len > 0 || c->out.size > max;
+    const bool more_follows =
+        c->is_parked || c->delayed_output.len > 0 || c->out.unsent_bytes > max;
 
-    return c->ending == ENDING_CLOSE && !more_follows && !c->is_tether;
+    return c->close_mode == ENDING_CLOSE && !more_follows && !c->is_tether;
 }
 
 static enum step send_output(struct server_conn *c, struct turn_budget *w)
@@ -188,7 +189,7 @@ static enum step read_more(struct server_conn *c, struct turn_budget *w)
 
     if (next == STEP_CONTINUE)
         next = receive(c, bytes, &got);
-    if (next == STEP_CLOSE && c->frame.ends_by_pause) {
+    if (next == STEP_CLOSE && c->frame.can_end_by_pause) {
         c->frame.message_len = c->in.len;
         return STEP_CONTINUE;
     }
@@ -205,7 +206,7 @@ static enum step discard_input(struct server_conn *c)
     size_t got;
     enum step next = receive(c, bytes, &got);
 
-    c->skip_left -= DI_MIN(got, c->skip_left);
+    c->discard_left_bytes -= DI_MIN(got, c->discard_left_bytes);
     return next;
 }
 
@@ -213,7 +214,7 @@ static enum step discard_input(struct server_conn *c)
 
 static enum step linger(struct server_conn *c, struct turn_budget *w)
 {
-    if (c->skip_left == 0)
+    if (c->discard_left_bytes == 0)
         return STEP_CLOSE;
 
     const enum step next = charge_read(c, w);
@@ -230,9 +231,9 @@ static enum step linger(struct server_conn *c, struct turn_budget *w)
  */
 static enum step begin_close(struct server_conn *c)
 {
-    const bool is_input_used_up = c->skip_left == 0 && c->in.len == 0;
+    const bool is_input_used_up = c->discard_left_bytes == 0 && c->in.len == 0;
 
-    if (c->ending == ENDING_CLOSE && is_input_used_up) {
+    if (c->close_mode == ENDING_CLOSE && is_input_used_up) {
         /* A duplicate of the socket keeps this connection open. Leave the input for its owner. */
         if (c->is_tether)
             return STEP_CLOSE;
@@ -243,7 +244,7 @@ static enum step begin_close(struct server_conn *c)
     buf_fini(&c->in);
     c->is_lingering = true;
     c->is_readable = true;
-    c->skip_left = LINGER_BYTES;
+    c->discard_left_bytes = LINGER_BYTES;
     return STEP_CONTINUE;
 }
 
@@ -253,13 +254,13 @@ void server_conn_refuse(struct server_conn *c, enum server_refusal why)
     struct buf response;
 
     buf_init(&response, REFUSAL_MAX);
-    s->service.refuse(s->ctx, why, buf_bytes(&c->in), c->in.len, &response);
+    s->service.write_refusal(s->ctx, why, buf_bytes(&c->in), c->in.len, &response);
     if (s->service.on_refused != NULL)
         s->service.on_refused(s->ctx, c, &c->in, &response);
     server_output_add_buf(&c->out, &response);
     buf_fini(&c->in);
     c->frame = (struct server_frame){0};
-    c->ending = ENDING_LINGER;
+    c->close_mode = ENDING_LINGER;
     c->is_refused = true;
 }
 
@@ -272,26 +273,27 @@ static enum frame_status find_message(struct server_conn *c)
 
     if (c->frame.message_len > 0)
         return FRAME_COMPLETE;
-    if (c->skip_left > 0) {
-        size_t n = (size_t)DI_MIN(c->skip_left, c->in.len);
+    if (c->discard_left_bytes > 0) {
+        size_t n = (size_t)DI_MIN(c->discard_left_bytes, c->in.len);
 
         buf_consume(&c->in, n);
-        c->skip_left -= n;
-        if (c->skip_left == 0)
+        c->discard_left_bytes -= n;
+        if (c->discard_left_bytes == 0)
             c->phase = PHASE_NEW;
     }
     if (c->in.len == 0)
         return FRAME_INCOMPLETE;
 
-    c->frame.ends_by_pause = false;
+    c->frame.can_end_by_pause = false;
 
-    enum frame_status status = s->service.frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
+    enum frame_status status =
+        s->service.find_frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
 
     if (status == FRAME_COMPLETE) {
         assert(c->frame.message_len > 0 && c->frame.message_len <= c->in.len);
         c->phase = PHASE_NEW;
     }
-    if (status == FRAME_INCOMPLETE && c->in.len >= s->cfg.message_max)
+    if (status == FRAME_INCOMPLETE && c->in.len >= s->cfg.message_max_bytes)
         return FRAME_MALFORMED;
     return status;
 }
@@ -301,7 +303,7 @@ static void serve_one(struct server_conn *c)
     const struct server *s = c->server;
     size_t len = c->frame.message_len;
 
-    c->skip_left = c->frame.skip_len;
+    c->discard_left_bytes = c->frame.discard_len;
     c->frame = (struct server_frame){0};
     STATS_ADD(s->stats, requests_total, 1);
     s->service.serve(s->ctx, c, buf_bytes(&c->in), len);
@@ -315,20 +317,22 @@ static bool has_time_left(struct turn_budget *w)
 
     if (!w->has_served) {
         w->has_served = true;
-        w->until_us = now_us + TURN_US;
+        w->serve_until_us = now_us + TURN_US;
     }
-    return now_us < w->until_us;
+    return now_us < w->serve_until_us;
 }
 
 /* Can the response to the next pipelined request be batched with c's pending output? */
 static bool may_batch_more(const struct server_conn *c)
 {
-    const bool is_response_complete = !c->is_parked && c->delayed.len == 0 && !c->out.has_failed;
+    const bool is_response_complete =
+        !c->is_parked && c->delayed_output.len == 0 && !c->out.has_failed;
 
-    return is_response_complete && c->ending == ENDING_NONE && c->out.size < BATCH_BYTES;
+    return is_response_complete && c->close_mode == ENDING_NONE &&
+           c->out.unsent_bytes < BATCH_BYTES;
 }
 
-static enum step serve(struct server_conn *c, struct turn_budget *w)
+static enum step serve_messages(struct server_conn *c, struct turn_budget *w)
 {
     if (w->is_listener || !has_time_left(w))
         return STEP_QUEUE;
@@ -338,13 +342,13 @@ static enum step serve(struct server_conn *c, struct turn_budget *w)
     return STEP_CONTINUE;
 }
 
-bool server_conn_continue(struct server_conn *c, int64_t now_us)
+bool server_conn_resume_at_deadline(struct server_conn *c, int64_t now_us)
 {
-    const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.ends_by_pause &&
+    const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.can_end_by_pause &&
                                     now_us < c->phase_start_us + c->server->cfg.head_timeout_us;
 
     if (c->phase == PHASE_LATER)
-        server_output_add_buf(&c->out, &c->delayed);
+        server_output_add_buf(&c->out, &c->delayed_output);
     else if (pause_ends_message)
         c->frame.message_len = c->in.len;
     else
@@ -357,10 +361,10 @@ bool server_conn_continue(struct server_conn *c, int64_t now_us)
 
 static enum step step(struct server_conn *c, struct turn_budget *w)
 {
-    if (c->is_gone)
+    if (c->is_broken_or_detached)
         return STEP_CLOSE;
     if (c->link.state == LINK_UNKNOWN || c->link.state == LINK_HANDSHAKE)
-        return open_link(c, w);
+        return negotiate_tls(c, w);
     switch (server_conn_phase(c)) {
     case PHASE_SEND:
         return send_output(c, w);
@@ -372,11 +376,11 @@ static enum step step(struct server_conn *c, struct turn_budget *w)
     default:
         break;
     }
-    if (c->ending != ENDING_NONE)
+    if (c->close_mode != ENDING_NONE)
         return begin_close(c);
     switch (find_message(c)) {
     case FRAME_COMPLETE:
-        return serve(c, w);
+        return serve_messages(c, w);
     case FRAME_INCOMPLETE:
         return read_more(c, w);
     case FRAME_MALFORMED:
@@ -400,7 +404,7 @@ static enum step run_steps(struct server_conn *c, struct turn_budget *w)
     return next;
 }
 
-bool server_conn_work(struct server_conn *c, bool is_listener)
+bool server_conn_run_io(struct server_conn *c, bool is_listener)
 {
     struct server *s = c->server;
     struct turn_budget w = {
@@ -421,9 +425,9 @@ bool server_conn_work(struct server_conn *c, bool is_listener)
             }
             /*
              * Leave a parked connection for the listener to close, because only the listener may
-             * call the service's on_dropped().
+             * call the service's on_parked_closed().
              */
-            c->is_gone = true;
+            c->is_broken_or_detached = true;
             break;
         case STEP_WAIT:
         case STEP_CONTINUE:

@@ -34,10 +34,13 @@ struct event_loop {
     int64_t next_tick_us;
 };
 
-/* Does the listener's share of the work on c, which it must own. Queues the rest for a worker. */
+/*
+ * Handles c as far as the listener can, and queues it for a worker if work remains. The listener
+ * must own c.
+ */
 static void process_conn(struct event_loop *l, struct server_conn *c)
 {
-    if (server_conn_work(c, true))
+    if (server_conn_run_io(c, true))
         conn_queue_add(&l->jobs, c);
 }
 
@@ -57,7 +60,7 @@ static void reject_client(struct server *s, int fd, enum server_refusal why)
     /* Read the request if it has arrived, so that the refusal can use the client's protocol. */
     (void)net_link_receive(&link, bytes, sizeof(bytes), &n);
     buf_init(&response, REFUSAL_MAX);
-    s->service.refuse(s->ctx, why, bytes, n, &response);
+    s->service.write_refusal(s->ctx, why, bytes, n, &response);
 
     struct iovec v = net_link_iovec(buf_bytes(&response), response.len);
 
@@ -112,7 +115,7 @@ static bool accept_clients(const struct event_loop *l, struct conn_queue *fresh)
     for (int i = 0; i < ACCEPT_BATCH; i++) {
         struct addr remote;
         int fd = -1;
-        const enum server_accepted result = server_acceptor_accept(&s->acceptor, &fd, &remote);
+        const enum server_accept_result result = server_acceptor_accept(&s->acceptor, &fd, &remote);
 
         if (result == ACCEPTED_SPARE || result == ACCEPTED_FAILED) {
             STATS_ADD(s->stats, accept_paused_total, 1);
@@ -145,7 +148,7 @@ static void accept_round(struct event_loop *l)
     conn_queue_init(&fresh);
     const bool is_full = !accept_clients(l, &fresh);
 
-    server_acceptor_restore(&s->acceptor);
+    server_acceptor_restore_spare(&s->acceptor);
     /*
      * A full server pauses accepting, or clients that retry at once would keep the listener busy.
      */
@@ -163,7 +166,7 @@ void server_conn_exempt_from_quota(struct server_conn *c)
     quota_return(&c->server->connect_quota, arrival_rate, &c->remote);
 }
 
-static void adopt(struct event_loop *l, struct server_adopted *a)
+static void adopt_conn(struct event_loop *l, struct server_adopted_conn *a)
 {
     struct server_conn *c = NULL;
 
@@ -195,13 +198,13 @@ static void close_tunnels(struct event_loop *l)
 static void on_woken(struct event_loop *l)
 {
     struct server *s = l->server;
-    struct server_adopted adopted;
+    struct server_adopted_conn adopted;
 
     net_waker_reset(s->waker);
     if (atomic_exchange(&s->should_close_tunnels, false))
         close_tunnels(l);
     while (server_pop_adopted(s, &adopted))
-        adopt(l, &adopted);
+        adopt_conn(l, &adopted);
 }
 
 static void on_event(struct event_loop *l, const struct poller_event *ev)
@@ -217,21 +220,22 @@ static void on_event(struct event_loop *l, const struct poller_event *ev)
 static bool reads_fast_enough(const struct server_conn *c)
 {
     const struct server_config *cfg = &c->server->cfg;
-    uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_check_us / CLOCK_US_PER_S;
+    uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_check_interval_us / CLOCK_US_PER_S;
 
-    return net_link_acked_bytes(&c->link) >= c->acked_at_start + DI_MAX(least, UINT64_C(1));
+    return net_link_acked_bytes(&c->link) >= c->acked_bytes_at_start + DI_MAX(least, UINT64_C(1));
 }
 
 /* Continues, refuses or closes c, whose deadline has passed. The listener must own c. */
 static void on_deadline(struct event_loop *l, struct server_conn *c)
 {
-    const bool is_finished = c->is_gone || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
+    const bool is_finished =
+        c->is_broken_or_detached || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
 
     if (is_finished) {
         server_conn_close(c);
         return;
     }
-    if (server_conn_continue(c, l->now_us)) {
+    if (server_conn_resume_at_deadline(c, l->now_us)) {
         process_conn(l, c);
         return;
     }
@@ -250,7 +254,7 @@ static void on_deadline(struct event_loop *l, struct server_conn *c)
 }
 
 /* Checks the deadlines of all connections, and handles those that have passed. */
-static void sweep(struct event_loop *l)
+static void sweep_deadlines(struct event_loop *l)
 {
     l->last_sweep_us = l->now_us;
     for (uint32_t i = 0; i < l->server->slots_used; i++)
@@ -271,7 +275,7 @@ static int64_t next_sweep_us(const struct event_loop *l)
 static int64_t sweep_interval_us(const struct server_config *cfg)
 {
     const int64_t receive_us = DI_MIN(cfg->idle_timeout_us, cfg->head_timeout_us);
-    const int64_t shortest_us = DI_MIN(receive_us, cfg->send_check_us);
+    const int64_t shortest_us = DI_MIN(receive_us, cfg->send_check_interval_us);
     const int64_t interval_us = DI_MIN(shortest_us / 4, TICK_US);
 
     return DI_MAX(interval_us, SWEEP_MIN_US);
@@ -283,7 +287,7 @@ static void run_timers(struct event_loop *l)
     bool any_open = atomic_load_explicit(&s->open_count, memory_order_relaxed) > 0;
 
     if (any_open && l->now_us >= next_sweep_us(l))
-        sweep(l);
+        sweep_deadlines(l);
     if (atomic_exchange(&s->is_tick_requested, false) ||
         (any_open && l->now_us >= l->next_tick_us)) {
         l->next_tick_us = l->now_us + TICK_US;
@@ -298,7 +302,7 @@ static void run_timers(struct event_loop *l)
 /* ---- the loop ---- */
 
 /* Returns how long the poller may wait for the next timer or latest_us; -1 means for ever. */
-static int timeout_ms(const struct event_loop *l, int64_t latest_us)
+static int poll_timeout_ms(const struct event_loop *l, int64_t latest_us)
 {
     struct server *s = l->server;
     int64_t wake_us = DI_MIN(server_throttle_next_grant_us(&s->throttle), latest_us);
@@ -325,7 +329,7 @@ static void run_loop_once(struct event_loop *l)
 
     const bool is_worker_waking = worker_pool_wait_drained(&s->pool);
     const int64_t latest_us = is_worker_waking ? l->now_us + SERVER_FAST_CHECK_US : INT64_MAX;
-    int n = poller_wait(s->poller, events, timeout_ms(l, latest_us));
+    int n = poller_wait(s->poller, events, poll_timeout_ms(l, latest_us));
 
     /*
      * If the poller fails, sleep briefly and continue, so that timers run and the server can stop.
@@ -343,9 +347,9 @@ static void run_loop_once(struct event_loop *l)
     }
     if (accepting && s->acceptor.fd >= 0)
         accept_round(l);
-    worker_pool_push(&s->pool, &l->jobs);
+    worker_pool_add_all(&s->pool, &l->jobs);
     run_timers(l);
-    worker_pool_push(&s->pool, &l->jobs);
+    worker_pool_add_all(&s->pool, &l->jobs);
 }
 
 /* ---- stopping ---- */
@@ -354,7 +358,7 @@ static void run_loop_once(struct event_loop *l)
  * Closes the connections that only wait for a request. Returns true if all remaining connections
  * are parked, so that a stopping server need not wait any longer.
  */
-static bool close_idle(struct event_loop *l)
+static bool close_idle_conns(struct event_loop *l)
 {
     struct server *s = l->server;
     unsigned parked = 0;
@@ -377,13 +381,13 @@ static void close_all(struct event_loop *l)
     struct server *s = l->server;
     struct server_conn *c;
 
-    worker_pool_push(&s->pool, &l->jobs);
+    worker_pool_add_all(&s->pool, &l->jobs);
     worker_pool_stop(&s->pool);
     /* Repeat until all are closed, since server_respond may queue a connection meanwhile. */
     while (atomic_load(&s->open_count) > 0) {
-        while ((c = worker_pool_drop(&s->pool)) != NULL)
+        while ((c = worker_pool_pop_leftover(&s->pool)) != NULL)
             server_conn_close(c);
-        while ((c = server_throttle_drop(&s->throttle)) != NULL)
+        while ((c = server_throttle_pop_waiting(&s->throttle)) != NULL)
             server_conn_close(c);
         for (uint32_t i = 0; i < s->slots_used; i++)
             if (server_conn_claim_expired(&s->conns[i], INT64_MAX))
@@ -403,7 +407,7 @@ void listener_run(void *arg)
     poller_forget(s->poller, s->acceptor.fd);
     server_acceptor_close(&s->acceptor);
     s->acceptor.is_paused = false;
-    while (!close_idle(&l) && l.now_us < s->stop_deadline_us)
+    while (!close_idle_conns(&l) && l.now_us < s->stop_deadline_us)
         run_loop_once(&l);
     close_all(&l);
 }

@@ -12,7 +12,7 @@
 #define IOVECS_MAX 64
 #define READ_BYTES ((size_t)128 << 10)
 
-static void release(const struct server_piece *p)
+static void release_piece(const struct server_piece *p)
 {
     if (p->release != NULL)
         p->release(p->arg);
@@ -20,8 +20,8 @@ static void release(const struct server_piece *p)
 
 void server_output_fini(struct server_output *o)
 {
-    for (size_t i = o->first; i < o->count; i++)
-        release(&o->pieces[i]);
+    for (size_t i = o->first_unsent; i < o->count; i++)
+        release_piece(&o->pieces[i]);
     free(o->pieces);
     *o = (struct server_output){0};
 }
@@ -30,12 +30,12 @@ void server_output_add(struct server_output *o, const struct server_piece *p)
 {
     if (p->len > 0 && ARRAY_ROOM(o->pieces, o->count, o->cap)) {
         o->pieces[o->count++] = *p;
-        o->size += p->len;
+        o->unsent_bytes += p->len;
         return;
     }
     if (p->len > 0)
         o->has_failed = true;
-    release(p);
+    release_piece(p);
 }
 
 void server_output_add_shared(struct server_output *o, const struct server_shared_bytes *s)
@@ -64,9 +64,9 @@ void server_output_add_buf(struct server_output *o, struct buf *b)
 /* Removes n sent bytes from the front of the output, and releases the pieces that are finished. */
 static void consume_sent(struct server_output *o, uint64_t n)
 {
-    o->size -= n;
+    o->unsent_bytes -= n;
     while (n > 0) {
-        struct server_piece *p = &o->pieces[o->first];
+        struct server_piece *p = &o->pieces[o->first_unsent];
 
         if (n < p->len) {
             p->len -= n;
@@ -76,10 +76,10 @@ static void consume_sent(struct server_output *o, uint64_t n)
             return;
         }
         n -= p->len;
-        release(p);
-        o->first++;
+        release_piece(p);
+        o->first_unsent++;
     }
-    if (o->first == o->count)
+    if (o->first_unsent == o->count)
         server_output_fini(o);
 }
 
@@ -95,7 +95,8 @@ static enum net_io send_pieces(const struct server_output *o, struct net_link *l
     size_t count = 0, total = 0;
     bool has_read = false;
 
-    for (size_t i = o->first; i < o->count && count < IOVECS_MAX && total < max && !has_read; i++) {
+    for (size_t i = o->first_unsent; i < o->count && count < IOVECS_MAX && total < max && !has_read;
+         i++) {
         const struct server_piece *p = &o->pieces[i];
         size_t len = (size_t)DI_MIN(p->len, max - total);
         const char *bytes = p->bytes;
@@ -114,8 +115,10 @@ static enum net_io send_pieces(const struct server_output *o, struct net_link *l
     if (count == 0)
         return NET_IO_BROKEN; /* a read failed, so the response cannot be completed */
 
-    /* The kernel may delay a small packet for more bytes, but only if max lets them follow. */
-    const bool more_follows = total < o->size && total < max;
+    /*
+     * Let the kernel delay a small packet only if more output remains and `max` allows sending it.
+     */
+    const bool more_follows = total < o->unsent_bytes && total < max;
 
     return net_link_send(l, v, count, more_follows, taken);
 }
@@ -135,7 +138,7 @@ static enum net_io send_with_read_buffer(const struct server_output *o, struct n
 static enum net_io send_some(const struct server_output *o, struct net_link *l, uint64_t max,
                              size_t *taken)
 {
-    for (size_t i = o->first; i < o->count; i++)
+    for (size_t i = o->first_unsent; i < o->count; i++)
         if (o->pieces[i].bytes == NULL)
             return send_with_read_buffer(o, l, max, taken);
     return send_pieces(o, l, max, NULL, taken);
@@ -146,7 +149,7 @@ enum net_io server_output_send(struct server_output *o, struct net_link *l, uint
 {
     enum net_io result = net_link_flush(l);
 
-    while (result == NET_IO_DONE && !o->has_failed && o->size > 0 && max > 0) {
+    while (result == NET_IO_DONE && !o->has_failed && o->unsent_bytes > 0 && max > 0) {
         size_t taken = 0;
 
         result = send_some(o, l, max, &taken);

@@ -21,9 +21,9 @@ struct server_piece {
 };
 
 struct server_output {
-    struct server_piece *pieces; /* pieces[first] to pieces[count - 1] are still to be sent */
-    size_t first, count, cap;
-    uint64_t size;   /* how many bytes are still to be sent */
+    struct server_piece *pieces; /* the unsent ones are first_unsent to count - 1 */
+    size_t first_unsent, count, cap;
+    uint64_t unsent_bytes;
     bool has_failed; /* out of memory: a piece was lost, so the output is invalid */
 };
 
@@ -38,7 +38,7 @@ void server_output_add_buf(struct server_output *o, struct buf *b);
 
 static inline bool server_output_is_empty(const struct server_output *o)
 {
-    return o->size == 0 && !o->has_failed;
+    return o->unsent_bytes == 0 && !o->has_failed;
 }
 
 /*

@@ -43,13 +43,13 @@ void server_conn_send_buf(struct server_conn *c, struct buf *b)
     server_output_add_buf(&c->out, b);
 }
 
-void server_conn_send_later(struct server_conn *c, struct buf *b)
+void server_conn_send_delayed(struct server_conn *c, struct buf *b)
 {
-    assert(c->delayed.len == 0);
+    assert(c->delayed_output.len == 0);
     /* Close the connection if b is incomplete, or the client would wait for the missing bytes. */
     if (buf_status(b) != DI_OK)
         c->out.has_failed = true;
-    c->delayed = *b;
+    c->delayed_output = *b;
     buf_init(b, b->max);
 }
 
@@ -60,18 +60,18 @@ void server_conn_send_shared(struct server_conn *c, const void *bytes, size_t le
                                    .bytes = bytes, .len = len, .release = release, .arg = arg});
 }
 
-void server_conn_send_read(struct server_conn *c, server_read_fn *read, uint64_t offset,
-                           uint64_t len, void (*release)(void *arg), void *arg)
+void server_conn_send_from_reader(struct server_conn *c, server_read_fn *read, uint64_t offset,
+                                  uint64_t len, void (*release)(void *arg), void *arg)
 {
     server_output_add(
         &c->out, &(struct server_piece){
                      .read = read, .offset = offset, .len = len, .release = release, .arg = arg});
 }
 
-void server_conn_close_after(struct server_conn *c)
+void server_conn_close_after_send(struct server_conn *c)
 {
-    if (c->ending == ENDING_NONE)
-        c->ending = ENDING_CLOSE;
+    if (c->close_mode == ENDING_NONE)
+        c->close_mode = ENDING_CLOSE;
 }
 
 struct server_token server_conn_park(struct server_conn *c)

@@ -46,8 +46,8 @@ static unsigned connections_max_by_rlimit(void)
 
 static void apply_defaults(struct server_config *cfg)
 {
-    if (cfg->workers == 0)
-        cfg->workers = 1;
+    if (cfg->worker_count == 0)
+        cfg->worker_count = 1;
     if (cfg->connections_max == 0)
         cfg->connections_max = CONNECTIONS_CAP;
     /*
@@ -58,12 +58,12 @@ static void apply_defaults(struct server_config *cfg)
         cfg->idle_timeout_us = IDLE_US;
     if (cfg->head_timeout_us == 0)
         cfg->head_timeout_us = HEAD_US;
-    if (cfg->send_check_us == 0)
-        cfg->send_check_us = SEND_US;
+    if (cfg->send_check_interval_us == 0)
+        cfg->send_check_interval_us = SEND_US;
     if (cfg->send_rate_min == 0)
         cfg->send_rate_min = SEND_RATE_MIN;
-    if (cfg->name == NULL)
-        cfg->name = "net";
+    if (cfg->thread_prefix == NULL)
+        cfg->thread_prefix = "net";
 }
 
 static enum di_err open_poller(struct server *s)
@@ -92,7 +92,7 @@ static enum di_err create_resources(struct server *s, char why[SERVER_WHY_SIZE])
     err = net_waker_new(&s->waker);
     if (err != DI_OK)
         return err;
-    err = server_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
+    err = server_acceptor_open(&s->acceptor, &s->cfg.listen_addr, &s->addr, why);
     if (err != DI_OK && s->cfg.listen_failed != NULL)
         *s->cfg.listen_failed = true;
     if (err != DI_OK)
@@ -103,12 +103,13 @@ static enum di_err create_resources(struct server *s, char why[SERVER_WHY_SIZE])
 static enum di_err start_threads(struct server *s)
 {
     char name[16];
-    enum di_err err = worker_pool_start(&s->pool, s->cfg.workers, s->cfg.name);
+    enum di_err err = worker_pool_start(&s->pool, s->cfg.worker_count, s->cfg.thread_prefix);
 
     if (err != DI_OK)
         return err;
-    snprintf(name, sizeof(name), "%.8s-net", s->cfg.name);
-    s->cfg.name = NULL; /* the string belongs to the caller, and may not outlive this call */
+    snprintf(name, sizeof(name), "%.8s-net", s->cfg.thread_prefix);
+    s->cfg.thread_prefix =
+        NULL; /* the string belongs to the caller, and may not outlive this call */
     err = thread_start(&s->listener, name, listener_run, s);
     if (err != DI_OK) {
         worker_pool_stop(&s->pool);
@@ -120,7 +121,7 @@ static enum di_err start_threads(struct server *s)
 /* Frees the server and all its parts except the worker pool. */
 static void free_server(struct server *s)
 {
-    struct server_adopted adopted;
+    struct server_adopted_conn adopted;
 
     while (server_pop_adopted(s, &adopted)) {
         net_link_close(&(struct net_link){.fd = adopted.fd});
@@ -231,7 +232,7 @@ void server_respond(struct server *s, struct server_token token, struct buf *hea
 
 void server_serve_again(struct server *s, struct server_token token, struct slice request)
 {
-    struct server_response response = {.is_request = true};
+    struct server_response response = {.is_requeued_request = true};
 
     buf_init(&response.head, SIZE_MAX);
     buf_append(&response.head, request.p, request.n);

@@ -52,14 +52,15 @@ struct server_conn *conn_queue_pop(struct conn_queue *q);
  * A connection has one owner at a time, the thread that made it BUSY. Only the owner touches its
  * socket, its input and its output.
  *
- *      FREE --open--> BUSY --release--> IDLE --claim--> BUSY --close--> FREE
+ *       FREE --open--> BUSY --release--> IDLE --claim--> BUSY --close--> FREE
  *
- * Events for a BUSY connection accumulate in server_conn.events. The owner cannot release the
- * connection until it has handled them, so no event is lost, although the poller is edge-triggered.
+ * Events for a BUSY connection accumulate in server_conn.pending_events. The owner cannot release
+ * the connection until it has handled them, so no event is lost, although the poller is
+ * edge-triggered.
  */
 enum conn_state { CONN_FREE, CONN_IDLE, CONN_BUSY };
 
-/* A bit in server_conn.events, besides the POLLER_* events: server_conn.response is set. */
+/* Set in server_conn.pending_events, beside POLLER_*, when server_conn.response is set. */
 #define CONN_EVENT_RESPONSE (1U << 8)
 
 /* How often the listener wakes up while a short timeout runs, or while a worker is being woken. */
@@ -77,9 +78,9 @@ enum conn_state { CONN_FREE, CONN_IDLE, CONN_BUSY };
  *                                        latest byte
  *    SKIP       a body to discard        head_timeout_us, more for    closes
  *                                        a long body
- *    SEND       room in the socket       send_check_us; again if the  closes
+ *    SEND       room in the socket       send_check_interval_us; again if the  closes
  *                                        client read at send_rate_min
- *    LATER      server_conn_send_later   100 ms                       queues the delayed part
+ *    LATER      server_conn_send_delayed   100 ms                       queues the delayed part
  *    PARKED     server_respond           for ever; 2 s if the client  closes, notifies the service
  *                                        has half-closed
  *    LINGER     the client's close       2 s                          closes
@@ -97,7 +98,7 @@ enum server_phase {
 };
 
 /* What happens to a connection once its output is sent. */
-enum server_ending {
+enum server_close_mode {
     ENDING_NONE,
     ENDING_CLOSE, /* close the connection; first discard any input that is unread */
     /* Discard input until the client closes, since a reset could destroy the response. */
@@ -109,7 +110,7 @@ struct server_response {
     struct buf head;
     struct server_shared_bytes pieces[SERVER_SHARED_MAX]; /* sent after head */
     size_t piece_count;
-    bool is_request; /* head holds the request instead, for serve() to handle again */
+    bool is_requeued_request; /* head holds the request instead, for serve() to handle again */
 };
 void server_response_free(struct server_response *a);
 
@@ -117,8 +118,8 @@ struct server_conn {
     struct lock lock;
     /* The lock guards the fields from here to upload_until_us. */
     enum conn_state state;
-    uint32_t generation; /* incremented each time the slot is reused */
-    unsigned events;     /* pending events for the owner: POLLER_*, CONN_EVENT_RESPONSE */
+    uint32_t generation;     /* incremented each time the slot is reused */
+    unsigned pending_events; /* POLLER_* and CONN_EVENT_RESPONSE, for the owner */
     struct server_response response;
     int64_t deadline_us; /* when the connection times out; valid in the state CONN_IDLE */
     enum server_upload_end upload_end;
@@ -135,32 +136,33 @@ struct server_conn {
     struct addr local; /* our end's address; its port is 0 until server_conn_local looks it up */
     struct buf in;
     struct server_output out;
-    struct buf delayed;        /* bytes to send 100 ms after the rest of the response */
+    struct buf delayed_output; /* bytes to send 100 ms after the rest of the response */
     struct server_frame frame; /* if message_len > 0, the input starts with a full message */
     /*
      * How much input is still to be discarded: the rest of a request's body, or the most that a
      * lingering close reads.
      */
-    uint64_t skip_left;
+    uint64_t discard_left_bytes;
     _Atomic(uint64_t)
-        *sent_counter;  /* the service's counter of sent bytes (server_conn_count_sent), or NULL */
-    uint64_t allowance; /* bytes that the rate limit still lets this connection send */
-    bool is_sender;     /* counted in server_throttle.senders */
+        *sent_counter; /* the service's counter of sent bytes (server_conn_count_sent), or NULL */
+    uint64_t send_allowance_bytes; /* bytes that the rate limit still lets this connection send */
+    bool is_sender;                /* counted in server_throttle.sender_count */
     enum server_phase phase;
-    int64_t phase_start_us;  /* when the current phase began */
-    uint64_t acked_at_start; /* bytes that the client had acknowledged when PHASE_SEND began */
-    uint64_t skip_at_start;  /* bytes of input to discard when the current phase began */
-    enum server_ending ending;
-    uint32_t watched_events; /* the events that poller_watch has registered */
-    bool is_readable;        /* input may be waiting, and the poller will not report it again */
-    bool is_write_blocked;   /* the socket's send buffer is full */
-    bool is_half_closed;     /* the client has shut down its sending side */
-    bool is_gone;            /* the connection is broken or detached, and must be closed */
-    bool is_parked;          /* a request waits for server_respond */
-    bool is_lingering;       /* all is sent, and input is discarded until the client closes */
-    bool is_refused;         /* the output is a short refusal, which the listener may send itself */
-    bool is_tether;          /* a duplicate of the socket keeps the TCP connection open */
-    bool is_tunnel;          /* the client came through a tunnel; only the listener sets this */
+    int64_t phase_start_us; /* when the current phase began */
+    uint64_t
+        acked_bytes_at_start; /* bytes that the client had acknowledged when PHASE_SEND began */
+    uint64_t discard_bytes_at_start; /* bytes of input to discard when the current phase began */
+    enum server_close_mode close_mode;
+    uint32_t watched_events;    /* the events that poller_watch has registered */
+    bool is_readable;           /* input may be waiting, and the poller will not report it again */
+    bool is_write_blocked;      /* the socket's send buffer is full */
+    bool is_half_closed;        /* the client has shut down its sending side */
+    bool is_broken_or_detached; /* the connection must be closed */
+    bool is_parked;             /* a request waits for server_respond */
+    bool is_lingering;          /* all is sent, and input is discarded until the client closes */
+    bool is_refused; /* the output is a short refusal, which the listener may send itself */
+    bool is_tether;  /* a duplicate of the socket keeps the TCP connection open */
+    bool is_tunnel;  /* the client came through a tunnel; only the listener sets this */
 };
 
 /*
@@ -211,7 +213,7 @@ struct server_token server_conn_token(const struct server_conn *c);
  */
 struct server_throttle {
     /* Bytes that a connection may send in one turn; 0: no limit. Written under lock. */
-    _Atomic(uint64_t) quantum;
+    _Atomic(uint64_t) quantum_bytes;
     atomic_bool was_limited; /* a limit was set at some time, so connections may be waiting */
     struct lock lock;
     /* The lock guards the fields from here on. */
@@ -219,7 +221,7 @@ struct server_throttle {
     /* A delay begins when the bucket is empty, and ends when no connection has bytes to send. */
     struct bucket_delays delays;
     struct conn_queue waiting;
-    unsigned senders; /* how many connections are sending, or wait for their turn */
+    unsigned sender_count; /* how many connections are sending, or wait for their turn */
 };
 void server_throttle_init(struct server_throttle *t, uint64_t rate);
 void server_throttle_fini(struct server_throttle *t);
@@ -237,7 +239,7 @@ bool server_throttle_acquire(struct server_throttle *t, struct server_conn *c);
  */
 bool server_throttle_enqueue(struct server_throttle *t, struct server_conn *c);
 /* Puts c's unused allowance back into the bucket. c's owner calls this when c stops sending. */
-void server_throttle_return(struct server_throttle *t, struct server_conn *c);
+void server_throttle_return_allowance(struct server_throttle *t, struct server_conn *c);
 /* Charges the limit for n bytes that were sent without an allowance. Any thread. */
 void server_throttle_spend(struct server_throttle *t, uint64_t n);
 
@@ -249,7 +251,7 @@ void server_throttle_grant(struct server_throttle *t, int64_t now_us, struct con
 /* Returns when the next waiting connection may send, or INT64_MAX if none waits. */
 int64_t server_throttle_next_grant_us(struct server_throttle *t);
 /* Removes the first waiting connection, for the listener to close. Returns NULL if none waits. */
-struct server_conn *server_throttle_drop(struct server_throttle *t);
+struct server_conn *server_throttle_pop_waiting(struct server_throttle *t);
 
 /* ---- conn_io.c ---- */
 
@@ -261,12 +263,12 @@ struct server_conn *server_throttle_drop(struct server_throttle *t);
  * queue. That happens because the listener never serves, and sends only refusals. A worker also
  * stops after a few milliseconds, so that other connections get their turn.
  */
-bool server_conn_work(struct server_conn *c, bool is_listener);
+bool server_conn_run_io(struct server_conn *c, bool is_listener);
 /*
  * Handles the two deadlines that are not errors: a pause has ended a message, or the delayed part
  * of a response is due. Returns false for any other deadline. Only c's owner may call this.
  */
-bool server_conn_continue(struct server_conn *c, int64_t now_us);
+bool server_conn_resume_at_deadline(struct server_conn *c, int64_t now_us);
 /* Queues the error response for `why`, after which c closes. Only c's owner may call this. */
 void server_conn_refuse(struct server_conn *c, enum server_refusal why);
 
@@ -282,7 +284,7 @@ struct worker_pool {
     struct conn_queue jobs;   /* connections with work to do; the queue owns them */
     unsigned idle_count;      /* workers without a job */
     bool is_waking;           /* an idle worker has been signalled, and has not woken up yet */
-    int64_t waking_us;        /* when an idle worker was last signalled */
+    int64_t last_wakeup_us;   /* when an idle worker was last signalled */
     bool is_listener_waiting; /* the listener waits on `drained` for the job queue to empty */
     bool should_stop;
 };
@@ -295,11 +297,11 @@ void worker_pool_stop(struct worker_pool *p);
 void worker_pool_free(struct worker_pool *p);
 
 /* Moves all of jobs to the pool's queue. Returns whether it woke a worker. Any thread. */
-bool worker_pool_push(struct worker_pool *p, struct conn_queue *jobs);
+bool worker_pool_add_all(struct worker_pool *p, struct conn_queue *jobs);
 /* Adds c to the pool's queue. Returns whether it woke a worker. Any thread. */
 bool worker_pool_add(struct worker_pool *p, struct server_conn *c);
 /* Removes a job that is left after worker_pool_stop, for the listener to close. NULL: none is left. */
-struct server_conn *worker_pool_drop(struct worker_pool *p);
+struct server_conn *worker_pool_pop_leftover(struct worker_pool *p);
 /*
  * Holds the listener back until the job queue is empty, for a millisecond at most. If the listener
  * read further messages while jobs wait, it would only compete with the workers for the processors.
@@ -312,8 +314,8 @@ bool worker_pool_wait_drained(struct worker_pool *p);
 /* ---- handover.c ---- */
 
 /* A connection that the listener is to serve as if it had accepted it. */
-struct server_adopted {
-    struct server_adopted *next;
+struct server_adopted_conn {
+    struct server_adopted_conn *next;
     int fd;
     struct addr remote;
     struct buf in;
@@ -333,7 +335,7 @@ void server_adopt(struct server *s, int fd, const struct addr *remote, const str
 /*
  * Removes the oldest connection that server_adopt has queued. Returns false if there is none.
  */
-bool server_pop_adopted(struct server *s, struct server_adopted *out);
+bool server_pop_adopted(struct server *s, struct server_adopted_conn *out);
 
 /* ---- tunnel_reverse.c ---- */
 
@@ -372,12 +374,12 @@ struct server {
     struct server_conn *conns; /* an array of cfg.connections_max slots */
     _Atomic(uint32_t)
         slots_used; /* how many slots of `conns` are initialised; the listener raises it */
-    _Atomic(uint64_t) uploads_begun;
+    _Atomic(uint64_t) uploads_started_count;
     _Atomic(unsigned) open_count;
     struct lock lock;
     /* The lock guards the fields from here on. */
     struct conn_queue free_slots; /* the slots of closed connections, for reuse */
-    struct server_adopted *adopted;
+    struct server_adopted_conn *adopted_conns;
     struct tunnel_dialer *dialer; /* NULL until the server has to open its first tunnel */
 };
 

@@ -49,7 +49,7 @@ int server_tether_new(struct server_conn *c)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     c->is_tether = true;
-    server_conn_close_after(c);
+    server_conn_close_after_send(c);
     return fd;
 }
 

@@ -19,11 +19,11 @@ void server_throttle_set(struct server_throttle *t, uint64_t rate)
     lock_acquire(&t->lock);
     bucket_init(&t->bucket, rate, now_us);
     t->delays = (struct bucket_delays){0};
-    if (t->senders > 0)
+    if (t->sender_count > 0)
         bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
     if (rate != 0)
         t->was_limited = true;
-    t->quantum = rate == 0 ? 0 : bucket_chunk_size(&t->bucket);
+    t->quantum_bytes = rate == 0 ? 0 : bucket_chunk_size(&t->bucket);
     lock_release(&t->lock);
 }
 
@@ -42,7 +42,7 @@ void server_throttle_fini(struct server_throttle *t)
 
 static bool take_quantum_locked(struct server_throttle *t, int64_t now_us)
 {
-    if (bucket_take(&t->bucket, t->quantum, now_us))
+    if (bucket_take(&t->bucket, t->quantum_bytes, now_us))
         return true;
     bucket_delays_record(&t->delays, true, now_us);
     return false;
@@ -56,9 +56,9 @@ bool server_throttle_acquire(struct server_throttle *t, struct server_conn *c)
     bool is_new = !c->is_sender;
 
     if (is_new) {
-        if (t->senders == 0)
+        if (t->sender_count == 0)
             bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
-        t->senders++;
+        t->sender_count++;
         c->is_sender = true;
     }
     /*
@@ -66,16 +66,16 @@ bool server_throttle_acquire(struct server_throttle *t, struct server_conn *c)
      * two turns in a row while other connections are sending, since those may be waiting for a
      * worker.
      */
-    const bool is_next = t->waiting.first == NULL && (is_new || t->senders == 1);
+    const bool is_next = t->waiting.first == NULL && (is_new || t->sender_count == 1);
     const bool taken = is_next && take_quantum_locked(t, now_us);
 
     if (taken)
-        c->allowance = t->quantum;
+        c->send_allowance_bytes = t->quantum_bytes;
     lock_release(&t->lock);
     return taken;
 }
 
-void server_throttle_return(struct server_throttle *t, struct server_conn *c)
+void server_throttle_return_allowance(struct server_throttle *t, struct server_conn *c)
 {
     if (!c->is_sender)
         return;
@@ -83,13 +83,13 @@ void server_throttle_return(struct server_throttle *t, struct server_conn *c)
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&t->lock);
-    bucket_return(&t->bucket, c->allowance);
-    if (--t->senders == 0) {
+    bucket_return(&t->bucket, c->send_allowance_bytes);
+    if (--t->sender_count == 0) {
         bucket_set_burst(&t->bucket, BUCKET_PAUSE_US, now_us);
         bucket_delays_record(&t->delays, false, now_us);
     }
     lock_release(&t->lock);
-    c->allowance = 0;
+    c->send_allowance_bytes = 0;
     c->is_sender = false;
 }
 
@@ -120,7 +120,7 @@ void server_throttle_grant(struct server_throttle *t, int64_t now_us, struct con
     while (t->waiting.first != NULL && take_quantum_locked(t, now_us)) {
         struct server_conn *c = conn_queue_pop(&t->waiting);
 
-        c->allowance = t->quantum;
+        c->send_allowance_bytes = t->quantum_bytes;
         conn_queue_add(jobs, c);
     }
     lock_release(&t->lock);
@@ -134,21 +134,21 @@ int64_t server_throttle_next_grant_us(struct server_throttle *t)
         return at_us;
     lock_acquire(&t->lock);
     if (t->waiting.first != NULL)
-        at_us = bucket_ready_time(&t->bucket, t->quantum);
+        at_us = bucket_ready_time(&t->bucket, t->quantum_bytes);
     lock_release(&t->lock);
     return at_us;
 }
 
-bool server_has_limit(const struct server *s)
+bool server_has_rate_limit(const struct server *s)
 {
-    return s->throttle.quantum != 0;
+    return s->throttle.quantum_bytes != 0;
 }
 
 bool server_is_throttled(struct server *s)
 {
     struct server_throttle *t = &s->throttle;
 
-    if (!server_has_limit(s))
+    if (!server_has_rate_limit(s))
         return false;
     lock_acquire(&t->lock);
     const bool is_throttled = bucket_delays_is_throttled(&t->delays, clock_mono_us());
@@ -156,7 +156,7 @@ bool server_is_throttled(struct server *s)
     return is_throttled;
 }
 
-struct server_conn *server_throttle_drop(struct server_throttle *t)
+struct server_conn *server_throttle_pop_waiting(struct server_throttle *t)
 {
     lock_acquire(&t->lock);
     struct server_conn *c = conn_queue_pop(&t->waiting);

@@ -21,16 +21,16 @@ struct tunnel_dialer {
     struct net_waker *waker;
     struct dial dials[DIALS_MAX];
     /* The server's lock guards the fields from here on. */
-    struct dial_request rings[RINGS_MAX];
-    size_t ring_count;
+    struct dial_request pending_requests[RINGS_MAX];
+    size_t pending_count;
 };
 
-static bool pop_ring(struct tunnel_dialer *p, struct dial_request *out)
+static bool pop_pending_request(struct tunnel_dialer *p, struct dial_request *out)
 {
     lock_acquire(&p->server->lock);
-    const bool has_one = p->ring_count > 0;
+    const bool has_one = p->pending_count > 0;
     if (has_one)
-        *out = p->rings[--p->ring_count];
+        *out = p->pending_requests[--p->pending_count];
     lock_release(&p->server->lock);
     return has_one;
 }
@@ -54,8 +54,8 @@ static void advance_dial(struct server *s, struct dial *d, bool is_ready)
 }
 
 /*
- * Begins to open the waiting tunnels in the free dials, and fills fds with what each dial waits
- * for. Returns when the dials need their next step, even without an event.
+ * Starts a dial for each pending tunnel while dial slots are free, and fills `fds` with what each
+ * dial waits for. Returns the time at which the dials must be advanced even without an event.
  */
 static int64_t begin_dials(struct tunnel_dialer *p, struct pollfd fds[DIALS_MAX])
 {
@@ -63,7 +63,7 @@ static int64_t begin_dials(struct tunnel_dialer *p, struct pollfd fds[DIALS_MAX]
     struct dial_request ring;
 
     for (size_t i = 0; i < DIALS_MAX; i++) {
-        while (p->dials[i].state == DIAL_OVER && pop_ring(p, &ring))
+        while (p->dials[i].state == DIAL_OVER && pop_pending_request(p, &ring))
             dial_begin(&p->dials[i], &ring);
         fds[i] = dial_pollfd(&p->dials[i]);
         if (fds[i].fd >= 0)
@@ -129,8 +129,8 @@ void server_connect_tunnel(struct server *s, const struct addr *rs, int64_t rtt_
 
     struct tunnel_dialer *p = s->dialer;
 
-    if (p != NULL && p->ring_count < RINGS_MAX) {
-        p->rings[p->ring_count++] =
+    if (p != NULL && p->pending_count < RINGS_MAX) {
+        p->pending_requests[p->pending_count++] =
             (struct dial_request){.server = *rs, .rtt_us = rtt_us, .cookie = cookie};
         net_waker_wake(p->waker);
     }

@@ -44,7 +44,7 @@ int server_tunnel_detach(struct server_conn *c, bool is_client)
     return fd;
 }
 
-bool server_tunnel_is_ready(int fd)
+bool server_tunnel_consume_ready_signal(int fd)
 {
     struct net_link link = {.fd = fd};
     char byte = 0;
@@ -58,10 +58,8 @@ void server_tunnel_close(int fd)
     net_link_close(&(struct net_link){.fd = fd});
 }
 
-/*
- * Peeks at `from`, and consumes only what `to` has taken. So a tunnel needs no buffer of its own.
- */
-enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved)
+/* Peeks at `from`, and consumes only what `to` has accepted, so a tunnel needs no buffer. */
+enum server_copy_status server_tunnel_copy(int from, int to, size_t max, size_t *moved)
 {
     struct net_link in = {.fd = from}, out = {.fd = to};
     char bytes[COPY_BYTES];

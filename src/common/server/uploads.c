@@ -16,7 +16,7 @@ void server_conn_begin_upload(struct server_conn *c, enum server_upload_end end)
     c->upload_end = end;
     c->upload_until_us = INT64_MAX;
     lock_release(&c->lock);
-    atomic_fetch_add(&c->server->uploads_begun, 1);
+    atomic_fetch_add(&c->server->uploads_started_count, 1);
 }
 
 void server_conn_expire_upload_locked(struct server_conn *c)
@@ -47,13 +47,13 @@ static bool refresh_upload(struct server_conn *c, int64_t now_us)
     return is_running;
 }
 
-struct server_uploads server_uploads(struct server *s)
+struct server_upload_counts server_uploads(struct server *s)
 {
     const int64_t now_us = clock_mono_us();
-    struct server_uploads uploads = {.begun = s->uploads_begun};
+    struct server_upload_counts uploads = {.started_count = s->uploads_started_count};
 
     for (uint32_t i = 0; i < s->slots_used; i++)
         if (refresh_upload(&s->conns[i], now_us))
-            uploads.running++;
+            uploads.running_count++;
     return uploads;
 }

@@ -29,11 +29,11 @@ static bool claim_wakeup_locked(struct worker_pool *p)
     if (!has_jobs(p) || p->is_waking || !can_run_another)
         return false;
     p->is_waking = true;
-    p->waking_us = clock_mono_us();
+    p->last_wakeup_us = clock_mono_us();
     return true;
 }
 
-bool worker_pool_push(struct worker_pool *p, struct conn_queue *jobs)
+bool worker_pool_add_all(struct worker_pool *p, struct conn_queue *jobs)
 {
     struct server_conn *c;
 
@@ -57,10 +57,10 @@ bool worker_pool_add(struct worker_pool *p, struct server_conn *c)
 
     conn_queue_init(&one);
     conn_queue_add(&one, c);
-    return worker_pool_push(p, &one);
+    return worker_pool_add_all(p, &one);
 }
 
-struct server_conn *worker_pool_drop(struct worker_pool *p)
+struct server_conn *worker_pool_pop_leftover(struct worker_pool *p)
 {
     lock_acquire(&p->lock);
     struct server_conn *c = conn_queue_pop(&p->jobs);
@@ -69,10 +69,10 @@ struct server_conn *worker_pool_drop(struct worker_pool *p)
 }
 
 /* Is there only one job, for which a worker has just been woken? */
-static bool is_handed_over_locked(const struct worker_pool *p)
+static bool is_only_job_claimed_locked(const struct worker_pool *p)
 {
     return p->is_waking && p->jobs.first->next == NULL &&
-           clock_mono_us() < p->waking_us + MAX_WAIT_US;
+           clock_mono_us() < p->last_wakeup_us + MAX_WAIT_US;
 }
 
 bool worker_pool_wait_drained(struct worker_pool *p)
@@ -80,7 +80,7 @@ bool worker_pool_wait_drained(struct worker_pool *p)
     bool in_time = true;
 
     lock_acquire(&p->lock);
-    const bool is_handed_over = has_jobs(p) && is_handed_over_locked(p);
+    const bool is_handed_over = has_jobs(p) && is_only_job_claimed_locked(p);
 
     if (has_jobs(p) && !is_handed_over) {
         int64_t deadline_us = clock_mono_us() + MAX_WAIT_US;
@@ -148,7 +148,7 @@ static void run_worker(void *arg)
     struct server_conn *c;
 
     while ((c = wait_for_job(p)) != NULL)
-        if (server_conn_work(c, false))
+        if (server_conn_run_io(c, false))
             worker_pool_add(p,
                             c); /* c has more to do, but the other queued connections come first */
 }

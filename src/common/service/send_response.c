@@ -123,7 +123,7 @@ void service_head_end(struct buf *head, bool close)
 void service_close_if_requested(struct server_conn *c, const struct wire_request *r)
 {
     if (r->should_close)
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
 }
 
 enum coding service_choose_coding(const struct wire_request *r)
@@ -227,7 +227,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
                   NULL, 0);
     server_conn_send_buf(q->conn, &out);
     if (q->wire->should_close || wire_status_closes(status))
-        server_conn_close_after(q->conn);
+        server_conn_close_after_send(q->conn);
 }
 
 /*
@@ -438,7 +438,7 @@ bool service_park(struct service_request *q, int64_t wait_us, const void *reques
         return true;
     /* A parked connection accepts a response only through its token. */
     free(copy);
-    server_conn_close_after(q->conn);
+    server_conn_close_after_send(q->conn);
     service_respond_failure(q->service, token, server_conn_remote(q->conn), DI_BUSY);
     return true;
 }

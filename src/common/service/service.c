@@ -15,13 +15,13 @@
 enum frame_status service_frame(void *ctx, struct server_frame *f, const char *data, size_t len)
 {
     (void)ctx;
-    struct wire_frame frame = {.scanned = f->scanned};
+    struct wire_frame frame = {.scanned = f->scanned_bytes};
     enum wire_parse_status result = wire_frame_any_form(&frame, data, len);
     *f = (struct server_frame){
-        .scanned = frame.scanned,
+        .scanned_bytes = frame.scanned,
         .message_len = result == WIRE_COMPLETE ? frame.head_len : 0,
-        .skip_len = frame.body_len,
-        .ends_by_pause = result == WIRE_INCOMPLETE && frame.form == WIRE_LINE,
+        .discard_len = frame.body_len,
+        .can_end_by_pause = result == WIRE_INCOMPLETE && frame.form == WIRE_LINE,
     };
     if (result == WIRE_COMPLETE)
         return FRAME_COMPLETE;
@@ -94,7 +94,7 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
     int status = wire_parse_any_form(message, len, &wire, &fault);
     /* The one-line form's CLOSE CONNECTION. */
     if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
-        server_conn_close_after(c);
+        server_conn_close_after_send(c);
         return;
     }
     if (s->is_compression_off)
@@ -153,16 +153,16 @@ enum di_err service_init(struct service *s, const struct list_source *lists)
 enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
 {
     static const struct server_callbacks callbacks = {
-        .frame = service_frame,
+        .find_frame = service_frame,
         .serve = on_message,
-        .refuse = service_refuse,
+        .write_refusal = service_refuse,
         .on_refused = on_refused,
-        .on_dropped = on_dropped,
+        .on_parked_closed = on_dropped,
         .tick = on_tick,
     };
-    cfg.message_max = WIRE_HTTP_HEAD_MAX;
-    cfg.name = s->role->name;
-    STATS_SET(s->stats, workers, cfg.workers);
+    cfg.message_max_bytes = WIRE_HTTP_HEAD_MAX;
+    cfg.thread_prefix = s->role->name;
+    STATS_SET(s->stats, workers, cfg.worker_count);
     return server_start(&cfg, &callbacks, s, s->stats, &s->server, why);
 }
 

@@ -20,7 +20,7 @@ static bool should_linger(const struct batch_session *s)
     /*
      * On a fast network, this peer can finish before the peers it waited for have sent a request.
      */
-    return s->waited_for_peers || peer_uploads(s->peer).begun > 0;
+    return s->waited_for_peers || peer_uploads(s->peer).started_count > 0;
 }
 
 /* Stops downloads started by `sync`, which must not outlive the script. */
@@ -43,18 +43,18 @@ static bool wait_until_idle(struct peer *peer)
 {
     const int64_t start_us = clock_mono_us();
     int64_t busy_us = start_us;
-    struct server_uploads before = peer_uploads(peer);
+    struct server_upload_counts before = peer_uploads(peer);
 
     while (input_sleep(POLL_INTERVAL_US) != INPUT_SIGNAL && peer_is_registered(peer)) {
         const int64_t now_us = clock_mono_us();
-        const struct server_uploads uploads = peer_uploads(peer);
+        const struct server_upload_counts uploads = peer_uploads(peer);
 
         /*
          * Other scripts keep serving while this peer has idle connections to them. A stopped download
          * may leave a new idle connection at any time.
          */
         peer_close_idle(peer);
-        if (before.running > 0 || uploads.begun > before.begun)
+        if (before.running_count > 0 || uploads.started_count > before.started_count)
             busy_us = now_us;
         if (now_us - busy_us >= IDLE_TIMEOUT_S * CLOCK_US_PER_S)
             break;

@@ -90,7 +90,7 @@ uint64_t serve_files_requested(struct serve *s)
     return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companion_requests;
 }
 
-struct server_uploads serve_uploads(struct serve *s)
+struct server_upload_counts serve_uploads(struct serve *s)
 {
     return server_uploads(s->service.server);
 }

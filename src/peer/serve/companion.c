@@ -174,7 +174,7 @@ static void send_companion_file(struct service_request *q)
         coding = CODING_IDENTITY;
     if (coding == CODING_IDENTITY) {
         (void)send_head(q, &f.sha256, (struct slice){NULL, (size_t)f.id.size_bytes}, coding);
-        server_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+        server_conn_send_from_reader(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         send_coded(q, &f.sha256, &coded, coding);
         close_file(s);
@@ -266,7 +266,7 @@ void serve_public_companion(struct service_request *q, const char *name)
     server_conn_send_buf(q->conn, &head);
     if (status == 200 && q->wire->method == WIRE_HTTP_GET) {
         clients_on_companion(q, companion_name(c));
-        server_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+        server_conn_send_from_reader(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         close_file(s);
     }

@@ -191,7 +191,7 @@ static enum frame_status frame(void *ctx, struct server_frame *f, const char *da
 
 TEST(starting_fails_cleanly)
 {
-    struct server_callbacks service = {.frame = frame};
+    struct server_callbacks service = {.find_frame = frame};
     struct stats_counters stats = {0};
     unsigned before = line_count_fds();
     enum di_err err = DI_NOMEM;

@@ -47,7 +47,7 @@ TEST(the_server_keeps_its_port)
         const int reserved = reserve_port(&to.port);
 
         ipv6_errno = errors[i];
-        cfg.listen = (struct addr){.port = to.port};
+        cfg.listen_addr = (struct addr){.port = to.port};
         struct line_service *ls = line_service_start(&cfg);
 
         assert_int_equal(server_addr(ls->server)->port, to.port);

@@ -81,7 +81,7 @@ static void fill(struct server_output *o)
         o, &(struct server_piece){
                .read = read_text, .offset = 2, .len = 6, .release = release, .arg = to_read});
     server_output_add_shared(o, &(struct server_shared_bytes){"end", 3, NULL, NULL});
-    assert_int_equal(o->size, strlen(all));
+    assert_int_equal(o->unsent_bytes, strlen(all));
 }
 
 TEST(pieces_arrive_in_order_whatever_the_socket_takes)
@@ -113,7 +113,7 @@ TEST(not_a_byte_more_is_sent_than_allowed)
         sink.room = SIZE_MAX;
         fill(&o);
         while (!server_output_is_empty(&o)) {
-            uint64_t sent = 0, due = o.size < max ? o.size : max;
+            uint64_t sent = 0, due = o.unsent_bytes < max ? o.unsent_bytes : max;
 
             assert_int_equal(server_output_send(&o, &door, max, &sent), NET_IO_DONE);
             assert_int_equal(sent, due);
@@ -132,7 +132,7 @@ TEST(all_kinds_of_pieces_leave_in_one_call)
     memset(&sink, 0, sizeof(sink));
     sink.room = SIZE_MAX;
     fill(&o);
-    o.size -= o.pieces[--o.count].len; /* what is read ends a call */
+    o.unsent_bytes -= o.pieces[--o.count].len; /* what is read ends a call */
     assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_DONE);
     assert_int_equal(sink.calls, 1);
     assert_false(sink.more);

@@ -36,7 +36,7 @@ static struct line_service *start_with_one_worker(void)
     struct server_config cfg = line_config();
 
     cfg.send_rate_max = RATE;
-    cfg.workers = 1;
+    cfg.worker_count = 1;
     return line_service_start(&cfg);
 }
 
@@ -207,7 +207,7 @@ TEST(a_client_that_waits_for_the_limit_is_not_slow)
 
     cfg.send_rate_max = 9000;
     cfg.send_rate_min = 30000;
-    cfg.send_check_us = 20 * CLOCK_US_PER_MS;
+    cfg.send_check_interval_us = 20 * CLOCK_US_PER_MS;
 
     struct line_service *ls = line_service_start(&cfg);
 

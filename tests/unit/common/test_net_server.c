@@ -343,7 +343,7 @@ TEST(one_port_serves_ipv4_and_ipv6)
         skip();
     }
     close(probe);
-    memset(cfg.listen.ip, 0, sizeof(cfg.listen.ip));
+    memset(cfg.listen_addr.ip, 0, sizeof(cfg.listen_addr.ip));
     cfg.bound_addr = &at;
 
     struct line_service *ls = line_service_start(&cfg);
@@ -366,7 +366,7 @@ ON_A_SERVER(a_port_in_use_is_named)
     struct stats_counters stats = {0};
     char why[160] = "";
 
-    cfg.listen = *addr_of(state);
+    cfg.listen_addr = *addr_of(state);
     assert_int_equal(server_start(&cfg, &service, NULL, &stats, &server, why), DI_IN_USE);
     assert_non_null(strstr(why, "127.0.0.1:"));
     assert_non_null(strstr(why, "in use"));

@@ -24,7 +24,7 @@ TEST(stopping_waits_for_requests_and_answers_under_way)
 {
     struct server_config cfg = line_config();
 
-    cfg.workers = 1;
+    cfg.worker_count = 1;
 
     struct line_service *ls = line_service_start(&cfg);
     int held = line_connect(server_addr(ls->server));
@@ -61,7 +61,8 @@ TEST(stopping_waits_no_longer_than_it_may)
 {
     struct server_config cfg = line_config();
 
-    cfg.send_check_us = 3600 * CLOCK_US_PER_S; /* so nothing else ends the wait for this reader */
+    cfg.send_check_interval_us =
+        3600 * CLOCK_US_PER_S; /* so nothing else ends the wait for this reader */
 
     struct line_service *ls = line_service_start(&cfg);
     int fd = line_connect_narrow(server_addr(ls->server));

@@ -63,23 +63,23 @@ struct server_token {
     uint32_t generation;
 };
 
-/* The result of the frame() callback. */
+/* The result of the find_frame() callback. */
 enum frame_status { FRAME_INCOMPLETE, FRAME_COMPLETE, FRAME_MALFORMED };
-/* Filled by the service's frame callback; zeroed by the server before each message. */
+/* Filled in by the service's find_frame callback; zeroed by the server before each message. */
 struct server_frame {
-    size_t scanned;     /* for the service's own use: how many bytes it has searched */
-    size_t message_len; /* with FRAME_COMPLETE: how many bytes to hand to serve() */
-    uint64_t skip_len;  /* with FRAME_COMPLETE: the length of a body to read and discard */
+    size_t scanned_bytes; /* for the service's own use: how many bytes it has searched */
+    size_t message_len;   /* with FRAME_COMPLETE: how many bytes to hand to serve() */
+    uint64_t discard_len; /* with FRAME_COMPLETE: the length of a body to read and discard */
     /*
      * With FRAME_INCOMPLETE: treat the input as a complete message if the client pauses for
      * SERVER_PAUSE_US, or closes its end.
      */
-    bool ends_by_pause;
+    bool can_end_by_pause;
 };
 #define SERVER_PAUSE_US ((int64_t)150000)
 
 enum server_refusal {
-    SERVER_REFUSE_BAD,     /* the service's frame() found malformed input (FRAME_MALFORMED) */
+    SERVER_REFUSE_BAD,     /* find_frame() returned FRAME_MALFORMED */
     SERVER_REFUSE_TIMEOUT, /* the message was not complete in time (status 408) */
     SERVER_REFUSE_BUSY,    /* too many connections are open (status 503) */
     SERVER_REFUSE_LIMIT    /* the client's address connects too often (status 429) */
@@ -91,26 +91,28 @@ struct server_callbacks {
      * Finds the end of the message that starts at data, and changes nothing but *f. The listener or
      * a worker calls it.
      */
-    enum frame_status (*frame)(void *ctx, struct server_frame *f, const char *data, size_t len);
+    enum frame_status (*find_frame)(void *ctx, struct server_frame *f, const char *data,
+                                    size_t len);
     /*
      * Serves one complete message, on a worker. It must respond with server_conn_send_* or defer
-     * the response with server_conn_park. It may call server_conn_close_after.
+     * the response with server_conn_park. It may call server_conn_close_after_send.
      */
     void (*serve)(void *ctx, struct server_conn *c, const char *message, size_t len);
     /*
      * Appends to out the error response that the client gets before its connection closes. data is
      * what the client has sent so far. Called by the listener or a worker.
      */
-    void (*refuse)(void *ctx, enum server_refusal why, const char *data, size_t len,
-                   struct buf *out);
+    void (*write_refusal)(void *ctx, enum server_refusal why, const char *data, size_t len,
+                          struct buf *out);
     /*
-     * Passes the input and the response to the service after refuse(), for logging. Not called for
-     * clients that are rejected on accept. Called by the listener or a worker. May be NULL.
+     * Passes the input and the response to the service after write_refusal(), for logging. Not
+     * called for clients that are rejected on accept. Called by the listener or a worker. May be
+     * NULL.
      */
     void (*on_refused)(void *ctx, struct server_conn *c, const struct buf *data,
                        const struct buf *response);
     /* The listener calls this when a connection closes while its request is parked. May be NULL. */
-    void (*on_dropped)(void *ctx, struct server_token token);
+    void (*on_parked_closed)(void *ctx, struct server_token token);
     /*
      * The listener calls this once a second while connections are open, and after server_wake.
      * May be NULL.
@@ -119,18 +121,18 @@ struct server_callbacks {
 };
 
 struct server_config {
-    struct addr listen;       /* port 0 picks a free port; the host :: includes IPv4 */
-    unsigned workers;         /* the number of worker threads; 0 counts as 1 */
-    unsigned connections_max; /* capped by the descriptor limit; 0 asks for that cap */
-    size_t message_max;       /* the server refuses an unfinished head of this many bytes */
-    int64_t idle_timeout_us;  /* the timeout between two messages; 0: 60 s */
-    int64_t head_timeout_us;  /* the timeout from a head's first byte to its last; 0: 10 s */
-    int64_t send_check_us;    /* how often the server checks that a client reads; 0: 10 s */
-    uint64_t send_rate_min;   /* bytes/s; a slower reader is disconnected; 0: 100 */
-    uint64_t send_rate_max;   /* bytes/s to all connections together; 0: no limit */
-    const char *name;         /* the prefix of the threads' names, at most 8 characters */
-    struct addr *bound_addr;  /* receives the bound address before a thread starts; may be NULL */
-    bool *listen_failed;      /* set to true if the port cannot be opened; may be NULL */
+    struct addr listen_addr;        /* port 0 picks a free port; the host :: includes IPv4 */
+    unsigned worker_count;          /* 0 counts as 1 */
+    unsigned connections_max;       /* capped by the descriptor limit; 0: use that cap */
+    size_t message_max_bytes;       /* the server refuses an unfinished head of this many bytes */
+    int64_t idle_timeout_us;        /* the timeout between two messages; 0: 60 s */
+    int64_t head_timeout_us;        /* the timeout from a head's first byte to its last; 0: 10 s */
+    int64_t send_check_interval_us; /* how often the server checks that a client reads; 0: 10 s */
+    uint64_t send_rate_min;         /* bytes/s; a slower reader is disconnected; 0: 100 */
+    uint64_t send_rate_max;         /* bytes/s to all connections together; 0: no limit */
+    const char *thread_prefix;      /* for thread names; at most 8 characters */
+    struct addr *bound_addr; /* receives the bound address before a thread starts; may be NULL */
+    bool *listen_failed;     /* set to true if the port cannot be opened; may be NULL */
 };
 
 /*
@@ -146,7 +148,7 @@ const struct addr *server_addr(const struct server *s);
 /* Changes send_rate_max, even for responses in progress. Any thread. */
 void server_set_rate_limit(struct server *s, uint64_t rate);
 /* Is send_rate_max above 0? Any thread. */
-bool server_has_limit(const struct server *s);
+bool server_has_rate_limit(const struct server *s);
 /* Has send_rate_max been delaying responses for most of the recent past? Any thread. */
 bool server_is_throttled(struct server *s);
 /*
@@ -183,17 +185,17 @@ void server_conn_send_shared(struct server_conn *c, const void *bytes, size_t le
  * read(arg, ...) whenever the socket is writable. If read fails, the connection closes early.
  * Borrows arg until it calls release(arg).
  */
-void server_conn_send_read(struct server_conn *c, server_read_fn *read, uint64_t offset,
-                           uint64_t len, void (*release)(void *arg), void *arg);
+void server_conn_send_from_reader(struct server_conn *c, server_read_fn *read, uint64_t offset,
+                                  uint64_t len, void (*release)(void *arg), void *arg);
 /*
  * Sends b 100 ms after the rest of the response, for clients that expect b in a separate recv().
  * Call it at most once per request. Takes the buffer's memory.
  */
-void server_conn_send_later(struct server_conn *c, struct buf *b);
+void server_conn_send_delayed(struct server_conn *c, struct buf *b);
 /* Adds all bytes that c sends from now on to the counter *sent, which must outlive the server. */
 void server_conn_count_sent(struct server_conn *c, _Atomic(uint64_t) *sent);
 /* Closes the connection once everything is sent, including the response to a parked request. */
-void server_conn_close_after(struct server_conn *c);
+void server_conn_close_after_send(struct server_conn *c);
 /*
  * Hands the connection to the server `to`, which serves the current message and all later ones.
  * Call it instead of responding. The connection must not use TLS.

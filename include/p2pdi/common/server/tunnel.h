@@ -47,10 +47,10 @@ void server_conn_exempt_from_quota(struct server_conn *c);
  * Has the peer sent the LF that signals it is ready for tunnels (net_stream_expect_tunnel_signals)? Consumes
  * that byte from fd, the peer's tether.
  */
-bool server_tunnel_is_ready(int fd);
+bool server_tunnel_consume_ready_signal(int fd);
 void server_tunnel_close(int fd);
 
-enum server_copy {
+enum server_copy_status {
     SERVER_COPY_MORE,
     SERVER_COPY_WANTS_READ,
     SERVER_COPY_WANTS_WRITE,
@@ -60,6 +60,6 @@ enum server_copy {
  * Copies at most max bytes between two sockets without waiting, and adds their number to *moved.
  * When `from` ends, shuts down the sending side of `to`.
  */
-enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved);
+enum server_copy_status server_tunnel_copy(int from, int to, size_t max, size_t *moved);
 
 #endif

@@ -4,9 +4,9 @@
 
 #include "p2pdi/common/server/server.h"
 
-struct server_uploads {
-    uint64_t begun; /* uploads since the server started */
-    size_t running; /* connections whose upload has not ended */
+struct server_upload_counts {
+    uint64_t started_count; /* uploads since the server started */
+    size_t running_count;   /* connections whose upload has not ended */
 };
 
 /* When an upload ends. */
@@ -30,6 +30,6 @@ void server_conn_expire_upload(struct server_conn *c);
  * Counts the uploads, and restarts the idle timeouts of their connections. It scans every
  * connection, so do not call it for each request. Any thread.
  */
-struct server_uploads server_uploads(struct server *s);
+struct server_upload_counts server_uploads(struct server *s);
 
 #endif

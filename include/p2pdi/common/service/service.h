@@ -69,7 +69,7 @@ struct service {
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
 /*
- * Starts listening. Overrides cfg.name and cfg.message_max. On failure, `why` receives a message.
+ * Starts listening. Overrides cfg.name and cfg.message_max_bytes. On failure, `why` receives a message.
  */
 enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
