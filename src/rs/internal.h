@@ -329,7 +329,7 @@ struct peer_metrics_results {
         bool has_responded;     /* if false, the fields below are unknown */
         /* The peer has pages to search and read; older versions only list files. */
         bool has_library;
-        enum gate_web web;
+        enum gate_web_access web;
         uint32_t documents;
     } entries[PEER_METRICS_MAX];
     size_t count;
@@ -390,13 +390,13 @@ struct addr rs_list_local_addr(struct server_conn *c);
  * DI_NOMEM. With all_holds, the Holds column also has the values of Holds-On-Request.
  */
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
-                           const struct addr *local, bool all_holds, struct service_page **out)
+                           const struct addr *local, bool all_holds, struct shared_body **out)
     DI_MUST_CHECK;
 /*
  * Sets *out to the list's text without the row of the peer except_id; 0 omits no row. Returns the
  * number of rows in *out.
  */
-size_t rs_list_without(struct service_page *page, uint32_t except_id, struct service_body *out);
+size_t rs_list_without(struct shared_body *page, uint32_t except_id, struct service_body *out);
 
 /* ---- the server ------------------------------------------------------------------------------ */
 

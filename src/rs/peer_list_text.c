@@ -92,7 +92,7 @@ static enum di_err write_rows(const struct record_copies *all, struct buf *b,
     struct row_offset *rows = calloc(all->count + 1, sizeof(*rows));
     if (rows == NULL)
         return DI_NOMEM;
-    meta->index = rows;
+    meta->writer_data = rows;
     wire_peer_header_format(b);
     for (size_t i = 0; i < all->count; i++) {
         rows[i] = (struct row_offset){all->entries[i].peer_id, (uint32_t)b->len};
@@ -148,9 +148,9 @@ static enum list_lifetime read_version(void *ctx, const struct list_key *key,
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g);
     peer_index_version(g->index, version);
-    bool is_long = key->since[0] == '\0' && count_locked(g, key->kind) >= LONG_LIST_ROWS;
+    bool is_long = key->since_version[0] == '\0' && count_locked(g, key->kind) >= LONG_LIST_ROWS;
     lock_release(&g->lock);
-    return is_long ? LIST_LONG : LIST_WITH_TTLS;
+    return is_long ? LIST_ONE_SECOND : LIST_WITH_TTLS;
 }
 
 static int compare_by_peer_id(const void *a, const void *b)
@@ -169,7 +169,7 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key,
                                struct record_copies *all)
 {
     struct registry_time t = registry_tick_locked(g);
-    bool is_delta = key->since[0] != '\0';
+    bool is_delta = key->since_version[0] != '\0';
     size_t cap = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
     if (key->kind == RS_LIST_HTML)
         cap = DI_MIN(cap, RS_PAGE_ROWS_MAX);
@@ -177,8 +177,8 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key,
     if (all->entries == NULL)
         return DI_NOMEM;
     if (is_delta) {
-        const bool has_delta = peer_index_walk_since(g->index, slice_of(key->since), t.mono_us,
-                                                     t.wall_s, copy_record, all);
+        const bool has_delta = peer_index_walk_since(g->index, slice_of(key->since_version),
+                                                     t.mono_us, t.wall_s, copy_record, all);
         if (!has_delta || all->count > DELTA_ROWS_MAX)
             return DI_NOT_FOUND;
     } else {
@@ -198,11 +198,11 @@ static enum di_err write_records(const struct rs *rs, const struct list_key *key
 {
     meta->row_count = all->count;
     if (key->kind == RS_LIST_HTML) {
-        rs_page_write(text, meta, rs, &key->local, all->entries);
+        rs_page_write(text, meta, rs, &key->local_addr, all->entries);
         return DI_OK;
     }
     for (size_t i = 0; i < all->count; i++)
-        rs_rewrite_local_host(&all->entries[i], &key->local);
+        rs_rewrite_local_host(&all->entries[i], &key->local_addr);
     if (key->kind == RS_LIST_ROWS)
         return write_rows(all, text, meta);
     write_json(all, text);
@@ -251,7 +251,7 @@ static bool add_sampled(void *arg, const struct peer_record *r)
 }
 
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
-                           const struct addr *local, bool all_holds, struct service_page **out)
+                           const struct addr *local, bool all_holds, struct shared_body **out)
 {
     uint64_t seed = 0;
     struct sample sample = {.local = local, .all_holds = all_holds};
@@ -269,18 +269,18 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-size_t rs_list_without(struct service_page *page, uint32_t except_id, struct service_body *out)
+size_t rs_list_without(struct shared_body *page, uint32_t except_id, struct service_body *out)
 {
     const struct shared_body_meta *meta = shared_body_get_meta(page);
-    const struct row_offset *rows = meta->index;
+    const struct row_offset *rows = meta->writer_data;
     const struct buf *text = shared_body_text(page);
     const char *bytes = buf_bytes(text);
-    *out = (struct service_body){.page = page, .part = {{bytes, text->len}}};
+    *out = (struct service_body){.page = page, .parts = {{bytes, text->len}}};
     for (size_t i = 0; except_id != 0 && i < meta->row_count; i++) {
         if (rows[i].peer != except_id)
             continue;
-        out->part[0].n = rows[i].offset;
-        out->part[1] = (struct slice){bytes + rows[i + 1].offset, text->len - rows[i + 1].offset};
+        out->parts[0].n = rows[i].offset;
+        out->parts[1] = (struct slice){bytes + rows[i + 1].offset, text->len - rows[i + 1].offset};
         return meta->row_count - 1;
     }
     return meta->row_count;

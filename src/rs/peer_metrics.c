@@ -62,7 +62,7 @@ static void scrape_peer(void *arg, size_t i)
     a->has_responded = m[0].is_present;
     a->documents = m[0].value;
     a->has_library = m[1].is_present;
-    a->web = (enum gate_web)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
+    a->web = (enum gate_web_access)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
 }
 
 static void scrape_all(struct peer_metrics *c, struct scrape_round *r)

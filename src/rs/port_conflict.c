@@ -26,7 +26,7 @@ static bool is_addr_taken(const struct service_request *q, const struct addr *at
     struct peer_record other;
     struct sha256 own = {0};
 
-    (void)!registry_cookie_digest(q->wire, &own);
+    (void)!registry_cookie_digest(q->parsed, &own);
     lock_acquire(&g->lock);
     const bool is_other =
         peer_index_find_addr(g->index, at, q->now_us, clock_wall_s(), &other) == DI_OK &&
@@ -70,7 +70,7 @@ bool rs_park_if_port_conflict(struct service_request *q, const struct addr *at)
         service_send_failure(q, DI_NOMEM);
         return true;
     }
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
     *c = (struct conflict){rs, server_conn_park(q->conn), *server_conn_remote(q->conn), tag,
                            q->message.n};
     memcpy(c->request, q->message.p, c->len);

@@ -75,7 +75,7 @@ static enum di_err get_rows(struct rs *rs, const struct pquery_request *k,
                             struct pquery_response *a)
 {
     drop_rows(a);
-    enum di_err err = list_cache_get(rs->service.lists, key, requested_us, &a->body.page);
+    enum di_err err = list_cache_get(rs->service.list_cache, key, requested_us, &a->body.page);
     if (err == DI_OK)
         a->row_count = rs_list_without(a->body.page, k->client_id, &a->body);
     return err;
@@ -86,8 +86,8 @@ static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
                               struct pquery_response *a)
 {
     const size_t n = (size_t)DI_MIN(k->limit, RS_CLIENT_ROWS_MAX);
-    const enum di_err err =
-        rs_list_sample(rs->registry, n, k->client_id, &k->rows.local, k->all_holds, &a->body.page);
+    const enum di_err err = rs_list_sample(rs->registry, n, k->client_id, &k->rows.local_addr,
+                                           k->all_holds, &a->body.page);
     if (err == DI_OK)
         a->row_count = rs_list_without(a->body.page, 0, &a->body);
     return err;
@@ -104,13 +104,13 @@ static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
 static enum di_err build_response(struct rs *rs, const struct pquery_request *k,
                                   int64_t requested_us, struct pquery_response *a)
 {
-    const struct list_key full_list = {.kind = RS_LIST_ROWS, .local = k->rows.local};
+    const struct list_key full_list = {.kind = RS_LIST_ROWS, .local_addr = k->rows.local_addr};
     enum di_err err = DI_OK;
     *a = (struct pquery_response){.status = 304};
     read_registry_state(rs, k, a);
-    if (strcmp(k->rows.since, a->version) == 0)
+    if (strcmp(k->rows.since_version, a->version) == 0)
         return DI_OK;
-    if (k->rows.since[0] != '\0') {
+    if (k->rows.since_version[0] != '\0') {
         err = get_rows(rs, k, &k->rows, requested_us, a);
         if (err != DI_OK)
             return err;
@@ -153,7 +153,7 @@ static void format_head(const struct pquery_request *k, const struct pquery_resp
         if (a->is_delta)
             wire_head_field(head, "Delta", "yes");
         wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
-        wire_head_field_u64(head, "Content-Length", a->body.part[0].n + a->body.part[1].n);
+        wire_head_field_u64(head, "Content-Length", a->body.parts[0].n + a->body.parts[1].n);
     }
     service_head_end(head, k->should_close);
 }
@@ -166,7 +166,7 @@ static bool wait_for_change(struct service_request *q, const struct pquery_reque
                             const char *seen, unsigned wait_s)
 {
     struct pquery_response now;
-    if (!service_park(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
+    if (!service_park_request(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
         return false;
     /*
      * The list may have changed just before we parked the connection. Wake the listener only in
@@ -184,7 +184,7 @@ static bool wait_for_change(struct service_request *q, const struct pquery_reque
  */
 static void send_pickle(struct service_request *q)
 {
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     struct buf head, pickle;
     const struct addr local = rs_list_local_addr(q->conn);
     enum di_err err = rs_list_sample(rs_of(q)->registry, PICKLE_ROWS_MAX, 0, &local, false, &page);
@@ -210,16 +210,17 @@ static void send_pickle(struct service_request *q)
  */
 void rs_on_pquery(struct service_request *q)
 {
-    const struct wire_request *w = q->wire;
+    const struct wire_request *w = q->parsed;
     struct pquery_request k = {
         .should_close = w->should_close,
         .limit = w->limit,
         .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
         .port = w->has_port ? w->port : 0,
-        .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local_addr(q->conn)},
+        .rows = {.kind = RS_LIST_ROWS, .local_addr = rs_list_local_addr(q->conn)},
         .remote = *server_conn_remote(q->conn),
     };
-    changes_copy_version(k.rows.since, w->since); /* a version that is too long cannot be ours */
+    changes_copy_version(k.rows.since_version,
+                         w->since); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
         struct peer_record self = {0};
         enum di_err err = registry_renew(rs_of(q)->registry, w, NULL, &self);
@@ -227,7 +228,7 @@ void rs_on_pquery(struct service_request *q)
             service_send_failure(q, err);
             return;
         }
-        q->peer = k.client_id = self.peer_id;
+        q->peer_id = k.client_id = self.peer_id;
         k.cookie = self.cookie_digest;
     }
     if (w->form == WIRE_LINE) {

@@ -105,18 +105,18 @@ void rs_append_line_response(struct buf *response, const struct service_request 
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(server_conn_local(q->conn), host);
-    wire_line_format_response(response, q->wire->method, cookie, host);
+    wire_line_format_response(response, q->parsed->method, cookie, host);
 }
 
 static void format_response(struct buf *response, const struct service_request *q, uint64_t cookie,
                             const struct peer_record *r)
 {
-    if (q->wire->form == WIRE_LINE) {
+    if (q->parsed->form == WIRE_LINE) {
         rs_append_line_response(response, q, cookie);
         return;
     }
-    wire_head_begin(response, q->wire->form, 200);
-    if (q->wire->method == WIRE_REGISTER) {
+    wire_head_begin(response, q->parsed->form, 200);
+    if (q->parsed->method == WIRE_REGISTER) {
         wire_head_field_u64(response, "Cookie", cookie);
         wire_head_field_u64(response, "Peer", r->peer_id);
         wire_head_field_u64(response, "TTL", r->ttl_s);
@@ -125,7 +125,7 @@ static void format_response(struct buf *response, const struct service_request *
         buf_printf(response, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
         return; /* finish_step() ends the header after the probe */
     }
-    end_response(response, q->wire->should_close);
+    end_response(response, q->parsed->should_close);
 }
 
 /*
@@ -134,7 +134,7 @@ static void format_response(struct buf *response, const struct service_request *
  */
 static uint32_t sender_process_id(const struct service_request *q)
 {
-    struct slice nonce = q->wire->nonce;
+    struct slice nonce = q->parsed->nonce;
     return nonce.n > 0 ? hash_bytes(nonce.p, nonce.n) : 0;
 }
 
@@ -142,14 +142,14 @@ static uint32_t sender_process_id(const struct service_request *q)
 static enum di_err apply_locked(struct service_request *q, bool must_exist, struct peer_record *r)
 {
     struct rs *rs = rs_of(q);
-    if (q->wire->method == WIRE_REGISTER) {
+    if (q->parsed->method == WIRE_REGISTER) {
         const enum di_err err =
             registry_register_locked(rs->registry, r, must_exist, sender_process_id(q));
         if (err != DI_OK)
             return err;
         rs_set_tunnel_consent_locked(q, r, rs_tunnel_tag(q));
         peer_index_set_holds(rs->registry->index, &r->cookie_digest, SLICE(""),
-                             q->wire->holds_on_request);
+                             q->parsed->holds_on_request);
         return DI_OK;
     }
     const enum di_err err = registry_leave_locked(rs->registry, r);
@@ -167,16 +167,16 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
 {
     struct registry *g = rs_of(q)->registry;
     int64_t rtt_us = server_conn_rtt_us(q->conn);
-    const bool is_probed = q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE;
+    const bool is_probed = q->parsed->method == WIRE_REGISTER && q->parsed->form != WIRE_LINE;
     struct pending_response *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
     *o = (struct pending_response){.rs = rs_of(q),
                                    .remote = *server_conn_remote(q->conn),
-                                   .form = q->wire->form,
+                                   .form = q->parsed->form,
                                    .is_probed = is_probed,
                                    .pending_steps = 1,
-                                   .should_close = q->wire->should_close};
+                                   .should_close = q->parsed->should_close};
     buf_init(&o->response, HEAD_MAX);
     lock_acquire(&g->lock);
     const enum di_err err = apply_locked(q, must_exist, r);
@@ -190,7 +190,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
         o->probe = (struct probe){g, r->cookie_digest, r->addr};
         o->pending_steps++;
     }
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
     o->token = server_conn_park(q->conn);
     const enum di_err store_err = registry_save_locked(g, on_durable, o);
     lock_release(&g->lock);
@@ -199,7 +199,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
         probes_submit(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
     if (store_err != DI_OK)
         on_durable(o, store_err);
-    q->peer = r->peer_id;
+    q->peer_id = r->peer_id;
     server_wake(q->service->server);
     return DI_OK;
 }
@@ -233,7 +233,7 @@ static enum di_err register_peer(struct service_request *q, const uint64_t *cook
 
 void rs_on_register(struct service_request *q)
 {
-    const struct wire_request *w = q->wire;
+    const struct wire_request *w = q->parsed;
     if (w->port < PORT_MIN) {
         service_send_error(q, 400, "Port must be at least 1024; listen on an unprivileged port");
         return;
@@ -274,8 +274,8 @@ void rs_on_register(struct service_request *q)
 /* Handles LEAVE. A peer may leave twice. */
 void rs_on_leave(struct service_request *q)
 {
-    struct peer_record r = {.addr.port = q->wire->has_port ? q->wire->port : 0};
-    enum di_err err = registry_cookie_digest(q->wire, &r.cookie_digest);
+    struct peer_record r = {.addr.port = q->parsed->has_port ? q->parsed->port : 0};
+    enum di_err err = registry_cookie_digest(q->parsed, &r.cookie_digest);
     if (err == DI_OK)
         err = apply_and_persist(q, 0, true, &r);
     if (err == DI_OK) {
@@ -300,14 +300,14 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     char nonce[NONCE_SIZE];
     lock_acquire(&g->lock);
     const bool is_kept =
-        q->wire->nonce.n > 0 && !q->wire->should_close &&
+        q->parsed->nonce.n > 0 && !q->parsed->should_close &&
         tethers_add(&g->tethers, &r->cookie_digest, sender_process_id(q), &r->addr, q->conn);
     const uint64_t tag = is_kept ? rs_tunnel_tag(q) : 0;
     rs_set_tunnel_consent_locked(q, r, tag);
     lock_release(&g->lock);
     if (!is_kept)
         return;
-    (void)text_sanitise(nonce, sizeof(nonce), q->wire->nonce);
+    (void)text_sanitise(nonce, sizeof(nonce), q->parsed->nonce);
     wire_head_field(response, "Nonce", nonce);
     if (tag != 0)
         wire_head_field_u64(response, "Tunnel", tag);
@@ -339,27 +339,27 @@ static void probe_again(struct rs *rs, const struct peer_record *r)
 void rs_on_keep_alive(struct service_request *q)
 {
     struct peer_record r = {0};
-    const struct addr *from = q->wire->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
-    enum di_err err = registry_renew(rs_of(q)->registry, q->wire, from, &r);
-    q->peer = r.peer_id;
+    const struct addr *from = q->parsed->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
+    enum di_err err = registry_renew(rs_of(q)->registry, q->parsed, from, &r);
+    q->peer_id = r.peer_id;
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
     }
     struct buf response;
     buf_init(&response, HEAD_MAX);
-    if (q->wire->form == WIRE_LINE) {
+    if (q->parsed->form == WIRE_LINE) {
         rs_append_line_response(&response, q, 0);
     } else {
-        wire_head_begin(&response, q->wire->form, 200);
+        wire_head_begin(&response, q->parsed->form, 200);
         wire_head_field_u64(&response, "TTL", r.ttl_s);
         if (r.is_reachable) /* the peer's port may have been opened after it registered */
             wire_head_field(&response, "Reachable", wire_reachable_name(WIRE_REACHABLE_YES));
         offer_tether(q, &r, &response);
-        end_response(&response, q->wire->should_close);
+        end_response(&response, q->parsed->should_close);
     }
     STATS_ADD(q->service->stats, keepalive_total, 1);
     service_send(q, &response, NULL);
-    if (q->wire->form != WIRE_LINE)
+    if (q->parsed->form != WIRE_LINE)
         probe_again(rs_of(q), &r);
 }

@@ -14,13 +14,13 @@
  */
 static void on_http(struct service_request *q)
 {
-    static const struct service_path lists[] = {
+    static const struct service_route lists[] = {
         {"/", RS_LIST_HTML, "text/html; charset=utf-8"},
         {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/peers.json", RS_LIST_JSON, "application/json"},
     };
-    const bool is_library_request = rs_is_library_request(q->wire);
-    const bool needs_metrics = is_library_request || slice_equal(q->wire->target, SLICE("/"));
+    const bool is_library_request = rs_is_library_request(q->parsed);
+    const bool needs_metrics = is_library_request || slice_equal(q->parsed->target, SLICE("/"));
     if (needs_metrics && peer_metrics_park_if_stale(rs_of(q)->peer_metrics, q))
         return;
     const struct addr local = rs_list_local_addr(q->conn);
@@ -60,7 +60,7 @@ static void on_tick(struct service *s, int64_t now_us)
     lock_acquire(&rs->registry->lock);
     (void)registry_tick_locked(rs->registry);
     lock_release(&rs->registry->lock);
-    list_cache_evict_stale(s->lists, now_us);
+    list_cache_evict_stale(s->list_cache, now_us);
 }
 
 static const struct service_role role = {
@@ -77,7 +77,7 @@ static const struct service_role role = {
     .on_served = rs_view_record_request,
     .tick = on_tick,
     .complete_poll = rs_resume_poll,
-    .list_level = CODING_LEVEL_FAST,
+    .list_zstd_level = CODING_LEVEL_FAST,
 };
 
 enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])

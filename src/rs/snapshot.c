@@ -141,16 +141,16 @@ void rs_view_record_request(const struct service_request *q, bool understood)
     if (v == NULL || !atomic_load_explicit(&v->is_watched, memory_order_relaxed))
         return;
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
-    if (understood && q->wire->method == WIRE_TUNNEL && q->status == 200)
+    if (understood && q->parsed->method == WIRE_TUNNEL && q->status == 200)
         return;
     lock_acquire(&v->lock);
     struct snap_request *row = rows_append(&v->board.content.requests);
     if (row != NULL) {
         *row = (struct snap_request){
             .at_s = clock_wall_s(),
-            .peer = q->peer,
+            .peer = q->peer_id,
             .addr = *server_conn_remote(q->conn),
-            .kind = understood ? request_kinds[q->wire->method] : SNAP_REQUEST_OTHER,
+            .kind = understood ? request_kinds[q->parsed->method] : SNAP_REQUEST_OTHER,
             .status = q->status,
         };
         rows_drop_front(&v->board.content.requests, SNAP_REQUESTS_MAX);

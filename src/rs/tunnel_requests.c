@@ -8,7 +8,7 @@
 
 uint64_t rs_tunnel_tag(const struct service_request *q)
 {
-    const struct wire_request *w = q->wire;
+    const struct wire_request *w = q->parsed;
 
     if (!w->has_tunnel_field || w->nonce.n == 0 || rs_of(q)->tunnels == NULL)
         return 0;
@@ -58,10 +58,10 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
 
     lock_acquire(&g->lock);
     const bool is_found =
-        peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
+        peer_index_find_tunnel(g->index, q->parsed->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
     const bool is_alive = is_found && r.is_active && !r.is_dead;
     const bool serves_by_tunnel =
-        is_alive && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
+        is_alive && r.addr.port == q->parsed->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!serves_by_tunnel)
         return wire_fault_set(fault, 404,
@@ -83,12 +83,12 @@ static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *
 
     lock_acquire(&g->lock);
     const bool is_known =
-        registry_cookie_digest(q->wire, &cookie) == DI_OK &&
+        registry_cookie_digest(q->parsed, &cookie) == DI_OK &&
         peer_index_find(g->index, &cookie, q->now_us, clock_wall_s(), &r) == DI_OK;
     lock_release(&g->lock);
     if (!is_known)
         return wire_fault_set(fault, 401, "unknown cookie");
-    q->peer = r.peer_id;
+    q->peer_id = r.peer_id;
     if (r.tunnel_tag == 0 || !tunnels_join(rs_of(q)->tunnels, &r, fd))
         return wire_fault_set(fault, 404, "no client is waiting for a tunnel to this peer");
     return 0;
@@ -96,11 +96,11 @@ static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *
 
 void rs_on_tunnel(struct service_request *q)
 {
-    const int fd = server_tunnel_detach(q->conn, !q->wire->has_cookie);
+    const int fd = server_tunnel_detach(q->conn, !q->parsed->has_cookie);
     struct wire_fault fault;
     int status;
 
-    if (q->wire->has_cookie)
+    if (q->parsed->has_cookie)
         status = pick_up_tunnel(q, fd, &fault);
     else
         status = request_tunnel(q, fd, &fault);
@@ -108,7 +108,7 @@ void rs_on_tunnel(struct service_request *q)
      * Tunnels have limits of their own, so they do not count in the limit of connections from one
      * address. Otherwise they could keep a classroom behind one NAT router from registering.
      */
-    if (status == 0 || status == 503 || q->peer != 0)
+    if (status == 0 || status == 503 || q->peer_id != 0)
         server_conn_exempt_from_quota(q->conn);
     if (status != 0) {
         q->status = status;

@@ -76,7 +76,7 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
     struct buf response;
 
     buf_init(&response, WIRE_HEAD_MAX);
-    service_error_format(&response, &(struct wire_request){.should_close = true}, fault);
+    service_format_error(&response, &(struct wire_request){.should_close = true}, fault);
     if (fault->status == 503)
         STATS_ADD(&rs->stats, tunnels_refused_total, 1);
     send_response(rs, fd, to, &response);

@@ -75,9 +75,9 @@ void canned_wait(struct canned *c, enum wire_method method, size_t times)
 void canned_start(struct canned *c)
 {
     static const struct server_callbacks service = {
-        .find_frame = service_frame,
+        .find_frame = service_frame_request,
         .serve = serve,
-        .write_refusal = service_refuse,
+        .write_refusal = service_format_refusal,
     };
     struct server_config cfg = {
         .listen_addr = addr_ipv4(127, 0, 0, 1, 0),

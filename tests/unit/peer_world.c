@@ -425,9 +425,9 @@ void fake_start(struct fake *f, const struct world *w, enum fake_manner manner, 
 static void fake_open(struct fake *f, const struct world *w, uint64_t seed, size_t size)
 {
     static const struct server_callbacks service = {
-        .find_frame = service_frame,
+        .find_frame = service_frame_request,
         .serve = fake_serve,
-        .write_refusal = service_refuse,
+        .write_refusal = service_format_refusal,
     };
     struct server_config cfg = {
         .listen_addr = any_port(),

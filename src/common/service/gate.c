@@ -4,14 +4,14 @@
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/server/tunnel.h"
 
-static enum gate_web web_access;
+static enum gate_web_access web_access;
 
-void gate_set_web(enum gate_web web)
+void gate_set_web_access(enum gate_web_access web)
 {
     web_access = web;
 }
 
-enum gate_web gate_web(void)
+enum gate_web_access gate_web_access(void)
 {
     return web_access;
 }
@@ -34,7 +34,7 @@ bool gate_is_local(const struct server_conn *c, const struct wire_request *r)
             (slice_equal_nocase(host, SLICE("localhost")) || addr_parse_host(host, &numeric)));
 }
 
-const char *gate_refusal(const struct server_conn *c, const struct wire_request *r)
+const char *gate_refusal_text(const struct server_conn *c, const struct wire_request *r)
 {
     const bool has_keys = net_keys_are_used();
 

@@ -24,8 +24,8 @@
 
 struct cache_slot {
     struct list_key key;
-    struct service_page *page; /* NULL: this cache slot is free */
-    int64_t begun_us;          /* when writing the list began; 0 in a free slot */
+    struct shared_body *page; /* NULL: this cache slot is free */
+    int64_t write_start_us;   /* when writing the list began; 0 in a free slot */
     int64_t expires_us;
 };
 
@@ -39,10 +39,10 @@ struct cache_group {
 struct list_cache {
     const struct list_source *source;
     void *ctx;
-    uint64_t held_max;
+    uint64_t stale_bytes_max;
 
     struct lock lock;
-    struct cond written;
+    struct cond write_done;
     /* `lock` guards what follows, except each group's atomic live_bytes. */
     struct cache_group groups[GROUP_COUNT];
     bool is_writing_huge;
@@ -50,7 +50,7 @@ struct list_cache {
 
 static bool is_delta(const struct list_key *key)
 {
-    return key->since[0] != '\0';
+    return key->since_version[0] != '\0';
 }
 
 static struct cache_group *find_group(struct list_cache *c, const struct list_key *key)
@@ -60,39 +60,40 @@ static struct cache_group *find_group(struct list_cache *c, const struct list_ke
     return &c->groups[is_delta(key) ? full_index + 1 : full_index];
 }
 
-static struct cache_slot *find_locked(struct list_cache *c, const struct list_key *key)
+static struct cache_slot *find_slot_locked(struct list_cache *c, const struct list_key *key)
 {
     struct cache_group *s = find_group(c, key);
     lock_assert_held(&c->lock);
     for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++)
-        if (p->page != NULL && addr_equal(&p->key.local, &key->local) &&
-            strcmp(p->key.since, key->since) == 0)
+        if (p->page != NULL && addr_equal(&p->key.local_addr, &key->local_addr) &&
+            strcmp(p->key.since_version, key->since_version) == 0)
             return p;
     return NULL;
 }
 
 /* Are clients still reading so many bytes of stale lists that no new list may be written? */
-static bool is_full_locked(struct list_cache *c, struct cache_group *s)
+static bool is_stale_limit_reached_locked(struct list_cache *c, struct cache_group *s)
 {
     uint64_t cached_bytes = 0;
     lock_assert_held(&c->lock);
     for (size_t i = 0; i < GROUP_SLOTS; i++)
         if (s->slots[i].page != NULL)
             cached_bytes += shared_body_text(s->slots[i].page)->len;
-    return atomic_load(&s->live_bytes) >= cached_bytes + c->held_max;
+    return atomic_load(&s->live_bytes) >= cached_bytes + c->stale_bytes_max;
 }
 
 static bool is_fresh(const struct cache_slot *p, enum list_lifetime life, const char *version,
                      int64_t requested_us)
 {
-    if (p->begun_us > requested_us)
+    if (p->write_start_us > requested_us)
         return true;
     return clock_mono_us() < p->expires_us &&
-           (life >= LIST_LONG || strcmp(shared_body_get_meta(p->page)->version, version) == 0);
+           (life >= LIST_ONE_SECOND ||
+            strcmp(shared_body_get_meta(p->page)->version, version) == 0);
 }
 
 static enum di_err write_page(struct list_cache *c, const struct list_key *key,
-                              struct service_page **out)
+                              struct shared_body **out)
 {
     struct shared_body_meta meta = {.is_delta = is_delta(key)};
     struct buf text;
@@ -107,7 +108,7 @@ static enum di_err write_page(struct list_cache *c, const struct list_key *key,
     if (err == DI_OK)
         *shared_body_get_meta(*out) = meta;
     else
-        free(meta.index);
+        free(meta.writer_data);
     buf_fini(&text);
     return err;
 }
@@ -124,17 +125,17 @@ static int64_t lifetime_us(enum list_lifetime life, int64_t elapsed_us)
 /*
  * Caches a list, replacing the one with the same key, or else the oldest. Returns the evicted page.
  */
-static struct service_page *put_locked(struct list_cache *c, const struct cache_slot *new)
+static struct shared_body *store_list_locked(struct list_cache *c, const struct cache_slot *new)
 {
-    struct cache_slot *to = find_locked(c, &new->key);
+    struct cache_slot *to = find_slot_locked(c, &new->key);
     struct cache_group *s = find_group(c, &new->key);
     if (to == NULL) {
         to = s->slots;
         for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++)
-            if (p->begun_us < to->begun_us)
+            if (p->write_start_us < to->write_start_us)
                 to = p;
     }
-    struct service_page *old = to->page;
+    struct shared_body *old = to->page;
     *to = *new;
     shared_body_ref(to->page);
     return old;
@@ -142,17 +143,17 @@ static struct service_page *put_locked(struct list_cache *c, const struct cache_
 
 static enum di_err write_and_cache(struct list_cache *c, const struct list_key *key,
                                    enum list_lifetime life, bool *is_writing,
-                                   struct service_page **out)
+                                   struct shared_body **out)
 {
-    struct cache_slot new = {.key = *key, .begun_us = clock_mono_us()};
-    struct service_page *old = NULL;
+    struct cache_slot new = {.key = *key, .write_start_us = clock_mono_us()};
+    struct shared_body *old = NULL;
     enum di_err err = write_page(c, key, &new.page);
-    new.expires_us = new.begun_us + lifetime_us(life, clock_mono_us() - new.begun_us);
+    new.expires_us = new.write_start_us + lifetime_us(life, clock_mono_us() - new.write_start_us);
     lock_acquire(&c->lock);
     if (err == DI_OK)
-        old = put_locked(c, &new);
+        old = store_list_locked(c, &new);
     *is_writing = false;
-    cond_broadcast(&c->written);
+    cond_broadcast(&c->write_done);
     lock_release(&c->lock);
     shared_body_unref(old);
     *out = new.page;
@@ -160,17 +161,17 @@ static enum di_err write_and_cache(struct list_cache *c, const struct list_key *
 }
 
 enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
-                           struct service_page **out)
+                           struct shared_body **out)
 {
     for (;;) {
         char version[PAGE_VERSION_SIZE];
         enum list_lifetime life = c->source->read_version(c->ctx, key, version);
         lock_acquire(&c->lock);
         struct cache_group *s = find_group(c, key);
-        struct cache_slot *p = find_locked(c, key);
+        struct cache_slot *p = find_slot_locked(c, key);
         bool *is_writing = life == LIST_HUGE ? &c->is_writing_huge : &s->is_writing;
         /* If no list may be written, the cached one is served even if it is stale. */
-        bool is_blocked = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
+        bool is_blocked = is_stale_limit_reached_locked(c, s) || (*is_writing && life == LIST_HUGE);
         if (p != NULL && (is_blocked || is_fresh(p, life, version, requested_us))) {
             *out = shared_body_ref(p->page);
             lock_release(&c->lock);
@@ -186,7 +187,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
             lock_release(&c->lock);
             return write_and_cache(c, key, life, is_writing, out);
         }
-        cond_wait(&c->written, &c->lock);
+        cond_wait(&c->write_done, &c->lock);
         lock_release(&c->lock);
     }
 }
@@ -195,9 +196,10 @@ void list_cache_evict_stale(struct list_cache *c, int64_t now_us)
 {
     for (struct cache_group *s = c->groups; s < c->groups + GROUP_COUNT; s++) {
         for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++) {
-            struct service_page *old = NULL;
+            struct shared_body *old = NULL;
             lock_acquire(&c->lock);
-            if (p->page != NULL && now_us >= p->expires_us && !is_full_locked(c, s)) {
+            if (p->page != NULL && now_us >= p->expires_us &&
+                !is_stale_limit_reached_locked(c, s)) {
                 old = p->page;
                 *p = (struct cache_slot){0};
             }
@@ -215,9 +217,9 @@ enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t
         return DI_NOMEM;
     c->source = source;
     c->ctx = ctx;
-    c->held_max = held_max;
+    c->stale_bytes_max = held_max;
     lock_init(&c->lock);
-    cond_init(&c->written);
+    cond_init(&c->write_done);
     *out = c;
     return DI_OK;
 }
@@ -229,7 +231,7 @@ void list_cache_free(struct list_cache *c)
     for (size_t i = 0; i < GROUP_COUNT; i++)
         for (size_t k = 0; k < GROUP_SLOTS; k++)
             shared_body_unref(c->groups[i].slots[k].page);
-    cond_fini(&c->written);
+    cond_fini(&c->write_done);
     lock_fini(&c->lock);
     free(c);
 }

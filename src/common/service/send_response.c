@@ -109,8 +109,8 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
 
 bool service_is_browser(struct service_request *q)
 {
-    q->wire->varies_by_accept = true;
-    return q->wire->accepts_html;
+    q->parsed->varies_by_accept = true;
+    return q->parsed->accepts_html;
 }
 
 void service_head_end(struct buf *head, bool close)
@@ -134,7 +134,7 @@ enum coding service_choose_coding(const struct wire_request *r)
                                                                      : CODING_IDENTITY;
 }
 
-void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
+void service_append_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 {
     if (c != CODING_IDENTITY)
         wire_head_field(head, "Content-Encoding", coding_name(c));
@@ -145,29 +145,29 @@ void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 /*
  * Deltas are many and small, and most have few readers, so they are compressed as fast as possible.
  */
-struct service_body service_encode(const struct service *s, struct service_page *page,
-                                   enum coding *c)
+struct service_body service_encode_page(const struct service *s, struct shared_body *page,
+                                        enum coding *c)
 {
     bool is_long_lived = *c == CODING_ZSTD && !shared_body_get_meta(page)->is_delta;
     const struct buf *b =
-        shared_body_encoded(page, c, is_long_lived ? s->role->list_level : CODING_LEVEL_FAST);
+        shared_body_encoded(page, c, is_long_lived ? s->role->list_zstd_level : CODING_LEVEL_FAST);
     return (struct service_body){
-        .page = page, .part = {{buf_bytes(b), b->len}}, .is_compressed = *c != CODING_IDENTITY};
+        .page = page, .parts = {{buf_bytes(b), b->len}}, .is_compressed = *c != CODING_IDENTITY};
 }
 
 /*
  * Traces the response, and splits its body into pieces that each reference the page. Returns the
  * number of pieces.
  */
-static size_t trace_and_split(struct service *s, const struct addr *remote, const struct buf *head,
-                              const struct service_body *body,
-                              struct server_shared_bytes pieces[SERVER_SHARED_MAX])
+static size_t trace_and_split_body(struct service *s, const struct addr *remote,
+                                   const struct buf *head, const struct service_body *body,
+                                   struct server_shared_bytes pieces[SERVER_SHARED_MAX])
 {
     static const struct service_body nothing;
     size_t count = 0;
     if (body == NULL)
         body = &nothing;
-    struct slice shown = body->part[0];
+    struct slice shown = body->parts[0];
     if (body->is_compressed) {
         const struct buf *text = shared_body_text(body->page);
         shown = buf_slice(text);
@@ -175,7 +175,7 @@ static size_t trace_and_split(struct service *s, const struct addr *remote, cons
     }
     service_trace(s->tracer, false, remote, buf_bytes(head), head->len, shown.p, shown.n);
     for (size_t i = 0; i < SERVER_SHARED_MAX; i++) {
-        struct slice part = body->part[i];
+        struct slice part = body->parts[i];
         if (part.n == 0)
             continue;
         if (i > 0)
@@ -194,16 +194,16 @@ void service_send(struct service_request *q, struct buf *head, const struct serv
         service_send_error(q, 500, di_err_text(DI_NOMEM));
         return;
     }
-    size_t count = trace_and_split(q->service, server_conn_remote(q->conn), head,
-                                   q->wire->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
+    size_t count = trace_and_split_body(q->service, server_conn_remote(q->conn), head,
+                                        q->parsed->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
     server_conn_send_buf(q->conn, head);
     for (size_t i = 0; i < count; i++)
         server_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
                                 pieces[i].arg);
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
 }
 
-void service_error_format(struct buf *out, const struct wire_request *r,
+void service_format_error(struct buf *out, const struct wire_request *r,
                           const struct wire_fault *fault)
 {
     if (r->form != WIRE_LINE) {
@@ -222,11 +222,11 @@ void service_send_error(struct service_request *q, int status, const char *text)
     STATS_ADD(q->service->stats, request_errors_total, 1);
     wire_fault_set(&fault, status, "%s", text);
     buf_init(&out, HEAD_MAX);
-    service_error_format(&out, q->wire, &fault);
+    service_format_error(&out, q->parsed, &fault);
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&out), out.len,
                   NULL, 0);
     server_conn_send_buf(q->conn, &out);
-    if (q->wire->should_close || wire_status_closes(status))
+    if (q->parsed->should_close || wire_status_closes(status))
         server_conn_close_after_send(q->conn);
 }
 
@@ -252,7 +252,7 @@ void service_send_failure(struct service_request *q, enum di_err err)
 
 /* ---- lists and metrics over HTTP ------------------------------------------------------------- */
 
-static enum di_err write_metrics(const struct service *s, struct service_page **out)
+static enum di_err write_metrics(const struct service *s, struct shared_body **out)
 {
     struct buf text;
     buf_init(&text, PAGE_MAX);
@@ -264,7 +264,7 @@ static enum di_err write_metrics(const struct service *s, struct service_page **
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-static enum di_err copy_static_file(struct slice bytes, struct service_page **out)
+static enum di_err copy_static_file(struct slice bytes, struct shared_body **out)
 {
     struct buf text;
     buf_init(&text, bytes.n);
@@ -277,13 +277,13 @@ static enum di_err copy_static_file(struct slice bytes, struct service_page **ou
     return DI_OK;
 }
 
-static enum di_err write_not_found_page(const struct service_request *q, struct service_page **out)
+static enum di_err write_not_found_page(const struct service_request *q, struct shared_body **out)
 {
     const bool is_rs_page = strcmp(q->service->role->name, "rs") == 0;
     struct buf root, text;
     buf_init(&root, PAGE_MAX);
     buf_init(&text, PAGE_MAX);
-    site_write_root_path(&root, q->wire->target);
+    site_write_root_path(&root, q->parsed->target);
     buf_append_char(&root, '\0');
     if (buf_status(&root) == DI_OK)
         site_write_not_found(&text, buf_bytes(&root), is_rs_page);
@@ -298,7 +298,7 @@ static enum di_err write_not_found_page(const struct service_request *q, struct 
 }
 
 /* Evaluates the request's preconditions. Pages have no modification date. */
-static int page_status(struct wire_request r, const struct shared_body_meta *meta)
+static int page_http_status(struct wire_request r, const struct shared_body_meta *meta)
 {
     const struct wire_validators now = {.sha256 = &meta->etag};
     if (meta->is_not_found)
@@ -310,17 +310,17 @@ static int page_status(struct wire_request r, const struct shared_body_meta *met
 /* Writes the response head for the page, and returns the body. */
 static struct service_body build_page_response(const struct service *s,
                                                const struct wire_request *r, const char *type,
-                                               struct service_page *page, struct buf *head)
+                                               struct shared_body *page, struct buf *head)
 {
     const struct shared_body_meta *meta = shared_body_get_meta(page);
-    const int status = page_status(*r, meta);
+    const int status = page_http_status(*r, meta);
     enum coding c = service_choose_coding(r);
     struct service_body body = {0};
     buf_init(head, HEAD_MAX);
     if (status == 412) {
         struct wire_fault fault;
         wire_fault_set(&fault, status, "the page does not match the requested edition");
-        service_error_format(head, r, &fault);
+        service_format_error(head, r, &fault);
         return body;
     }
     service_head_begin(head, r, status);
@@ -330,11 +330,11 @@ static struct service_body build_page_response(const struct service *s,
         buf_printf(head, "ETag: %s\"%s\"\r\n", c != CODING_IDENTITY ? "W/" : "", hex);
     }
     if (status != 304) {
-        body = service_encode(s, page, &c);
+        body = service_encode_page(s, page, &c);
         wire_head_field(head, "Content-Type", type);
-        wire_head_field_u64(head, "Content-Length", body.part[0].n);
+        wire_head_field_u64(head, "Content-Length", body.parts[0].n);
     }
-    service_coding_fields(head, WIRE_HTTP, status != 304 ? c : CODING_IDENTITY);
+    service_append_coding_fields(head, WIRE_HTTP, status != 304 ? c : CODING_IDENTITY);
     wire_head_field(head, "Cache-Control", "no-cache");
     wire_head_field(head, "X-Content-Type-Options", "nosniff");
     if (meta->security_policy != NULL)
@@ -343,10 +343,10 @@ static struct service_body build_page_response(const struct service *s,
     return body;
 }
 
-void service_send_page(struct service_request *q, const char *type, struct service_page *page)
+void service_send_page(struct service_request *q, const char *type, struct shared_body *page)
 {
     struct buf head;
-    struct service_body body = build_page_response(q->service, q->wire, type, page, &head);
+    struct service_body body = build_page_response(q->service, q->parsed, type, page, &head);
     service_send(q, &head, &body);
 }
 
@@ -355,31 +355,31 @@ void service_send_redirect(struct service_request *q, const char *location)
     struct buf head;
     q->status = 302;
     buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, q->status);
+    service_head_begin(&head, q->parsed, q->status);
     wire_head_field(&head, "Location", location);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);
     service_send(q, &head, NULL);
 }
 
-void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
+void service_send_path(struct service_request *q, const struct service_route *paths, size_t count,
                        const struct addr *local)
 {
     const char *type = NULL;
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     struct slice file;
     enum di_err err = DI_OK;
-    if (slice_equal(q->wire->target, SLICE("/metrics"))) {
+    if (slice_equal(q->parsed->target, SLICE("/metrics"))) {
         type = "text/plain; version=0.0.4; charset=utf-8";
         err = write_metrics(q->service, &page);
-    } else if (site_find_static_file(q->wire->target, &file, &type)) {
+    } else if (site_find_static_file(q->parsed->target, &file, &type)) {
         err = copy_static_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {
-        if (slice_equal(q->wire->target, slice_of(paths[i].path))) {
-            const struct list_key key = {.kind = paths[i].kind, .local = *local};
+        if (slice_equal(q->parsed->target, slice_of(paths[i].path))) {
+            const struct list_key key = {.kind = paths[i].list_kind, .local_addr = *local};
             type = paths[i].content_type;
-            err = list_cache_get(q->service->lists, &key, q->now_us, &page);
+            err = list_cache_get(q->service->list_cache, &key, q->now_us, &page);
         }
     }
     if (type == NULL && service_is_browser(q)) {
@@ -402,12 +402,12 @@ void service_respond(struct service *s, struct server_token token, const struct 
                      struct buf *head, const struct service_body *body)
 {
     struct server_shared_bytes pieces[SERVER_SHARED_MAX];
-    size_t count = trace_and_split(s, remote, head, body, pieces);
+    size_t count = trace_and_split_body(s, remote, head, body, pieces);
     server_respond(s->server, token, head, pieces, count);
 }
 
 void service_respond_page(struct service *s, struct server_token token, const struct addr *remote,
-                          const struct wire_request *r, const char *type, struct service_page *page)
+                          const struct wire_request *r, const char *type, struct shared_body *page)
 {
     struct buf head;
     struct service_body body = build_page_response(s, r, type, page, &head);
@@ -425,14 +425,15 @@ void service_respond_failure(struct service *s, struct server_token token,
     service_respond(s, token, remote, &response, NULL);
 }
 
-bool service_park(struct service_request *q, int64_t wait_us, const void *request, size_t size)
+bool service_park_request(struct service_request *q, int64_t wait_us, const void *request,
+                          size_t size)
 {
     void *copy = malloc(size);
     if (copy == NULL)
         return false;
     memcpy(copy, request, size);
     q->is_parked = true;
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
     struct server_token token = server_conn_park(q->conn);
     if (waiters_add(q->service->waiters, token, q->now_us + wait_us, copy) == DI_OK)
         return true;

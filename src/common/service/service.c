@@ -10,9 +10,10 @@
 
 #define LISTS_HELD_MAX ((uint64_t)64 << 20)
 
-/* ---- called by net --------------------------------------------------------------------------- */
+/* ---- server callbacks ------------------------------------------------------------------------ */
 
-enum frame_status service_frame(void *ctx, struct server_frame *f, const char *data, size_t len)
+enum frame_status service_frame_request(void *ctx, struct server_frame *f, const char *data,
+                                        size_t len)
 {
     (void)ctx;
     struct wire_frame frame = {.scanned = f->scanned_bytes};
@@ -28,8 +29,8 @@ enum frame_status service_frame(void *ctx, struct server_frame *f, const char *d
     return result == WIRE_INCOMPLETE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
 }
 
-void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
-                    struct buf *out)
+void service_format_refusal(void *ctx, enum server_refusal why, const char *data, size_t len,
+                            struct buf *out)
 {
     static const struct wire_fault faults[] = {
         [SERVER_REFUSE_BAD] = {400, "the request could not be understood"},
@@ -49,7 +50,7 @@ void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t
         .method = frame.is_head ? WIRE_HTTP_HEAD : WIRE_HTTP_GET,
         .should_close = true,
     };
-    service_error_format(out, &request, &frame.fault);
+    service_format_error(out, &request, &frame.fault);
 }
 
 static void on_refused(void *ctx, struct server_conn *c, const struct buf *data,
@@ -64,15 +65,15 @@ static void on_refused(void *ctx, struct server_conn *c, const struct buf *data,
 static void notify_dashboards(const struct service_request *q, bool understood)
 {
     const struct service *s = q->service;
-    const bool is_poll = q->wire->since.p != NULL;
+    const bool is_poll = q->parsed->since.p != NULL;
     struct addr remote = *server_conn_remote(q->conn);
 
-    remote.port = q->wire->has_port ? q->wire->port : 0;
+    remote.port = q->parsed->has_port ? q->parsed->port : 0;
     /* A parked request other than a long poll is served again later, and reported then. */
     if (understood && s->tracer != NULL && (is_poll || !q->is_parked))
         service_trace_exchange(s->tracer, (struct service_exchange){.is_incoming = true,
                                                                     .remote = remote,
-                                                                    .request = q->wire,
+                                                                    .request = q->parsed,
                                                                     .status = q->status});
     if (s->role->on_served != NULL && (!is_poll || q->status >= 400))
         s->role->on_served(q, understood);
@@ -85,21 +86,21 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
     struct wire_fault fault = {0};
     struct service_request q = {.service = s,
                                 .conn = c,
-                                .wire = &wire,
+                                .parsed = &wire,
                                 .message = {message, len},
                                 .now_us = clock_mono_us(),
                                 .status = 200};
 
     service_trace(s->tracer, true, server_conn_remote(c), message, len, NULL, 0);
     int status = wire_parse_any_form(message, len, &wire, &fault);
-    /* The one-line form's CLOSE CONNECTION. */
+    /* The request is CLOSE CONNECTION, from the one-line protocol. */
     if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
         server_conn_close_after_send(c);
         return;
     }
     if (s->is_compression_off)
         wire.accepted_encodings = 0;
-    const char *refusal = gate_refusal(c, &wire);
+    const char *refusal = gate_refusal_text(c, &wire);
     if (refusal != NULL) {
         STATS_ADD(s->stats, outsiders_refused_total, 1);
         service_send_error(&q, 403, refusal);
@@ -124,13 +125,13 @@ static void on_dropped(void *ctx, struct server_token token)
 
 struct poll_round {
     struct service *service;
-    int64_t begun_us;
+    int64_t start_us;
 };
 
 static bool complete_poll(void *arg, struct server_token token, void *request, bool expired)
 {
     const struct poll_round *r = arg;
-    return r->service->role->complete_poll(r->service, token, request, expired, r->begun_us);
+    return r->service->role->complete_poll(r->service, token, request, expired, r->start_us);
 }
 
 static void on_tick(void *ctx, int64_t now_us)
@@ -138,7 +139,7 @@ static void on_tick(void *ctx, int64_t now_us)
     struct service *s = ctx;
     if (s->role->tick != NULL)
         s->role->tick(s, now_us);
-    struct poll_round r = {.service = s, .begun_us = clock_mono_us()};
+    struct poll_round r = {.service = s, .start_us = clock_mono_us()};
     waiters_walk(s->waiters, now_us, complete_poll, &r);
 }
 
@@ -146,16 +147,16 @@ static void on_tick(void *ctx, int64_t now_us)
 
 enum di_err service_init(struct service *s, const struct list_source *lists)
 {
-    enum di_err err = list_cache_new(lists, s->owner, LISTS_HELD_MAX, &s->lists);
+    enum di_err err = list_cache_new(lists, s->owner, LISTS_HELD_MAX, &s->list_cache);
     return err == DI_OK ? waiters_new(&s->waiters) : err;
 }
 
 enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
 {
     static const struct server_callbacks callbacks = {
-        .find_frame = service_frame,
+        .find_frame = service_frame_request,
         .serve = on_message,
-        .write_refusal = service_refuse,
+        .write_refusal = service_format_refusal,
         .on_refused = on_refused,
         .on_parked_closed = on_dropped,
         .tick = on_tick,
@@ -176,5 +177,5 @@ void service_fini(struct service *s)
 {
     server_free(s->server);
     waiters_free(s->waiters);
-    list_cache_free(s->lists); /* last, since queued responses refer to the cache's pages */
+    list_cache_free(s->list_cache); /* last, since queued responses refer to the cache's pages */
 }

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 
 #define ENCODED_MIN 1280 /* a shorter text fits one packet even without compression */
-/* A text of this size takes longer to compress than a worker may wait. */
+/* Compressing a text of this size takes too long for other workers to wait for it. */
 #define LONG_TEXT ((size_t)4 << 20)
 
-struct service_page {
+struct shared_body {
     _Atomic(unsigned) refs;
     _Atomic(uint64_t) *live_bytes;
     struct buf text;
@@ -26,9 +26,9 @@ struct service_page {
 
 static _Atomic(bool) is_encoding_long_text;
 
-struct service_page *shared_body_new(struct buf *text, _Atomic(uint64_t) *live_bytes)
+struct shared_body *shared_body_new(struct buf *text, _Atomic(uint64_t) *live_bytes)
 {
-    struct service_page *p = calloc(1, sizeof(*p));
+    struct shared_body *p = calloc(1, sizeof(*p));
     if (p == NULL)
         return NULL;
     p->refs = 1;
@@ -43,7 +43,7 @@ struct service_page *shared_body_new(struct buf *text, _Atomic(uint64_t) *live_b
     return p;
 }
 
-struct service_page *shared_body_ref(struct service_page *p)
+struct shared_body *shared_body_ref(struct shared_body *p)
 {
     atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
     return p;
@@ -51,7 +51,7 @@ struct service_page *shared_body_ref(struct service_page *p)
 
 void shared_body_unref(void *page)
 {
-    struct service_page *p = page;
+    struct shared_body *p = page;
     if (p == NULL || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
         return;
     if (p->live_bytes != NULL)
@@ -59,17 +59,17 @@ void shared_body_unref(void *page)
     for (size_t i = 0; i <= CODING_GZIP; i++)
         buf_fini(&p->encoded[i]);
     buf_fini(&p->text);
-    free(p->meta.index);
+    free(p->meta.writer_data);
     lock_fini(&p->lock);
     free(p);
 }
 
-const struct buf *shared_body_text(const struct service_page *p)
+const struct buf *shared_body_text(const struct shared_body *p)
 {
     return &p->text;
 }
 
-struct shared_body_meta *shared_body_get_meta(struct service_page *p)
+struct shared_body_meta *shared_body_get_meta(struct shared_body *p)
 {
     return &p->meta;
 }
@@ -86,7 +86,7 @@ void shared_body_set_headers(struct shared_body_meta *meta, const struct buf *te
  * Compresses the page's text, unless another thread already has. Returns false if the plain text
  * must be sent.
  */
-static bool try_to_compress(struct service_page *p, enum coding c, int level)
+static bool try_to_compress(struct shared_body *p, enum coding c, int level)
 {
     struct buf *coded = &p->encoded[c];
     const bool is_long = p->text.len >= LONG_TEXT;
@@ -105,7 +105,7 @@ static bool try_to_compress(struct service_page *p, enum coding c, int level)
     return is_ready;
 }
 
-const struct buf *shared_body_encoded(struct service_page *p, enum coding *c, int level)
+const struct buf *shared_body_encoded(struct shared_body *p, enum coding *c, int level)
 {
     if (atomic_load(&p->is_encoded[*c]) || try_to_compress(p, *c, level))
         return &p->encoded[*c];

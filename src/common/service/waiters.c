@@ -20,7 +20,7 @@ struct waiters {
     _Atomic(size_t) count; /* waiting requests, including the one that is being visited */
     struct lock lock;      /* guards all below */
     struct waiter *slots;  /* indexed by the connection's slot; grows on demand */
-    size_t used, cap;
+    size_t slot_count, cap;
 };
 
 enum di_err waiters_new(struct waiters **out)
@@ -37,7 +37,7 @@ void waiters_free(struct waiters *w)
 {
     if (w == NULL)
         return;
-    for (size_t i = 0; i < w->used; i++)
+    for (size_t i = 0; i < w->slot_count; i++)
         free(w->slots[i].request);
     free(w->slots);
     lock_fini(&w->lock);
@@ -49,13 +49,13 @@ bool waiters_is_empty(const struct waiters *w)
     return atomic_load(&w->count) == 0;
 }
 
-static enum di_err grow_locked(struct waiters *w, size_t slot)
+static enum di_err grow_slots_locked(struct waiters *w, size_t slot)
 {
     lock_assert_held(&w->lock);
-    while (w->used <= slot) {
-        if (!ARRAY_ROOM(w->slots, w->used, w->cap))
+    while (w->slot_count <= slot) {
+        if (!ARRAY_ROOM(w->slots, w->slot_count, w->cap))
             return DI_NOMEM;
-        w->slots[w->used++] = (struct waiter){0};
+        w->slots[w->slot_count++] = (struct waiter){0};
     }
     return DI_OK;
 }
@@ -64,7 +64,7 @@ enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t de
                         void *request)
 {
     lock_acquire(&w->lock);
-    enum di_err err = grow_locked(w, token.slot);
+    enum di_err err = grow_slots_locked(w, token.slot);
     if (err == DI_OK && w->slots[token.slot].request != NULL)
         err = DI_LIMIT;
     if (err == DI_OK) {
@@ -78,7 +78,7 @@ enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t de
 void waiters_drop(struct waiters *w, struct server_token token)
 {
     lock_acquire(&w->lock);
-    struct waiter *e = token.slot < w->used ? &w->slots[token.slot] : NULL;
+    struct waiter *e = token.slot < w->slot_count ? &w->slots[token.slot] : NULL;
     if (e != NULL && e->request != NULL && e->generation == token.generation) {
         free(e->request);
         e->request = NULL;
@@ -92,7 +92,7 @@ void waiters_walk(struct waiters *w, int64_t now_us,
                   void *arg)
 {
     lock_acquire(&w->lock);
-    for (size_t i = 0; i < w->used && !waiters_is_empty(w); i++) {
+    for (size_t i = 0; i < w->slot_count && !waiters_is_empty(w); i++) {
         struct waiter e = w->slots[i];
         if (e.request == NULL)
             continue;

@@ -23,11 +23,12 @@
 bool browser_base_url(const struct addr *listen_addr, bool for_team,
                       char out[BROWSER_BASE_URL_SIZE])
 {
-    const bool is_local = gate_web() == GATE_WEB_LOCAL, is_any = addr_is_any(listen_addr);
+    const bool is_local = gate_web_access() == GATE_WEB_LOCAL, is_any = addr_is_any(listen_addr);
     char text[ADDR_TEXT_SIZE];
     struct addr at = *listen_addr;
 
-    if (gate_web() == GATE_WEB_OFF || (is_local && !is_any && !addr_is_loopback(listen_addr)))
+    if (gate_web_access() == GATE_WEB_OFF ||
+        (is_local && !is_any && !addr_is_loopback(listen_addr)))
         return false;
     if (is_any && (is_local || !for_team || !net_own_address(&at)))
         at = addr_ipv4(127, 0, 0, 1, 0);

@@ -42,9 +42,9 @@ static struct client_entry *begin_request_locked(struct serve_clients *c, struct
     struct addr client = *server_conn_remote(q->conn);
     const uint16_t from_port = client.port;
     /* A peer may omit its listening port, so that we do not redirect it. */
-    const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
+    const bool is_unnamed = q->parsed->form == WIRE_FRAMED && !q->parsed->has_port;
 
-    client.port = q->wire->has_port ? q->wire->port : 0;
+    client.port = q->parsed->has_port ? q->parsed->port : 0;
     struct client_entry *p = find_entry_locked(c, &client, is_unnamed ? from_port : 0);
     p->request_seq = ++c->request_seq;
     server_conn_count_sent(q->conn, &p->sent_bytes);
@@ -60,7 +60,7 @@ void clients_on_companion(struct service_request *q, const char *name)
     begin_request_locked(c, q)->companion = name;
     lock_release(&c->lock);
     server_conn_begin_upload(q->conn,
-                             q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+                             q->parsed->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
 void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t response_bytes)
@@ -82,7 +82,7 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t respo
     p->responses[0].end = DI_MAX(p->responses[1].end, atomic_load(&p->sent_bytes)) + response_bytes;
     lock_release(&c->lock);
     server_conn_begin_upload(q->conn,
-                             q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+                             q->parsed->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
 uint64_t serve_files_requested(struct serve *s)

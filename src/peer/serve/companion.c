@@ -83,13 +83,13 @@ static bool send_head(struct service_request *q, const struct sha256 *sha256, st
     struct buf head;
     sha256_format(sha256, hex);
     buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, 200);
+    service_head_begin(&head, q->parsed, 200);
     wire_head_field(&head, "SHA-256", hex);
     const bool follows =
         body.p == NULL || !relay_announce(serve_of(q), &peer, body, WIRE_RELAYED_MAX, &head);
     if (follows)
         wire_head_field_u64(&head, "Content-Length", body.n);
-    service_coding_fields(&head, WIRE_FRAMED, coding);
+    service_append_coding_fields(&head, WIRE_FRAMED, coding);
     wire_head_end(&head);
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
                   head.len, NULL, 0);
@@ -111,7 +111,7 @@ static void send_signed_list(struct service_request *q, struct sums *list)
         server_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
     else
         sums_unref(list);
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
 }
 
 static struct compressed *find_dictionary(const struct service_request *q,
@@ -134,7 +134,7 @@ static bool send_dictionary(struct service_request *q)
 {
     struct sha256 name;
     struct buf coded;
-    if (!sha256_parse(q->wire->target, &name))
+    if (!sha256_parse(q->parsed->target, &name))
         return false;
     struct compressed *d = find_dictionary(q, &name);
     if (d == NULL)
@@ -150,7 +150,7 @@ static bool send_dictionary(struct service_request *q)
         server_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
     }
     buf_fini(&coded);
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
     return true;
 }
 
@@ -160,7 +160,7 @@ static void send_companion_file(struct service_request *q)
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     struct buf coded;
-    if (lib == NULL || !companion_find(q->wire->target, &c) ||
+    if (lib == NULL || !companion_find(q->parsed->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
         service_send_error(q, 404, "this peer does not have that companion file");
         return;
@@ -180,20 +180,20 @@ static void send_companion_file(struct service_request *q)
         close_file(s);
     }
     buf_fini(&coded);
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
 }
 
 void serve_companion(struct service_request *q)
 {
     struct sha256 name;
-    const bool has_range = q->wire->range.kind != WIRE_RANGE_NONE;
+    const bool has_range = q->parsed->range.kind != WIRE_RANGE_NONE;
     enum companion c = COMPANION_INDEX;
-    clients_on_companion(q, companion_find(q->wire->target, &c) ? companion_name(c) : "metadata");
-    if (has_range && !server_conn_is_tunnel(q->conn) && sha256_parse(q->wire->target, &name)) {
+    clients_on_companion(q, companion_find(q->parsed->target, &c) ? companion_name(c) : "metadata");
+    if (has_range && !server_conn_is_tunnel(q->conn) && sha256_parse(q->parsed->target, &name)) {
         serve_relayed(q, &name);
         return;
     }
-    if (slice_equal(q->wire->target, SLICE(SUMS_FILE))) {
+    if (slice_equal(q->parsed->target, SLICE(SUMS_FILE))) {
         struct sums *list = trust_list();
         if (list != NULL) {
             send_signed_list(q, list);
@@ -240,7 +240,7 @@ void serve_public_companion(struct service_request *q, const char *name)
     }
     const int64_t now_s = clock_wall_s(), mtime_s = f.id.mtime_ns / 1000000000;
     const struct wire_validators now = {&f.sha256, DI_MIN(mtime_s, now_s), now_s};
-    const int status = wire_check_conditions(q->wire, &now);
+    const int status = wire_check_conditions(q->parsed, &now);
     if (status == 412) {
         service_send_error(q, status,
                            "the file does not match the edition specified in the request");
@@ -252,7 +252,7 @@ void serve_public_companion(struct service_request *q, const char *name)
     sha256_format(&f.sha256, hex);
     text_format_http_date(now.modified_s, date);
     buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, status);
+    service_head_begin(&head, q->parsed, status);
     buf_printf(&head, "ETag: \"%s\"\r\nLast-Modified: %s\r\nCache-Control: no-cache\r\n", hex,
                date);
     if (status == 200)
@@ -264,13 +264,13 @@ void serve_public_companion(struct service_request *q, const char *name)
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
                   head.len, NULL, 0);
     server_conn_send_buf(q->conn, &head);
-    if (status == 200 && q->wire->method == WIRE_HTTP_GET) {
+    if (status == 200 && q->parsed->method == WIRE_HTTP_GET) {
         clients_on_companion(q, companion_name(c));
         server_conn_send_from_reader(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         close_file(s);
     }
-    service_close_if_requested(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->parsed);
 }
 
 void serve_append_companions_field(const struct serve *s, struct buf *head)

@@ -23,7 +23,7 @@ _Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WI
  */
 static bool always_compresses(const struct service_request *q)
 {
-    return q->wire->form == WIRE_HTTP || serve_of(q)->env->cfg.compress == PEER_COMPRESS_ALWAYS;
+    return q->parsed->form == WIRE_HTTP || serve_of(q)->env->cfg.compress == PEER_COMPRESS_ALWAYS;
 }
 
 static bool is_local(const struct service_request *q)
@@ -39,7 +39,7 @@ enum coding content_coding_for_list(const struct service_request *q)
 {
     if (!always_compresses(q) && is_local(q))
         return CODING_IDENTITY;
-    return service_choose_coding(q->wire);
+    return service_choose_coding(q->parsed);
 }
 
 /* ---- documents ------------------------------------------------------------------------------- */
@@ -51,7 +51,7 @@ bool content_coding_may_vary(enum library_format f)
 
 bool content_coding_is_allowed(const struct service_request *q, enum library_format f)
 {
-    return service_choose_coding(q->wire) != CODING_IDENTITY && content_coding_may_vary(f) &&
+    return service_choose_coding(q->parsed) != CODING_IDENTITY && content_coding_may_vary(f) &&
            (always_compresses(q) || !is_local(q));
 }
 
@@ -63,14 +63,14 @@ enum coding content_coding_find_cached(const struct service_request *q,
         doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return CODING_IDENTITY;
     const struct serve *s = serve_of(q);
-    if (q->wire->has_dictionary) {
-        *out = precompress_get(s->precompress, doc, &q->wire->dictionary);
+    if (q->parsed->has_dictionary) {
+        *out = precompress_get(s->precompress, doc, &q->parsed->dictionary);
         if (*out == NULL)
-            *out = compressed_get_against(s->compressed, &doc->sha256, &q->wire->dictionary);
+            *out = compressed_get_against(s->compressed, &doc->sha256, &q->parsed->dictionary);
         if (*out != NULL)
             return CODING_DICTIONARY;
     }
-    enum coding c = service_choose_coding(q->wire);
+    enum coding c = service_choose_coding(q->parsed);
     *out = compressed_get(s->compressed, &doc->sha256, c);
     return c;
 }
@@ -78,10 +78,10 @@ enum coding content_coding_find_cached(const struct service_request *q,
 /* Returns a reference to this peer's own compression dictionary if q names it, or else NULL. */
 static struct compressed *get_named_dictionary(const struct service_request *q)
 {
-    if (!q->wire->has_dictionary)
+    if (!q->parsed->has_dictionary)
         return NULL;
     struct compressed *own = compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN);
-    if (own != NULL && sha256_equal(compressed_digest(own), &q->wire->dictionary))
+    if (own != NULL && sha256_equal(compressed_digest(own), &q->parsed->dictionary))
         return own;
     compressed_unref(own);
     return NULL;
@@ -134,7 +134,7 @@ static enum di_err compress_document(const struct service_request *q, const stru
     if (c == CODING_GZIP)
         return compressed_make(cache, doc, file, c, LEVEL_GZIP, out);
     struct compressed *dictionary = get_named_dictionary(q);
-    if (dictionary == NULL && q->wire->form == WIRE_HTTP)
+    if (dictionary == NULL && q->parsed->form == WIRE_HTTP)
         return compressed_make(cache, doc, file, c, COMPRESSED_LEVEL, out);
     const enum di_err err = compressed_make_against(cache, doc, file, dictionary, out);
     compressed_unref(dictionary);
@@ -177,7 +177,7 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
                                      enum coding c, struct buf *head)
 {
     char name[SHA256_HEX_SIZE] = "";
-    const bool accepts_dictionary = (q->wire->accepted_encodings & WIRE_DICTIONARY) != 0;
+    const bool accepts_dictionary = (q->parsed->accepted_encodings & WIRE_DICTIONARY) != 0;
     if (!accepts_dictionary || c == CODING_DICTIONARY || !content_coding_is_allowed(q, doc->format))
         return;
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {

@@ -72,7 +72,7 @@ static bool is_file_missing(const struct serve *s, uint32_t rfc, enum library_fo
 static bool should_redirect_to_page(struct service_request *q, const struct rfc_address *a,
                                     bool is_document, enum library_format format)
 {
-    const struct slice path = q->wire->target;
+    const struct slice path = q->parsed->target;
     if (!is_document) {
         const bool is_series_info =
             a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"));
@@ -90,7 +90,7 @@ static void redirect_to_page(struct service_request *q, const struct rfc_address
 {
     struct buf location;
     buf_init(&location, LOCATION_MAX);
-    site_write_root_path(&location, q->wire->target);
+    site_write_root_path(&location, q->parsed->target);
     rfc_address_append_page_path(&location, a);
     buf_append_char(&location, '\0');
     if (buf_status(&location) == DI_OK)
@@ -108,7 +108,7 @@ static bool serve_page(struct service_request *q)
 
 void serve_http(struct service_request *q)
 {
-    static const struct service_path lists[] = {
+    static const struct service_route lists[] = {
         {"/rfc/", PEER_LIST_HTML, "text/html; charset=utf-8"},
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
@@ -126,12 +126,12 @@ void serve_http(struct service_request *q)
         return;
     }
     const bool is_document =
-        wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
+        wire_decode_percent(q->parsed->target, false, room, sizeof room, &path) &&
         parse_document(path, &rfc, &format);
     if (!is_document && serve_page(q))
         return;
-    const char *companion = rfc_address_metadata_file(q->wire->target);
-    if (rfc_address_parse(q->wire->target, q->wire->query, &address) &&
+    const char *companion = rfc_address_metadata_file(q->parsed->target);
+    if (rfc_address_parse(q->parsed->target, q->parsed->query, &address) &&
         should_redirect_to_page(q, &address, is_document, format)) {
         redirect_to_page(q, &address);
     } else if (is_document) {

@@ -23,15 +23,15 @@ static bool park(struct service_request *q, const struct postponed *until, int64
         .wait_kind = SERVE_WAIT_POSTPONED,
         .until = *until,
         .remote = *server_conn_remote(q->conn),
-        .request = {.form = q->wire->form,
-                    .method = q->wire->method,
-                    .http_minor = q->wire->http_minor,
-                    .should_close = wire_status_closes(until->status) || q->wire->should_close},
+        .request = {.form = q->parsed->form,
+                    .method = q->parsed->method,
+                    .http_minor = q->parsed->http_minor,
+                    .should_close = wire_status_closes(until->status) || q->parsed->should_close},
         .len = q->message.n};
     if (k.len > sizeof(k.message))
         return false;
     memcpy(k.message, q->message.p, k.len);
-    if (!service_park(q, wait_us, &k, offsetof(struct parked_request, message) + k.len))
+    if (!service_park_request(q, wait_us, &k, offsetof(struct parked_request, message) + k.len))
         return false;
     /* The data may have arrived just before the request was parked, so make the listener check. */
     server_wake(q->service->server);
@@ -52,7 +52,7 @@ bool serve_resume_postponed(struct service *s, struct server_token token, const 
         return false;
     wire_fault_set(&fault, k->until.status, "%s", k->until.why);
     buf_init(&response, HEAD_MAX);
-    service_error_format(&response, &k->request, &fault);
+    service_format_error(&response, &k->request, &fault);
     service_respond(s, token, &k->remote, &response, NULL);
     return true;
 }

@@ -15,7 +15,7 @@
 
 static void serve_rfc(struct service_request *q)
 {
-    serve_document(q, q->wire->rfc, LIBRARY_TXT);
+    serve_document(q, q->parsed->rfc, LIBRARY_TXT);
 }
 
 /*
@@ -26,11 +26,11 @@ static void serve_probe(struct service_request *q)
 {
     char nonce[128]; /* longer than any nonce that wire_request_parse accepts */
     struct buf head;
-    (void)text_sanitise(nonce, sizeof(nonce), q->wire->nonce);
+    (void)text_sanitise(nonce, sizeof(nonce), q->parsed->nonce);
     buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, 200);
+    service_head_begin(&head, q->parsed, 200);
     wire_head_field(&head, "Nonce", nonce);
-    if (q->wire->has_tunnel_field)
+    if (q->parsed->has_tunnel_field)
         wire_head_field_u64(&head, "Tunnel", serve_of(q)->env->tunnel_tag);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);
@@ -56,7 +56,7 @@ static const struct service_role role = {
                 [WIRE_HTTP_HEAD] = serve_http},
     .wrong_role_text = "this is a peer; send this request to a registration server",
     .complete_poll = resume_parked,
-    .list_level = LIST_COMPRESSION_LEVEL,
+    .list_zstd_level = LIST_COMPRESSION_LEVEL,
 };
 
 /* ---- start and stop -------------------------------------------------------------------------- */

@@ -16,7 +16,7 @@ void page_cache_fini(struct page_cache *k)
 static void replace_oldest(struct page_cache *k, struct cached_page entry)
 {
     lock_acquire(&k->lock);
-    struct service_page *old = k->entries[k->oldest].page;
+    struct shared_body *old = k->entries[k->oldest].page;
     k->entries[k->oldest] = entry;
     k->oldest = (k->oldest + 1) % PAGE_CACHE_ENTRIES;
     lock_release(&k->lock);
@@ -24,16 +24,16 @@ static void replace_oldest(struct page_cache *k, struct cached_page entry)
 }
 
 void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text_digest,
-                    struct service_page *page)
+                    struct shared_body *page)
 {
     replace_oldest(k, (struct cached_page){rfc, *text_digest, clock_mono_us() + PAGE_CACHE_TTL_US,
                                            shared_body_ref(page)});
 }
 
-struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc,
-                                    const struct sha256 *text_digest)
+struct shared_body *page_cache_get(struct page_cache *k, uint32_t rfc,
+                                   const struct sha256 *text_digest)
 {
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     int64_t now_us = clock_mono_us();
     lock_acquire(&k->lock);
     for (const struct cached_page *p = k->entries;

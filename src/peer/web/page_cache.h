@@ -20,7 +20,7 @@ struct page_cache {
         uint32_t rfc;
         struct sha256 text_digest;
         int64_t expires_us;
-        struct service_page *page;
+        struct shared_body *page;
     } entries[PAGE_CACHE_ENTRIES];
     size_t oldest;
 };
@@ -29,10 +29,10 @@ void page_cache_init(struct page_cache *k);
 void page_cache_fini(struct page_cache *k);
 /* Caches a new reference to the page, and evicts the oldest entry. */
 void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text_digest,
-                    struct service_page *page);
+                    struct shared_body *page);
 /* Returns a reference to the page made from the text with this digest, or NULL. */
-struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc,
-                                    const struct sha256 *text_digest);
+struct shared_body *page_cache_get(struct page_cache *k, uint32_t rfc,
+                                   const struct sha256 *text_digest);
 void page_cache_clear(struct page_cache *k);
 
 #endif

@@ -111,14 +111,14 @@ static void respond_with_error(const struct job *job, enum di_err err)
         wire_fault_set(&fault, 500, "cannot read the library or its search index: %s",
                        di_err_text(err));
     buf_init(&reply, WIRE_HEAD_MAX);
-    service_error_format(&reply, &job->wire, &fault);
+    service_format_error(&reply, &job->wire, &fault);
     service_respond(job->service, job->token, &job->remote, &reply, NULL);
 }
 
 static void reply(struct lane *l, const struct job *job)
 {
     const struct route *route = job->request.route;
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     struct rendered_page result = {0};
     int64_t time_us = timeout_scaled(l->writer.queries_peers ? WAIT_CALL : WAIT_PAGE);
     buf_init(&result.page, PAGE_MAX);
@@ -196,7 +196,7 @@ static struct job *new_job(const struct service_request *q, struct page_request 
     memcpy(job->message, q->message.p, q->message.n);
     if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
         assert(false); /* the same bytes were parsed before */
-    job->wire.accepted_encodings = q->wire->accepted_encodings;
+    job->wire.accepted_encodings = q->parsed->accepted_encodings;
     if (v->route->needs & NEEDS_ORIGIN)
         route_parse_origin(q->message, &job->request);
     return job;
@@ -218,7 +218,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct page_req
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += REQUEST_COST_US;
-        service_close_if_requested(q->conn, q->wire);
+        service_close_if_requested(q->conn, q->parsed);
         job->token = server_conn_park(q->conn);
         l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
         job = NULL;
@@ -246,7 +246,7 @@ static void serve_page(struct web *w, struct service_request *q, struct page_req
 {
     struct library *lib = w->deps.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     if (doc != NULL && is_cacheable(v))
         page = page_cache_get(&w->cache, v->rfc, &doc->sha256);
     struct lane *lane = choose_lane(w, v, doc != NULL);
@@ -272,7 +272,7 @@ bool web_serve(struct web *w, struct service_request *q)
 {
     struct wire_fault fault;
     struct page_request v;
-    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) && can_serve(w, &v);
+    bool is_page = route_find(q->parsed->target, q->parsed->query, &v, &fault) && can_serve(w, &v);
     /* A tunnel serves only the JSON pages, for other peers. */
     if (is_page && server_conn_is_tunnel(q->conn)) {
         is_page = strcmp(v.route->content_type, "application/json") == 0;

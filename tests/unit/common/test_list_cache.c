@@ -90,9 +90,9 @@ static int teardown(void **state)
 
 #define TEST_CACHE(name) TEST_WITH(name, setup, teardown)
 
-static struct service_page *get(const struct list_key *key, enum di_err expected)
+static struct shared_body *get(const struct list_key *key, enum di_err expected)
 {
-    struct service_page *page = NULL;
+    struct shared_body *page = NULL;
     assert_int_equal(list_cache_get(cache, key, atomic_load(&now_us), &page), expected);
     return page;
 }
@@ -120,8 +120,8 @@ TEST_CACHE(a_list_is_written_anew_when_its_life_is_over)
         {LIST_WITH_TTLS, 0, CLOCK_US_PER_S - 1, 0, 0},
         {LIST_WITH_TTLS, 0, CLOCK_US_PER_S, 0, 1},
         {LIST_WITH_TTLS, 0, 1, 1, 1},
-        {LIST_LONG, 0, CLOCK_US_PER_S - 1, 1, 0},
-        {LIST_LONG, 0, CLOCK_US_PER_S, 0, 1},
+        {LIST_ONE_SECOND, 0, CLOCK_US_PER_S - 1, 1, 0},
+        {LIST_ONE_SECOND, 0, CLOCK_US_PER_S, 0, 1},
         {LIST_HUGE, 0, CLOCK_US_PER_S - 1, 1, 0},
         {LIST_HUGE, 0, CLOCK_US_PER_S, 1, 1},
         {LIST_HUGE, 500000, 4999999, 1, 0},
@@ -139,8 +139,8 @@ TEST_CACHE(a_list_is_written_anew_when_its_life_is_over)
 
 TEST_CACHE(a_list_begun_after_the_question_is_new_enough)
 {
-    const struct list_key key = {.since = "1"};
-    struct service_page *page[3];
+    const struct list_key key = {.since_version = "1"};
+    struct shared_body *page[3];
     int64_t asked_us = atomic_load(&now_us);
     for (size_t i = 0; i < 3; i++) {
         atomic_fetch_add(&now_us, 1);
@@ -156,8 +156,8 @@ TEST_CACHE(a_list_begun_after_the_question_is_new_enough)
 TEST_CACHE(slow_readers_hold_a_bounded_amount_of_lists)
 {
     enum { READERS = 20 };
-    const struct list_key key = {0}, other = {.kind = 1}, delta = {.since = "1"};
-    struct service_page *held[READERS];
+    const struct list_key key = {0}, other = {.kind = 1}, delta = {.since_version = "1"};
+    struct shared_body *held[READERS];
     for (size_t i = 0; i < READERS; i++) {
         atomic_fetch_add(&from.version, 1);
         held[i] = get(&key, DI_OK);
@@ -206,10 +206,10 @@ TEST_CACHE(no_thread_waits_for_a_huge_list_that_another_one_writes)
     const struct list_key other = {.kind = 1};
     struct thread writer = {0};
     from.life = LIST_HUGE;
-    struct service_page *first = get(&key, DI_OK);
+    struct shared_body *first = get(&key, DI_OK);
     atomic_fetch_add(&now_us, 60 * CLOCK_US_PER_S);
     start_writing(&writer, ask, &key);
-    struct service_page *same = get(&key, DI_OK);
+    struct shared_body *same = get(&key, DI_OK);
     assert_ptr_equal(same, first);
     (void)get(&other, DI_BUSY); /* there is none before it */
     set_closed(false);
@@ -245,7 +245,7 @@ enum di_err __wrap_coding_encode(enum coding c, int level, const void *bytes, si
     return __real_coding_encode(c, level, bytes, len, out);
 }
 
-static enum coding compress(struct service_page *page)
+static enum coding compress(struct shared_body *page)
 {
     enum coding c = CODING_GZIP;
     (void)shared_body_encoded(page, &c, 1);
@@ -259,7 +259,7 @@ static void compress_aside(void *page)
 
 TEST_CACHE(no_thread_waits_for_a_long_text_that_another_one_compresses)
 {
-    struct service_page *page[2];
+    struct shared_body *page[2];
     struct thread writer = {0};
     for (size_t i = 0; i < 2; i++) {
         struct buf text;
@@ -284,7 +284,7 @@ TEST_CACHE(without_memory_there_is_no_list_and_then_there_is)
     bool failed = true;
     int n = 0;
     while (failed) {
-        struct service_page *page = NULL;
+        struct shared_body *page = NULL;
         failing_alloc_at(++n);
         enum di_err err = list_cache_get(cache, &key, atomic_load(&now_us), &page);
         failed = failing_alloc_off();

@@ -20,12 +20,12 @@ TEST(with_a_key_only_tls_passes_whatever_web_says)
     const struct wire_request page = {.form = WIRE_HTTP};
 
     uses_keys = true;
-    gate_set_web(GATE_WEB_ALL);
-    assert_null(gate_refusal(&c, &page));
+    gate_set_web_access(GATE_WEB_ALL);
+    assert_null(gate_refusal_text(&c, &page));
     c.is_tunnel = true;
-    assert_non_null(gate_refusal(&c, &page));
+    assert_non_null(gate_refusal_text(&c, &page));
     c.link.state = LINK_SECURE;
-    assert_null(gate_refusal(&c, &page));
+    assert_null(gate_refusal_text(&c, &page));
 }
 
 TEST(the_form_of_the_original_does_not_pass)
@@ -34,7 +34,7 @@ TEST(the_form_of_the_original_does_not_pass)
     const struct wire_request line = {.form = WIRE_LINE};
 
     uses_keys = false;
-    assert_null(gate_refusal(&c, &line));
+    assert_null(gate_refusal_text(&c, &line));
     c.is_tunnel = true;
-    assert_non_null(gate_refusal(&c, &line));
+    assert_non_null(gate_refusal_text(&c, &line));
 }

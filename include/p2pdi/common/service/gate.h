@@ -10,17 +10,17 @@
 #include "p2pdi/common/wire/message.h"
 
 /* Which clients are served over plain HTTP. /metrics exports these values. */
-enum gate_web { GATE_WEB_ALL, GATE_WEB_LOCAL, GATE_WEB_OFF };
+enum gate_web_access { GATE_WEB_ALL, GATE_WEB_LOCAL, GATE_WEB_OFF };
 
 /*
  * Sets which clients get web pages; GATE_WEB_ALL by default. Main thread, before a server starts.
  */
-void gate_set_web(enum gate_web web);
+void gate_set_web_access(enum gate_web_access web);
 /* Returns which clients get web pages. Any thread. */
-enum gate_web gate_web(void);
+enum gate_web_access gate_web_access(void);
 
 /* Returns the text of the 403 response, or NULL if the request is allowed. Worker thread. */
-const char *gate_refusal(const struct server_conn *c, const struct wire_request *r);
+const char *gate_refusal_text(const struct server_conn *c, const struct wire_request *r);
 /*
  * Does the request come from a browser on this machine, as GATE_WEB_LOCAL requires? Worker thread.
  */

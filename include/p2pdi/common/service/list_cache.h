@@ -14,16 +14,17 @@
 #define LIST_KINDS_MAX 6
 
 struct list_key {
-    unsigned kind;     /* the source's number for rows, JSON or a page; below LIST_KINDS_MAX */
-    struct addr local; /* our own address, if the list contains it; else all zero */
-    char since[PAGE_VERSION_SIZE]; /* list what changed after this version; empty: everything */
+    unsigned kind; /* rows, JSON or a page, as numbered by the source; below LIST_KINDS_MAX */
+    struct addr local_addr; /* our own address, if the list contains it; else all zero */
+    char since_version
+        [PAGE_VERSION_SIZE]; /* list the changes after this version; empty: everything */
 };
 
 /* How long a list may be served. */
 enum list_lifetime {
     LIST_UNTIL_CHANGE, /* until the next change */
     LIST_WITH_TTLS,    /* until the next change, but at most a second, since its TTLs count down */
-    LIST_LONG,         /* for a second, regardless of changes */
+    LIST_ONE_SECOND,   /* for a second, regardless of changes */
     /*
      * The list takes seconds to write. Only one such list is written at a time; other callers get
      * the previous list or DI_BUSY meanwhile. It is served for ten times as long as it took to
@@ -48,8 +49,8 @@ struct list_source {
 struct list_cache;
 
 /*
- * Creates a cache. While clients are still reading held_max bytes of stale lists of one kind, no
- * new list of that kind is written. source and ctx must outlive the cache.
+ * Creates a cache. While clients are still reading `held_max` bytes of stale lists of one kind, no
+ * new list of that kind is written. `source` and `ctx` must outlive the cache.
  */
 enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t held_max,
                            struct list_cache **out) DI_MUST_CHECK;
@@ -63,7 +64,7 @@ void list_cache_free(struct list_cache *c);
  * source's write callback.
  */
 enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
-                           struct service_page **out) DI_MUST_CHECK;
+                           struct shared_body **out) DI_MUST_CHECK;
 /* Frees lists too old to be served. Not for sources with LIST_HUGE, which need old lists. */
 void list_cache_evict_stale(struct list_cache *c, int64_t now_us);
 

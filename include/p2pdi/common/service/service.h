@@ -18,13 +18,13 @@ struct service;
 struct service_request {
     struct service *service;
     struct server_conn *conn;
-    struct wire_request *wire;
+    struct wire_request *parsed;
     struct slice message; /* the request's raw bytes */
     int64_t now_us;
     /* For the dashboards: the id of the sending peer (0: unknown), and the response status. */
-    uint32_t peer;
+    uint32_t peer_id;
     int status;
-    bool is_parked; /* service_park has parked the request */
+    bool is_parked; /* the response is deferred (service_park_request) */
 };
 
 /* The parts that differ between a peer's server and the RS. */
@@ -49,7 +49,7 @@ struct service_role {
      */
     bool (*complete_poll)(struct service *s, struct server_token token, const void *request,
                           bool expired, int64_t round_us);
-    int list_level; /* the zstd level for full lists */
+    int list_zstd_level; /* for full lists, not deltas */
 };
 
 struct service {
@@ -58,14 +58,14 @@ struct service {
     struct stats_counters *stats;
     struct service_tracer *tracer;
     bool is_compression_off; /* never compress responses */
-    struct list_cache *lists;
+    struct list_cache *list_cache;
     struct waiters *waiters;
     struct server *server; /* set before the first request arrives */
 };
 
 /*
- * Creates s->lists and s->waiters; the caller must have set the preceding fields. Call service_fini
- * afterwards, even after an error.
+ * Creates s->list_cache and s->waiters; the caller must have set the preceding fields. Call
+ * service_fini afterwards, even after an error.
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
 /*
@@ -78,9 +78,10 @@ void service_stop(struct service *s, int64_t grace_us);
 void service_fini(struct service *s);
 
 /* Callbacks for struct server_callbacks. Listener or worker thread; no state. */
-enum frame_status service_frame(void *ctx, struct server_frame *f, const char *data, size_t len);
-void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
-                    struct buf *out);
+enum frame_status service_frame_request(void *ctx, struct server_frame *f, const char *data,
+                                        size_t len);
+void service_format_refusal(void *ctx, enum server_refusal why, const char *data, size_t len,
+                            struct buf *out);
 
 /* ---- traces ---------------------------------------------------------------------------------- */
 
@@ -120,9 +121,9 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
 
 /* The body of a response. */
 struct service_body {
-    struct service_page *page; /* NULL if the response has no body */
+    struct shared_body *page; /* NULL if the response has no body */
     /* The bytes to send, within the page's text or its compressed form. */
-    struct slice part[SERVER_SHARED_MAX];
+    struct slice parts[SERVER_SHARED_MAX];
     bool is_compressed; /* the parts are compressed, so traces show the page's text instead */
 };
 /* Chooses the content coding for a page or list, from those that the request accepts. */
@@ -131,8 +132,8 @@ enum coding service_choose_coding(const struct wire_request *r);
  * Returns the whole page as a body in coding *c. If the page stays uncompressed
  * (shared_body_encoded), sets *c to CODING_IDENTITY.
  */
-struct service_body service_encode(const struct service *s, struct service_page *page,
-                                   enum coding *c);
+struct service_body service_encode_page(const struct service *s, struct shared_body *page,
+                                        enum coding *c);
 
 /*
  * Begins the head of a response to r: the status line, Date (HTTP only) and Connection. Not for
@@ -140,9 +141,9 @@ struct service_body service_encode(const struct service *s, struct service_page 
  */
 void service_head_begin(struct buf *head, const struct wire_request *r, int status);
 /* Appends Content-Encoding and, over HTTP, Vary. */
-void service_coding_fields(struct buf *head, enum wire_form form, enum coding c);
+void service_append_coding_fields(struct buf *head, enum wire_form form, enum coding c);
 /* Formats a complete error response to r. */
-void service_error_format(struct buf *out, const struct wire_request *r,
+void service_format_error(struct buf *out, const struct wire_request *r,
                           const struct wire_fault *fault);
 
 /* Only worker threads call the following functions. */
@@ -168,23 +169,23 @@ void service_close_if_requested(struct server_conn *c, const struct wire_request
 void service_head_end(struct buf *head, bool close);
 
 /* Responds to an HTTP request with a page, honouring its conditions and accepted codings. */
-void service_send_page(struct service_request *q, const char *type, struct service_page *page);
+void service_send_page(struct service_request *q, const char *type, struct shared_body *page);
 /* Is the client a browser? As a side effect, the response's Vary field will include Accept. */
 bool service_is_browser(struct service_request *q);
 /* Responds to an HTTP request with 302. The location must not contain control characters. */
 void service_send_redirect(struct service_request *q, const char *location);
 
 /* Maps an HTTP path to a list. */
-struct service_path {
+struct service_route {
     const char *path;
-    unsigned kind; /* the list's `kind` in struct list_key */
+    unsigned list_kind; /* the list's `kind` in struct list_key */
     const char *content_type;
 };
 /*
  * Handles an HTTP GET or HEAD for a list in `paths`, for /metrics, or for a static file. `local` is
  * our own address, for lists that contain it.
  */
-void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
+void service_send_path(struct service_request *q, const struct service_route *paths, size_t count,
                        const struct addr *local);
 
 /* Any thread. Like service_send, for a parked connection. */
@@ -192,8 +193,7 @@ void service_respond(struct service *s, struct server_token token, const struct 
                      struct buf *head, const struct service_body *body);
 /* Like service_send_page, for a parked HTTP request. */
 void service_respond_page(struct service *s, struct server_token token, const struct addr *remote,
-                          const struct wire_request *r, const char *type,
-                          struct service_page *page);
+                          const struct wire_request *r, const char *type, struct shared_body *page);
 /* Like service_send_failure, for a parked connection of a peer. */
 void service_respond_failure(struct service *s, struct server_token token,
                              const struct addr *remote, enum di_err err);
@@ -204,6 +204,7 @@ void service_respond_failure(struct service *s, struct server_token token,
  * if out of memory. Afterwards, check for changes again and call server_wake if there are any: they
  * may have happened before the request was added. Worker thread.
  */
-bool service_park(struct service_request *q, int64_t wait_us, const void *request, size_t size);
+bool service_park_request(struct service_request *q, int64_t wait_us, const void *request,
+                          size_t size);
 
 #endif
