@@ -1,8 +1,8 @@
 /*
- * Determines which process occupies a directory, and chooses a peer's directory accordingly. The
- * occupant locks its computer's byte of the empty file "process". It uses a process-associated
- * lock, not an open file description lock, because fcntl(2) then reports its id to others in their
- * own namespace. An id written to a file could outlive its process, or belong to another container.
+ * Determines which process has locked a directory, and chooses a peer's directory accordingly. The
+ * owner locks its computer's byte of the empty file "process". It uses a process-associated lock,
+ * not an open file description lock, because fcntl(2) then reports its PID to others in their own
+ * namespace. A PID written to a file could outlive its process, or belong to another container.
  * Main thread.
  */
 #include "p2pdi/common/state/dir_lock.h"
@@ -16,9 +16,9 @@
 #define PROCESS_FILE "process"
 #define DIR_SIZE (STATE_PATH_SIZE + NAME_MAX + 1)
 
-struct occupant {
-    enum { OCCUPANT_UNKNOWN, OCCUPANT_LOCAL, OCCUPANT_REMOTE } location;
-    pid_t id;
+struct dir_lock_owner {
+    enum { LOCK_OWNER_UNKNOWN, LOCK_OWNER_LOCAL, LOCK_OWNER_REMOTE } location;
+    pid_t pid;
 };
 
 static int open_in_dir(const char *dir, const char *name, int flags)
@@ -40,41 +40,41 @@ static bool has_conflicting_lock(int fd, struct flock *range)
     return fcntl(fd, F_GETLK, range) == 0 && range->l_type != F_UNLCK;
 }
 
-static struct occupant find_occupant(const char *dir)
+static struct dir_lock_owner find_lock_owner(const char *dir)
 {
     const int fd = open_in_dir(dir, PROCESS_FILE, O_RDONLY);
-    struct occupant found = {OCCUPANT_UNKNOWN, 0};
+    struct dir_lock_owner found = {LOCK_OWNER_UNKNOWN, 0};
 
     if (fd < 0)
         return found;
     struct flock own = own_lock_range(F_RDLCK), any = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
 
     if (has_conflicting_lock(fd, &own))
-        found = (struct occupant){OCCUPANT_LOCAL, own.l_pid > 0 ? own.l_pid : 0};
+        found = (struct dir_lock_owner){LOCK_OWNER_LOCAL, own.l_pid > 0 ? own.l_pid : 0};
     /* If no other computer shares the state, the lock belongs to a local container. */
     else if (has_conflicting_lock(fd, &any))
-        found.location = state_slot_own() == 0 ? OCCUPANT_LOCAL : OCCUPANT_REMOTE;
+        found.location = state_own_slot() == 0 ? LOCK_OWNER_LOCAL : LOCK_OWNER_REMOTE;
     (void)close(fd);
     return found;
 }
 
-pid_t state_occupant_id(const char *dir)
+pid_t state_lock_owner_pid(const char *dir)
 {
-    return find_occupant(dir).id;
+    return find_lock_owner(dir).pid;
 }
 
-bool state_occupant_is_remote(const char *dir, unsigned slot)
+bool state_lock_owner_is_remote(const char *dir, unsigned slot)
 {
-    const struct occupant found = find_occupant(dir);
+    const struct dir_lock_owner found = find_lock_owner(dir);
 
     /* Version 1.6.0 does not identify itself, but uses only its own computer's slot. */
-    if (found.location == OCCUPANT_UNKNOWN)
-        return state_slot_own() != 0 && state_slot_own() != slot;
-    return found.location == OCCUPANT_REMOTE;
+    if (found.location == LOCK_OWNER_UNKNOWN)
+        return state_own_slot() != 0 && state_own_slot() != slot;
+    return found.location == LOCK_OWNER_REMOTE;
 }
 
-enum di_err state_occupy(const char *root, const char *name, struct state_dir *out,
-                         char why[DI_WHY_SIZE])
+enum di_err state_lock_dir(const char *root, const char *name, struct state_dir *out,
+                           char why[DI_WHY_SIZE])
 {
     const enum di_err err = state_dir_open(root, name, out, why);
 
@@ -83,7 +83,7 @@ enum di_err state_occupy(const char *root, const char *name, struct state_dir *o
     struct flock own = own_lock_range(F_WRLCK);
 
     out->process_fd = open_in_dir(out->path, PROCESS_FILE, O_RDWR | O_CREAT);
-    /* Without the file, other processes merely cannot identify this one. */
+    /* Failure is harmless: other processes just cannot identify this one. */
     if (out->process_fd >= 0)
         (void)fcntl(out->process_fd, F_SETLK, &own);
     return DI_OK;
@@ -92,15 +92,15 @@ enum di_err state_occupy(const char *root, const char *name, struct state_dir *o
 /* ---- a peer's directory ---------------------------------------------------------------------- */
 
 /* A peer tries the directory with the highest rank, and among equals the one in the lowest slot. */
-enum peer_rank {
+enum directory_rank {
     RANK_MISSING,
-    RANK_REMOTE, /* another computer occupies the directory */
+    RANK_REMOTE, /* another computer has locked the directory */
     RANK_FREE,
     RANK_USED_BY_PEER, /* free, and used by a peer, not only by `get` or `verify` */
-    RANK_LOCAL         /* this computer occupies the directory, and must not get a second one */
+    RANK_LOCAL         /* locked by this computer, which must not get a second one */
 };
 
-static enum peer_rank rank_directory(const char *slot, const char *name)
+static enum directory_rank rank_directory(const char *slot, const char *name)
 {
     char dir[DIR_SIZE], running[DIR_SIZE + sizeof STATE_RUNNING_FILE];
 
@@ -108,10 +108,10 @@ static enum peer_rank rank_directory(const char *slot, const char *name)
     (void)snprintf(running, sizeof running, "%s/" STATE_RUNNING_FILE, dir);
     if (access(dir, F_OK) != 0)
         return RANK_MISSING;
-    const struct occupant found = find_occupant(dir);
+    const struct dir_lock_owner found = find_lock_owner(dir);
 
-    if (found.location != OCCUPANT_UNKNOWN)
-        return found.location == OCCUPANT_LOCAL ? RANK_LOCAL : RANK_REMOTE;
+    if (found.location != LOCK_OWNER_UNKNOWN)
+        return found.location == LOCK_OWNER_LOCAL ? RANK_LOCAL : RANK_REMOTE;
     return access(running, F_OK) == 0 ? RANK_USED_BY_PEER : RANK_FREE;
 }
 
@@ -121,13 +121,13 @@ static enum peer_rank rank_directory(const char *slot, const char *name)
  */
 static unsigned choose_slot(const char *root, const char *name, unsigned first)
 {
-    const unsigned last = state_slot_last(root);
-    enum peer_rank best = RANK_REMOTE;
+    const unsigned last = state_highest_slot(root);
+    enum directory_rank best = RANK_REMOTE;
     unsigned chosen = 0, next_unused = first;
     char buffer[STATE_PATH_SIZE];
 
     for (unsigned slot = first; slot <= last; slot++) {
-        const enum peer_rank rank = rank_directory(state_slot_path(root, slot, buffer), name);
+        const enum directory_rank rank = rank_directory(state_slot_path(root, slot, buffer), name);
 
         if (rank != RANK_MISSING)
             next_unused = slot + 1;
@@ -139,20 +139,22 @@ static unsigned choose_slot(const char *root, const char *name, unsigned first)
     return chosen != 0 ? chosen : next_unused;
 }
 
-enum di_err state_occupy_peer(const char *root, const char *name, struct state_dir *out,
-                              char why[DI_WHY_SIZE])
+enum di_err state_lock_peer_dir(const char *root, const char *name, struct state_dir *out,
+                                char why[DI_WHY_SIZE])
 {
     char buffer[STATE_PATH_SIZE];
     enum di_err err = DI_OK;
     unsigned slot = 0;
 
-    state_selection_lock();
-    /* choose_slot can miss an unidentified occupant, or a directory that NFS does not list yet. */
+    state_slot_selection_lock();
+    /*
+     * choose_slot can miss an unidentified lock owner, or a directory that NFS does not list yet.
+     */
     do {
         slot = choose_slot(root, name, slot + 1);
-        err = state_occupy(state_slot_path(root, slot, buffer), name, out, why);
+        err = state_lock_dir(state_slot_path(root, slot, buffer), name, out, why);
     } while (err == DI_IN_USE && slot < STATE_SLOTS_MAX &&
-             state_occupant_is_remote(out->path, slot));
-    state_selection_unlock();
+             state_lock_owner_is_remote(out->path, slot));
+    state_slot_selection_unlock();
     return err;
 }

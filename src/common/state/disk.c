@@ -13,7 +13,7 @@
  * sync directories. Other errors mean that data was not written. That includes EROFS: ext4 returns
  * it after an error, and its syncfs then succeeds without doing anything.
  */
-static bool is_unsupported(void)
+static bool is_errno_unsupported(void)
 {
     static const int unsupported[] = {EINVAL, EBADF,      EPERM,   EACCES,
                                       ENOSYS, EOPNOTSUPP, ENOTSUP, ENOTTY};
@@ -27,8 +27,8 @@ enum di_err disk_submit(int fd, int (*sync_fn)(int fd), bool *is_unsure)
 {
     if (sync_fn(fd) == 0)
         return DI_OK;
-    int rc = is_unsupported() ? system_sync_disk(fd) : -1;
-    if (rc != 0 && !is_unsupported())
+    int rc = is_errno_unsupported() ? system_sync_disk(fd) : -1;
+    if (rc != 0 && !is_errno_unsupported())
         return di_err_from_errno(errno);
     if (is_unsure != NULL && (rc != 0 || disk_kind(fd, NULL) == DISK_FOREIGN))
         *is_unsure = true;
@@ -39,7 +39,7 @@ enum di_err disk_flush(int fd, bool *is_unsure)
 {
     if (host_flush_drive(fd) == 0)
         return DI_OK;
-    if (!is_unsupported())
+    if (!is_errno_unsupported())
         return di_err_from_errno(errno);
     if (is_unsure != NULL)
         *is_unsure = true;
@@ -61,7 +61,7 @@ static _Thread_local struct {
     uint64_t bytes;
 } usage_walk;
 
-static int add_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int add_file_usage(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     if (kind == FTW_F && (usage_walk.prefix == NULL || strncmp(path + at->base, usage_walk.prefix,
                                                                strlen(usage_walk.prefix)) == 0))
@@ -76,6 +76,6 @@ uint64_t disk_usage_bytes(const char *dir, const char *prefix)
     usage_walk.prefix = prefix;
     usage_walk.bytes = 0;
     /* After an error the sum is partial. */
-    (void)nftw(inside, add_file, WALK_DESCRIPTORS, FTW_PHYS);
+    (void)nftw(inside, add_file_usage, WALK_DESCRIPTORS, FTW_PHYS);
     return usage_walk.bytes;
 }

@@ -26,7 +26,7 @@
 
 #define SLOT_BYTES ((off_t)1 << 48)
 #define HASH_BYTES 5 /* bytes of hash in a lock's offset; few enough to stay within SLOT_BYTES */
-/* Fits a host name and boot id. The file "hosts" stores those of the computer in slot 1. */
+/* Fits a host name and a boot id, which the file "hosts" stores for the computer in slot 1. */
 #define IDENTITY_SIZE 320
 #define SELECTION_BYTE 4096 /* a process locks this byte while it chooses a slot or a directory */
 
@@ -57,7 +57,7 @@ static off_t slot_offset(unsigned slot)
 }
 
 /* Returns the byte that a computer locks in a slot. It is neither the slot's first nor its last. */
-static off_t host_offset(const char *identity, unsigned slot)
+static off_t host_lock_offset(const char *identity, unsigned slot)
 {
     struct sha256 digest;
     off_t hash = 0;
@@ -73,12 +73,12 @@ off_t state_host_lock_offset(void)
     char identity[IDENTITY_SIZE];
 
     read_own_identity(identity);
-    return host_offset(identity, 0);
+    return host_lock_offset(identity, 0);
 }
 
 /* ---- locks ----------------------------------------------------------------------------------- */
 
-static bool set_lock(off_t byte, short type)
+static bool set_byte_lock(off_t byte, short type)
 {
     struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
 
@@ -86,7 +86,7 @@ static bool set_lock(off_t byte, short type)
 }
 
 /* Has another process locked a byte from start up to, but not including, end? */
-static bool is_locked(off_t start, off_t end)
+static bool is_range_locked(off_t start, off_t end)
 {
     struct flock lock = {
         .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = end - start};
@@ -94,26 +94,27 @@ static bool is_locked(off_t start, off_t end)
     return fcntl(hosts_fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-static bool is_held_by(const char *identity, unsigned slot)
+static bool is_slot_held_by(const char *identity, unsigned slot)
 {
-    const off_t byte = host_offset(identity, slot);
+    const off_t byte = host_lock_offset(identity, slot);
 
-    return is_locked(byte, byte + 1);
+    return is_range_locked(byte, byte + 1);
 }
 
-static bool is_held_by_others(const char *identity, unsigned slot)
+static bool is_slot_held_by_others(const char *identity, unsigned slot)
 {
-    const off_t byte = host_offset(identity, slot);
+    const off_t byte = host_lock_offset(identity, slot);
 
-    return is_locked(slot_offset(slot), byte) || is_locked(byte + 1, slot_offset(slot + 1));
+    return is_range_locked(slot_offset(slot), byte) ||
+           is_range_locked(byte + 1, slot_offset(slot + 1));
 }
 
 /* Without this lock, two computers that start together could both skip slot 1. */
-void state_selection_lock(void)
+void state_slot_selection_lock(void)
 {
     const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
 
-    while (hosts_fd >= 0 && !set_lock(SELECTION_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
+    while (hosts_fd >= 0 && !set_byte_lock(SELECTION_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
         const bool is_busy = errno == EAGAIN || errno == EACCES;
 
         if (!is_busy || clock_mono_us() >= until_us)
@@ -122,16 +123,14 @@ void state_selection_lock(void)
     }
 }
 
-void state_selection_unlock(void)
+void state_slot_selection_unlock(void)
 {
     if (hosts_fd >= 0)
-        (void)set_lock(SELECTION_BYTE, F_UNLCK);
+        (void)set_byte_lock(SELECTION_BYTE, F_UNLCK);
 }
 
-/*
- * Does the disk refuse to upgrade a read lock to a write lock? SQLite upgrades locks of this kind.
- */
-static bool refuses_upgrade(void)
+/* Does the file system refuse to upgrade a read lock to a write lock, as SQLite requires? */
+static bool refuses_lock_upgrade(void)
 {
     struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_len = 1};
 
@@ -148,7 +147,7 @@ static bool refuses_upgrade(void)
     return refuses;
 }
 
-const char *state_unsupported_disk(void)
+const char *state_unsupported_disk_type(void)
 {
     return unsupported_disk;
 }
@@ -165,14 +164,14 @@ const char *state_db_error_text(enum di_err err)
 /*
  * Tries to acquire a slot. Checks again after locking, so that two computers cannot both succeed.
  */
-static bool try_slot(const char *identity, unsigned slot)
+static bool try_acquire_slot(const char *identity, unsigned slot)
 {
-    if (is_held_by_others(identity, slot))
+    if (is_slot_held_by_others(identity, slot))
         return false;
     /* On a disk without locks this fails, and every computer takes slot 1. */
-    (void)set_lock(host_offset(identity, slot), F_RDLCK);
-    if (is_held_by_others(identity, slot)) {
-        (void)set_lock(host_offset(identity, slot), F_UNLCK);
+    (void)set_byte_lock(host_lock_offset(identity, slot), F_RDLCK);
+    if (is_slot_held_by_others(identity, slot)) {
+        (void)set_byte_lock(host_lock_offset(identity, slot), F_UNLCK);
         return false;
     }
     own_slot = slot;
@@ -183,16 +182,17 @@ static bool join_own_slot(const char *identity)
 {
     const off_t end = slot_offset(STATE_SLOTS_MAX + 1);
 
-    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_locked(slot_offset(slot), end); slot++)
-        if (is_held_by(identity, slot))
-            return try_slot(identity, slot);
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_range_locked(slot_offset(slot), end);
+         slot++)
+        if (is_slot_held_by(identity, slot))
+            return try_acquire_slot(identity, slot);
     return false;
 }
 
 static bool acquire_free_slot(const char *identity)
 {
     for (unsigned slot = 1; slot <= STATE_SLOTS_MAX; slot++)
-        if (try_slot(identity, slot))
+        if (try_acquire_slot(identity, slot))
             return true;
     return false;
 }
@@ -206,13 +206,13 @@ static void read_first_holder_name(char out[STATE_HOST_NAME_SIZE])
     char identity[IDENTITY_SIZE] = "";
 
     out[0] = '\0';
-    if (pread(hosts_fd, identity, sizeof identity - 1, 0) > 0 && is_held_by(identity, 1))
+    if (pread(hosts_fd, identity, sizeof identity - 1, 0) > 0 && is_slot_held_by(identity, 1))
         (void)text_sanitise(out, STATE_HOST_NAME_SIZE,
                             (struct slice){identity, strcspn(identity, "\n")});
 }
 
 /* Is the directory on a network disk, or would it be once it is created? */
-static bool is_remote(const char *directory)
+static bool is_on_network_disk(const char *directory)
 {
     char path[STATE_PATH_SIZE];
     int fd = -1;
@@ -234,7 +234,7 @@ static bool is_remote(const char *directory)
  * Has a computer written its identity to this file? An identity ends with a NUL, which
  * distinguishes it from a user's text file of the same name.
  */
-static bool has_identity(const char *path)
+static bool has_host_identity(const char *path)
 {
     char content[IDENTITY_SIZE];
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -248,7 +248,7 @@ static bool has_identity(const char *path)
 }
 
 /* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
-static bool open_hosts(const char *root, const char *path)
+static bool open_hosts_file(const char *root, const char *path)
 {
     if (state_make_path(root) != DI_OK)
         return false;
@@ -273,22 +273,22 @@ enum di_err state_slot_acquire(const char *root, enum slot_group group, bool can
      * The computer that exports the directory sees a local disk. It uses slots once a client has
      * written its identity.
      */
-    if (!is_remote(root) && !has_identity(path))
+    if (!is_on_network_disk(root) && !has_host_identity(path))
         return DI_OK;
-    can_write = open_hosts(root, path);
+    can_write = open_hosts_file(root, path);
     if (hosts_fd < 0)
         return DI_OK; /* a command that needs the directory reports what is wrong with it */
     read_own_identity(identity);
-    state_selection_lock();
-    if (can_write && refuses_upgrade())
+    state_slot_selection_lock();
+    if (can_write && refuses_lock_upgrade())
         (void)disk_kind(hosts_fd, &unsupported_disk);
-    if (can_use_other_slot || !is_held_by_others(identity, 1))
+    if (can_use_other_slot || !is_slot_held_by_others(identity, 1))
         has_slot = join_own_slot(identity) || acquire_free_slot(identity);
     if (!has_slot)
         read_first_holder_name(holder);
     else if (own_slot == 1 && can_write)
         (void)!pwrite(hosts_fd, identity, strlen(identity) + 1, 0);
-    state_selection_unlock(); /* on NFS this also flushes the identity to the server */
+    state_slot_selection_unlock(); /* on NFS this also flushes the identity to the server */
     return has_slot ? DI_OK : DI_IN_USE;
 }
 
@@ -303,12 +303,12 @@ const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_P
     return buffer;
 }
 
-const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE])
+const char *state_own_slot_path(const char *root, char buffer[STATE_PATH_SIZE])
 {
     return state_slot_path(root, own_slot, buffer);
 }
 
-unsigned state_slot_own(void)
+unsigned state_own_slot(void)
 {
     return hosts_fd >= 0 ? own_slot : 0;
 }
@@ -321,7 +321,7 @@ static bool parse_slot(const char *name, uint32_t *slot)
            text_parse_u32(slice_of(name + prefix_len), STATE_SLOTS_MAX, slot);
 }
 
-unsigned state_slot_last(const char *root)
+unsigned state_highest_slot(const char *root)
 {
     DIR *dir = opendir(root);
     uint32_t last = 1, slot = 0;
@@ -341,5 +341,5 @@ bool state_slot_is_vacant(const char *name)
 
     if (hosts_fd < 0 || !parse_slot(name, &slot))
         return false;
-    return slot != own_slot && !is_locked(slot_offset(slot), slot_offset(slot + 1));
+    return slot != own_slot && !is_range_locked(slot_offset(slot), slot_offset(slot + 1));
 }

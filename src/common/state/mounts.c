@@ -58,8 +58,8 @@ void state_path_digest(const char *path, char out[STATE_DIGEST_SIZE])
     (void)snprintf(out, STATE_DIGEST_SIZE, "%.32s", hex);
 }
 
-/* Is the directory bind-mounted onto itself? Its parent lists the inode that the mount covers. */
-static bool is_bound_to_itself(const char *point)
+/* Is the directory bind-mounted onto itself? If so, its entry in the parent has the same inode. */
+static bool is_self_bind_mount(const char *point)
 {
     char above[PATH_MAX + 4];
     struct stat own, parent;
@@ -91,7 +91,7 @@ static void find_mount(const char *path, const char *accepted_point, char out[PA
 
     resolve_path(path, real);
     host_mount_point(real, out);
-    while (strcmp(out, accepted_point) != 0 && is_bound_to_itself(out)) {
+    while (strcmp(out, accepted_point) != 0 && is_self_bind_mount(out)) {
         real[strrchr(out, '/') - out + 1] = '\0';
         host_mount_point(real, out);
     }
@@ -117,8 +117,8 @@ static void format_directory_id(const char *path, char out[ID_SIZE])
  * May the current mount replace the recorded one? A container may have mounted the empty mount
  * point of an absent disk, or a directory below it. In that case the record must be kept.
  */
-static bool can_replace_record(const char *recorded, const char *recorded_id, const char *current,
-                               const char *id)
+static bool can_replace_mount_record(const char *recorded, const char *recorded_id,
+                                     const char *current, const char *id)
 {
     const char *recorded_inode = strchr(recorded_id, ' '), *inode = strchr(id, ' ');
     char point[PATH_MAX];
@@ -135,7 +135,7 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
     char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], current[PATH_MAX], state_mount[PATH_MAX];
     char id_name[STATE_DIGEST_SIZE + 3], recorded_id[ID_SIZE], id[ID_SIZE], slot[STATE_PATH_SIZE];
 
-    (void)snprintf(dir, sizeof(dir), "%s/mounts", state_slot_directory(root, slot));
+    (void)snprintf(dir, sizeof(dir), "%s/mounts", state_own_slot_path(root, slot));
     state_path_digest(library, name);
     (void)snprintf(id_name, sizeof(id_name), "%s.id", name);
     (void)snprintf(out->record_path, sizeof(out->record_path), "%s/%s", dir, name);
@@ -149,7 +149,7 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
     const bool has_id = state_file_load(dir, id_name, recorded_id, sizeof(recorded_id));
 
     find_mount(library, has_id ? "" : out->mount_point, current);
-    if (current[0] == '\0' || is_bound_to_itself(current))
+    if (current[0] == '\0' || is_self_bind_mount(current))
         return false;
     /*
      * Both mount points are prefixes of the library's path, so the longer one is the inner mount.
@@ -165,7 +165,7 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
     find_mount(root, "", state_mount);
     format_directory_id(current, id);
     if (strcmp(current, "/") != 0 && strcmp(current, state_mount) != 0 &&
-        can_replace_record(out->mount_point, recorded_id, current, id)) {
+        can_replace_mount_record(out->mount_point, recorded_id, current, id)) {
         (void)!state_file_save(dir, name, current);
         (void)!state_file_save(dir, id_name, id);
     }

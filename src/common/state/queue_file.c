@@ -16,14 +16,14 @@ void queue_file_fini(struct queue_file *q)
 {
     for (size_t i = 0; i < q->count; i++)
         number_set_fini(&q->lines[i].rfcs);
-    number_set_fini(&q->to_compare);
+    number_set_fini(&q->rfcs_to_compare);
     free(q->lines);
     *q = (struct queue_file){0};
 }
 
-bool queue_file_has_steps(const struct queue_file *q)
+bool queue_file_has_final_steps(const struct queue_file *q)
 {
-    return q->wants_companions || q->should_compare_all || q->to_compare.count > 0;
+    return q->wants_companions || q->should_compare_all || q->rfcs_to_compare.count > 0;
 }
 
 /* Finds or adds the holder's set of RFCs. Returns NULL if there is no room for another holder. */
@@ -31,10 +31,10 @@ static struct number_set *find_or_add_holder(struct queue_file *q, const struct 
                                              uint32_t id)
 {
     for (size_t i = 0; i < q->count; i++) {
-        const size_t at = (q->last_line + i) % q->count;
+        const size_t at = (q->last_added_line + i) % q->count;
 
         if (addr_equal(&q->lines[at].holder, holder) && q->lines[at].holder_id == id) {
-            q->last_line = at;
+            q->last_added_line = at;
             return &q->lines[at].rfcs;
         }
     }
@@ -80,7 +80,7 @@ static bool parse_line(struct queue_file *q, struct slice line)
     }
     if (slice_equal(first, SLICE("compare")) && line.p != NULL) {
         q->should_compare_all = slice_equal(line, SLICE("all"));
-        return q->should_compare_all || number_set_parse(&q->to_compare, line);
+        return q->should_compare_all || number_set_parse(&q->rfcs_to_compare, line);
     }
     if (line.p != NULL) {
         const struct slice address = slice_split(line, ' ', &line);
@@ -150,7 +150,7 @@ static void format_line(const struct queue_line *l, struct buf *out)
 
 enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q)
 {
-    bool is_empty = !queue_file_has_steps(q);
+    bool is_empty = !queue_file_has_final_steps(q);
     struct buf text;
 
     if (!q->is_changed)
@@ -161,9 +161,9 @@ enum di_err queue_file_save(const char *dir, const char *name, struct queue_file
         buf_append_str(&text, "companions\n");
     if (q->should_compare_all) {
         buf_append_str(&text, "compare all\n");
-    } else if (q->to_compare.count > 0) {
+    } else if (q->rfcs_to_compare.count > 0) {
         buf_append_str(&text, "compare ");
-        number_set_format(&q->to_compare, &text);
+        number_set_format(&q->rfcs_to_compare, &text);
         buf_append_char(&text, '\n');
     }
     for (size_t i = 0; i < q->count; i++) {

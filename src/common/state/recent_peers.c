@@ -23,14 +23,14 @@
 #define BYTES_MAX ((size_t)RECENT_PEERS_MAX * 1024)
 #define DAY_S (INT64_C(24) * 60 * 60)
 
-static void list_path(const struct recent_peers *cache, char out[PATH_SIZE])
+static void peer_list_path(const struct recent_peers_cache *cache, char out[PATH_SIZE])
 {
     char name[512], hex[SHA256_HEX_SIZE];
     struct sha256 digest;
     (void)snprintf(name, sizeof name, "%s %s", cache->key_name, cache->server);
     sha256_of(name, strlen(name), &digest);
     sha256_format(&digest, hex);
-    (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", cache->root, NAME_DIGITS, hex);
+    (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", cache->state_root, NAME_DIGITS, hex);
 }
 
 /*
@@ -44,7 +44,7 @@ static bool is_recent(int dir_fd, const char *path)
            llabs(clock_wall_s() - st.st_mtime) < DAY_S;
 }
 
-static void remove_expired(const char *directory)
+static void remove_expired_lists(const char *directory)
 {
     DIR *dir = opendir(directory);
     if (dir == NULL)
@@ -55,32 +55,32 @@ static void remove_expired(const char *directory)
     (void)closedir(dir);
 }
 
-void recent_peers_save(const struct recent_peers *cache, struct slice rows)
+void recent_peers_save(const struct recent_peers_cache *cache, struct slice rows)
 {
     char path[PATH_SIZE], temp_path[PATH_SIZE], why[DI_WHY_SIZE], *text = NULL;
     struct state_dir dir;
-    if (cache->root == NULL)
+    if (cache->state_root == NULL)
         return;
-    list_path(cache, path);
+    peer_list_path(cache, path);
     if (rows.n == 0)
         (void)unlink(path);
-    if (rows.n == 0 || state_dir_open(cache->root, DIRECTORY, &dir, why) != DI_OK)
+    if (rows.n == 0 || state_dir_open(cache->state_root, DIRECTORY, &dir, why) != DI_OK)
         return; /* perhaps another command is saving a list */
     (void)snprintf(temp_path, sizeof temp_path, "%s/new", dir.path);
     if (asprintf(&text, FIRST_LINE "%.*s", (int)rows.n, rows.p) >= 0) {
-        (void)!sync_replace(path, temp_path, slice_of(text), false);
+        (void)!sync_replace_file(path, temp_path, slice_of(text), false);
         free(text);
     }
-    remove_expired(dir.path);
+    remove_expired_lists(dir.path);
     state_dir_close(&dir);
 }
 
-char *recent_peers_load(const struct recent_peers *cache)
+char *recent_peers_load(const struct recent_peers_cache *cache)
 {
     char path[PATH_SIZE], *text = NULL, *rows = NULL;
-    if (cache->root == NULL)
+    if (cache->state_root == NULL)
         return NULL;
-    list_path(cache, path);
+    peer_list_path(cache, path);
     if (!is_recent(AT_FDCWD, path) || text_file_read(path, BYTES_MAX, &text) != DI_OK)
         return NULL;
     if (strncmp(text, FIRST_LINE, strlen(FIRST_LINE)) == 0)

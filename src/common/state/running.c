@@ -42,7 +42,7 @@ void state_running_publish_site(int fd, const char *site)
 }
 
 /* Returns the peer's start time, or 0 if it is not running. */
-static time_t read_running(int root_fd, const char *peer, struct state_running *out)
+static time_t read_running_file(int root_fd, const char *peer, struct state_running_peer *out)
 {
     char path[300], text[sizeof *out + 3] = "";
     struct flock lock = {.l_type = F_RDLCK};
@@ -55,34 +55,35 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
                 fstat(fd, &st) == 0 && read(fd, text, sizeof text - 3) > 0;
     (void)close(fd);
     const char *rs = text + strlen(text) + 1, *site = rs + strlen(rs) + 1;
-    if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs ||
+    if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs_list ||
         strlen(site) >= sizeof out->site_url)
         return 0;
     memcpy(out->library, text, strlen(text) + 1);
-    memcpy(out->rs, rs, strlen(rs) + 1);
+    memcpy(out->rs_list, rs, strlen(rs) + 1);
     memcpy(out->site_url, site, strlen(site) + 1);
     return st.st_mtime;
 }
 
 struct peer_search {
     char library[PATH_MAX]; /* the real path of the preferred library, or "" */
-    bool needs_site;
-    int rank; /* the rank of the best peer so far; 0: none was found */
-    time_t started_s;
-    struct state_running *best;
+    bool needs_web_pages;
+    int best_rank; /* 0: no peer found yet */
+    time_t best_start_s;
+    struct state_running_peer *best_peer;
 };
 
 /* Ranks a running peer: higher is better, and 0 is unusable. */
-static int rank_peer(const struct peer_search *s, const struct state_running *peer)
+static int rank_peer(const struct peer_search *s, const struct state_running_peer *peer)
 {
-    const bool has_library = strcmp(peer->library, s->library) == 0;
-    if (s->needs_site && (peer->is_remote || !has_library || peer->site_url[0] == '\0'))
+    const bool peer_serves_library = strcmp(peer->library, s->library) == 0;
+    if (s->needs_web_pages &&
+        (peer->is_remote || !peer_serves_library || peer->site_url[0] == '\0'))
         return 0;
     if (!peer->is_remote)
-        return has_library ? 4 : 3;
+        return peer_serves_library ? 4 : 3;
     if (access(peer->library, F_OK) != 0)
         return 0;
-    return has_library ? 2 : 1;
+    return peer_serves_library ? 2 : 1;
 }
 
 static void search_slot(struct peer_search *s, const char *root, unsigned slot)
@@ -93,49 +94,50 @@ static void search_slot(struct peer_search *s, const char *root, unsigned slot)
     if (dir == NULL)
         return;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        struct state_running candidate = {0};
-        const time_t started = read_running(dirfd(dir), entry->d_name, &candidate);
+        struct state_running_peer candidate = {0};
+        const time_t started = read_running_file(dirfd(dir), entry->d_name, &candidate);
         if (started == 0)
             continue;
         (void)snprintf(candidate.directory, sizeof candidate.directory, "%s/%s", path,
                        entry->d_name);
-        candidate.is_remote = state_occupant_is_remote(candidate.directory, slot);
+        candidate.is_remote = state_lock_owner_is_remote(candidate.directory, slot);
         const int rank = rank_peer(s, &candidate);
-        if (rank == 0 || rank < s->rank || (rank == s->rank && started <= s->started_s))
+        if (rank == 0 || rank < s->best_rank ||
+            (rank == s->best_rank && started <= s->best_start_s))
             continue;
-        s->rank = rank;
-        s->started_s = started;
-        *s->best = candidate;
+        s->best_rank = rank;
+        s->best_start_s = started;
+        *s->best_peer = candidate;
     }
     (void)closedir(dir);
 }
 
 static bool find_running_peer(const char *root, const char *library, bool needs_site,
-                              struct state_running *out)
+                              struct state_running_peer *out)
 {
-    struct peer_search s = {.needs_site = needs_site, .best = out};
-    const unsigned last = state_slot_last(root);
+    struct peer_search s = {.needs_web_pages = needs_site, .best_peer = out};
+    const unsigned last = state_highest_slot(root);
     if (realpath(library, s.library) == NULL)
         s.library[0] = '\0';
     for (unsigned slot = 1; slot <= last; slot++)
         search_slot(&s, root, slot);
-    return s.rank > 0;
+    return s.best_rank > 0;
 }
 
-bool state_running_find(const char *root, const char *library, struct state_running *out)
+bool state_running_find(const char *root, const char *library, struct state_running_peer *out)
 {
     return find_running_peer(root, library, false, out);
 }
 
-bool state_running_find_site(const char *root, const char *library, struct state_running *out)
+bool state_running_find_site(const char *root, const char *library, struct state_running_peer *out)
 {
     return find_running_peer(root, library, true, out);
 }
 
 /* ---- the peers of one library ---------------------------------------------------------------- */
 
-/* Does or did the peer serve this library? `real` is the library's real path. */
-static bool has_library(const char *peer, const char *real, bool *is_running)
+/* Is this the library that the peer serves, or last served? `real` is its real path. */
+static bool peer_serves_library(const char *peer, const char *real, bool *is_running)
 {
     char path[STATE_PATH_SIZE + NAME_MAX + sizeof RUNNING_FILE + 1], text[STATE_PATH_SIZE] = "";
     struct flock lock = {.l_type = F_RDLCK};
@@ -150,12 +152,12 @@ static bool has_library(const char *peer, const char *real, bool *is_running)
 }
 
 void state_walk_peers(const char *root, const char *rs, const char *library,
-                      void (*visit)(void *arg, const struct state_peer *peer), void *arg)
+                      void (*visit)(void *arg, const struct state_peer_dir *peer), void *arg)
 {
     char real[PATH_MAX], name[40], buffer[STATE_PATH_SIZE];
-    const unsigned last = state_slot_last(root);
+    const unsigned last = state_highest_slot(root);
 
-    if (realpath(library, real) == NULL || state_peer_name(rs, library, name) != DI_OK)
+    if (realpath(library, real) == NULL || state_peer_dir_name(rs, library, name) != DI_OK)
         return;
     for (unsigned slot = 1; slot <= last; slot++) {
         const char *path = state_slot_path(root, slot, buffer);
@@ -164,10 +166,10 @@ void state_walk_peers(const char *root, const char *rs, const char *library,
             continue;
         for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
             const char *found = strstr(entry->d_name, name);
-            struct state_peer peer = {.is_secondary = found != NULL && found != entry->d_name};
+            struct state_peer_dir peer = {.is_secondary = found != NULL && found != entry->d_name};
             (void)snprintf(peer.directory, sizeof peer.directory, "%s/%s", path, entry->d_name);
-            if ((has_library(peer.directory, real, &peer.is_running) || found != NULL) &&
-                !state_occupant_is_remote(peer.directory, slot))
+            if ((peer_serves_library(peer.directory, real, &peer.is_running) || found != NULL) &&
+                !state_lock_owner_is_remote(peer.directory, slot))
                 visit(arg, &peer);
         }
         (void)closedir(dir);
@@ -191,7 +193,7 @@ void state_migrate_cache(const char *root, const char *library, const struct sta
                          const char *name, const char *to)
 {
     char peer[STATE_PATH_SIZE + NAME_MAX + 1], real[PATH_MAX], buffer[STATE_PATH_SIZE];
-    const char *slot = state_slot_directory(root, buffer);
+    const char *slot = state_own_slot_path(root, buffer);
     keep_larger_cache(own->path, name, to);
     DIR *dir = realpath(library, real) != NULL ? opendir(slot) : NULL;
     if (dir == NULL)
@@ -199,7 +201,7 @@ void state_migrate_cache(const char *root, const char *library, const struct sta
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
         (void)snprintf(peer, sizeof peer, "%s/%s", slot, entry->d_name);
         bool is_running = false;
-        if (has_library(peer, real, &is_running) && !is_running)
+        if (peer_serves_library(peer, real, &is_running) && !is_running)
             keep_larger_cache(peer, name, to);
     }
     (void)closedir(dir);

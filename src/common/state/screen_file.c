@@ -28,14 +28,14 @@ static bool parse_line(struct slice line, struct slice *name, struct slice *valu
     return true;
 }
 
-bool screen_file_next(struct slice *text, struct slice *name, struct slice *value)
+bool dashboard_file_next_setting(struct slice *text, struct slice *name, struct slice *value)
 {
     while (text->p != NULL && text->n > 0) {
         struct slice rest, line = slice_split(*text, '\n', &rest);
         bool is_setting = line.n > 0 && line.p[0] != '#';
 
         if (is_setting && !parse_line(line, name, value))
-            return false; /* *text begins with the damaged line */
+            return false; /* leave *text at the malformed line */
         *text = rest;
         if (is_setting)
             return true;
@@ -50,7 +50,7 @@ static bool is_complete(struct slice text)
 
     if (text.n == 0 || text.p[text.n - 1] != '\n')
         return false;
-    while (screen_file_next(&text, &name, &value))
+    while (dashboard_file_next_setting(&text, &name, &value))
         continue;
     return text.n == 0;
 }
@@ -62,7 +62,7 @@ static enum di_err settings_path(const char *root, char out[STATE_PATH_SIZE])
     return n < 0 || n >= STATE_PATH_SIZE ? DI_LIMIT : DI_OK;
 }
 
-enum di_err screen_file_read(const char *root, char **text)
+enum di_err dashboard_file_read(const char *root, char **text)
 {
     char path[STATE_PATH_SIZE];
     enum di_err err = settings_path(root, path);
@@ -79,7 +79,7 @@ enum di_err screen_file_read(const char *root, char **text)
     return err;
 }
 
-enum di_err screen_file_set(const char *root, const char *name, const char *value)
+enum di_err dashboard_file_set(const char *root, const char *name, const char *value)
 {
     char path[STATE_PATH_SIZE], temp_path[STATE_PATH_SIZE + 32], *old = NULL;
     struct slice rest, key, set;
@@ -88,11 +88,11 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
 
     if (err != DI_OK)
         return err;
-    err = screen_file_read(root, &old); /* an unreadable file is replaced */
+    err = dashboard_file_read(root, &old); /* an unreadable file is replaced */
     rest = slice_of(err == DI_OK ? old : "");
     buf_init(&text, FILE_BYTES_MAX);
     buf_append_str(&text, FIRST_LINE);
-    while (screen_file_next(&rest, &key, &set))
+    while (dashboard_file_next_setting(&rest, &key, &set))
         if (!slice_equal(key, slice_of(name)))
             buf_printf(&text, "%.*s = %.*s\n", (int)key.n, key.p, (int)set.n, set.p);
     if (value[0] != '\0')
@@ -101,7 +101,7 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
     /* Each process has its own temporary file. */
     snprintf(temp_path, sizeof(temp_path), "%s.%ld", path, (long)getpid());
     if (err == DI_OK) /* these settings are not worth an fsync */
-        err = sync_replace(path, temp_path, buf_slice(&text), false);
+        err = sync_replace_file(path, temp_path, buf_slice(&text), false);
     buf_fini(&text);
     free(old);
     return err;

@@ -21,7 +21,7 @@
 /* The busy timeout, while another connection recovers or closes the WAL. */
 #define SHARED_WAIT_MS 10000
 
-void sqlite_tune(void)
+void sqlite_configure_memory(void)
 {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     /* Turn off preallocation: each connection and temporary table would touch 20 fresh pages. */
@@ -79,7 +79,7 @@ enum di_err sqlite_end_transaction(sqlite3 *db, enum di_err so_far)
     return err;
 }
 
-enum di_err sqlite_step(sqlite3_stmt *stmt)
+enum di_err sqlite_step_and_reset(sqlite3_stmt *stmt)
 {
     int rc = sqlite3_step(stmt);
     enum di_err err = sqlite_to_err(sqlite3_db_handle(stmt), rc);
@@ -186,7 +186,7 @@ static enum di_err create_database(const char *path, const struct sqlite_schema 
  * Checks that the last page is complete. SQLite would read the missing bytes, such as the end of a
  * digest, as zeros. Do not call this while a WAL exists, since it may contain that page.
  */
-static enum di_err check_size(sqlite3 *db, const char *path)
+static enum di_err check_last_page(sqlite3 *db, const char *path)
 {
     struct stat st;
     int pages = 0, page_bytes = 0;
@@ -277,7 +277,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
         err = DI_CORRUPT;
     /* Another connection to a shared file may have begun a WAL. */
     if (err == DI_OK && !had_wal && !schema->is_shared)
-        err = check_size(db, path);
+        err = check_last_page(db, path);
     if (err != DI_OK) {
         (void)sqlite3_close_v2(db);
         return err;
@@ -294,11 +294,12 @@ enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *
     struct buf uri;
     sqlite3 *db = NULL;
     (void)snprintf(shm_path, sizeof shm_path, "%s-shm", path);
-    /* Otherwise SQLite might create a -shm file that nobody can write. */
+    /* Require an existing -shm file; SQLite might create one that nobody can write. */
     if (!is_frozen && access(shm_path, F_OK) != 0)
         return DI_NOT_FOUND;
     const bool is_immutable = is_frozen && !has_wal(path);
-    if (!is_immutable && state_unsupported_disk() != NULL) /* SQLite could never get its locks */
+    if (!is_immutable &&
+        state_unsupported_disk_type() != NULL) /* SQLite could never get its locks */
         return DI_READ_ONLY;
     buf_init(&uri, (size_t)4 * PATH_SIZE);
     buf_append_str(&uri, "file:");
@@ -326,7 +327,7 @@ enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *
     return err;
 }
 
-enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out)
+enum di_err sqlite_copy_to_memory(sqlite3 *db, sqlite3 **out)
 {
     sqlite3 *copy = NULL;
     sqlite3_backup *backup = NULL;

@@ -128,11 +128,11 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
 {
     out->lock_fd = -1;
     out->process_fd = -1;
-    out->existing_len = 0;
+    out->existing_prefix_len = 0;
     why[0] = '\0';
     enum di_err err = join_path(out->path, root, name);
     if (err == DI_OK)
-        err = make_directories(out->path, &out->existing_len);
+        err = make_directories(out->path, &out->existing_prefix_len);
     if (err != DI_OK) {
         (void)snprintf(why, DI_WHY_SIZE, "%s",
                        err == DI_LIMIT ? "its name is too long" : state_dir_error_text(root, err));
@@ -150,7 +150,7 @@ void state_dir_close(struct state_dir *d)
     d->lock_fd = -1;
 }
 
-enum di_err state_peer_name(const char *rs, const char *library, char out[40])
+enum di_err state_peer_dir_name(const char *rs, const char *library, char out[40])
 {
     char *real = realpath(library, NULL);
     if (real == NULL)
@@ -169,7 +169,7 @@ enum di_err state_peer_name(const char *rs, const char *library, char out[40])
 }
 
 /* Reads a one-line file with a number from 1 to max. Errors include DI_NOT_FOUND and DI_CORRUPT. */
-static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
+static enum di_err read_number_file(const char *path, uint64_t max, uint64_t *number)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
@@ -215,7 +215,7 @@ enum di_err state_file_save(const char *dir, const char *name, const char *text)
     if (err != DI_OK)
         return err;
     (void)snprintf(temp_path, sizeof temp_path, "%s.new", path);
-    return sync_replace(path, temp_path, (struct slice){text, strlen(text) + 1}, false);
+    return sync_replace_file(path, temp_path, (struct slice){text, strlen(text) + 1}, false);
 }
 
 void state_file_delete(const char *dir, const char *name)
@@ -225,7 +225,7 @@ void state_file_delete(const char *dir, const char *name)
         (void)unlink(path);
 }
 
-bool state_is_locked(const char *dir, const char *name)
+bool state_file_is_locked(const char *dir, const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK};
     const int fd = open_for_reading(dir, name);
@@ -257,7 +257,7 @@ enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64
     enum di_err err = cookie_path(d, server, "", path);
     if (err != DI_OK)
         return err;
-    return read_number(path, COOKIE_MAX, cookie);
+    return read_number_file(path, COOKIE_MAX, cookie);
 }
 
 enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64_t cookie)
@@ -271,8 +271,8 @@ enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64
     if (err != DI_OK)
         return err;
     int len = snprintf(text, sizeof text, "%llu\n", (unsigned long long)cookie);
-    err = sync_replace(path, temp_path, (struct slice){text, (size_t)len}, true);
-    return err == DI_OK ? sync_ancestors(d->path, d->existing_len) : err;
+    err = sync_replace_file(path, temp_path, (struct slice){text, (size_t)len}, true);
+    return err == DI_OK ? sync_ancestors(d->path, d->existing_prefix_len) : err;
 }
 
 enum di_err state_cookie_delete(const struct state_dir *d, unsigned server)
@@ -292,7 +292,8 @@ uint16_t state_port_load(const struct state_dir *d)
 {
     char path[STATE_PATH_SIZE];
     uint64_t port = 0;
-    if (join_path(path, d->path, "port") != DI_OK || read_number(path, UINT16_MAX, &port) != DI_OK)
+    if (join_path(path, d->path, "port") != DI_OK ||
+        read_number_file(path, UINT16_MAX, &port) != DI_OK)
         return 0;
     return (uint16_t)port;
 }
@@ -304,5 +305,5 @@ enum di_err state_port_save(const struct state_dir *d, uint16_t port)
     if (err == DI_OK)
         err = join_path(temp_path, d->path, "port.new");
     (void)snprintf(text, sizeof text, "%u\n", port);
-    return err == DI_OK ? sync_replace(path, temp_path, slice_of(text), false) : err;
+    return err == DI_OK ? sync_replace_file(path, temp_path, slice_of(text), false) : err;
 }

@@ -58,8 +58,8 @@ enum di_err sync_directory(const char *path)
     return err;
 }
 
-enum di_err sync_replace(const char *path, const char *temp_path, struct slice text,
-                         bool is_durable)
+enum di_err sync_replace_file(const char *path, const char *temp_path, struct slice text,
+                              bool is_durable)
 {
     int fd = state_open_file(temp_path, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd < 0)

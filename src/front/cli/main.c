@@ -280,7 +280,7 @@ int main(int argc, char **argv)
     system_prepare();
     if (argc > 1 && has_background_tasks(find_command(argv[1])))
         heap_enable_per_thread();
-    sqlite_tune();
+    sqlite_configure_memory();
     events_init(&e, start_us);
     e.json = wants_json(argc, argv);
     buf_init(&text, EVENTS_RESULT_MAX);

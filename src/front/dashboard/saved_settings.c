@@ -13,7 +13,7 @@ static void load_setting(void *ctx, const char *name, char value[TUI_SETTING_SIZ
     struct slice rest = slice_of(k->text == NULL ? "" : k->text), key, set;
 
     value[0] = '\0';
-    while (screen_file_next(&rest, &key, &set))
+    while (dashboard_file_next_setting(&rest, &key, &set))
         if (slice_equal(key, slice_of(name)))
             snprintf(value, TUI_SETTING_SIZE, "%.*s", (int)set.n, set.p);
 }
@@ -21,7 +21,7 @@ static void load_setting(void *ctx, const char *name, char value[TUI_SETTING_SIZ
 static void save_setting(void *ctx, const char *name, const char *value)
 {
     struct saved_settings *k = ctx;
-    enum di_err err = k->root == NULL ? DI_OK : screen_file_set(k->root, name, value);
+    enum di_err err = k->root == NULL ? DI_OK : dashboard_file_set(k->root, name, value);
 
     if (err == DI_OK)
         return;
@@ -33,7 +33,7 @@ void saved_settings_open(struct saved_settings *k, const char *root, struct tui_
 {
     *k = (struct saved_settings){.root = root};
 
-    enum di_err err = root == NULL ? DI_NOT_FOUND : screen_file_read(root, &k->text);
+    enum di_err err = root == NULL ? DI_NOT_FOUND : dashboard_file_read(root, &k->text);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
         log_write(LOG_WARN, "cannot read %s/screen: %s; using the default dashboard settings", root,

@@ -144,9 +144,9 @@ static void choose_servers(struct cmd_context *w, bool has_agreed)
         w->source = SERVERS_NONE;
     } else if (w->source == SERVERS_CONFIGURED) {
         return;
-    } else if (uses_running_peer_library(w) && f->peer.rs[0] != '\0' &&
-               strcmp(f->peer.rs, w->servers) != 0) {
-        w->servers = f->peer.rs;
+    } else if (uses_running_peer_library(w) && f->peer.rs_list[0] != '\0' &&
+               strcmp(f->peer.rs_list, w->servers) != 0) {
+        w->servers = f->peer.rs_list;
         w->source = SERVERS_CONFIGURED;
     } else if (f->discovered_server[0] != '\0' &&
                (has_agreed || !n->sends_search_terms || n->peer.is_long_lived)) {

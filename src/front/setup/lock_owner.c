@@ -121,7 +121,7 @@ static void append_advice(struct lock_owner *owner, const char *fmt, ...)
 
 struct lock_owner lock_owner_describe(const char *dir)
 {
-    const pid_t id = state_occupant_id(dir);
+    const pid_t id = state_lock_owner_pid(dir);
     const struct process_info info = read_process_info(id);
     struct lock_owner owner = {0};
 

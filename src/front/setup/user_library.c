@@ -71,12 +71,12 @@ bool user_library_is_same(const char *one, const char *other)
 bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE])
 {
     struct absent_mount disk;
-    if (!state_home_load(state, out))
+    if (!state_load_home_library(state, out))
         return false;
     if (access(out, F_OK) == 0)
-        state_user_home_record(state, out);
+        state_record_user_home(state, out);
     else if (!library_disk_is_away(state, out, &disk))
-        state_user_home_follow(state, out);
+        state_follow_moved_home(state, out);
     return true;
 }
 
@@ -85,7 +85,7 @@ bool user_library_is_partial(const char *state)
     char home[STATE_PATH_SIZE], partial[STATE_PATH_SIZE];
     /* An older release may have remembered another library since the file was written. */
     return state_file_load(state, PARTIAL_STATE_FILE, partial, sizeof partial) &&
-           state_home_load(state, home) && strcmp(home, partial) == 0;
+           state_load_home_library(state, home) && strcmp(home, partial) == 0;
 }
 
 static bool remember_library(const struct cmd_context *w, bool is_complete, bool is_partial)
@@ -98,9 +98,9 @@ static bool remember_library(const struct cmd_context *w, bool is_complete, bool
     if (!replaces_partial && user_library_find_remembered(state, home) &&
         check_for_rfcs(home) != DI_NOT_FOUND)
         return user_library_is_same(home, library);
-    if (!user_library_has_rfcs(library) || state_home_save(state, library) != DI_OK)
+    if (!user_library_has_rfcs(library) || state_save_home_library(state, library) != DI_OK)
         return false;
-    if (is_partial && state_home_load(state, home))
+    if (is_partial && state_load_home_library(state, home))
         (void)!state_file_save(state, PARTIAL_STATE_FILE, home);
     else
         state_file_delete(state, PARTIAL_STATE_FILE);
@@ -121,10 +121,10 @@ bool user_library_remember_partial(const struct cmd_context *w, bool was_empty)
 
 static void warn_unsuitable_disk(struct events *e)
 {
-    if (state_unsupported_disk() != NULL)
+    if (state_unsupported_disk_type() != NULL)
         events_info(e,
                     "p2pdi: warning: " STATE_UNSUPPORTED_FORMAT "\n  try: " STATE_UNSUPPORTED_HINT,
-                    state_unsupported_disk());
+                    state_unsupported_disk_type());
 }
 
 enum cli_exit user_library_claim_slot(const struct cmd_needs *n, const struct options *o,

@@ -17,7 +17,7 @@
 #define NS_PER_S INT64_C(1000000000)
 
 struct peer_cache {
-    struct state_peer peer;
+    struct state_peer_dir peer;
     struct hash_rows rows;
     bool has_corrections;
 };
@@ -29,7 +29,7 @@ struct rot_check {
     enum di_err err;
 };
 
-static void add_cache(void *arg, const struct state_peer *peer)
+static void add_cache(void *arg, const struct state_peer_dir *peer)
 {
     struct rot_check *r = arg;
 

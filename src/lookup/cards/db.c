@@ -124,7 +124,7 @@ static enum di_err open_locks(struct db *db, const char *name)
     if (snprintf(db->path, sizeof db->path, "%s/%s", dir, name) >= (int)sizeof db->path)
         return DI_LIMIT;
     (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
-    if (state_unsupported_disk() != NULL) {
+    if (state_unsupported_disk_type() != NULL) {
         err = DI_READ_ONLY;
     } else {
         db->lock_fd = state_open_file(locks, O_RDWR | O_CREAT);
@@ -212,7 +212,7 @@ void db_make_writable(struct db *db)
     sqlite3 *copy = NULL;
     if (db->why_unwritable == DI_OK || db->err != DI_OK)
         return;
-    db_fail(db, sqlite_copy(db->sql, &copy));
+    db_fail(db, sqlite_copy_to_memory(db->sql, &copy));
     if (copy == NULL)
         return;
     db_close(db);

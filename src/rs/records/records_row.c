@@ -47,7 +47,7 @@ enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const stru
     sqlite3_stmt *stmt = row->is_deleted ? forget : put;
     (void)sqlite3_bind_blob(stmt, 1, &r->cookie_digest, sizeof r->cookie_digest, SQLITE_STATIC);
     if (row->is_deleted)
-        return sqlite_step(stmt);
+        return sqlite_step_and_reset(stmt);
     (void)sqlite3_bind_int64(stmt, 2, r->peer_id);
     (void)sqlite3_bind_blob(stmt, 3, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
     (void)sqlite3_bind_int(stmt, 4, r->addr.port);
@@ -57,7 +57,7 @@ enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const stru
     (void)sqlite3_bind_text(stmt, 8, r->name, -1, SQLITE_STATIC);
     (void)sqlite3_bind_text(stmt, 9, r->os, -1, SQLITE_STATIC);
     (void)sqlite3_bind_blob(stmt, 10, row->stamps, (int)row->stamps_bytes, SQLITE_STATIC);
-    return sqlite_step(stmt);
+    return sqlite_step_and_reset(stmt);
 }
 
 enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
@@ -72,7 +72,7 @@ enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
         (void)sqlite3_bind_int(stmt, 3, r->addr.port);
         (void)sqlite3_bind_int64(stmt, 4, r->is_dead ? row->expires_s : 0);
     }
-    return sqlite_step(stmt);
+    return sqlite_step_and_reset(stmt);
 }
 
 static bool read_blob(sqlite3_stmt *row, int column, void *out, size_t size)

@@ -228,7 +228,7 @@ static enum di_err write_renewal(struct record_store *s, const struct waiting_re
 {
     (void)sqlite3_bind_blob(s->renew, 1, &w->cookie, sizeof w->cookie, SQLITE_STATIC);
     (void)sqlite3_bind_int64(s->renew, 2, w->expires_s);
-    return sqlite_step(s->renew);
+    return sqlite_step_and_reset(s->renew);
 }
 
 static enum di_err write_batch(struct record_store *s, const struct batch *b)
@@ -312,7 +312,7 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
         return err;
     (void)sqlite3_bind_int64(stmt, 1, first);
     (void)sqlite3_bind_int64(stmt, 2, second);
-    err = sqlite_step(stmt);
+    err = sqlite_step_and_reset(stmt);
     (void)sqlite3_finalize(stmt);
     return err;
 }

@@ -35,11 +35,11 @@ static const char *value_of(const char *name)
     static char value[200];
     char *text = NULL;
 
-    assert_int_equal(screen_file_read(root, &text), DI_OK);
+    assert_int_equal(dashboard_file_read(root, &text), DI_OK);
     struct slice rest = slice_of(text), key, set;
 
     value[0] = '\0';
-    while (screen_file_next(&rest, &key, &set))
+    while (dashboard_file_next_setting(&rest, &key, &set))
         if (slice_equal(key, slice_of(name)))
             snprintf(value, sizeof(value), "%.*s", (int)set.n, set.p);
     free(text);
@@ -49,12 +49,12 @@ static const char *value_of(const char *name)
 TEST(a_change_leaves_the_other_lines_as_they_are)
 {
     begin();
-    assert_int_equal(screen_file_set(root, "index.filter", " a = b "), DI_OK);
-    assert_int_equal(screen_file_set(root, "theme", "light"), DI_OK);
-    assert_int_equal(screen_file_set(root, "theme", "plain"), DI_OK);
+    assert_int_equal(dashboard_file_set(root, "index.filter", " a = b "), DI_OK);
+    assert_int_equal(dashboard_file_set(root, "theme", "light"), DI_OK);
+    assert_int_equal(dashboard_file_set(root, "theme", "plain"), DI_OK);
     assert_string_equal(value_of("index.filter"), " a = b ");
     assert_string_equal(value_of("theme"), "plain");
-    assert_int_equal(screen_file_set(root, "theme", ""), DI_OK);
+    assert_int_equal(dashboard_file_set(root, "theme", ""), DI_OK);
     assert_string_equal(value_of("theme"), "");
     assert_string_equal(value_of("index.filter"), " a = b ");
 }
@@ -68,12 +68,12 @@ TEST(a_damaged_file_is_recognised_and_replaced)
     char *text = NULL;
 
     begin();
-    assert_int_equal(screen_file_read(root, &text), DI_NOT_FOUND);
+    assert_int_equal(dashboard_file_read(root, &text), DI_NOT_FOUND);
     for (size_t i = 0; i < sizeof(damaged) / sizeof(damaged[0]); i++) {
         write_file(damaged[i].bytes, damaged[i].len);
-        assert_int_equal(screen_file_read(root, &text), DI_CORRUPT);
+        assert_int_equal(dashboard_file_read(root, &text), DI_CORRUPT);
         assert_null(text);
-        assert_int_equal(screen_file_set(root, "theme", "light"), DI_OK);
+        assert_int_equal(dashboard_file_set(root, "theme", "light"), DI_OK);
         assert_string_equal(value_of("theme"), "light");
     }
 }

@@ -174,10 +174,10 @@ TEST_WITH(a_peer_has_one_state_for_each_server_and_library, make_root, NULL)
 {
     char a[40], b[40], c[40], dotted[512];
     (void)snprintf(dotted, sizeof dotted, "%s/./", root);
-    assert_int_equal(state_peer_name("127.0.0.1:65423", root, a), DI_OK);
-    assert_int_equal(state_peer_name("127.0.0.1:65423", dotted, b), DI_OK);
-    assert_int_equal(state_peer_name("127.0.0.1:65424", root, c), DI_OK);
+    assert_int_equal(state_peer_dir_name("127.0.0.1:65423", root, a), DI_OK);
+    assert_int_equal(state_peer_dir_name("127.0.0.1:65423", dotted, b), DI_OK);
+    assert_int_equal(state_peer_dir_name("127.0.0.1:65424", root, c), DI_OK);
     assert_string_equal(a, b);
     assert_string_not_equal(a, c);
-    assert_int_equal(state_peer_name("127.0.0.1:65423", "/nowhere/at/all", a), DI_NOT_FOUND);
+    assert_int_equal(state_peer_dir_name("127.0.0.1:65423", "/nowhere/at/all", a), DI_NOT_FOUND);
 }

@@ -87,7 +87,7 @@ static struct cmd_context decide(enum command c, unsigned given)
     if (given & (HOME_GONE | HOME_FILLED))
         (void)snprintf(facts.remembered_library, sizeof(facts.remembered_library), "/home");
     if (given & RUNNING)
-        facts.peer = (struct state_running){.library = "/served", .rs = "joined"};
+        facts.peer = (struct state_running_peer){.library = "/served", .rs_list = "joined"};
     if (given & FOUND)
         (void)snprintf(facts.discovered_server, sizeof(facts.discovered_server), "nearby");
     return cmd_context_resolve(cmd_needs_get(c), &options, &facts);

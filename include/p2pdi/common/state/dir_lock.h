@@ -1,7 +1,7 @@
 /*
- * The occupant is the process that has locked the directory of a peer or server. Other processes
- * can find out its id, and whether it runs on their computer. Never query a directory that this
- * process occupies: that would release the lock that identifies the process. Main thread.
+ * Locks the directory of a peer or server. Other processes can find out the PID of the lock's
+ * owner, and whether it runs on their computer. Never query a directory that this process has
+ * locked: that would release the lock that identifies the process. Main thread.
  */
 #ifndef P2PDI_STATE_DIR_LOCK_H
 #define P2PDI_STATE_DIR_LOCK_H
@@ -11,25 +11,25 @@
 #include <sys/types.h>
 
 /* Like state_dir_open, but also lets others find this process's id until state_dir_close. */
-enum di_err state_occupy(const char *root, const char *name, struct state_dir *out,
-                         char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err state_lock_dir(const char *root, const char *name, struct state_dir *out,
+                           char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 /*
- * Like state_occupy, but for a peer's directory, which may be in any slot (host_slots.h). If
- * another computer occupies it, this uses another directory of the same name. Returns DI_IN_USE if
- * a process on this computer occupies one; out->path then names that directory.
+ * Like state_lock_dir, but for a peer's directory, which may be in any slot (host_slots.h). If
+ * another computer has locked it, this uses another directory of the same name. Returns DI_IN_USE
+ * if a process on this computer has locked one; out->path then names that directory.
  */
-enum di_err state_occupy_peer(const char *root, const char *name, struct state_dir *out,
-                              char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err state_lock_peer_dir(const char *root, const char *name, struct state_dir *out,
+                                char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
  * Returns the id of the process that has locked dir, or 0 if there is none or its id is not visible
  * to this process.
  */
-pid_t state_occupant_id(const char *dir);
+pid_t state_lock_owner_pid(const char *dir);
 /*
  * Does the process that has locked dir run on another computer? dir must be locked, and be in the
  * given slot.
  */
-bool state_occupant_is_remote(const char *dir, unsigned slot);
+bool state_lock_owner_is_remote(const char *dir, unsigned slot);
 
 #endif

@@ -36,14 +36,14 @@ enum di_err state_slot_acquire(const char *root, enum slot_group group, bool can
                                char holder[STATE_HOST_NAME_SIZE]) DI_MUST_CHECK;
 
 /* Returns the directory of this computer's slot: root, or a path in buffer. Any thread. */
-const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE]);
+const char *state_own_slot_path(const char *root, char buffer[STATE_PATH_SIZE]);
 
 /* Returns the directory of the given slot: root, or a path in buffer. */
 const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_PATH_SIZE]);
 /* Returns the highest slot that has a directory; at least 1. Any thread. */
-unsigned state_slot_last(const char *root);
+unsigned state_highest_slot(const char *root);
 /* Returns this computer's slot; 0 if the state directory has no slots. Any thread. */
-unsigned state_slot_own(void);
+unsigned state_own_slot(void);
 
 /* Does this entry of the state directory name a slot that no computer holds? Any thread. */
 bool state_slot_is_vacant(const char *name);
@@ -52,7 +52,7 @@ bool state_slot_is_vacant(const char *name);
  * Returns the type of the state's disk, such as "SMB", if state_slot_acquire found that SQLite
  * cannot lock files there; otherwise NULL. Any thread.
  */
-const char *state_unsupported_disk(void);
+const char *state_unsupported_disk_type(void);
 /* Returns a message that explains why a state database failed with err. Any thread. */
 const char *state_db_error_text(enum di_err err);
 #define STATE_UNSUPPORTED_FORMAT                                                                   \
@@ -67,7 +67,7 @@ off_t state_host_lock_offset(void);
  * Between these calls, no other process can choose a slot or a peer's directory. The wait is
  * bounded, so a suspended process only delays others. Without slots, they do nothing. Main thread.
  */
-void state_selection_lock(void);
-void state_selection_unlock(void);
+void state_slot_selection_lock(void);
+void state_slot_selection_unlock(void);
 
 #endif

@@ -19,18 +19,18 @@ struct queue_file {
     char key_name[KEY_NAME_SIZE]; /* the name of the network key; "" if there is none */
     struct queue_line *lines;
     size_t count, cap;
-    size_t last_line; /* the line that was last added to; the search for a holder begins there */
-    /* Only version 2 of the file records the steps after a download: companions and comparing. */
+    size_t last_added_line; /* the search for a holder's line starts here */
+    /* Only version 2 records the final steps: fetching companion files and comparing copies. */
     bool is_version_2;
     bool wants_companions, should_compare_all;
     /* RFCs whose local copies are still to be compared with those of peers. */
-    struct number_set to_compare;
+    struct number_set rfcs_to_compare;
     bool is_changed; /* the queue has changed since it was loaded or saved */
 };
 
 void queue_file_fini(struct queue_file *q);
 /* Does the queue include a step after the downloads: fetching companions, or comparing copies? */
-bool queue_file_has_steps(const struct queue_file *q);
+bool queue_file_has_final_steps(const struct queue_file *q);
 /*
  * Adds an RFC to a holder's line. Does nothing if out of memory, or beyond QUEUE_LINES_MAX holders.
  */

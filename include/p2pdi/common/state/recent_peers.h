@@ -10,18 +10,18 @@
 
 #define RECENT_PEERS_MAX 1024
 
-struct recent_peers {
-    const char *root;     /* the --state directory; NULL disables the cache */
-    const char *server;   /* HOST:PORT */
-    const char *key_name; /* the name of the network's key; empty: none */
+struct recent_peers_cache {
+    const char *state_root; /* the --state directory; NULL disables the cache */
+    const char *server;     /* HOST:PORT */
+    const char *key_name;   /* the name of the network's key; empty: none */
 };
 
 /*
  * Replaces the list with these peer rows, or removes it if rows is empty. Also removes expired
  * lists.
  */
-void recent_peers_save(const struct recent_peers *cache, struct slice rows);
+void recent_peers_save(const struct recent_peers_cache *cache, struct slice rows);
 /* Returns the rows as a string that the caller frees, or NULL if there is no list. */
-char *recent_peers_load(const struct recent_peers *cache);
+char *recent_peers_load(const struct recent_peers_cache *cache);
 
 #endif

@@ -17,9 +17,9 @@ struct sqlite_schema {
     const char *create_sql; /* statements that create the tables of a new file */
 };
 
-/* Saves SQLite a lock for each allocation, and some memory. Call it before any thread starts. */
-void sqlite_tune(void);
-/* Turns rc, which SQLite has just returned for db, into our error. */
+/* Avoids SQLite's lock on each allocation, and saves memory. Call it before any thread starts. */
+void sqlite_configure_memory(void);
+/* Maps `rc`, which SQLite has just returned for `db`, to an enum di_err. */
 enum di_err sqlite_to_err(sqlite3 *db, int rc);
 /*
  * Opens or creates the file in WAL mode, with permissions 0600. SQLite's mutex is disabled, so use
@@ -37,7 +37,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
 enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *schema,
                                   bool is_frozen, sqlite3 **out) DI_MUST_CHECK;
 /* Opens an in-memory copy of db. */
-enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
+enum di_err sqlite_copy_to_memory(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
 /* Deletes a database with its logs. */
 void sqlite_delete(const char *path);
 /* Runs fixed statements without results. */
@@ -53,6 +53,6 @@ enum di_err sqlite_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **out) DI_
  */
 enum di_err sqlite_end_transaction(sqlite3 *db, enum di_err so_far) DI_MUST_CHECK;
 /* Executes a statement that returns no rows, and resets it. */
-enum di_err sqlite_step(sqlite3_stmt *stmt) DI_MUST_CHECK;
+enum di_err sqlite_step_and_reset(sqlite3_stmt *stmt) DI_MUST_CHECK;
 
 #endif

@@ -63,7 +63,7 @@ struct host_state {
     const char *missing_variable;
 
     struct candidate_library share, running; /* the libraries of --share and of the running peer */
-    struct state_running peer; /* the user's running peer; peer.library is "" if none */
+    struct state_running_peer peer; /* the user's running peer; peer.library is "" if none */
     char remembered_library
         [STATE_PATH_SIZE]; /* path of the home library; "" if none is remembered */
     bool remembered_has_rfcs;
