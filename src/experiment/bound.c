@@ -23,7 +23,7 @@ struct link_load {
  * or unlimited.
  */
 DI_PRINTF(4, 5)
-static void update_busiest(struct experiment_link *busiest, double bytes, uint64_t bps,
+static void update_busiest(struct experiment_bottleneck *busiest, double bytes, uint64_t bps,
                            const char *name, ...)
 {
     int64_t us = bps == 0 ? 0 : llround(1e6 * bytes / (double)bps);
@@ -31,21 +31,22 @@ static void update_busiest(struct experiment_link *busiest, double bytes, uint64
 
     if (us <= busiest->duration_us)
         return;
-    *busiest =
-        (struct experiment_link){.bytes = (uint64_t)llround(bytes), .bps = bps, .duration_us = us};
+    *busiest = (struct experiment_bottleneck){
+        .bytes = (uint64_t)llround(bytes), .bps = bps, .duration_us = us};
     va_start(ap, name);
     vsnprintf(busiest->name, sizeof(busiest->name), name, ap);
     va_end(ap);
 }
 
-static struct experiment_link find_busiest(const struct experiment *e, const struct link_load *l)
+static struct experiment_bottleneck find_busiest(const struct experiment *e,
+                                                 const struct link_load *l)
 {
-    struct experiment_link busiest = {.name = "none"};
+    struct experiment_bottleneck busiest = {.name = "none"};
 
-    for (size_t i = 0; i < e->peers; i++)
+    for (size_t i = 0; i < e->peer_count; i++)
         update_busiest(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
     /* Computer c is named after its first peer, which also has the number c. */
-    for (size_t c = 0; c < e->computers; c++) {
+    for (size_t c = 0; c < e->computer_count; c++) {
         update_busiest(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
         update_busiest(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
     }
@@ -60,8 +61,8 @@ static double received_bytes(const struct experiment_peer *p, size_t holder)
 {
     double bytes = 0;
 
-    for (size_t k = 0; k < p->count; k++) {
-        if (holder == TASK_PLAN_ANYONE || p->files[k].holder == holder)
+    for (size_t k = 0; k < p->file_count; k++) {
+        if (holder == TASK_PLAN_ANYONE || p->files[k].holder_index == holder)
             bytes += (double)p->files[k].wire_bytes;
     }
     return bytes;
@@ -71,23 +72,23 @@ static double tunnelled_bytes(const struct experiment_peer *p, size_t holder)
 {
     double bytes = 0;
 
-    for (size_t k = 0; k < p->count; k++) {
-        if (p->files[k].holder == holder && p->files[k].is_relayed)
+    for (size_t k = 0; k < p->file_count; k++) {
+        if (p->files[k].holder_index == holder && p->files[k].is_relayed)
             bytes += (double)p->files[k].wire_bytes;
     }
     return bytes;
 }
 
 /* Returns the busiest link of one round, for a task that prescribes each peer's holder. */
-static struct experiment_link busiest_in_round(const struct experiment *e,
-                                               const struct experiment_run *run, size_t round,
-                                               bool with_tunnels)
+static struct experiment_bottleneck busiest_in_round(const struct experiment *e,
+                                                     const struct experiment_run *run, size_t round,
+                                                     bool with_tunnels)
 {
     struct link_load l = {0};
     struct task_plan_download get;
 
-    for (size_t i = 0; i < e->peers; i++) {
-        if (!task_plan_get(run->task, round, i, e->peers, &get))
+    for (size_t i = 0; i < e->peer_count; i++) {
+        if (!task_plan_get(run->task, round, i, e->peer_count, &get))
             continue;
 
         double bytes = received_bytes(&run->peer[i], get.holder);
@@ -120,8 +121,8 @@ static void add_demand(struct group_demand *n, double peer_bytes, double all_byt
 
 static bool reaches_a_guest(const struct experiment *e, const struct experiment_run *run, size_t c)
 {
-    for (size_t other = 1; other < e->computers; other++) {
-        if (other != c && (run->tunnelled[c] >> other & 1) == 0)
+    for (size_t other = 1; other < e->computer_count; other++) {
+        if (other != c && (run->tunnel_masks[c] >> other & 1) == 0)
             return true;
     }
     return false;
@@ -132,24 +133,24 @@ static bool reaches_a_guest(const struct experiment *e, const struct experiment_
  * document once, each computer has to receive it once, and all uplinks together have to carry all
  * copies. The leader's link carries a copy for each computer that reaches no other guest directly.
  */
-static struct experiment_link busiest_in_swarm(const struct experiment *e,
-                                               const struct experiment_run *run, uint64_t all_bytes,
-                                               bool with_tunnels)
+static struct experiment_bottleneck busiest_in_swarm(const struct experiment *e,
+                                                     const struct experiment_run *run,
+                                                     uint64_t all_bytes, bool with_tunnels)
 {
     struct group_demand all = {0}, on_guests = {0}, per_computer[EXPERIMENT_COMPUTERS_MAX] = {0};
     struct link_load l = {0};
     double wire = 0, plain = 0, crossing = 0, tunnelled = 0;
     uint64_t uplinks_bps = 0;
 
-    for (size_t i = 1; i < e->peers; i++) {
+    for (size_t i = 1; i < e->peer_count; i++) {
         wire += received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
-        for (size_t k = 0; k < run->peer[i].count; k++)
+        for (size_t k = 0; k < run->peer[i].file_count; k++)
             plain += (double)run->peer[i].files[k].bytes;
     }
 
     double all_wire = (double)all_bytes * wire / fmax(plain, 1);
 
-    for (size_t i = 1; i < e->peers; i++) {
+    for (size_t i = 1; i < e->peer_count; i++) {
         double bytes = received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
         size_t c = experiment_peer_computer(e, i);
 
@@ -160,7 +161,7 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
         }
     }
     l.peer_up[0] = all.bytes;
-    for (size_t c = 0; c < e->computers; c++) {
+    for (size_t c = 0; c < e->computer_count; c++) {
         l.down[c] = per_computer[c].bytes;
         crossing += per_computer[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
@@ -169,9 +170,9 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
     }
     l.up[0] = fmax(on_guests.bytes, tunnelled);
 
-    struct experiment_link busiest = find_busiest(e, &l);
+    struct experiment_bottleneck busiest = find_busiest(e, &l);
 
-    update_busiest(&busiest, wire, e->up_bps * e->peers, "from all peers");
+    update_busiest(&busiest, wire, e->up_bps * e->peer_count, "from all peers");
     update_busiest(&busiest, crossing, uplinks_bps, "from all computers");
     return busiest;
 }
@@ -181,7 +182,7 @@ static int64_t sum_round_bounds(const struct experiment *e, struct experiment_ru
 {
     int64_t us = 0;
 
-    for (size_t round = 0; round < run->rounds; round++) {
+    for (size_t round = 0; round < run->round_count; round++) {
         if (run->task == EXPERIMENT_SWARM)
             run->bottlenecks[round] = busiest_in_swarm(e, run, all_bytes, with_tunnels);
         else
@@ -193,7 +194,7 @@ static int64_t sum_round_bounds(const struct experiment *e, struct experiment_ru
 
 void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
 {
-    run->rounds = task_plan_rounds(run->task, e->peers);
+    run->round_count = task_plan_rounds(run->task, e->peer_count);
 
     const int64_t direct_us = sum_round_bounds(e, run, all_bytes, false);
 
@@ -209,25 +210,25 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes)
 {
     struct experiment_run run = {.task = task};
-    struct experiment_file *files = calloc(e->peers * e->peers, sizeof(*files));
+    struct experiment_file *files = calloc(e->peer_count * e->peer_count, sizeof(*files));
     uint64_t all_bytes = 0;
 
     if (files == NULL)
         return 0;
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         struct experiment_peer *p = &run.peer[i];
 
         all_bytes += share_bytes[i];
-        p->files = files + i * e->peers;
-        for (uint32_t share = 0; share < e->peers; share++) {
+        p->files = files + i * e->peer_count;
+        for (uint32_t share = 0; share < e->peer_count; share++) {
             if (share != i && task_plan_downloads(task, i))
-                p->files[p->count++] =
-                    (struct experiment_file){.holder = task_plan_is_distributed(task) ? share : 0,
-                                             .bytes = share_bytes[share],
-                                             .wire_bytes = share_bytes[share]};
+                p->files[p->file_count++] = (struct experiment_file){
+                    .holder_index = task_plan_is_distributed(task) ? share : 0,
+                    .bytes = share_bytes[share],
+                    .wire_bytes = share_bytes[share]};
         }
     }
-    run.rounds = task_plan_rounds(task, e->peers);
+    run.round_count = task_plan_rounds(task, e->peer_count);
 
     const int64_t us = sum_round_bounds(e, &run, all_bytes, false);
 
@@ -241,11 +242,11 @@ static bool is_limited_by_channel(const struct experiment *e, const struct exper
 
     if (run == NULL)
         return false;
-    for (size_t i = 0; i < e->peers; i++)
+    for (size_t i = 0; i < e->peer_count; i++)
         bytes += received_bytes(&run->peer[i], TASK_PLAN_ANYONE);
 
-    const double us = (double)experiment_run_us(run);
-    const double central_us = (double)experiment_run_us(e->runs[EXPERIMENT_CENTRALISED]);
+    const double us = (double)experiment_run_duration_us(run);
+    const double central_us = (double)experiment_run_duration_us(e->runs[EXPERIMENT_CENTRALISED]);
     const bool is_slow = us > 0.9 * central_us && us > 1.5 * (double)run->lower_bound_us;
     /* Traffic between guests crosses the channel twice. */
     const double channel_us = 2e6 * bytes / (double)e->computer[0].up_bps;
@@ -257,8 +258,8 @@ bool bound_suggests_channel(const struct experiment *e)
 {
     const struct experiment_run *central = e->runs[EXPERIMENT_CENTRALISED];
 
-    if (e->computers < 3 || central == NULL ||
-        experiment_run_us(central) > 2 * central->lower_bound_us)
+    if (e->computer_count < 3 || central == NULL ||
+        experiment_run_duration_us(central) > 2 * central->lower_bound_us)
         return false;
     return is_limited_by_channel(e, e->runs[EXPERIMENT_BEST]) ||
            is_limited_by_channel(e, e->runs[EXPERIMENT_SWARM]);

@@ -132,7 +132,7 @@ static int64_t link_allowance_s(const struct experiment_runner *runner)
 {
     uint64_t slowest = runner->up_bps;
 
-    for (size_t c = 0; c < runner->result->computers; c++) {
+    for (size_t c = 0; c < runner->result->computer_count; c++) {
         uint64_t bps = runner->result->computer[c].up_bps;
 
         if (slowest == 0 || bps < slowest)
@@ -143,8 +143,8 @@ static int64_t link_allowance_s(const struct experiment_runner *runner)
 
 static int compare_by_time(const void *a, const void *b)
 {
-    int64_t x = experiment_run_us(*(struct experiment_run *const *)a);
-    int64_t y = experiment_run_us(*(struct experiment_run *const *)b);
+    int64_t x = experiment_run_duration_us(*(struct experiment_run *const *)a);
+    int64_t y = experiment_run_duration_us(*(struct experiment_run *const *)b);
 
     if (x == y)
         return 0;
@@ -180,10 +180,10 @@ static enum di_err run_once(struct experiment_runner *runner, enum experiment_ta
 
     if (runner->is_run_checked) {
         bound_set(e, run, runner->docs.bytes);
-        e->repeat_us[t][e->repeats[t]] = experiment_run_us(run);
-        runs[e->repeats[t]++] = run;
+        e->repeat_us[t][e->repeat_counts[t]] = experiment_run_duration_us(run);
+        runs[e->repeat_counts[t]++] = run;
     } else if (run->interrupted_us > 0) {
-        e->interrupted = run;
+        e->interrupted_run = run;
     } else {
         experiment_run_free(run);
     }
@@ -202,7 +202,7 @@ static enum di_err run_all(struct experiment_runner *runner, char why[DI_LONG_WH
     runner->timeout_s = runner->cfg.timeout_s + link_allowance_s(runner);
     runner->run = runner->runs = 0;
     runner->min_total_us = 0;
-    if (runner->result->computers > 0)
+    if (runner->result->computer_count > 0)
         runner->min_total_us = forecast_us(&runner->cfg, &runner->docs, runner->result);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         if ((runner->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
@@ -214,7 +214,7 @@ static enum di_err run_all(struct experiment_runner *runner, char why[DI_LONG_WH
         }
     }
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        runner->result->runs[t] = take_median(runs[t], runner->result->repeats[t]);
+        runner->result->runs[t] = take_median(runs[t], runner->result->repeat_counts[t]);
     return err;
 }
 
@@ -237,13 +237,13 @@ static void assign_computers(struct experiment_runner *runner)
     if (guests > 0 && addr_is_loopback(&s->own_addr) && !addr_is_loopback(&runner->cfg.listen))
         s->own_addr = (struct addr){0};
     s->is_multi_host = guests > 0;
-    e->computers = guests == 0 ? 0 : 1 + guests;
+    e->computer_count = guests == 0 ? 0 : 1 + guests;
 }
 
 /* Are the documents generated, and can all guests accept a new document list? */
 static bool can_resize(const struct experiment_runner *runner)
 {
-    for (size_t c = 1; c < runner->result->computers; c++) {
+    for (size_t c = 1; c < runner->result->computer_count; c++) {
         if (!leader_server_can_retry(runner->leader_server, c))
             return false;
     }
@@ -256,17 +256,18 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
     enum di_err err = DI_OK;
 
     *out = (struct experiment){.up_bps = runner->up_bps,
-                               .peers = runner->cfg.peers,
-                               .files = runner->cfg.files,
+                               .peer_count = runner->cfg.peers,
+                               .files_per_peer = runner->cfg.files,
                                .seed = runner->cfg.seed,
                                .started_s = clock_wall_s()};
     snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
-    snprintf(out->documents, sizeof(out->documents), "%s", runner->docs.description);
+    snprintf(out->documents_description, sizeof(out->documents_description), "%s",
+             runner->docs.description);
     why[0] = '\0';
     runner->result = out;
     runner->culprit = 0;
     assign_computers(runner);
-    if (out->computers > 0) {
+    if (out->computer_count > 0) {
         struct experiment_progress measuring = {.phase = EXPERIMENT_MEASURING};
 
         if (runner->cfg.on_progress != NULL)

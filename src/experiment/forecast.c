@@ -57,12 +57,12 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
     struct experiment next = *e;
 
     if (e->lost_computer != 0) {
-        next.computers--;
-        for (size_t c = e->lost_computer; c < next.computers; c++)
+        next.computer_count--;
+        for (size_t c = e->lost_computer; c < next.computer_count; c++)
             next.computer[c] = e->computer[c + 1];
         /* On a single computer the peers may compress, so there is no forecast. */
-        if (next.computers > 1)
-            e->without_lost_us = forecast_us(cfg, docs, &next);
+        if (next.computer_count > 1)
+            e->min_us_without_lost_computer = forecast_us(cfg, docs, &next);
     }
     next.up_bps = experiment_fair_up_bps(e);
     if (next.up_bps == 0)

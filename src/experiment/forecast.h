@@ -14,7 +14,7 @@
 int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
                     const struct experiment *e);
 /*
- * Sets e->without_lost_us and e->fair, where applicable. can_resize: the documents can be replaced.
+ * Sets e->min_us_without_lost_computer and e->fair, where applicable. can_resize: the documents can be replaced.
  */
 void forecast_repeats(const struct experiment_config *cfg, const struct documents *docs,
                       bool can_resize, struct experiment *e);

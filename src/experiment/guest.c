@@ -189,10 +189,10 @@ static enum di_err prepare_order(struct guest_session *v, const struct experimen
         if (m->n[0] >= EXPERIMENT_TASKS)
             return DI_PROTOCOL;
         v->progress = (struct experiment_progress){.task = (enum experiment_task)m->n[0],
-                                                   .run = (size_t)m->n[2],
-                                                   .runs = (size_t)m->n[3],
-                                                   .peers = v->local_peers.peers,
-                                                   .files = v->progress.files};
+                                                   .run_number = (size_t)m->n[2],
+                                                   .run_count = (size_t)m->n[3],
+                                                   .peer_count = v->local_peers.peers,
+                                                   .files_per_peer = v->progress.files_per_peer};
         enter_phase(v, EXPERIMENT_PREPARING);
         return DI_OK;
     case EXPERIMENT_MSG_START:
@@ -271,7 +271,7 @@ static enum di_err apply_welcome(struct guest_session *v, const struct experimen
     if (!net_source_address(&s->leader_addr, &s->own_addr))
         return DI_UNREACHABLE;
     s->own_addr.port = 0;
-    v->progress.files = (size_t)files;
+    v->progress.files_per_peer = (size_t)files;
     v->announced_bytes = welcome->n[3];
 
     enum di_err err = documents_init(&v->docs, s->peers, (size_t)files, v->dir);

@@ -156,7 +156,7 @@ enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY
     struct link_probe p = {.runner = runner, .why = why, .count = 1};
     enum di_err err = DI_OK;
 
-    for (p.first = 1; p.first < e->computers && err == DI_OK; p.first++) {
+    for (p.first = 1; p.first < e->computer_count && err == DI_OK; p.first++) {
         struct experiment_computer *guest = &e->computer[p.first];
 
         err = measure_rate(&p, TO_LEADER, &guest->up_bps);
@@ -166,7 +166,7 @@ enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY
         leader->up_bps = DI_MAX(leader->up_bps, guest->down_bps);
     }
     p.first = 1;
-    p.count = e->computers - 1;
+    p.count = e->computer_count - 1;
     if (err == DI_OK && p.count > 1)
         err = measure_rate(&p, TO_LEADER, &leader->down_bps);
     if (err == DI_OK && p.count > 1)

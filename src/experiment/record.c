@@ -192,12 +192,12 @@ static void read_rfc_index(struct slice body, struct experiment_recording *out)
 {
     buf_append_str(&out->rfc_index, "RFC\tTitle\tHost\tPort\tTTL\tBytes\n");
     (void)slice_split(body, '\n', &body);
-    for (; body.n > 0; out->entries++) {
+    for (; body.n > 0; out->entry_count++) {
         const struct slice row = slice_split(body, '\n', &body);
 
-        if (out->entries_shown < INDEX_ROWS) {
+        if (out->shown_entry_count < INDEX_ROWS) {
             append_cells(&out->rfc_index, row, 6);
-            out->entries_shown++;
+            out->shown_entry_count++;
         }
     }
 }

@@ -26,7 +26,7 @@ static enum di_err order_peer(struct run *r, size_t i, struct experiment_message
 
 static enum di_err order_all(struct run *r, const struct experiment_message *m)
 {
-    for (size_t c = 1; c < r->runner->result->computers; c++)
+    for (size_t c = 1; c < r->runner->result->computer_count; c++)
         leader_server_order(r->runner->leader_server, c, m);
     return run_send_order(r, 0, m);
 }
@@ -69,7 +69,7 @@ static enum di_err start_processes(struct run *r)
  */
 static enum di_err check_reachability(struct run *r)
 {
-    size_t computers = r->runner->result->computers;
+    size_t computers = r->runner->result->computer_count;
     enum di_err err = DI_OK;
 
     for (size_t from = 0; from < computers; from++) {
@@ -182,19 +182,19 @@ static void normalise_times(struct run *r)
         struct experiment_peer *peer = &r->result->peer[i];
         int64_t offset = t->clock_offset_us - r->started_us[t->computer];
 
-        if (peer->count == 0)
+        if (peer->file_count == 0)
             continue;
-        for (size_t k = 0; k < peer->count; k++) {
+        for (size_t k = 0; k < peer->file_count; k++) {
             struct experiment_file *f = &peer->files[k];
 
             /* Events are written a little late, so the arrival is capped at the time of publication. */
             f->verified_us = DI_MIN(f->verified_us, f->published_us) + offset;
             f->published_us += offset;
         }
-        qsort(peer->files, peer->count, sizeof(*peer->files), compare_by_arrival);
+        qsort(peer->files, peer->file_count, sizeof(*peer->files), compare_by_arrival);
         /* An interrupted peer has not reported completion. */
         peer->elapsed_us = t->last_complete_us + offset;
-        for (size_t k = 0; k < peer->count; k++)
+        for (size_t k = 0; k < peer->file_count; k++)
             if (peer->files[k].published_us > peer->elapsed_us)
                 peer->elapsed_us = peer->files[k].published_us;
     }
@@ -206,11 +206,11 @@ static enum di_err check_reports(struct run *r, size_t i)
     const struct experiment_peer *peer = &r->result->peer[i];
     size_t want = task_plan_downloads(r->task, i) ? r->runner->cfg.files : 0;
 
-    if (peer->count != want)
+    if (peer->file_count != want)
         return experiment_fail(r->why, DI_PROTOCOL,
                                "%s reported %zu completed downloads instead of %zu",
-                               r->children[i].name, peer->count, want);
-    for (size_t k = 0; k < peer->count; k++) {
+                               r->children[i].name, peer->file_count, want);
+    for (size_t k = 0; k < peer->file_count; k++) {
         for (size_t other = 0; other < k; other++) {
             if (peer->files[other].rfc == peer->files[k].rfc)
                 return experiment_fail(r->why, DI_PROTOCOL, "%s reported downloading RFC %u twice",
@@ -288,7 +288,7 @@ static void init_child_state(struct run *r, size_t i)
     t->computer = i == RS ? 0 : experiment_peer_computer(e, i);
     if (i == RS)
         snprintf(t->name, sizeof(t->name), "the registration server");
-    else if (e->computers == 0)
+    else if (e->computer_count == 0)
         snprintf(t->name, sizeof(t->name), "P%zu", i);
     else
         snprintf(t->name, sizeof(t->name), "P%zu on %s", i, e->computer[t->computer].name);
@@ -308,11 +308,11 @@ enum di_err run_task(struct experiment_runner *runner, enum experiment_task task
     r->why = why;
     r->deadline_us = clock_mono_us() + runner->timeout_s * CLOCK_US_PER_S;
     r->progress = (struct experiment_progress){.task = task,
-                                               .run = runner->run,
-                                               .runs = runner->runs,
+                                               .run_number = runner->run,
+                                               .run_count = runner->runs,
                                                .min_duration_us = runner->min_total_us,
-                                               .peers = runner->cfg.peers,
-                                               .files = runner->cfg.files,
+                                               .peer_count = runner->cfg.peers,
+                                               .files_per_peer = runner->cfg.files,
                                                .up_bps = runner->up_bps};
     out->task = task;
     runner->local_peers.report = run_on_report;
@@ -322,7 +322,7 @@ enum di_err run_task(struct experiment_runner *runner, enum experiment_task task
         r->children[i].clock_offset_us = INT64_MAX;
     }
     for (size_t i = 0; i < runner->cfg.peers && err == DI_OK; i++) {
-        if (runner->result->computers > 0)
+        if (runner->result->computer_count > 0)
             r->progress.peer[i].computer = runner->result->computer[r->children[i].computer].name;
         r->progress.peer[i].is_downloader = task_plan_downloads(task, i);
         r->children[i].download_start_us =

@@ -143,7 +143,7 @@ static bool is_leader_cut_off(const struct run *r)
     for (size_t i = 1; i < run_peers(r); i++) {
         const struct child_state *t = &r->children[i];
         const bool has_finished = r->awaited_event == EXPERIMENT_EV_COMPLETE &&
-                                  r->result->peer[i].count >= t->files_expected;
+                                  r->result->peer[i].file_count >= t->files_expected;
 
         if (t->computer == 0 || has_finished)
             continue;
@@ -206,7 +206,7 @@ static void on_neighbour(struct run *r, size_t i, const struct experiment_neighb
         if (n->is_tunnelled && holder != 0) {
             computers[holder].is_relayed = true;
             r->progress.peer[k].is_relayed = true;
-            r->result->tunnelled[requester] |= UINT64_C(1) << holder;
+            r->result->tunnel_masks[requester] |= UINT64_C(1) << holder;
         }
     }
 }
@@ -294,7 +294,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct experiment_even
     const struct experiment_document *doc = documents_find(&r->runner->docs, ev->rfc);
     size_t holder = find_peer_by_addr(r, i, &ev->addr);
 
-    if (doc == NULL || holder == run_peers(r) || peer->count == r->runner->cfg.files)
+    if (doc == NULL || holder == run_peers(r) || peer->file_count == r->runner->cfg.files)
         return experiment_fail(
             r->why, DI_PROTOCOL, "%s reported an unexpected download of RFC %u%s",
             r->children[i].name, ev->rfc, holder == run_peers(r) ? " from an unknown peer" : "");
@@ -307,9 +307,9 @@ static enum di_err on_done(struct run *r, size_t i, const struct experiment_even
         ev->has_tunnel && r->children[i].computer != 0 && r->children[holder].computer != 0;
 
     /* These times are on the peer's own clock; normalise_times in run.c converts them. */
-    peer->files[peer->count++] = (struct experiment_file){
+    peer->files[peer->file_count++] = (struct experiment_file){
         .rfc = ev->rfc,
-        .holder = (uint32_t)holder,
+        .holder_index = (uint32_t)holder,
         .is_relayed = is_carried,
         .bytes = ev->bytes,
         .wire_bytes = ev->wire_bytes,
@@ -321,7 +321,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct experiment_even
         r->runner->result->computer[r->children[holder].computer].is_relayed = true;
     r->children[i].first_failure_us = 0;
     r->children[i].missed_mask &= ~peer_bit(holder);
-    r->progress.peer[i].done_count = peer->count;
+    r->progress.peer[i].done_count = peer->file_count;
     r->progress.peer[i].bytes += ev->bytes;
     r->progress.peer[holder].sent_bytes += ev->bytes;
     return DI_OK;
@@ -341,7 +341,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct experiment_eve
         break;
     case EXPERIMENT_EV_REGISTERED:
         if (t->event_counts[EXPERIMENT_EV_REGISTERED] == 0)
-            r->progress.registered++;
+            r->progress.registered_count++;
         t->id = ev->id;
         t->has_tunnels = ev->has_tunnel;
         if (r->awaited_event == EXPERIMENT_EV_REGISTERED)
@@ -361,7 +361,8 @@ static enum di_err on_event(struct run *r, size_t i, const struct experiment_eve
     case EXPERIMENT_EV_DONE:
         return i == RS ? DI_OK : on_done(r, i, ev);
     case EXPERIMENT_EV_COMPLETE:
-        if (i != RS && r->result->peer[i].count < t->files_expected && survives_failure(r, i)) {
+        if (i != RS && r->result->peer[i].file_count < t->files_expected &&
+            survives_failure(r, i)) {
             schedule_retry(t);
             return DI_OK;
         }
@@ -474,7 +475,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct experiment_me
         r->started_us[computer] = (int64_t)m->n[REPORT_VALUE];
         /* The start signal reached the guest between start_us and now, which bounds the skew. */
         if (computer != 0)
-            r->result->skew_us = clock_mono_us() - r->start_us;
+            r->result->start_skew_us = clock_mono_us() - r->start_us;
         return DI_OK;
     }
     if (m->kind == EXPERIMENT_MSG_UNREACHED && is_peer)

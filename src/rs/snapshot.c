@@ -82,11 +82,11 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
         return;
     if (*at == NO_ROW)
         *at = (uint32_t)(rows->count - 1);
-    row->peer = r->peer_id;
-    row->registrations = r->registration_count;
+    row->peer_id = r->peer_id;
+    row->registration_count = r->registration_count;
     row->addr = r->addr;
-    row->active = r->is_active;
-    row->dead = r->is_dead;
+    row->is_active = r->is_active;
+    row->is_dead = r->is_dead;
     row->allows_tunnels = r->is_active && r->tunnel_tag != 0;
     if (r->is_reachable)
         row->reachable = SNAP_REACHABLE_YES;
@@ -147,8 +147,8 @@ void rs_view_record_request(const struct service_request *q, bool understood)
     struct snap_request *row = rows_append(&v->board.content.requests);
     if (row != NULL) {
         *row = (struct snap_request){
-            .at_s = clock_wall_s(),
-            .peer = q->peer_id,
+            .time_s = clock_wall_s(),
+            .peer_id = q->peer_id,
             .addr = *server_conn_remote(q->conn),
             .kind = understood ? request_kinds[q->parsed->method] : SNAP_REQUEST_OTHER,
             .status = q->status,
@@ -189,30 +189,31 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
     while (now_us - v->second_start_us >= 2 * CLOCK_US_PER_S) {
         v->second_start_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k], 0);
+            snap_history_push(&s->request_rates[k], 0);
         snap_history_push(&s->error_rate, 0);
     }
     if (now_us - v->second_start_us >= CLOCK_US_PER_S) {
         v->second_start_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k], take_delta(&v->sampled[k], s->requests[k]));
-        snap_history_push(&s->error_rate, take_delta(&v->sampled_errors, s->errors));
+            snap_history_push(&s->request_rates[k],
+                              take_delta(&v->sampled[k], s->request_counts[k]));
+        snap_history_push(&s->error_rate, take_delta(&v->sampled_errors, s->error_count));
     }
     /*
      * Registrations are sampled by the minute. The last sample is the current minute, and still
      * grows.
      */
-    struct snap_history *h = &s->registrations;
+    struct snap_history *h = &s->registration_history;
     if (now_us - v->minute_start_us >= 60 * CLOCK_US_PER_S) {
         if (h->count == 60) {
             memmove(h->sample, h->sample + 1, 59 * sizeof(h->sample[0]));
             h->count--;
         }
-        v->registrations_before = s->requests[SNAP_REQUEST_REGISTER];
+        v->registrations_before = s->request_counts[SNAP_REQUEST_REGISTER];
         v->minute_start_us = now_us;
         snap_history_push(h, 0);
     }
-    h->sample[h->count - 1] = s->requests[SNAP_REQUEST_REGISTER] - v->registrations_before;
+    h->sample[h->count - 1] = s->request_counts[SNAP_REQUEST_REGISTER] - v->registrations_before;
 }
 
 static int64_t count_outsiders(const struct rs *rs)
@@ -223,13 +224,13 @@ static int64_t count_outsiders(const struct rs *rs)
 
 static void read_counters(const struct rs *rs, struct snap_rs_status *s)
 {
-    s->requests[SNAP_REQUEST_REGISTER] = STATS_GET(&rs->stats, register_total);
-    s->requests[SNAP_REQUEST_LEAVE] = STATS_GET(&rs->stats, leave_total);
-    s->requests[SNAP_REQUEST_KEEPALIVE] = STATS_GET(&rs->stats, keepalive_total);
-    s->requests[SNAP_REQUEST_PQUERY] = STATS_GET(&rs->stats, pquery_total);
-    s->requests[SNAP_REQUEST_HTTP] = STATS_GET(&rs->stats, http_total);
-    s->errors = STATS_GET(&rs->stats, request_errors_total) +
-                STATS_GET(&rs->stats, handshakes_failed_total);
+    s->request_counts[SNAP_REQUEST_REGISTER] = STATS_GET(&rs->stats, register_total);
+    s->request_counts[SNAP_REQUEST_LEAVE] = STATS_GET(&rs->stats, leave_total);
+    s->request_counts[SNAP_REQUEST_KEEPALIVE] = STATS_GET(&rs->stats, keepalive_total);
+    s->request_counts[SNAP_REQUEST_PQUERY] = STATS_GET(&rs->stats, pquery_total);
+    s->request_counts[SNAP_REQUEST_HTTP] = STATS_GET(&rs->stats, http_total);
+    s->error_count = STATS_GET(&rs->stats, request_errors_total) +
+                     STATS_GET(&rs->stats, handshakes_failed_total);
 }
 
 /*
@@ -243,14 +244,14 @@ static void start_watching(struct rs *rs, struct rs_view *v)
     reload_records(rs->registry, v);
     lock_acquire(&v->lock);
     read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
-    memcpy(v->sampled, s->requests, sizeof(v->sampled));
-    v->sampled_errors = s->errors;
+    memcpy(v->sampled, s->request_counts, sizeof(v->sampled));
+    v->sampled_errors = s->error_count;
     v->refusals_logged = count_outsiders(rs);
     const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
-    v->registrations_before = is_first_hour ? 0 : s->requests[SNAP_REQUEST_REGISTER];
+    v->registrations_before = is_first_hour ? 0 : s->request_counts[SNAP_REQUEST_REGISTER];
     v->second_start_us = v->minute_start_us = clock_mono_us();
-    s->registrations.count = 0;
-    snap_history_push(&s->registrations, 0);
+    s->registration_history.count = 0;
+    snap_history_push(&s->registration_history, 0);
     lock_release(&v->lock);
 }
 
@@ -279,17 +280,17 @@ static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t stor
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
     read_counters(rs, s);
-    s->refused = STATS_GET(&rs->stats, connections_refused_total);
+    s->refused_count = STATS_GET(&rs->stats, connections_refused_total);
     s->load = stats_load(&rs->stats);
     s->poll_count = rs->tracer.poll_count;
     s->addr = *server_addr(rs->service.server);
     net_keys_newest_name(s->key_name);
-    s->active = (size_t)STATS_GET(&rs->stats, peers_active);
-    s->known = (size_t)STATS_GET(&rs->stats, peers_known);
+    s->active_peer_count = (size_t)STATS_GET(&rs->stats, peers_active);
+    s->known_peer_count = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;
     sample_locked(v, clock_mono_us());
     report_outsiders_locked(rs, v, clock_mono_us());
-    snap_board_touch(&v->board);
+    snap_board_mark_changed(&v->board);
 }
 
 struct snapshot *rs_snapshot(struct rs *rs)
@@ -348,7 +349,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     v->board.content.rs.start_us = rs->started_us;
     snprintf(raw, sizeof(raw), "%s", cfg->state_dir);
     (void)text_sanitise(store, sizeof(store), slice_of(raw));
-    v->board.content.rs.store = shared_text_new(slice_of(store));
+    v->board.content.rs.store_description = shared_text_new(slice_of(store));
     rs->view = v;
     return DI_OK;
 }

@@ -175,7 +175,7 @@ static void copy_chunk(struct tunnels *all, struct tunnel *t, int64_t now_us)
             t->copy_state[i] = server_tunnel_copy(t->fd[i], t->fd[other_end(i)], chunk, &moved);
     bucket_spend(&all->bucket, moved, now_us);
     STATS_ADD(&all->rs->stats, tunnel_bytes_total, (int64_t)moved);
-    stats_window_add(&all->rs->stats.tunnelled, moved);
+    stats_window_add(&all->rs->stats.tunnelled_bytes, moved);
     if (moved > 0)
         t->deadline_us = now_us + IDLE_TIMEOUT_US;
     if (t->copy_state[CLIENT] == SERVER_COPY_MORE || t->copy_state[PEER] == SERVER_COPY_MORE) {

@@ -64,7 +64,7 @@ void compare_row(const char *table, const struct rows_type *type, const void *up
     const unsigned char *a = updated, *b = fresh;
     char what[120];
 
-    for (size_t at = 0; at < type->size; at++) {
+    for (size_t at = 0; at < type->row_size; at++) {
         if (a[at] == b[at] || !compare_is_value(type, at))
             continue;
         (void)snprintf(what, sizeof(what), "byte %zu of a row of %s (gdb: ptype /o)", at, table);
@@ -110,7 +110,7 @@ static const struct snap_record *find_record(const struct rows *records, uint32_
 {
     size_t i = 0;
 
-    while (i < records->count && ((const struct snap_record *)rows_at(records, i))->peer != peer)
+    while (i < records->count && ((const struct snap_record *)rows_at(records, i))->peer_id != peer)
         i++;
     EXPECT(i < records->count);
     return rows_at(records, i);
@@ -130,15 +130,15 @@ static void compare_records(void)
                               (int64_t)records->count));
     for (size_t i = 0; i < records->count; i++) {
         const struct snap_record *plain = rows_at(records, i);
-        const struct snap_record *shown = find_record(&updated->content.records, plain->peer);
+        const struct snap_record *shown = find_record(&updated->content.records, plain->peer_id);
 
         compare_row("records", &snap_record_type, shown, plain);
-        if (plain->active)
+        if (plain->is_active)
             active++;
     }
-    EXPECT(seeded_same_number("active", (int64_t)updated->content.rs.active, active));
-    EXPECT(
-        seeded_same_number("known", (int64_t)updated->content.rs.known, (int64_t)records->count));
+    EXPECT(seeded_same_number("active", (int64_t)updated->content.rs.active_peer_count, active));
+    EXPECT(seeded_same_number("known", (int64_t)updated->content.rs.known_peer_count,
+                              (int64_t)records->count));
     snapshot_unref(updated);
     snapshot_unref(fresh);
 }

@@ -91,17 +91,17 @@ static void compare_totals(const struct snap_content *c)
         if (t->state != SNAP_TRANSFER_DONE)
             continue;
         done++;
-        if (t->end_us < c->peer.run_start_us)
+        if (t->end_us < c->peer.job_start_us)
             continue;
         bytes += (int64_t)t->received_bytes;
         wire_bytes += (int64_t)t->wire_bytes;
         sum_us += t->elapsed_us;
     }
-    EXPECT(seeded_same_number("active", (int64_t)c->peer.active, active));
-    EXPECT(seeded_same_number("done", (int64_t)c->peer.done, done));
-    EXPECT(seeded_same_number("failed", (int64_t)c->peer.failed, failed));
-    EXPECT(seeded_same_number("bytes", (int64_t)c->peer.bytes, bytes));
-    EXPECT(seeded_same_number("wire_bytes", (int64_t)c->peer.wire_bytes, wire_bytes));
+    EXPECT(seeded_same_number("active", (int64_t)c->peer.active_count, active));
+    EXPECT(seeded_same_number("done", (int64_t)c->peer.done_count, done));
+    EXPECT(seeded_same_number("failed", (int64_t)c->peer.failed_count, failed));
+    EXPECT(seeded_same_number("bytes", (int64_t)c->peer.job_bytes, bytes));
+    EXPECT(seeded_same_number("wire_bytes", (int64_t)c->peer.job_wire_bytes, wire_bytes));
     EXPECT(seeded_same_number("sum_us", c->peer.individual_sum_us, sum_us));
 }
 
@@ -128,12 +128,12 @@ static void outdate_each_field(struct rows *rows)
     const struct rows_type *type = rows->type;
     const size_t row = (size_t)seeded_between(0, (int)rows->count - 1);
 
-    for (size_t at = 0; at < type->size + type->text_count; at++) {
+    for (size_t at = 0; at < type->row_size + type->text_count; at++) {
         unsigned char *bytes = must(rows_edit(rows, row));
 
-        if (at >= type->size) {
-            shared_text_unref(row_text(type, bytes, at - type->size));
-            row_set_text(type, bytes, at - type->size, shared_text_new(SLICE("outdated")));
+        if (at >= type->row_size) {
+            shared_text_unref(row_text(type, bytes, at - type->row_size));
+            row_set_text(type, bytes, at - type->row_size, shared_text_new(SLICE("outdated")));
         } else if (compare_is_value(type, at)) {
             bytes[at] ^= 1;
         }

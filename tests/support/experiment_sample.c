@@ -37,11 +37,11 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
     prng_seed(&p, seed);
     *e = (struct experiment){.machine = "Linux 6.1 x86_64, 2 CPUs",
                              .version = "0.1.0",
-                             .documents = "60 RFCs from <here & there>",
+                             .documents_description = "60 RFCs from <here & there>",
                              .started_s = 1767323045,
                              .seed = seed,
-                             .peers = peers,
-                             .files = each * (peers - 1)};
+                             .peer_count = peers,
+                             .files_per_peer = each * (peers - 1)};
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         struct experiment_run *run = calloc(1, sizeof(*run));
 
@@ -54,14 +54,14 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
 
             if (i == 0 && (t == EXPERIMENT_CENTRALISED || t == EXPERIMENT_SWARM))
                 continue;
-            peer->files = calloc(e->files, sizeof(*peer->files));
+            peer->files = calloc(e->files_per_peer, sizeof(*peer->files));
             assert(peer->files != NULL);
-            peer->count = e->files;
-            for (size_t k = 0; k < e->files; k++) {
+            peer->file_count = e->files_per_peer;
+            for (size_t k = 0; k < e->files_per_peer; k++) {
                 struct experiment_file *f = &peer->files[k];
 
                 f->rfc = (uint32_t)(8586 + k);
-                f->holder = (uint32_t)holder_of(t, i, k, peers, each, &p);
+                f->holder_index = (uint32_t)holder_of(t, i, k, peers, each, &p);
                 f->bytes = 5000 + prng_below(&p, 200000);
                 f->wire_bytes = f->bytes / 4;
                 f->duration_us =

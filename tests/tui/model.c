@@ -65,8 +65,8 @@ static struct snapshot *child_snapshot(void *ctx)
         c->board.content.uploads.version = version;
         c->version = version;
         model_fill(&c->board, (enum model_scene)scene, MODEL_NOW_US);
-        if (c->board.content.peer.run_end_us != 0)
-            c->board.content.peer.run_end_us += c->shared->late_us;
+        if (c->board.content.peer.job_end_us != 0)
+            c->board.content.peer.job_end_us += c->shared->late_us;
         c->scene = scene;
     }
     return snap_board_snapshot(&c->board);

@@ -51,11 +51,11 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
     struct snap_peer *p = rows_append(&b->content.peers);
 
     *p = (struct snap_peer){
-        .peer = id,
+        .peer_id = id,
         .document_count = id == 7    ? 60
                           : id == 21 ? 0
                                      : 12,
-        .registrations = id % 5 + 1,
+        .registration_count = id % 5 + 1,
         .last_registered_s = WALL_S - 31 * (int64_t)id,
         .was_queried = id != 21,
         .has_failed = id == 12,
@@ -66,7 +66,7 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
         .down_bps = id == 7 ? 3100000 : 0,
         .sent_bytes = id == 9 ? 4200000 : 0,
         .up_bps = id == 15 ? 72000 : 0,
-        .rfc = id == 7 ? 8628 : 0,
+        .downloading_rfc = id == 7 ? 8628 : 0,
     };
 }
 
@@ -98,10 +98,10 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
 
     *t = (struct snap_transfer){
         .rfc = 8586 + i,
-        .from_peer = i % 3 == 1 ? 9 : 7,
+        .from_peer_id = i % 3 == 1 ? 9 : 7,
         .addr = addr_ipv4(192, 168, 1, i % 3 == 1 ? 49 : 47, i % 3 == 1 ? 40009 : 40007),
         .title = text(bad ? hostile[i % 8] : titles[i % 8]),
-        .name = name_of(i % 3 == 1 ? 9 : 7),
+        .sender_name = name_of(i % 3 == 1 ? 9 : 7),
         .state = SNAP_TRANSFER_DONE,
         .size_bytes = size,
         .received_bytes = size,
@@ -120,7 +120,7 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
         t->bps = t->wire_bytes;
         t->is_awaiting_turn = i == 48;
         t->queue_position = i;
-        t->wait = i == 49 ? SNAP_WAIT_SILENT : i == 50 ? SNAP_WAIT_BUSY : SNAP_WAIT_TURN;
+        t->wait_reason = i == 49 ? SNAP_WAIT_SILENT : i == 50 ? SNAP_WAIT_BUSY : SNAP_WAIT_TURN;
         t->silent_since_us = now_us - 12 * CLOCK_US_PER_S;
         t->start_us = i < 49 || i >= 52 ? now_us - 1000000 + 10000 * i : 0;
         t->end_us = i >= 52 ? t->start_us + 3000 : 0;
@@ -138,12 +138,12 @@ static void add_upload(struct snap_board *b, uint32_t i)
 
     *u = (struct snap_upload){
         .addr = addr_ipv4(192, 168, 1, (uint8_t)(40 + ids[i]), (uint16_t)(ids[i] + 40000)),
-        .peer = ids[i],
-        .name = name_of(ids[i]),
+        .peer_id = ids[i],
+        .client_name = name_of(ids[i]),
         .rfc = 8590 + i,
         .title = text(titles[(4 + i) % 8]),
         .document_count = 12 - i,
-        .bytes = 420000 / (i + 1),
+        .sent_bytes = 420000 / (i + 1),
         .bps = i == 1 ? 0 : 72000 / (i + 1),
         .start_us = MODEL_NOW_US - 9 * CLOCK_US_PER_S,
         .last_sent_us = MODEL_NOW_US - CLOCK_US_PER_S,
@@ -161,9 +161,9 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads || scene == SCENE_CANCELLED;
 
     *s = (struct snap_peer_status){
-        .peer = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
+        .peer_id = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
         .addr = addr_ipv4(192, 168, 1, 31, 40117),
-        .rs = addr_ipv4(192, 168, 1, 20, 65423),
+        .rs_addr = addr_ipv4(192, 168, 1, 20, 65423),
         .is_registered = scene != SCENE_EMPTY && !only_downloads,
         .is_download_only = only_downloads,
         .reachable = SNAP_REACHABLE_YES,
@@ -191,20 +191,20 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     s->load.up_bps = s->is_sending ? 96000 : 0;
     s->load.downloaders_busy = done ? 0 : 2;
     s->load.down_bps = done ? 0 : 164000;
-    s->known = 60;
-    s->held = 41;
-    s->active = done ? 0 : 8;
-    s->queued = done ? 0 : 3;
-    s->done = done ? 54 : 41;
-    s->failed = done ? 0 : 2;
-    s->run_start_us = MODEL_NOW_US - (done ? 62 : 2) * CLOCK_US_PER_S;
-    s->run_end_us = done ? MODEL_NOW_US - 60 * CLOCK_US_PER_S : 0;
+    s->known_count = 60;
+    s->held_count = 41;
+    s->active_count = done ? 0 : 8;
+    s->queued_count = done ? 0 : 3;
+    s->done_count = done ? 54 : 41;
+    s->failed_count = done ? 0 : 2;
+    s->job_start_us = MODEL_NOW_US - (done ? 62 : 2) * CLOCK_US_PER_S;
+    s->job_end_us = done ? MODEL_NOW_US - 60 * CLOCK_US_PER_S : 0;
     s->individual_sum_us = 1148000;
-    s->bytes = 2700000;
-    s->run_done = done ? 54 : 41;
-    s->run_failed = done ? 0 : 2;
-    s->run_total = 54;
-    s->left_bytes = done ? 0 : 743000;
+    s->job_bytes = 2700000;
+    s->job_done_count = done ? 54 : 41;
+    s->job_failed_count = done ? 0 : 2;
+    s->job_total_count = 54;
+    s->remaining_bytes = done ? 0 : 743000;
     s->down_bps = done ? 0 : 96000;
     snap_board_log(b, SNAP_INFO, WALL_S, SLICE("registered as peer 12, TTL 7200"));
     snap_board_log(b, SNAP_WARN, WALL_S + 1, SLICE("peer 15 is not reachable"));
@@ -247,8 +247,8 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
         shared_text_unref(u->title);
         u->title = text("errata.json");
         u->rfc = 0;
-        s->run_cancelled = 27;
-        s->run_start_us = s->run_end_us - 63 * CLOCK_US_PER_S;
+        s->job_cancelled_count = 27;
+        s->job_start_us = s->job_end_us - 63 * CLOCK_US_PER_S;
     } else if (scene == SCENE_HOLDER_BACK) {
         ((struct snap_peer *)rows_edit(&c->peers, 0))->has_failed = true;
     } else if (scene == SCENE_EXPIRED) {
@@ -276,11 +276,11 @@ static void fill_rs(struct snap_board *b, uint32_t count)
 
         snprintf(name, sizeof(name), "host-%05u.lab.example.net", (unsigned)(dice >> 40) % 100000);
         *r = (struct snap_record){
-            .peer = i,
-            .registrations = 1 + (uint32_t)(dice % 9),
+            .peer_id = i,
+            .registration_count = 1 + (uint32_t)(dice % 9),
             .addr = addr_ipv4(10, (uint8_t)(dice >> 8), (uint8_t)(dice >> 16), (uint8_t)i,
                               (uint16_t)(30000 + dice % 20000)),
-            .active = dice % 5 != 0,
+            .is_active = dice % 5 != 0,
             .reachable = (enum snap_reachable)(dice % 3),
             .expires_us = MODEL_NOW_US + (int64_t)(dice % 7200) * CLOCK_US_PER_S,
             .last_registered_s = WALL_S - (int64_t)(dice % 86400),
@@ -296,8 +296,8 @@ static void fill_rs(struct snap_board *b, uint32_t count)
     for (uint32_t i = 0; i < 400; i++) {
         struct snap_request *r = rows_append(&b->content.requests);
 
-        *r = (struct snap_request){.at_s = WALL_S - 400 + i,
-                                   .peer = 1 + i % 20,
+        *r = (struct snap_request){.time_s = WALL_S - 400 + i,
+                                   .peer_id = 1 + i % 20,
                                    .addr = addr_ipv4(10, 0, 0, (uint8_t)(1 + i % 20), 50000),
                                    .kind = (enum snap_request_kind)(i % 4),
                                    .status = i % 17 == 3 ? 403 : 200};
@@ -305,23 +305,23 @@ static void fill_rs(struct snap_board *b, uint32_t count)
     *s = (struct snap_rs_status){
         .addr = addr_ipv4(192, 168, 1, 20, 65423),
         .start_us = MODEL_NOW_US - 754 * CLOCK_US_PER_S,
-        .active = count * 4 / 5,
-        .known = count,
-        .requests = {412, 6120, 3011, 77, 12, 0},
-        .errors = 9,
+        .active_peer_count = count * 4 / 5,
+        .known_peer_count = count,
+        .request_counts = {412, 6120, 3011, 77, 12, 0},
+        .error_count = 9,
         .poll_count = 2900,
         .load = {.connections = 31, .workers = 4, .workers_busy = 1, .up_bps = 2400},
         .store_bytes = 1234567,
-        .store = text("/var/lib/p2pdi/rs.db"),
+        .store_description = text("/var/lib/p2pdi/rs.db"),
     };
     for (int i = 0; i < SNAP_SAMPLES; i++) {
         for (int k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k],
+            snap_history_push(&s->request_rates[k],
                               k == SNAP_REQUEST_OTHER ? 0 : i * (7 + k) % (20 + 9 * k));
         snap_history_push(&s->error_rate, i % 40 == 0);
     }
     for (int i = 0; i < 60; i++)
-        snap_history_push(&s->registrations, i * 5 % 13);
+        snap_history_push(&s->registration_history, i * 5 % 13);
     snap_board_log(b, SNAP_INFO, WALL_S, SLICE("listening on 192.168.1.20:65423"));
 }
 
@@ -332,17 +332,17 @@ static void fill_demo(struct snap_board *b, bool over)
     *d = (struct snap_demo){
         .is_running = !over,
         .task = EXPERIMENT_BEST,
-        .run = 2,
-        .runs = 3,
-        .peers = 30,
-        .registered = 30,
-        .files = 29,
+        .run_number = 2,
+        .run_count = 3,
+        .peer_count = 30,
+        .registered_count = 30,
+        .files_per_peer = 29,
         .up_limit_bps = 2000000,
         .start_us = MODEL_NOW_US - 6 * CLOCK_US_PER_S,
         .activity = "downloading",
         .duration_us = {9000000},
     };
-    for (size_t i = 0; i < d->peers; i++)
+    for (size_t i = 0; i < d->peer_count; i++)
         d->peer[i] = (struct snap_demo_peer){.is_downloader = i > 0,
                                              .done_count = i,
                                              .down_bps = i * 50000,
@@ -351,11 +351,11 @@ static void fill_demo(struct snap_board *b, bool over)
     for (uint32_t i = 0; i < 290; i++) {
         struct snap_transfer *t = rows_append(&b->content.transfers);
 
-        *t = (struct snap_transfer){.from_peer = 1 + i % 3,
+        *t = (struct snap_transfer){.from_peer_id = 1 + i % 3,
                                     .state = SNAP_TRANSFER_DONE,
                                     .end_us = d->start_us + (int64_t)i * 15000};
     }
-    b->content.peer.run_start_us = d->start_us;
+    b->content.peer.job_start_us = d->start_us;
     if (over)
         d->comparison = shared_text_new(
             SLICE("What you saw:\n  Task 1 took 9.00s, because all peers waited for P0.\n"

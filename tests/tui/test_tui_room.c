@@ -43,10 +43,10 @@ TEST(a_server_shows_its_requests_if_that_hides_no_peer)
 
 TEST(a_server_lists_active_peers_first_and_those_that_are_gone_last)
 {
-    static const struct snap_record records[] = {{.peer = 1},
-                                                 {.peer = 2, .active = true, .dead = true},
-                                                 {.peer = 3, .active = true},
-                                                 {.peer = 4, .active = true}};
+    static const struct snap_record records[] = {{.peer_id = 1},
+                                                 {.peer_id = 2, .is_active = true, .is_dead = true},
+                                                 {.peer_id = 3, .is_active = true},
+                                                 {.peer_id = 4, .is_active = true}};
     static const uint32_t order[] = {3, 4, 2, 1};
     struct rows rows;
     struct grid t;
@@ -57,7 +57,7 @@ TEST(a_server_lists_active_peers_first_and_those_that_are_gone_last)
     grid_init(&t, &view_records);
     grid_update(&t, &rows, 1);
     for (size_t i = 0; i < 4; i++)
-        assert_int_equal(((const struct snap_record *)grid_get_row(&t, i))->peer, order[i]);
+        assert_int_equal(((const struct snap_record *)grid_get_row(&t, i))->peer_id, order[i]);
     grid_fini(&t);
     rows_fini(&rows);
 }

@@ -24,7 +24,7 @@ void __wrap_model_fill(struct snap_board *b, enum model_scene scene, int64_t now
         p->was_queried = i != doubt->peer || !doubt->is_unasked;
         p->has_failed = i == doubt->peer && doubt->has_failed;
     }
-    c->peer.known = c->rfcs.count + doubt->unshown_rfcs;
+    c->peer.known_count = c->rfcs.count + doubt->unshown_rfcs;
 }
 
 static void press_s(const struct doubt *d, enum vt_then then, const char *text)

@@ -96,7 +96,7 @@ static void count_sent(struct server_conn *c, struct turn_budget *w, uint64_t n)
     struct server_throttle *t = &c->server->throttle;
 
     STATS_ADD(c->server->stats, bytes_sent_total, (int64_t)n);
-    stats_window_add(&c->server->stats->sent, n);
+    stats_window_add(&c->server->stats->sent_bytes, n);
     if (c->sent_counter != NULL)
         atomic_fetch_add_explicit(c->sent_counter, n, memory_order_relaxed);
     w->bytes_left -= n;

@@ -11,33 +11,33 @@
 static void advance_window(struct stats_window *w)
 {
     const int64_t now_s = clock_mono_us() / CLOCK_US_PER_S;
-    int64_t second = w->second;
+    int64_t second = w->current_second;
 
-    if (second >= now_s || !atomic_compare_exchange_strong(&w->second, &second, now_s))
+    if (second >= now_s || !atomic_compare_exchange_strong(&w->current_second, &second, now_s))
         return;
-    const uint64_t ended = atomic_exchange(&w->current, 0);
-    w->previous = second + 1 == now_s ? ended : 0;
+    const uint64_t ended = atomic_exchange(&w->current_value, 0);
+    w->previous_value = second + 1 == now_s ? ended : 0;
 }
 
 void stats_window_add(struct stats_window *w, uint64_t n)
 {
     advance_window(w);
-    w->current += n;
+    w->current_value += n;
     atomic_fetch_add_explicit(&w->total, n, memory_order_relaxed);
 }
 
 void stats_window_update_max(struct stats_window *w, uint64_t n)
 {
     advance_window(w);
-    if (n > w->current)
-        w->current = n;
+    if (n > w->current_value)
+        w->current_value = n;
 }
 
 static uint64_t window_value(const struct stats_window *w, int64_t second)
 {
-    if (w->second == second)
-        return w->current;
-    return w->second == second + 1 ? w->previous : 0;
+    if (w->current_second == second)
+        return w->current_value;
+    return w->current_second == second + 1 ? w->previous_value : 0;
 }
 
 struct stats_load stats_load(const struct stats_counters *s)
@@ -52,11 +52,11 @@ struct stats_load stats_load(const struct stats_counters *s)
                                .downloaders = (uint64_t)STATS_GET(s, downloaders),
                                .downloaders_busy = (uint64_t)STATS_GET(s, downloaders_busy),
                                .paused = (uint64_t)STATS_GET(s, downloads_paused),
-                               .down_bps = window_value(&s->downloaded, last_s),
-                               .up_bps = window_value(&s->sent, last_s),
+                               .down_bps = window_value(&s->downloaded_bytes, last_s),
+                               .up_bps = window_value(&s->sent_bytes, last_s),
                                .tunnels = (uint64_t)STATS_GET(s, tunnels_open),
-                               .tunnels_possible = (uint64_t)STATS_GET(s, tunnels_possible),
-                               .tunnel_bps = window_value(&s->tunnelled, last_s),
+                               .tunnels_max = (uint64_t)STATS_GET(s, tunnels_possible),
+                               .tunnel_bps = window_value(&s->tunnelled_bytes, last_s),
                                .down_limit_bps = (uint64_t)STATS_GET(s, down_limit_bytes),
                                .up_limit_bps = (uint64_t)STATS_GET(s, up_limit_bytes)};
 }

@@ -27,7 +27,7 @@ const char *experiment_task_title(enum experiment_task task)
     return tasks[task].title;
 }
 
-static unsigned task_bits(struct slice word)
+static unsigned parse_task_bits(struct slice word)
 {
     if (slice_equal(word, SLICE("all")))
         return EXPERIMENT_ALL;
@@ -46,7 +46,7 @@ bool experiment_parse_tasks(struct slice s, unsigned *out)
     struct slice rest = s;
 
     while (rest.p != NULL) {
-        unsigned bit = task_bits(slice_split(rest, ',', &rest));
+        unsigned bit = parse_task_bits(slice_split(rest, ',', &rest));
 
         if (bit == 0)
             return false;
@@ -63,7 +63,7 @@ void experiment_run_free(struct experiment_run *run)
     free(run);
 }
 
-int64_t experiment_run_us(const struct experiment_run *run)
+int64_t experiment_run_duration_us(const struct experiment_run *run)
 {
     int64_t most = 0;
 
@@ -77,7 +77,7 @@ uint64_t experiment_relayed_bytes(const struct experiment_run *run)
     uint64_t bytes = 0;
 
     for (size_t i = 0; run != NULL && i < EXPERIMENT_PEERS_MAX; i++)
-        for (size_t k = 0; k < run->peer[i].count; k++)
+        for (size_t k = 0; k < run->peer[i].file_count; k++)
             if (run->peer[i].files[k].is_relayed)
                 bytes += run->peer[i].files[k].wire_bytes;
     return bytes;
@@ -93,8 +93,8 @@ bool experiment_is_tunnel_limited(const struct experiment *e)
 }
 
 /*
- * At the returned rate, all peers together fill half of the leader's link, or of the channel. It is
- * rounded to two digits, which are easy to type.
+ * Chooses the rate at which all peers together use half of the leader's link, or of the shared
+ * channel. The rate is rounded down to two significant digits, so that it is easy to type.
  */
 uint64_t experiment_fair_up_bps(const struct experiment *e)
 {
@@ -104,7 +104,7 @@ uint64_t experiment_fair_up_bps(const struct experiment *e)
     if (!experiment_is_tunnel_limited(e) && !e->shares_channel)
         return 0;
 
-    uint64_t bps = DI_MIN(leader->up_bps, leader->down_bps) / (2 * e->peers);
+    uint64_t bps = DI_MIN(leader->up_bps, leader->down_bps) / (2 * e->peer_count);
 
     if (e->shares_channel)
         bps /= 2; /* traffic between guests crosses the channel twice */
@@ -169,7 +169,7 @@ void experiment_fini(struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         experiment_run_free(e->runs[t]);
-    experiment_run_free(e->interrupted);
+    experiment_run_free(e->interrupted_run);
     recording_free(e->recording);
     *e = (struct experiment){0};
 }

@@ -8,12 +8,12 @@
 #include <string.h>
 
 /*
- * `used` is the number of rows, for the writer and for freeing. The writer may append even to a
- * shared chunk, since a snapshot never reads rows beyond its own count.
+ * Only the writer and the code that frees the chunk use `row_count`. The writer may append even to
+ * a shared chunk, since a snapshot never reads rows beyond its own count.
  */
 struct rows_chunk {
     _Atomic(uint32_t) refs;
-    uint32_t used;
+    uint32_t row_count;
     alignas(max_align_t) unsigned char bytes[];
 };
 
@@ -54,7 +54,7 @@ const char *shared_text_str(const struct shared_text *t)
 
 static unsigned char *chunk_row(const struct rows *r, struct rows_chunk *c, size_t i)
 {
-    return c->bytes + i * r->type->size;
+    return c->bytes + i * r->type->row_size;
 }
 
 struct shared_text *row_text(const struct rows_type *t, const void *row, size_t i)
@@ -80,11 +80,11 @@ static void release_texts(const struct rows *r, const unsigned char *row)
 
 static struct rows_chunk *chunk_new(const struct rows *r)
 {
-    struct rows_chunk *c = malloc(sizeof(*c) + ROWS_PER_CHUNK * r->type->size);
+    struct rows_chunk *c = malloc(sizeof(*c) + ROWS_PER_CHUNK * r->type->row_size);
 
     if (c != NULL) {
         atomic_init(&c->refs, 1);
-        c->used = 0;
+        c->row_count = 0;
     }
     return c;
 }
@@ -93,7 +93,7 @@ static void chunk_unref(const struct rows *r, struct rows_chunk *c)
 {
     if (atomic_fetch_sub_explicit(&c->refs, 1, memory_order_acq_rel) != 1)
         return;
-    for (size_t i = 0; i < c->used; i++)
+    for (size_t i = 0; i < c->row_count; i++)
         release_texts(r, chunk_row(r, c, i));
     free(c);
 }
@@ -110,9 +110,9 @@ static struct rows_chunk *chunk_unshare(struct rows *r, size_t i)
 
     if (c == NULL)
         return NULL;
-    c->used = old->used;
-    memcpy(c->bytes, old->bytes, old->used * r->type->size);
-    for (size_t k = 0; k < c->used; k++)
+    c->row_count = old->row_count;
+    memcpy(c->bytes, old->bytes, old->row_count * r->type->row_size);
+    for (size_t k = 0; k < c->row_count; k++)
         for (size_t t = 0; t < r->type->text_count; t++)
             shared_text_ref(row_text(r->type, chunk_row(r, c, k), t));
     r->chunks[i] = c;
@@ -129,7 +129,7 @@ void rows_clear(struct rows *r)
 {
     for (size_t i = 0; i < r->chunk_count; i++)
         chunk_unref(r, r->chunks[i]);
-    r->first += r->count;
+    r->first_row_number += r->count;
     r->chunk_count = 0;
     r->count = 0;
     r->version++;
@@ -170,10 +170,10 @@ void *rows_append(struct rows *r)
     }
 
     struct rows_chunk *c = r->chunks[r->chunk_count - 1];
-    void *row = chunk_row(r, c, c->used);
+    void *row = chunk_row(r, c, c->row_count);
 
-    memset(row, 0, r->type->size);
-    c->used++;
+    memset(row, 0, r->type->row_size);
+    c->row_count++;
     r->count++;
     r->version++;
     return row;
@@ -192,11 +192,11 @@ bool rows_remove(struct rows *r, size_t i)
 
     release_texts(r, removed);
     if (i != last)
-        memcpy(removed, chunk_row(r, from, last % ROWS_PER_CHUNK), r->type->size);
-    from->used--;
+        memcpy(removed, chunk_row(r, from, last % ROWS_PER_CHUNK), r->type->row_size);
+    from->row_count--;
     r->count--;
     r->version++;
-    if (from->used == 0)
+    if (from->row_count == 0)
         chunk_unref(r, r->chunks[--r->chunk_count]);
     return true;
 }
@@ -208,12 +208,12 @@ void rows_drop_front(struct rows *r, size_t max)
         r->chunk_count--;
         memmove(r->chunks, r->chunks + 1, r->chunk_count * sizeof(struct rows_chunk *));
         r->count -= ROWS_PER_CHUNK;
-        r->first += ROWS_PER_CHUNK;
+        r->first_row_number += ROWS_PER_CHUNK;
         r->version++;
     }
 }
 
-enum di_err rows_share(const struct rows *r, struct rows *out)
+enum di_err rows_snapshot(const struct rows *r, struct rows *out)
 {
     *out = *r;
     out->chunk_cap = r->chunk_count;
@@ -233,11 +233,11 @@ enum di_err rows_share(const struct rows *r, struct rows *out)
 }
 
 #define SMALL_TABLE_ROWS 500
-#define SHARE 200                 /* passes over a large table take at most 1/SHARE of the time */
-#define STALE_US INT64_C(2000000) /* SHARE_STALE applies once the last pass is this old */
-#define SHARE_STALE 10            /* passes over a stale table may take 1/SHARE_STALE of the time */
+#define SHARE 200                 /* scans of a large table take at most 1/SHARE of the time */
+#define STALE_US INT64_C(2000000) /* SHARE_STALE applies once the last scan is this old */
+#define SHARE_STALE 10            /* scans of a stale table may take 1/SHARE_STALE of the time */
 
-bool rows_is_pass_due(size_t count, int64_t age_us, int64_t cost_us)
+bool rows_is_scan_due(size_t count, int64_t age_us, int64_t cost_us)
 {
     return count < SMALL_TABLE_ROWS ||
            age_us >= cost_us * (age_us < STALE_US ? SHARE : SHARE_STALE);

@@ -12,17 +12,17 @@ void report_csv_files(struct buf *out, const struct experiment *e)
         out, "task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_us,"
              "own_us,cumulative_own_us\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        for (size_t i = 0; e->runs[t] != NULL && i < e->peers; i++) {
+        for (size_t i = 0; e->runs[t] != NULL && i < e->peer_count; i++) {
             const struct experiment_peer *p = &e->runs[t]->peer[i];
             int64_t cumulative = 0, cumulative_own = 0;
 
-            for (size_t k = 0; k < p->count; k++) {
+            for (size_t k = 0; k < p->file_count; k++) {
                 const struct experiment_file *f = &p->files[k];
 
                 cumulative += f->duration_us;
                 cumulative_own += f->individual_us;
                 buf_printf(out, "%s,P%zu,%zu,%u,P%u,%llu,%llu,%lld,%lld,%lld,%lld,%lld,%lld\n",
-                           experiment_task_name(t), i, k + 1, f->rfc, f->holder,
+                           experiment_task_name(t), i, k + 1, f->rfc, f->holder_index,
                            (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
                            (long long)f->duration_us, (long long)cumulative,
                            (long long)f->verified_us, (long long)f->published_us,
@@ -35,17 +35,17 @@ void report_csv_files(struct buf *out, const struct experiment *e)
 void report_csv_matrix(struct buf *out, const struct experiment *e)
 {
     buf_append_str(out, "task,peer");
-    for (size_t i = 0; i < e->peers; i++)
+    for (size_t i = 0; i < e->peer_count; i++)
         buf_printf(out, ",P%zu", i);
     buf_append_str(out, ",total,elapsed,own_total\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        for (size_t i = 0; e->runs[t] != NULL && i < e->peers; i++) {
+        for (size_t i = 0; e->runs[t] != NULL && i < e->peer_count; i++) {
             const struct experiment_peer *p = &e->runs[t]->peer[i];
 
-            if (p->count == 0)
+            if (p->file_count == 0)
                 continue;
             buf_printf(out, "%s,P%zu", experiment_task_name(t), i);
-            for (size_t holder = 0; holder < e->peers; holder++)
+            for (size_t holder = 0; holder < e->peer_count; holder++)
                 buf_printf(out, ",%lld", (long long)peer_sums(p, holder).us);
             buf_printf(out, ",%lld,%lld,%lld\n", (long long)peer_sums(p, ALL_HOLDERS).us,
                        (long long)p->elapsed_us, (long long)peer_sums(p, ALL_HOLDERS).own_us);
@@ -57,7 +57,7 @@ void report_csv_runs(struct buf *out, const struct experiment *e)
 {
     buf_append_str(out, "task,repeat,slowest_us\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        for (size_t i = 0; i < e->repeats[t]; i++)
+        for (size_t i = 0; i < e->repeat_counts[t]; i++)
             buf_printf(out, "%s,%zu,%lld\n", experiment_task_name(t), i + 1,
                        (long long)e->repeat_us[t][i]);
     }
@@ -78,12 +78,12 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
     json_i64(out, "elapsed_us", p->elapsed_us);
     json_i64(out, "sum_us", peer_sums(p, ALL_HOLDERS).us);
     json_array_begin(out, "files");
-    for (size_t k = 0; k < p->count; k++) {
+    for (size_t k = 0; k < p->file_count; k++) {
         const struct experiment_file *f = &p->files[k];
 
         json_object_begin(out, NULL);
         json_u64(out, "rfc", f->rfc);
-        put_peer_name(out, "from", f->holder);
+        put_peer_name(out, "from", f->holder_index);
         json_u64(out, "bytes", f->bytes);
         json_u64(out, "wire_bytes", f->wire_bytes);
         json_i64(out, "us", f->duration_us);
@@ -111,14 +111,14 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
     json_i64(out, "bound_us", e->runs[task]->lower_bound_us); /* 0 if no bound is known */
-    json_i64(out, "skew_us", e->runs[task]->skew_us);
+    json_i64(out, "skew_us", e->runs[task]->start_skew_us);
     json_array_begin(out, "repeats_us");
-    for (size_t i = 0; i < e->repeats[task]; i++)
+    for (size_t i = 0; i < e->repeat_counts[task]; i++)
         json_i64(out, NULL, e->repeat_us[task][i]);
     json_array_end(out);
     json_array_begin(out, "peers");
-    for (size_t i = 0; i < e->peers; i++) {
-        if (e->runs[task]->peer[i].count > 0)
+    for (size_t i = 0; i < e->peer_count; i++) {
+        if (e->runs[task]->peer[i].file_count > 0)
             put_peer(out, &e->runs[task]->peer[i], i);
     }
     json_array_end(out);
@@ -136,7 +136,7 @@ static void put_computer(struct buf *out, const struct experiment *e, size_t c)
     json_u64(out, "link_up_bytes_per_s", e->computer[c].up_bps);
     json_u64(out, "link_down_bytes_per_s", e->computer[c].down_bps);
     json_array_begin(out, "peers");
-    for (size_t i = c; i < e->peers; i += e->computers)
+    for (size_t i = c; i < e->peer_count; i += e->computer_count)
         put_peer_name(out, NULL, i);
     json_array_end(out);
     if (e->computer[c].is_relayed)
@@ -152,10 +152,10 @@ void report_json_members(struct buf *out, const struct experiment *e)
     json_text(out, "started", when);
     json_text(out, "version", e->version);
     json_text(out, "machine", e->machine);
-    json_text(out, "documents", e->documents);
+    json_text(out, "documents", e->documents_description);
     json_u64(out, "seed", e->seed);
-    json_u64(out, "peers", e->peers);
-    json_u64(out, "files", e->files);
+    json_u64(out, "peers", e->peer_count);
+    json_u64(out, "files", e->files_per_peer);
     json_u64(out, "up_bytes_per_s", e->up_bps); /* 0: no limit */
     json_array_begin(out, "runs");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -164,7 +164,7 @@ void report_json_members(struct buf *out, const struct experiment *e)
     }
     json_array_end(out);
     json_array_begin(out, "computers");
-    for (size_t c = 0; c < e->computers; c++)
+    for (size_t c = 0; c < e->computer_count; c++)
         put_computer(out, e, c);
     json_array_end(out);
     if (experiment_fair_up_bps(e) != 0)

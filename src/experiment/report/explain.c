@@ -61,7 +61,7 @@ static void describe_senders(struct page *p, const struct experiment *e, enum ex
     struct value_text all = bytes_text(totals.wire_bytes);
     size_t busiest = 0;
 
-    for (size_t i = 1; i < e->peers; i++)
+    for (size_t i = 1; i < e->peer_count; i++)
         if (totals.sent_bytes[i] > totals.sent_bytes[busiest])
             busiest = i;
     if (task == EXPERIMENT_CENTRALISED)
@@ -91,7 +91,7 @@ static void describe_senders(struct page *p, const struct experiment *e, enum ex
 static void describe_bound(struct page *p, const struct experiment *e,
                            const struct experiment_run *run)
 {
-    int64_t us = experiment_run_us(run);
+    int64_t us = experiment_run_duration_us(run);
 
     if (run->lower_bound_us == 0)
         return;
@@ -109,8 +109,8 @@ static void describe_bound(struct page *p, const struct experiment *e,
     page_printf(p, "A run can beat this minimum because ");
     if (e->up_bps != 0)
         page_printf(p, "the rate limit lets a peer send a short burst after each pause%s",
-                    e->computers > 0 ? ", and because " : ". ");
-    if (e->computers > 0)
+                    e->computer_count > 0 ? ", and because " : ". ");
+    if (e->computer_count > 0)
         page_printf(p, "a link can be faster than its measured speed. ");
 }
 
@@ -121,7 +121,7 @@ void put_question(struct page *p, const struct experiment *e)
         "A peer is a program that can both download and serve documents. There are %zu peers, "
         "and each downloading peer needs %zu document%s. Is it faster for them to download "
         "from one server or from each other? In this experiment, %s.",
-        e->peers, e->files, e->files == 1 ? "" : "s", links_text(e).s);
+        e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s", links_text(e).s);
     page_paragraph(p);
     if (e->failure[0] != '\0') {
         page_printf(p, "The experiment is incomplete: %s.", e->failure);
@@ -134,7 +134,7 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     uint64_t bytes = 0, all_bytes = 0;
     size_t carried = 0;
 
-    for (size_t c = 0; c < e->computers; c++)
+    for (size_t c = 0; c < e->computer_count; c++)
         if (e->computer[c].is_relayed)
             carried++;
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -148,7 +148,7 @@ static void put_tunnels(struct page *p, const struct experiment *e)
         p,
         "%zu of the %zu computers could not accept direct connections from at least one other "
         "computer, so the leader relayed %s of the %s transferred. ",
-        carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
+        carried, e->computer_count, bytes_text(bytes).s, bytes_text(all_bytes).s);
     if (experiment_is_tunnel_limited(e))
         page_printf(p, "As a result, the leader's link was a bottleneck for the peers, just as a "
                        "single server's link would be.");
@@ -223,7 +223,7 @@ void put_answer(struct page *p, const struct experiment *e)
      */
     if (p->format == PAGE_TEXT)
         put_network(p, e);
-    if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
+    if (compared > 0 && e->up_bps == 0 && e->computer_count == 0) {
         page_printf(
             p, "No link was rate-limited, so this single-machine experiment measures processor "
                "speed, disk speed and waiting time rather than the network. ");
@@ -258,7 +258,7 @@ void put_explanation(struct page *p, const struct experiment *e)
         describe_bound(p, e, e->runs[t]);
         page_paragraph(p);
     }
-    if (experiment_completed_count(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
+    if (experiment_completed_count(e) > 1 && e->repeat_counts[EXPERIMENT_CENTRALISED] == 1) {
         page_printf(p, "Each arrangement was run only once, so a small difference may be due to "
                        "chance. ");
         if (!p->is_file)

@@ -26,7 +26,7 @@ void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p
     if (p->phase == EXPERIMENT_MEASURING)
         snprintf(out, REPORT_STEP_SIZE, "%s", report_phase_text(p->phase));
     else
-        snprintf(out, REPORT_STEP_SIZE, "[%zu/%zu] %s: %s", p->run, p->runs,
+        snprintf(out, REPORT_STEP_SIZE, "[%zu/%zu] %s: %s", p->run_number, p->run_count,
                  experiment_task_title(p->task), report_phase_text(p->phase));
 }
 
@@ -60,15 +60,15 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
 
     const size_t width = bar_width(columns);
 
-    for (size_t i = 0, lines = 1; i < p->peers && lines < rows; i++) {
+    for (size_t i = 0, lines = 1; i < p->peer_count && lines < rows; i++) {
         char bytes[TEXT_HUMAN_SIZE];
 
         if (!p->peer[i].is_downloader)
             continue;
         text_format_bytes(p->peer[i].bytes, bytes);
         buf_printf(out, "P%-2zu ", i);
-        put_bar(out, p->peer[i].done_count, p->files, width);
-        buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done_count, p->files, bytes);
+        put_bar(out, p->peer[i].done_count, p->files_per_peer, width);
+        buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done_count, p->files_per_peer, bytes);
         lines++;
     }
 }

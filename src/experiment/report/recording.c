@@ -36,7 +36,8 @@ void put_indexes(struct page *p, const struct experiment *e)
     page_printf(p,
                 "Each peer keeps an RFC index, with an entry for each copy of a document that it "
                 "knows of. P0's index had %zu entries%s:",
-                rec->entries, rec->entries_shown < rec->entries ? ", beginning with these" : "");
+                rec->entry_count,
+                rec->shown_entry_count < rec->entry_count ? ", beginning with these" : "");
     page_paragraph(p);
     put_table(p, &rec->rfc_index, 2);
     page_printf(p, "Host, Port: the peer that has the copy. TTL: seconds until the entry expires.");

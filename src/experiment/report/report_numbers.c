@@ -78,8 +78,9 @@ struct value_text links_text(const struct experiment *e)
     text_format_bytes(e->up_bps, rate);
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
-    else if (e->computers > 0)
-        snprintf(out.s, sizeof(out.s), "the peers run on %u computers", (unsigned)e->computers);
+    else if (e->computer_count > 0)
+        snprintf(out.s, sizeof(out.s), "the peers run on %u computers",
+                 (unsigned)e->computer_count);
     return out;
 }
 
@@ -87,8 +88,8 @@ struct time_sums peer_sums(const struct experiment_peer *p, size_t holder)
 {
     struct time_sums sums = {0};
 
-    for (size_t i = 0; i < p->count; i++) {
-        if (holder == ALL_HOLDERS || p->files[i].holder == holder) {
+    for (size_t i = 0; i < p->file_count; i++) {
+        if (holder == ALL_HOLDERS || p->files[i].holder_index == holder) {
             sums.us += p->files[i].duration_us;
             sums.own_us += p->files[i].individual_us;
         }
@@ -101,19 +102,19 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
     const struct experiment_run *run = e->runs[task];
     struct run_totals t = {0};
 
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         const struct experiment_peer *p = &run->peer[i];
 
-        if (p->count == 0)
+        if (p->file_count == 0)
             continue;
         t.downloaders++;
-        t.files += p->count;
+        t.files += p->file_count;
         t.sums.us += peer_sums(p, ALL_HOLDERS).us;
         t.sums.own_us += peer_sums(p, ALL_HOLDERS).own_us;
-        for (size_t k = 0; k < p->count; k++) {
+        for (size_t k = 0; k < p->file_count; k++) {
             t.bytes += p->files[k].bytes;
             t.wire_bytes += p->files[k].wire_bytes;
-            t.sent_bytes[p->files[k].holder] += p->files[k].wire_bytes;
+            t.sent_bytes[p->files[k].holder_index] += p->files[k].wire_bytes;
         }
         if (p->elapsed_us > t.slowest_us || t.downloaders == 1) {
             t.slowest_peer = i;
@@ -121,7 +122,7 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
         }
     }
     t.min_us = t.max_us = t.slowest_us;
-    for (size_t i = 0; i < e->repeats[task]; i++) {
+    for (size_t i = 0; i < e->repeat_counts[task]; i++) {
         int64_t us = e->repeat_us[task][i];
 
         t.min_us = DI_MIN(t.min_us, us);

@@ -84,7 +84,7 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
 
         svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", arrangement_name(t));
         svg_text(out, x, 40 * PX, SVG_MIDDLE, "tick", "P0");
-        put_peers(out, t, DI_MIN(e->peers, (size_t)DOTS_MAX));
+        put_peers(out, t, DI_MIN(e->peer_count, (size_t)DOTS_MAX));
         svg_text(out, x, 170 * PX, SVG_MIDDLE, "tick", captions[t][0]);
         svg_text(out, x, 186 * PX, SVG_MIDDLE, "tick", captions[t][1]);
     }

@@ -24,8 +24,8 @@ struct plot {
 /* Extends the axes so that the peer's whole curve fits. */
 static void extend_axes(struct plot *p, const struct experiment_peer *peer)
 {
-    if ((int64_t)peer->count > p->files_max)
-        p->files_max = (int64_t)peer->count;
+    if ((int64_t)peer->file_count > p->files_max)
+        p->files_max = (int64_t)peer->file_count;
     if (peer->elapsed_us > p->us_max)
         p->us_max = peer->elapsed_us;
 }
@@ -128,10 +128,10 @@ static void put_curve(struct buf *out, const struct plot *p, const struct experi
         buf_printf(out, " stroke-dasharray=\"%s\"", dash[dashes % 5]);
     buf_append_str(out, " points=\"");
     put_point(out, p, 0, 0);
-    for (size_t k = 0; k < peer->count; k++)
+    for (size_t k = 0; k < peer->file_count; k++)
         put_point(out, p, k + 1, peer->files[k].verified_us);
     /* The final vertical segment is the time until all documents are on disk. */
-    put_point(out, p, peer->count, peer->elapsed_us);
+    put_point(out, p, peer->file_count, peer->elapsed_us);
     buf_append_str(out, "\"/>\n");
 }
 
@@ -149,7 +149,7 @@ static size_t add_label(const struct plot *p, struct label *labels, size_t count
                         const struct experiment_peer *peer)
 {
     struct label l = {.peer = index,
-                      .end_x = files_to_x(p, peer->count),
+                      .end_x = files_to_x(p, peer->file_count),
                       .end_y = time_to_y(p, peer->elapsed_us),
                       .us = peer->elapsed_us};
     size_t at = count;
@@ -211,8 +211,8 @@ static void put_labels(struct buf *out, const struct plot *p, const struct exper
     const struct experiment_run *run = p->e->runs[p->task];
     size_t count = 0, slowest = run_totals(p->e, p->task).slowest_peer;
 
-    for (size_t i = 0; i < p->e->peers; i++) {
-        if (run->peer[i].count > 0)
+    for (size_t i = 0; i < p->e->peer_count; i++) {
+        if (run->peer[i].file_count > 0)
             count = add_label(p, labels, count, i, &run->peer[i]);
     }
     if (ref != NULL)
@@ -232,7 +232,7 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     p.height = (int64_t)(totals.downloaders + 1) * LABEL_GAP;
     if (p.height < HEIGHT_MIN)
         p.height = HEIGHT_MIN;
-    for (size_t i = 0; i < e->peers; i++)
+    for (size_t i = 0; i < e->peer_count; i++)
         extend_axes(&p, &e->runs[task]->peer[i]);
 
     const struct experiment_peer *ref = reference_peer(&p);
@@ -247,15 +247,16 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
              "Time each peer took to receive a given number of documents. A curve ends when all "
              "of them are saved.");
-    snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peers, links_text(e).s, e->documents);
+    snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peer_count, links_text(e).s,
+             e->documents_description);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
     if (task == EXPERIMENT_WORST) {
         snprintf(sub, sizeof(sub),
                  "A peer receives nothing in the round in which it serves, so its curve jumps. "
                  "P%zu serves last, after its curve has ended.",
-                 e->peers - 1);
+                 e->peer_count - 1);
         svg_text(out, 24 * PX, 96 * PX, SVG_START, "sub", sub);
-    } else if (task == EXPERIMENT_BEST && e->peers > 2) {
+    } else if (task == EXPERIMENT_BEST && e->peer_count > 2) {
         svg_text(out, 24 * PX, 96 * PX, SVG_START, "sub",
                  "A peer that finishes a round early waits for the others, which adds a step to "
                  "its curve.");
@@ -263,10 +264,10 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     put_axes(out, &p);
     if (ref != NULL)
         put_curve(out, &p, ref, "ref", 0);
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         char css_class[16];
 
-        if (e->runs[task]->peer[i].count == 0)
+        if (e->runs[task]->peer[i].file_count == 0)
             continue;
         snprintf(css_class, sizeof(css_class), "curve s%u", (unsigned)(i % SVG_COLOURS));
         put_curve(out, &p, &e->runs[task]->peer[i], css_class, i / SVG_COLOURS);

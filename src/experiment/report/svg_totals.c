@@ -18,7 +18,7 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
                     int64_t y, int64_t max_us)
 {
     const struct experiment_run *run = e->runs[task], *central = e->runs[EXPERIMENT_CENTRALISED];
-    int64_t us = experiment_run_us(run), length = svg_scale(us, max_us, BAR_LENGTH_MAX);
+    int64_t us = experiment_run_duration_us(run), length = svg_scale(us, max_us, BAR_LENGTH_MAX);
     int64_t bound = svg_scale(run->lower_bound_us, max_us, BAR_LENGTH_MAX);
     int64_t x = LEFT + DI_MAX(bound, length) + 8 * PX;
     char text[120];
@@ -31,7 +31,7 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
         snprintf(text, sizeof(text), "%s s", seconds_digits(us).s);
     else
         snprintf(text, sizeof(text), "%s s (%sx centralised)", seconds_digits(us).s,
-                 ratio_text(us, experiment_run_us(central)).s);
+                 ratio_text(us, experiment_run_duration_us(central)).s);
     svg_text(out, x, y + 15 * PX, SVG_START, "", text);
 }
 
@@ -43,12 +43,12 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         const struct experiment_run *run = e->runs[t];
 
-        if (run != NULL && experiment_run_us(run) > max_us)
-            max_us = experiment_run_us(run);
+        if (run != NULL && experiment_run_duration_us(run) > max_us)
+            max_us = experiment_run_duration_us(run);
         if (run != NULL && run->lower_bound_us > bound_us)
             bound_us = run->lower_bound_us;
     }
-    snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peers, links_text(e).s,
+    snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peer_count, links_text(e).s,
              bound_us > 0 ? " The marks show the theoretical minimum time." : "");
     svg_begin(out, WIDTH, TOP + (int64_t)experiment_completed_count(e) * ROW_HEIGHT, TITLE, sub);
     svg_text(out, 4 * PX, 24 * PX, SVG_START, "head", TITLE);

@@ -26,19 +26,19 @@ void put_setup(struct page *p, const struct experiment *e)
     page_heading(p, "Setup");
     if (p->format == PAGE_TEXT)
         buf_append_char(p->out, '\n');
-    put_property(p, "Documents", e->documents);
-    put_property(p, e->computers == 0 ? "Machine" : "Leader", e->machine);
+    put_property(p, "Documents", e->documents_description);
+    put_property(p, e->computer_count == 0 ? "Machine" : "Leader", e->machine);
     put_property(p, "Links", links_text(e).s);
     put_property(p, "Program", program);
 }
 
 static int64_t largest_skew_us(const struct experiment *e)
 {
-    int64_t max_us = e->interrupted == NULL ? 0 : e->interrupted->skew_us;
+    int64_t max_us = e->interrupted_run == NULL ? 0 : e->interrupted_run->start_skew_us;
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         if (e->runs[t] != NULL)
-            max_us = DI_MAX(max_us, e->runs[t]->skew_us);
+            max_us = DI_MAX(max_us, e->runs[t]->start_skew_us);
     return max_us;
 }
 
@@ -54,11 +54,11 @@ void put_computers(struct page *p, const struct experiment *e)
 {
     bool is_wide = p->format == PAGE_HTML;
 
-    if (e->computers == 0)
+    if (e->computer_count == 0)
         return;
     page_heading(p, "Computers and links");
     page_printf(p, "Computer\t%sPeers\tUp\tDown\n", is_wide ? "System\t" : "");
-    for (size_t c = 0; c < e->computers; c++) {
+    for (size_t c = 0; c < e->computer_count; c++) {
         const struct experiment_computer *computer = &e->computer[c];
 
         if (c == 0)
@@ -67,7 +67,7 @@ void put_computers(struct page *p, const struct experiment *e)
             page_printf(p, "%s%s\t", computer->name, computer->is_relayed ? ", via tunnel" : "");
         if (is_wide)
             page_printf(p, "%s\t", computer->machine);
-        for (size_t i = c; i < e->peers; i += e->computers)
+        for (size_t i = c; i < e->peer_count; i += e->computer_count)
             page_printf(p, "%sP%zu", i == c ? "" : " ", i);
         page_printf(p, "\t%s\t%s\n", megabytes_text(computer->up_bps).s,
                     megabytes_text(computer->down_bps).s);
@@ -88,17 +88,17 @@ static void put_files_table(struct page *p, const struct experiment *e,
                             const struct experiment_run *run)
 {
     page_printf(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tOwn time\tCumulative\tClock\n");
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         int64_t cumulative = 0;
 
-        for (size_t k = 0; k < run->peer[i].count; k++) {
+        for (size_t k = 0; k < run->peer[i].file_count; k++) {
             const struct experiment_file *f = &run->peer[i].files[k];
 
             cumulative += f->individual_us;
             page_printf(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc,
-                        f->holder, (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
-                        seconds_digits(f->individual_us).s, seconds_digits(cumulative).s,
-                        seconds_digits(f->verified_us).s);
+                        f->holder_index, (unsigned long long)f->bytes,
+                        (unsigned long long)f->wire_bytes, seconds_digits(f->individual_us).s,
+                        seconds_digits(cumulative).s, seconds_digits(f->verified_us).s);
         }
     }
     page_table(p, 1);
@@ -122,23 +122,23 @@ static void put_matrix_table(struct page *p, const struct experiment *e,
                              const struct experiment_run *run)
 {
     page_printf(p, "Peer");
-    for (size_t i = 0; i < e->peers; i++)
+    for (size_t i = 0; i < e->peer_count; i++)
         page_printf(p, "\tP%zu", i);
     page_printf(p, "\tSum\tTime\n");
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         const struct experiment_peer *peer = &run->peer[i];
 
-        if (peer->count == 0)
+        if (peer->file_count == 0)
             continue;
         page_printf(p, "P%zu", i);
-        for (size_t holder = 0; holder < e->peers; holder++)
+        for (size_t holder = 0; holder < e->peer_count; holder++)
             page_printf(p, "\t%s", seconds_digits(peer_sums(peer, holder).own_us).s);
         page_printf(p, "\t%s\t%s\n", seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
                     seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
     append_peer_legend(p, run);
-    page_printf(p, "Columns P0 to P%zu break down the Sum by sending peer.", e->peers - 1);
+    page_printf(p, "Columns P0 to P%zu break down the Sum by sending peer.", e->peer_count - 1);
     page_legend(p);
 }
 
@@ -147,16 +147,16 @@ static void put_peers_table(struct page *p, const struct experiment *e,
                             const struct experiment_run *run)
 {
     page_printf(p, "Peer\tSum\tTime\tDocuments\tBytes\n");
-    for (size_t i = 0; i < e->peers; i++) {
+    for (size_t i = 0; i < e->peer_count; i++) {
         const struct experiment_peer *peer = &run->peer[i];
         uint64_t bytes = 0;
 
-        for (size_t k = 0; k < peer->count; k++)
+        for (size_t k = 0; k < peer->file_count; k++)
             bytes += peer->files[k].bytes;
-        if (peer->count > 0)
+        if (peer->file_count > 0)
             page_printf(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
                         seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
-                        seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
+                        seconds_digits(peer->elapsed_us).s, peer->file_count, bytes_text(bytes).s);
     }
     page_table(p, 1);
     append_peer_legend(p, run);
@@ -167,12 +167,12 @@ void put_task(struct page *p, const struct experiment *e, enum experiment_task t
 {
     page_heading(p, experiment_task_title(task));
     page_printf(p, "%s", experiment_task_description(task));
-    if (e->repeats[task] > 1)
-        page_printf(p, " These results are from the median of %zu runs.", e->repeats[task]);
+    if (e->repeat_counts[task] > 1)
+        page_printf(p, " These results are from the median of %zu runs.", e->repeat_counts[task]);
     page_paragraph(p);
     if (files)
         put_files_table(p, e, e->runs[task]);
-    if (task == EXPERIMENT_CENTRALISED || e->peers > MATRIX_PEERS_MAX)
+    if (task == EXPERIMENT_CENTRALISED || e->peer_count > MATRIX_PEERS_MAX)
         put_peers_table(p, e, e->runs[task]);
     else
         put_matrix_table(p, e, e->runs[task]);
@@ -180,7 +180,7 @@ void put_task(struct page *p, const struct experiment *e, enum experiment_task t
 
 void put_interrupted(struct page *p, const struct experiment *e)
 {
-    const struct experiment_run *run = e->interrupted;
+    const struct experiment_run *run = e->interrupted_run;
     char title[120];
 
     if (run == NULL)
@@ -189,10 +189,11 @@ void put_interrupted(struct page *p, const struct experiment *e)
              seconds_text_short(run->interrupted_us).s);
     page_heading(p, title);
     page_printf(p, "%s %s", experiment_task_description(run->task),
-                experiment_run_us(run) == 0 ? "No documents had arrived."
-                                            : "Downloads completed before the interruption:");
+                experiment_run_duration_us(run) == 0
+                    ? "No documents had arrived."
+                    : "Downloads completed before the interruption:");
     page_paragraph(p);
-    if (experiment_run_us(run) > 0)
+    if (experiment_run_duration_us(run) > 0)
         put_peers_table(p, e, run);
 }
 
@@ -210,9 +211,9 @@ void put_summary(struct page *p, const struct experiment *e)
     bool has_range = false, has_two_medians = false, has_bound = has_bounds(e);
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (e->repeats[t] > 1)
+        if (e->repeat_counts[t] > 1)
             has_range = true;
-        if (e->repeats[t] > 0 && e->repeats[t] % 2 == 0)
+        if (e->repeat_counts[t] > 0 && e->repeat_counts[t] % 2 == 0)
             has_two_medians = true;
     }
     page_printf(p, "Arrangement\tTime%s%s\tMoved\n", has_range ? "\tRange" : "",
@@ -262,19 +263,19 @@ void put_bounds(struct page *p, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         const struct experiment_run *run = e->runs[t];
 
-        for (size_t i = 0; run != NULL && i < run->rounds; i++) {
-            const struct experiment_link *link = &run->bottlenecks[i];
+        for (size_t i = 0; run != NULL && i < run->round_count; i++) {
+            const struct experiment_bottleneck *link = &run->bottlenecks[i];
 
             page_printf(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? arrangement_name(t) : "", i + 1,
                         link->name, megabytes_text(link->bytes).s, megabytes_text(link->bps).s,
                         seconds_digits(link->duration_us).s);
         }
-        if (run != NULL && run->rounds > 1)
+        if (run != NULL && run->round_count > 1)
             page_printf(p, "\tall\t\t\t\t%s\n", seconds_digits(run->lower_bound_us).s);
     }
     page_table(p, 3);
     page_printf(p, "MB: the amount of data that must cross the link. ");
-    if (e->computers > 0 && e->computers < e->peers)
+    if (e->computer_count > 0 && e->computer_count < e->peer_count)
         page_printf(p,
                     "Peers on the same computer share its link, but traffic between them does not "
                     "cross that link. ");

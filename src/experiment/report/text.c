@@ -92,7 +92,8 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     buf_printf(out,
                "What you saw: a registration server and %zu peers, all running on this machine.\n"
                "Peers downloaded %zu document%s each (out of %s):\n",
-               e->peers, e->files, e->files == 1 ? "" : "s", e->documents);
+               e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s",
+               e->documents_description);
     put_tasks(out, e);
     put_interrupted(&p, e);
     if (e->up_bps != 0) {

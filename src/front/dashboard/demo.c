@@ -52,18 +52,18 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
 
     lock_assert_held(&d->screen.lock);
     rows_clear(&d->screen.board.content.transfers);
-    d->screen.board.content.peer.run_start_us = 0;
+    d->screen.board.content.peer.job_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
     s->start_us = 0;
     s->duration_us[p->task] = 0; /* discard the time of an earlier run of the same task */
     s->task = p->task;
-    s->run = p->run;
-    s->runs = p->runs;
+    s->run_number = p->run_number;
+    s->run_count = p->run_count;
     s->min_duration_us = p->min_duration_us;
-    s->peers = p->peers;
-    s->files = p->files;
+    s->peer_count = p->peer_count;
+    s->files_per_peer = p->files_per_peer;
     s->up_limit_bps = p->up_bps;
-    for (size_t i = 0; i < p->peers && p->peer[i].computer != NULL; i++) {
+    for (size_t i = 0; i < p->peer_count && p->peer[i].computer != NULL; i++) {
         struct slice address, name = slice_split(slice_of(p->peer[i].computer), '(', &address);
 
         text_sanitise(s->peer[i].computer, sizeof(s->peer[i].computer), slice_trim(name));
@@ -79,7 +79,7 @@ static void add_documents_locked(struct demo_run *d, size_t peer, size_t count, 
 
         if (t == NULL)
             return; /* out of memory; the curve just misses a point */
-        t->from_peer = (uint32_t)peer;
+        t->from_peer_id = (uint32_t)peer;
         t->state = SNAP_TRANSFER_DONE;
         t->end_us = at_us;
     }
@@ -96,7 +96,7 @@ static void update_rates_locked(struct demo_run *d, const struct experiment_prog
     lock_assert_held(&d->screen.lock);
     if (now_us - d->sample[(d->sample_count - 1) % RATE_SAMPLES].at_us < SAMPLE_US)
         return;
-    for (size_t i = 0; i < p->peers; i++) {
+    for (size_t i = 0; i < p->peer_count; i++) {
         struct snap_demo_peer *to = &d->screen.board.content.demo.peer[i];
 
         now.down[i] = p->peer[i].bytes;
@@ -114,18 +114,18 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&d->screen.lock);
-    if (s->run != p->run)
+    if (s->run_number != p->run_number)
         begin_run_locked(d, p);
     s->is_running = p->phase == EXPERIMENT_RUNNING;
-    s->registered = p->registered;
+    s->registered_count = p->registered_count;
     snprintf(s->activity, sizeof(s->activity), "%s", report_phase_text(p->phase));
     if (s->is_running && s->start_us == 0) {
         s->start_us = now_us - p->elapsed_us;
-        d->screen.board.content.peer.run_start_us = s->start_us;
+        d->screen.board.content.peer.job_start_us = s->start_us;
         d->sample[0] = (struct sample){.at_us = s->start_us};
         d->sample_count = 1;
     }
-    for (size_t i = 0; i < p->peers; i++) {
+    for (size_t i = 0; i < p->peer_count; i++) {
         struct snap_demo_peer *to = &s->peer[i];
 
         add_documents_locked(d, i, p->peer[i].done_count - to->done_count,
@@ -133,7 +133,7 @@ static void on_progress(void *arg, const struct experiment_progress *p)
         to->is_downloader = p->peer[i].is_downloader;
         to->is_relayed = p->peer[i].is_relayed;
         to->done_count = p->peer[i].done_count;
-        if (to->is_downloader && to->done_count >= p->files && to->end_us == 0)
+        if (to->is_downloader && to->done_count >= p->files_per_peer && to->end_us == 0)
             to->end_us = p->elapsed_us;
         if (to->end_us > s->duration_us[p->task] && p->phase != EXPERIMENT_RUNNING)
             s->duration_us[p->task] = to->end_us;
@@ -142,7 +142,7 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     }
     if (s->is_running)
         update_rates_locked(d, p, now_us);
-    snap_board_touch(&d->screen.board);
+    snap_board_mark_changed(&d->screen.board);
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
@@ -164,7 +164,7 @@ static void experiment_main(void *arg)
         s->comparison = shared_text_new(buf_slice(&text));
     s->is_running = false;
     d->screen.is_finished = !stays_open; /* an error or the report is printed after closing */
-    snap_board_touch(&d->screen.board);
+    snap_board_mark_changed(&d->screen.board);
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
     buf_fini(&text);

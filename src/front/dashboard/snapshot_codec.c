@@ -31,8 +31,8 @@ union any_row {
  * X(type of the rows, struct, member, greatest value)
  */
 #define LIMIT_MAP(X)                                                                               \
-    X(snap_record_type, snap_record, active, 1)                                                    \
-    X(snap_record_type, snap_record, dead, 1)                                                      \
+    X(snap_record_type, snap_record, is_active, 1)                                                 \
+    X(snap_record_type, snap_record, is_dead, 1)                                                   \
     X(snap_record_type, snap_record, allows_tunnels, 1)                                            \
     X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_TUNNEL)                             \
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
@@ -45,8 +45,8 @@ union any_row {
     X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
     X(snap_transfer_type, snap_transfer, is_cancelled, 1)                                          \
     X(snap_transfer_type, snap_transfer, is_awaiting_turn, 1)                                      \
-    X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_LIBRARY)                                  \
-    X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
+    X(snap_transfer_type, snap_transfer, wait_reason, SNAP_WAIT_LIBRARY)                           \
+    X(snap_log_line_type, snap_log_line, level, SNAP_DEBUG)                                        \
     X(snap_peer_status_type, snap_peer_status, is_registered, 1)                                   \
     X(snap_peer_status_type, snap_peer_status, has_expired, 1)                                     \
     X(snap_peer_status_type, snap_peer_status, has_key_mismatch, 1)                                \
@@ -64,7 +64,7 @@ union any_row {
     X(snap_peer_status_type, snap_peer_status, up_history.count, SNAP_SAMPLES)                     \
     X(snap_rs_status_type, snap_rs_status, is_remote_view, 1)                                      \
     X(snap_rs_status_type, snap_rs_status, error_rate.count, SNAP_SAMPLES)                         \
-    X(snap_rs_status_type, snap_rs_status, registrations.count, SNAP_SAMPLES)
+    X(snap_rs_status_type, snap_rs_status, registration_history.count, SNAP_SAMPLES)
 
 static const struct field_limit {
     const struct rows_type *type;
@@ -76,8 +76,9 @@ static const struct field_limit {
     LIMIT_MAP(X)
 #undef X
 #define X(kind, word)                                                                              \
-    {&snap_rs_status_type, offsetof(struct snap_rs_status, rate[SNAP_REQUEST_##kind].count),       \
-     sizeof(size_t), SNAP_SAMPLES},
+    {&snap_rs_status_type,                                                                         \
+     offsetof(struct snap_rs_status, request_rates[SNAP_REQUEST_##kind].count), sizeof(size_t),    \
+     SNAP_SAMPLES},
         SNAP_REQUEST_MAP(X)
 #undef X
 };
@@ -91,7 +92,7 @@ static void hash_mix(uint32_t *hash, uint64_t n)
 
 static void hash_row_type(uint32_t *hash, const struct rows_type *t)
 {
-    hash_mix(hash, t->size);
+    hash_mix(hash, t->row_size);
     for (size_t i = 0; i < t->text_count; i++)
         hash_mix(hash, t->text_offsets[i]);
 }
@@ -132,16 +133,16 @@ static void encode_format(char *raw, const struct snap_rfc *row)
 
 static void write_row(struct buf *out, const struct rows_type *t, const void *row)
 {
-    char *to = buf_reserve(out, t->size);
+    char *to = buf_reserve(out, t->row_size);
 
     if (to == NULL)
         return;
-    memcpy(to, row, t->size);
+    memcpy(to, row, t->row_size);
     for (size_t i = 0; i < t->text_count; i++)
         row_set_text(t, to, i, NULL); /* do not leak this process's pointers */
     if (t == &snap_rfc_type)
         encode_format(to, row);
-    buf_commit(out, t->size);
+    buf_commit(out, t->row_size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
         uint32_t len = text == NULL ? NULL_TEXT_LEN : DI_MIN(text->len, (uint32_t)TEXT_MAX);
@@ -155,7 +156,7 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
 static void write_status(struct buf *out, const struct rows_type *t, const void *before,
                          const void *now)
 {
-    bool changed = before == NULL || memcmp(before, now, t->size) != 0;
+    bool changed = before == NULL || memcmp(before, now, t->row_size) != 0;
 
     buf_append_char(out, (char)changed);
     if (changed)
@@ -168,10 +169,11 @@ static void write_status(struct buf *out, const struct rows_type *t, const void 
  */
 static size_t known_rows(const struct rows *before, const struct rows *now, size_t i)
 {
-    if (before == NULL || now->first < before->first ||
-        (now->first - before->first) % ROWS_PER_CHUNK != 0)
+    if (before == NULL || now->first_row_number < before->first_row_number ||
+        (now->first_row_number - before->first_row_number) % ROWS_PER_CHUNK != 0)
         return 0;
-    uint64_t dropped = (now->first - before->first) / ROWS_PER_CHUNK, old = dropped + i;
+    uint64_t dropped = (now->first_row_number - before->first_row_number) / ROWS_PER_CHUNK,
+             old = dropped + i;
     if (old >= before->chunk_count || before->chunks[old] != now->chunks[i])
         return 0;
     size_t rows = before->count - (size_t)old * ROWS_PER_CHUNK;
@@ -180,7 +182,7 @@ static size_t known_rows(const struct rows *before, const struct rows *now, size
 
 static void write_table(struct buf *out, const struct rows *before, const struct rows *now)
 {
-    write_number(out, now->first);
+    write_number(out, now->first_row_number);
     write_number(out, now->count);
     for (size_t i = 0; i < now->chunk_count; i++) {
         const size_t begin = i * ROWS_PER_CHUNK + known_rows(before, now, i);
@@ -275,7 +277,7 @@ static enum di_err read_row(struct slice *in, const struct rows_type *t, void *r
     char raw[sizeof(union any_row)];
     enum di_err err = DI_OK;
 
-    if (t->size > sizeof(raw) || !read_bytes(in, raw, t->size) || !is_within_limits(t, raw))
+    if (t->row_size > sizeof(raw) || !read_bytes(in, raw, t->row_size) || !is_within_limits(t, raw))
         return DI_PROTOCOL;
     for (size_t i = 0; i < t->text_count; i++) {
         struct shared_text *text = NULL;
@@ -287,7 +289,7 @@ static enum di_err read_row(struct slice *in, const struct rows_type *t, void *r
     }
     if (t == &snap_rfc_type)
         decode_format(raw);
-    memcpy(row, raw, t->size);
+    memcpy(row, raw, t->row_size);
     return err;
 }
 
@@ -306,13 +308,13 @@ static enum di_err read_status(struct slice *in, const struct rows_type *t, void
  */
 static bool trim_table(struct rows *r, uint64_t first, uint64_t count)
 {
-    uint64_t dropped = first - r->first;
+    uint64_t dropped = first - r->first_row_number;
 
-    if (first < r->first || dropped % ROWS_PER_CHUNK != 0 || dropped > r->count)
+    if (first < r->first_row_number || dropped % ROWS_PER_CHUNK != 0 || dropped > r->count)
         rows_clear(r);
     else if (dropped > 0)
         rows_drop_front(r, r->count - (size_t)dropped);
-    r->first = first;
+    r->first_row_number = first;
     while (r->count > count)
         if (!rows_remove(r, r->count - 1))
             return false;
@@ -334,7 +336,7 @@ static enum di_err read_table(struct slice *in, struct rows *r)
         if (len == 0)
             return r->count == count ? DI_OK : DI_PROTOCOL;
         for (uint64_t i = begin; len > 0; i++, len--) {
-            if (in->n < r->type->size)
+            if (in->n < r->type->row_size)
                 return DI_PROTOCOL;
             void *row = i < r->count ? rows_edit(r, (size_t)i) : rows_append(r);
             enum di_err err = row == NULL ? DI_NOMEM : read_row(in, r->type, row);
@@ -358,6 +360,6 @@ enum di_err snapshot_codec_read(struct snap_board *b, struct slice message)
         err = read_table(&message, &b->content.member);
     SNAP_TABLE_MAP(X)
 #undef X
-    snap_board_touch(b);
+    snap_board_mark_changed(b);
     return err == DI_OK && message.n > 0 ? DI_PROTOCOL : err;
 }

@@ -258,7 +258,7 @@ static void broadcast_snapshot(struct viewers *v)
     struct snapshot *s = v->cfg.tui.snapshot(v->cfg.tui.ctx);
     if (s == NULL)
         return;
-    v->is_downloading = s->content.peer.active > 0;
+    v->is_downloading = s->content.peer.active_count > 0;
     for (size_t i = 0; i < v->count; i++) {
         struct viewer *w = &v->viewer[i];
 

@@ -66,11 +66,11 @@ static bool add_record(void *arg, const struct wire_peer_row *from)
 
     f->failed = row == NULL;
     if (row != NULL)
-        *row = (struct snap_record){.peer = from->peer,
-                                    .registrations = from->registrations,
+        *row = (struct snap_record){.peer_id = from->peer,
+                                    .registration_count = from->registrations,
                                     .addr = from->addr,
-                                    .active = from->active,
-                                    .dead = from->dead,
+                                    .is_active = from->active,
+                                    .is_dead = from->dead,
                                     .allows_tunnels = from->tunnel.tag != 0,
                                     .reachable = (enum snap_reachable)from->reachable,
                                     .expires_us = clock_mono_us() + from->ttl_s * CLOCK_US_PER_S,
@@ -91,7 +91,7 @@ static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
     struct snap_peer *p = rows_append(peers);
 
     if (p != NULL)
-        *p = (struct snap_peer){.peer = (uint32_t)peers->count, .addr = *a};
+        *p = (struct snap_peer){.peer_id = (uint32_t)peers->count, .addr = *a};
     return p;
 }
 
@@ -122,7 +122,7 @@ static bool add_document(void *arg, const struct wire_index_row *from)
         return false;
     if (addr_equal(&from->holder, &f->addr)) {
         if (row->state != SNAP_RFC_HELD)
-            c->peer.held++;
+            c->peer.held_count++;
         row->state = SNAP_RFC_HELD;
         return true;
     }
@@ -134,7 +134,7 @@ static bool add_document(void *arg, const struct wire_index_row *from)
         return false;
     holder->document_count++;
     if (row->holder_count < SNAP_HOLDERS_MAX)
-        row->holder_ids[row->holder_count] = holder->peer;
+        row->holder_ids[row->holder_count] = holder->peer_id;
     row->holder_count++;
     return true;
 }
@@ -160,10 +160,10 @@ static void publish_list(struct top_remote *f)
     move_rows(&next->peers, &c->peers);
     c->rs.is_remote_view = c->peer.is_remote_view = true;
     c->rs.addr = c->peer.addr = f->addr;
-    c->rs.active = c->rs.known = c->records.count;
-    c->peer.known = c->rfcs.count;
-    c->peer.held = next->peer.held;
-    snap_board_touch(&f->screen.board);
+    c->rs.active_peer_count = c->rs.known_peer_count = c->records.count;
+    c->peer.known_count = c->rfcs.count;
+    c->peer.held_count = next->peer.held_count;
+    snap_board_mark_changed(&f->screen.board);
     f->screen.has_data = true;
     top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
@@ -245,7 +245,7 @@ static void report_connection_state(struct top_remote *f, enum di_err err)
         s->rs_error = shared_text_new(slice_of(text));
         s->rs_hint = shared_text_new(SLICE("this view is out of date until the responses resume"));
     }
-    snap_board_touch(&f->screen.board);
+    snap_board_mark_changed(&f->screen.board);
     lock_release(&f->screen.lock);
     log_line(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
 }

@@ -30,7 +30,7 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
         random_secret(&env->cfg.seed, sizeof(env->cfg.seed));
     env->client_env.on_slow_list = on_slow_list;
     env->client_env.slow_list_arg = env;
-    env->client_env.download_stats = &env->stats.downloaded;
+    env->client_env.download_stats = &env->stats.downloaded_bytes;
     env->client_env.tracer.trace = cfg->trace;
     env->client_env.tracer.arg = cfg->arg;
     lock_init(&env->client_env.tracer.lock);

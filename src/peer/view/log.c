@@ -29,7 +29,7 @@ static const struct holder_row *find_peer(const struct peer_view *v, struct slic
 static void label_peer_in_line_locked(struct peer_view *v, size_t line)
 {
     struct rows *log = &v->board.content.log;
-    const char *text = shared_text_str(((const struct snap_line *)rows_at(log, line))->text);
+    const char *text = shared_text_str(((const struct snap_log_line *)rows_at(log, line))->text);
     struct slice rest = slice_of(text);
     while (rest.p != NULL) {
         char named[2048];
@@ -37,7 +37,7 @@ static void label_peer_in_line_locked(struct peer_view *v, size_t line)
         const struct holder_row *h = find_peer(v, &word);
         if (h == NULL)
             continue;
-        struct snap_line *row = rows_edit(log, line);
+        struct snap_log_line *row = rows_edit(log, line);
         if (row == NULL)
             continue;
         const bool is_routine = row->level == SNAP_INFO || row->level == SNAP_MESSAGE;
@@ -53,10 +53,10 @@ static void label_peer_in_line_locked(struct peer_view *v, size_t line)
 void view_label_log_locked(struct peer_view *v)
 {
     const struct rows *log = &v->board.content.log;
-    uint64_t end = log->first + log->count;
-    uint64_t from = DI_MAX(v->log_lines_labelled, log->first);
+    uint64_t end = log->first_row_number + log->count;
+    uint64_t from = DI_MAX(v->log_lines_labelled, log->first_row_number);
     lock_assert_held(&v->lock);
     for (; from < end; from++)
-        label_peer_in_line_locked(v, (size_t)(from - log->first));
+        label_peer_in_line_locked(v, (size_t)(from - log->first_row_number));
     v->log_lines_labelled = end;
 }

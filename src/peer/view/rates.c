@@ -61,8 +61,8 @@ static void measure_locked(struct peer_view *v, uint64_t down_bytes, uint64_t up
 static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
 {
     struct snap_peer_status *s = &v->board.content.peer;
-    const uint64_t down = peer_stats(p)->downloaded.total;
-    const uint64_t up = peer_stats(p)->sent.total;
+    const uint64_t down = peer_stats(p)->downloaded_bytes.total;
+    const uint64_t up = peer_stats(p)->sent_bytes.total;
     const uint64_t served = serve_files_requested(peer_modules(p).serve);
     const bool has_file_requests = served > v->served_before;
     const uint64_t ms = (uint64_t)((now_us - v->last_sample_us) / CLOCK_US_PER_MS);

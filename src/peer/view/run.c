@@ -11,7 +11,7 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
     struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
     bool failed = t->state == SNAP_TRANSFER_FAILED && !t->is_cancelled;
-    bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
+    bool in_run = s->job_start_us != 0 && t->end_us >= s->job_start_us;
     v->state_counts[t->state] += sign;
     v->last_ended_us = DI_MAX(v->last_ended_us, t->end_us);
     if (snap_transfer_is_receiving(t))
@@ -29,8 +29,8 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
     v->run_done += sign;
     v->last_saved_us = DI_MAX(v->last_saved_us, t->end_us);
     s->individual_sum_us += sign * t->elapsed_us;
-    s->bytes += (uint64_t)sign * t->received_bytes;
-    s->wire_bytes += (uint64_t)sign * t->wire_bytes;
+    s->job_bytes += (uint64_t)sign * t->received_bytes;
+    s->job_wire_bytes += (uint64_t)sign * t->wire_bytes;
 }
 
 /* Moves the start of the run, and totals the rows that have ended since then. */
@@ -39,7 +39,7 @@ static void set_start_locked(struct peer_view *v, int64_t start_us)
     struct snap_content *c = &v->board.content;
     for (size_t i = 0; i < c->transfers.count; i++)
         view_adjust_totals_locked(v, rows_at(&c->transfers, i), -1);
-    c->peer.run_start_us = start_us;
+    c->peer.job_start_us = start_us;
     for (size_t i = 0; i < c->transfers.count; i++)
         view_adjust_totals_locked(v, rows_at(&c->transfers, i), 1);
 }
@@ -50,13 +50,13 @@ void view_begin_run_locked(struct peer_view *v, int64_t start_us)
         return;
     number_set_fini(&v->dequeued);
     v->is_summarised = v->is_logged = false;
-    v->board.content.peer.run_end_us = 0;
+    v->board.content.peer.job_end_us = 0;
     set_start_locked(v, start_us);
 }
 
 int64_t view_run_end_us(const struct peer_view *v)
 {
-    return DI_MAX(v->last_saved_us, v->board.content.peer.run_start_us);
+    return DI_MAX(v->last_saved_us, v->board.content.peer.job_start_us);
 }
 
 size_t view_run_cancelled(const struct peer_view *v)
@@ -87,15 +87,15 @@ void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
     if (!was_running &&
         view_run_end_us(v) < command_start_us) /* no download of the command has begun */
         view_begin_run_locked(v, ev->at_us);
-    int64_t start_us = c->peer.run_start_us;
+    int64_t start_us = c->peer.job_start_us;
     for (size_t i = 0; i < c->transfers.count; i++) {
         const struct snap_transfer *t = rows_at(&c->transfers, i);
         if (t->end_us >= command_start_us)
             start_us = DI_MIN(start_us, t->start_us);
     }
     set_start_locked(v, start_us);
-    if (c->peer.run_end_us != 0)
-        c->peer.run_end_us = view_run_end_us(v);
+    if (c->peer.job_end_us != 0)
+        c->peer.job_end_us = view_run_end_us(v);
     v->is_summarised = !has_unfinished(v);
 }
 
@@ -111,8 +111,8 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
         complete->files = (size_t)v->run_done;
         complete->failed = (size_t)v->run_failed;
         complete->cancelled = view_run_cancelled(v);
-        complete->bytes = s->bytes;
-        complete->transfer_us = view_run_end_us(v) - s->run_start_us;
+        complete->bytes = s->job_bytes;
+        complete->transfer_us = view_run_end_us(v) - s->job_start_us;
         complete->ok = (complete->ok || is_part) && complete->failed + complete->cancelled == 0;
         /* Several commands may end together. Each adds only what it has found about local copies. */
         is_due = !v->is_logged || complete->voted + complete->replaced + complete->differing > 0;

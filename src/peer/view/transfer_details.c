@@ -39,13 +39,13 @@ static void fill_holder_locked(struct peer_view *v, const struct transfer_entry 
                                const struct holder_row *h)
 {
     const struct snap_transfer *old = row_of(v, p);
-    if (h->name == old->name && h->peer == old->from_peer)
+    if (h->name == old->sender_name && h->peer == old->from_peer_id)
         return;
     struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
     if (t == NULL)
         return;
-    view_set_text(&t->name, h->name);
-    t->from_peer = h->peer;
+    view_set_text(&t->sender_name, h->name);
+    t->from_peer_id = h->peer;
 }
 
 /* Counts the new bytes of p's download, and fills its title and its sender's name into the row. */

@@ -81,7 +81,7 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
     struct numbers wanted = {0};
     if (pending == 0 && !v->was_pending)
         return;
-    if (!rows_is_pass_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
+    if (!rows_is_scan_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;

@@ -30,7 +30,7 @@ static int compare_sources(const struct snap_transfer *a, const struct snap_tran
 
     if (order != 0 || a->addr.port != 0)
         return order;
-    return compare_numbers(a->from_peer, b->from_peer);
+    return compare_numbers(a->from_peer_id, b->from_peer_id);
 }
 
 static int compare_arrivals(const void *pa, const void *pb)
@@ -47,9 +47,9 @@ static void format_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZ
     char name[CELL_SIZE];
 
     if (t->addr.port == 0)
-        snprintf(name, sizeof(name), "P%u", t->from_peer);
+        snprintf(name, sizeof(name), "P%u", t->from_peer_id);
     else
-        peer_format(t->from_peer, NULL, &t->addr, LABEL_CELLS, name);
+        peer_format(t->from_peer_id, NULL, &t->addr, LABEL_CELLS, name);
     snprintf(out, PLOT_LABEL_SIZE, "%.*s", LABEL_CELLS, name);
 }
 
@@ -92,7 +92,7 @@ void curves_fini(struct curves *c)
 void curves_update(struct curves *c, const struct snap_content *s, int64_t now_us)
 {
     const struct rows *rows = &s->transfers;
-    int64_t begin = s->peer.run_start_us, started = clock_mono_us();
+    int64_t begin = s->peer.job_start_us, started = clock_mono_us();
     struct curves next = {.version = rows->version, .start_us = begin, .computed_at_us = now_us};
     struct arrival *arrivals;
     size_t n = 0;
@@ -100,7 +100,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
     if (c->version == rows->version && c->start_us == begin)
         return;
     if (c->start_us == begin &&
-        !rows_is_pass_due(rows->count, now_us - c->computed_at_us, c->cost_us))
+        !rows_is_scan_due(rows->count, now_us - c->computed_at_us, c->cost_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
     next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
@@ -166,7 +166,7 @@ int64_t curves_total_us(const struct draw_context *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
 
-    return (s->run_end_us != 0 ? s->run_end_us : m->now_us) - s->run_start_us;
+    return (s->job_end_us != 0 ? s->job_end_us : m->now_us) - s->job_start_us;
 }
 
 void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_context *m)
@@ -225,7 +225,7 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
     char text[160], size[TEXT_HUMAN_SIZE];
 
     text_format_bytes(s->store_bytes, size);
-    snprintf(text, sizeof(text), "store %s in %.100s", size, shared_text_str(s->store));
+    snprintf(text, sizeof(text), "store %s in %.100s", size, shared_text_str(s->store_description));
     draw_text(r.y, r.x, r.w, STYLE_TEXT, text);
 }
 
@@ -248,12 +248,12 @@ void curves_draw_rs(struct rect r, const struct draw_context *m)
         if (line.y >= r.y + r.h)
             continue;
         if (i < SNAP_REQUEST_OTHER)
-            draw_rate(line, snap_request_name((enum snap_request_kind)i), &s->rate[i],
-                      s->requests[i], STYLE_CURVE_2);
+            draw_rate(line, snap_request_name((enum snap_request_kind)i), &s->request_rates[i],
+                      s->request_counts[i], STYLE_CURVE_2);
         else if (i == SNAP_REQUEST_OTHER)
-            draw_rate(line, "errors", &s->error_rate, s->errors, STYLE_BAD);
+            draw_rate(line, "errors", &s->error_rate, s->error_count, STYLE_BAD);
         else if (i == SNAP_REQUEST_OTHER + 1)
-            draw_registrations(line, &s->registrations);
+            draw_registrations(line, &s->registration_history);
         else
             draw_store(line, s);
     }

@@ -457,11 +457,11 @@ static void open_peer(struct app *a, uint32_t peer)
     grid_set_argument(dash_focused_table(&a->dash), peer);
 }
 
-static void open_log_line(struct app *a, const struct snap_line *line)
+static void open_log_line(struct app *a, const struct snap_log_line *line)
 {
     char when[FORMAT_SIZE], text[sizeof(a->message)];
 
-    format_clock(when, line->at_s, true);
+    format_clock(when, line->time_s, true);
     snprintf(text, sizeof(text), "%s %s", when, shared_text_str(line->text));
     app_show_line(a, line->level, text);
 }
@@ -477,12 +477,13 @@ void open_row(struct app *a)
         open_log_line(a, row);
     } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_PEERS) {
         /* Show that peer's recent requests. */
-        grid_set_argument(&a->dash.table[PANE_REQUESTS], ((const struct snap_record *)row)->peer);
+        grid_set_argument(&a->dash.table[PANE_REQUESTS],
+                          ((const struct snap_record *)row)->peer_id);
         a->dash.focus = PANE_REQUESTS;
     } else if (a->cfg->kind == TUI_RS) {
         return;
     } else if (a->dash.focus == PANE_PEERS) {
-        open_peer(a, ((const struct snap_peer *)row)->peer);
+        open_peer(a, ((const struct snap_peer *)row)->peer_id);
     } else if (a->dash.focus == PANE_INDEX) {
         open_rfc(a, ((const struct snap_rfc *)row)->rfc, "");
     } else {

@@ -110,20 +110,20 @@ static bool follows_log(const struct app *a)
 static void show_new_log_lines(struct app *a)
 {
     const struct rows *log = &a->draw_ctx.content->log;
-    const uint64_t end = log->first + log->count;
+    const uint64_t end = log->first_row_number + log->count;
     const uint64_t seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
     /* Of the lines logged before the dashboard started, only problems are of interest. */
     bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
     const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_RESULT;
-    const struct snap_line *worst = NULL;
+    const struct snap_log_line *worst = NULL;
 
     a->log_seen = end + 1;
     if (follows_log(a) && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->is_placeholder)
         return; /* the download page shows the problem itself */
-    for (uint64_t i = DI_MAX(seen, log->first); i < end; i++) {
-        const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
+    for (uint64_t i = DI_MAX(seen, log->first_row_number); i < end; i++) {
+        const struct snap_log_line *line = rows_at(log, (size_t)(i - log->first_row_number));
 
         if (line->level <= mildest && (worst == NULL || line->level <= worst->level))
             worst = line;

@@ -44,8 +44,8 @@ static int64_t wall_s(const struct app *a)
 static bool has_long_download_ended(const struct snap_peer_status *before,
                                     const struct snap_peer_status *now)
 {
-    return before->run_start_us != 0 && before->run_end_us == 0 && now->run_end_us != 0 &&
-           now->run_end_us - now->run_start_us >= TUI_BELL_US;
+    return before->job_start_us != 0 && before->job_end_us == 0 && now->job_end_us != 0 &&
+           now->job_end_us - now->job_start_us >= TUI_BELL_US;
 }
 
 /* Fetches the latest snapshot. Returns true if anything has changed. */
@@ -84,7 +84,8 @@ static bool collect_lookup_results(struct app *a)
     if (cfg->poll_briefs == NULL || c == NULL)
         return false;
 
-    bool has_briefs = cfg->poll_briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
+    bool has_briefs =
+        cfg->poll_briefs(cfg->library, c->rfcs.count + c->peer.held_count, &a->briefs);
 
     if (has_briefs) /* the index may be sorted by year or status */
         a->dash.table[PANE_INDEX].is_order_stale = true;
@@ -210,7 +211,7 @@ static int64_t redraw_period_us(const struct app *a)
 {
     const struct snap_content *c = a->draw_ctx.content;
     const bool has_timers =
-        c != NULL && (c->peer.active > 0 || c->demo.is_running || open_is_waiting(a));
+        c != NULL && (c->peer.active_count > 0 || c->demo.is_running || open_is_waiting(a));
 
     return has_timers ? FRAME_US : CLOCK_US_PER_S;
 }

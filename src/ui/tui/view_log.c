@@ -12,22 +12,23 @@ static unsigned level_style(const void *row)
         [SNAP_ERROR] = STYLE_BAD, [SNAP_WARN] = STYLE_BUSY,   [SNAP_RESULT] = STYLE_TEXT,
         [SNAP_INFO] = STYLE_TEXT, [SNAP_MESSAGE] = STYLE_DIM, [SNAP_DEBUG] = STYLE_DIM};
 
-    return styles[((const struct snap_line *)row)->level];
+    return styles[((const struct snap_log_line *)row)->level];
 }
 
 static void describe(const void *row, char out[ROW_TEXT_SIZE])
 {
-    const struct snap_line *line = row;
+    const struct snap_log_line *line = row;
 
     snprintf(out, ROW_TEXT_SIZE, "%s%s", line->level <= SNAP_WARN ? "problem " : "",
              shared_text_str(line->text));
 }
 
 static const struct column columns[] = {
-    {"time", 8, .priority = 1, FIELD(TIME, snap_line, at_s)},
-    {"", 1, .priority = 2, FIELD(WORD, snap_line, level), .words = levels, .style = level_style},
+    {"time", 8, .priority = 1, FIELD(TIME, snap_log_line, time_s)},
+    {"", 1, .priority = 2, FIELD(WORD, snap_log_line, level), .words = levels,
+     .style = level_style},
     {"message", COLUMN_FLEX_MIN, .max_width = COLUMN_ALL, .priority = 3,
-     FIELD(TEXT, snap_line, text)},
+     FIELD(TEXT, snap_log_line, text)},
 };
 
 static const struct legend signs[] = {

@@ -43,7 +43,7 @@ void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status 
 
 bool server_error_explains_empty_pane(const struct snap_peer_status *s)
 {
-    return s->rs_error != NULL && (s->servers <= 1 || s->registrations == 0);
+    return s->rs_error != NULL && (s->server_count <= 1 || s->registered_server_count == 0);
 }
 
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)

@@ -15,7 +15,7 @@ static inline uint64_t grid_identity(const struct grid *t, size_t row)
 {
     if (t->type->identity != NULL)
         return column_key(t->type->identity, rows_at(t->rows, row));
-    return t->rows->first + row;
+    return t->rows->first_row_number + row;
 }
 
 static inline bool grid_has_titles(const struct grid *t, struct rect r)

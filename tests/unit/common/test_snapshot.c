@@ -18,7 +18,7 @@ static void fill(struct rows *r, uint32_t count)
 
         assert_non_null(row);
         snprintf(name, sizeof(name), "n%u", i);
-        row->peer = i;
+        row->peer_id = i;
         row->name = shared_text_new(slice_of(name));
     }
 }
@@ -34,11 +34,11 @@ TEST(a_snapshot_keeps_what_it_saw)
 
     rows_init(&writer, &snap_record_type);
     fill(&writer, 1000);
-    assert_int_equal(rows_share(&writer, &seen), DI_OK);
+    assert_int_equal(rows_snapshot(&writer, &seen), DI_OK);
     for (size_t i = 0; i < 1000; i += 7) {
         struct snap_record *row = rows_edit(&writer, i);
 
-        row->peer += 5000;
+        row->peer_id += 5000;
         shared_text_unref(row->name);
         row->name = shared_text_new(SLICE("other"));
     }
@@ -49,10 +49,10 @@ TEST(a_snapshot_keeps_what_it_saw)
         char name[16];
 
         snprintf(name, sizeof(name), "n%zu", i);
-        assert_int_equal(at(&seen, i)->peer, i);
+        assert_int_equal(at(&seen, i)->peer_id, i);
         assert_string_equal(shared_text_str(at(&seen, i)->name), name);
     }
-    assert_int_equal(at(&writer, 7)->peer, 5007);
+    assert_int_equal(at(&writer, 7)->peer_id, 5007);
     rows_fini(&writer);
     assert_string_equal(shared_text_str(at(&seen, 999)->name), "n999");
     rows_fini(&seen);
@@ -64,7 +64,7 @@ TEST(only_what_changes_is_cloned)
 
     rows_init(&writer, &snap_record_type);
     fill(&writer, 1000);
-    assert_int_equal(rows_share(&writer, &seen), DI_OK);
+    assert_int_equal(rows_snapshot(&writer, &seen), DI_OK);
     assert_non_null(rows_edit(&writer, 300));
     assert_ptr_equal(writer.chunks[0], seen.chunks[0]);
     assert_ptr_not_equal(writer.chunks[1], seen.chunks[1]);
@@ -88,9 +88,9 @@ TEST(dropping_at_the_front_keeps_the_numbers)
     rows_drop_front(&r, 500);
     assert_in_range(r.count, 500, 500 + ROWS_PER_CHUNK);
     for (size_t i = 0; i < r.count; i++)
-        assert_int_equal(at(&r, i)->peer, r.first + i);
+        assert_int_equal(at(&r, i)->peer_id, r.first_row_number + i);
     rows_clear(&r);
-    assert_int_equal(r.first, 1000);
+    assert_int_equal(r.first_row_number, 1000);
     rows_fini(&r);
 }
 
@@ -108,12 +108,12 @@ TEST(random_changes_agree_with_an_array)
         uint64_t dice = prng_below(&prng, 100);
 
         if (dice < 50 && count < 3000) {
-            ((struct snap_record *)rows_append(&r))->peer = step;
+            ((struct snap_record *)rows_append(&r))->peer_id = step;
             model[count++] = step;
         } else if (dice < 70 && count > 0) {
             size_t i = (size_t)prng_below(&prng, count);
 
-            ((struct snap_record *)rows_edit(&r, i))->peer = step;
+            ((struct snap_record *)rows_edit(&r, i))->peer_id = step;
             model[i] = step;
         } else if (dice < 98 && count > 0) {
             size_t i = (size_t)prng_below(&prng, count);
@@ -122,17 +122,17 @@ TEST(random_changes_agree_with_an_array)
             model[i] = model[--count];
         } else if (dice >= 98) {
             for (size_t i = 0; i < kept_count; i++)
-                assert_int_equal(at(&seen, i)->peer, kept[i]);
+                assert_int_equal(at(&seen, i)->peer_id, kept[i]);
             if (seen.type != NULL)
                 rows_fini(&seen);
-            assert_int_equal(rows_share(&r, &seen), DI_OK);
+            assert_int_equal(rows_snapshot(&r, &seen), DI_OK);
             memcpy(kept, model, count * sizeof(model[0]));
             kept_count = count;
         }
         assert_int_equal(r.count, count);
     }
     for (size_t i = 0; i < count; i++)
-        assert_int_equal(at(&r, i)->peer, model[i]);
+        assert_int_equal(at(&r, i)->peer_id, model[i]);
     rows_fini(&r);
     rows_fini(&seen);
 }
@@ -155,7 +155,7 @@ static void read_snapshots(void *arg)
         uint64_t sum = 0;
 
         for (size_t i = 0; i < seen->content.records.count; i++)
-            sum += at(&seen->content.records, i)->peer +
+            sum += at(&seen->content.records, i)->peer_id +
                    strlen(shared_text_str(at(&seen->content.records, i)->name));
         assert_true(sum < UINT64_MAX);
         snapshot_unref(seen);
@@ -184,7 +184,7 @@ TEST(reader_and_writer_share)
     thread_join(&reader);
     assert_in_range(s.board.content.log.count, SNAP_LOG_MAX, SNAP_LOG_MAX + ROWS_PER_CHUNK);
     assert_string_equal(
-        shared_text_str(((const struct snap_line *)rows_at(&s.board.content.log, 0))->text),
+        shared_text_str(((const struct snap_log_line *)rows_at(&s.board.content.log, 0))->text),
         "a line  [1m");
     snap_board_fini(&s.board);
     lock_fini(&s.lock);
@@ -199,7 +199,7 @@ TEST(a_version_changes_with_every_change)
 
     assert_int_equal(one->version, two->version);
     snapshot_unref(two);
-    snap_board_touch(&b);
+    snap_board_mark_changed(&b);
     two = snap_board_snapshot(&b);
     assert_int_not_equal(one->version, two->version);
     snapshot_unref(one);
@@ -219,10 +219,10 @@ TEST(a_flood_pushes_no_warning_out_of_the_log)
         snap_board_log(&b, i % 100 == 0 ? SNAP_WARN : SNAP_MESSAGE, i, SLICE("a line"));
     assert_true(b.content.log.count < SNAP_LOG_MAX + ROWS_PER_CHUNK);
     for (size_t i = 0; i < b.content.log.count; i++) {
-        const struct snap_line *line = rows_at(&b.content.log, i);
+        const struct snap_log_line *line = rows_at(&b.content.log, i);
 
-        assert_true(line->at_s > before_s);
-        before_s = line->at_s;
+        assert_true(line->time_s > before_s);
+        before_s = line->time_s;
         if (line->level == SNAP_WARN)
             warnings++;
     }

@@ -53,8 +53,12 @@ enum di_err __wrap_experiment_execute(struct experiment_runner *lab, struct expe
 /* A peer sends at its limit all the time. What it has sent becomes known in batches. */
 enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
 {
-    struct experiment_progress p = {
-        .phase = EXPERIMENT_RUNNING, .run = 1, .runs = 1, .peers = 2, .files = 9, .up_bps = LIMIT};
+    struct experiment_progress p = {.phase = EXPERIMENT_RUNNING,
+                                    .run_number = 1,
+                                    .run_count = 1,
+                                    .peer_count = 2,
+                                    .files_per_peer = 9,
+                                    .up_bps = LIMIT};
     uint64_t least = UINT64_MAX;
 
     (void)why;

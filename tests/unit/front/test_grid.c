@@ -54,7 +54,7 @@ static const struct table_type chosen = {.columns = columns,
                                          .describe = describe,
                                          .matches_argument = is_wanted};
 
-static const struct rows_type lines = {.size = sizeof(struct line)};
+static const struct rows_type lines = {.row_size = sizeof(struct line)};
 static struct rows rows;
 static struct grid t;
 

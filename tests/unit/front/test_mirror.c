@@ -21,8 +21,8 @@ static void set_text(struct shared_text **to, struct prng *r)
 
 static void change_record(struct snap_record *row, struct prng *r)
 {
-    row->peer = (uint32_t)prng_below(r, 1000000);
-    row->active = prng_below(r, 2) == 1;
+    row->peer_id = (uint32_t)prng_below(r, 1000000);
+    row->is_active = prng_below(r, 2) == 1;
     set_text(&row->name, r);
     set_text(&row->os, r);
 }
@@ -55,9 +55,9 @@ static void change(struct snap_board *b, struct prng *r)
             snap_board_log(b, SNAP_INFO, (int64_t)n, SLICE("a line"));
         break;
     case 5:
-        set_text(&b->content.rs.store, r);
-        b->content.peer.held = n;
-        snap_board_touch(b);
+        set_text(&b->content.rs.store_description, r);
+        b->content.peer.held_count = n;
+        snap_board_mark_changed(b);
         break;
     default:
         rows_drop_front(records, n);
@@ -66,23 +66,24 @@ static void change(struct snap_board *b, struct prng *r)
 
 static void assert_same(const struct snap_content *a, const struct snap_content *b)
 {
-    assert_int_equal(a->peer.held, b->peer.held);
-    assert_string_equal(shared_text_str(a->rs.store), shared_text_str(b->rs.store));
-    assert_int_equal(a->records.first, b->records.first);
+    assert_int_equal(a->peer.held_count, b->peer.held_count);
+    assert_string_equal(shared_text_str(a->rs.store_description),
+                        shared_text_str(b->rs.store_description));
+    assert_int_equal(a->records.first_row_number, b->records.first_row_number);
     assert_int_equal(a->records.count, b->records.count);
     for (size_t i = 0; i < a->records.count; i++) {
         const struct snap_record *x = rows_at(&a->records, i), *y = rows_at(&b->records, i);
 
-        assert_int_equal(x->peer, y->peer);
-        assert_int_equal(x->active, y->active);
+        assert_int_equal(x->peer_id, y->peer_id);
+        assert_int_equal(x->is_active, y->is_active);
         assert_string_equal(shared_text_str(x->name), shared_text_str(y->name));
         assert_string_equal(shared_text_str(x->os), shared_text_str(y->os));
     }
-    assert_int_equal(a->log.first, b->log.first);
+    assert_int_equal(a->log.first_row_number, b->log.first_row_number);
     assert_int_equal(a->log.count, b->log.count);
     for (size_t i = 0; i < a->log.count; i++)
-        assert_int_equal(((const struct snap_line *)rows_at(&a->log, i))->at_s,
-                         ((const struct snap_line *)rows_at(&b->log, i))->at_s);
+        assert_int_equal(((const struct snap_log_line *)rows_at(&a->log, i))->time_s,
+                         ((const struct snap_log_line *)rows_at(&b->log, i))->time_s);
 }
 
 static enum di_err read_all(struct snap_board *b, const struct buf *message)
@@ -173,7 +174,7 @@ TEST(a_damaged_message_is_refused_or_harmless)
         enum di_err err = read_all(&copy, &bad);
         refused += err != DI_OK;
         for (size_t k = 0; err == DI_OK && k < copy.content.log.count; k++)
-            assert_in_range(((const struct snap_line *)rows_at(&copy.content.log, k))->level, 0,
+            assert_in_range(((const struct snap_log_line *)rows_at(&copy.content.log, k))->level, 0,
                             SNAP_DEBUG);
         buf_fini(&bad);
         snap_board_fini(&copy);
@@ -191,11 +192,11 @@ TEST(texts_cannot_command_the_terminal)
     snap_board_init(&b);
     snap_board_init(&copy);
     buf_init(&message, SIZE_MAX);
-    b.content.rs.store = shared_text_new(SLICE("a\033[2Jb"));
+    b.content.rs.store_description = shared_text_new(SLICE("a\033[2Jb"));
     struct snapshot *s = snap_board_snapshot(&b);
     snapshot_codec_write(&message, NULL, s);
     assert_int_equal(read_all(&copy, &message), DI_OK);
-    assert_string_equal(shared_text_str(copy.content.rs.store), "a [2Jb");
+    assert_string_equal(shared_text_str(copy.content.rs.store_description), "a [2Jb");
     snapshot_unref(s);
     buf_fini(&message);
     snap_board_fini(&b);

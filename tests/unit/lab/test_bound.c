@@ -18,8 +18,8 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
         run.peer[i].files = files[i];
         for (uint32_t share = 0; share < PEERS; share++) {
             if (share != i)
-                files[i][run.peer[i].count++] = (struct experiment_file){
-                    .holder = is_distributed ? share : 0, .bytes = MB, .wire_bytes = MB};
+                files[i][run.peer[i].file_count++] = (struct experiment_file){
+                    .holder_index = is_distributed ? share : 0, .bytes = MB, .wire_bytes = MB};
         }
     }
     bound_set(e, &run, PEERS * MB);
@@ -27,11 +27,11 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
     /* The numbers that the report shows beside the bound give the same. */
     uint64_t us = 0;
 
-    for (size_t i = 0; i < run.rounds; i++) {
+    for (size_t i = 0; i < run.round_count; i++) {
         if (run.bottlenecks[i].bytes > 0)
             us += run.bottlenecks[i].bytes * 1000000 / run.bottlenecks[i].bps;
     }
-    assert_in_range(run.lower_bound_us, us, us + run.rounds);
+    assert_in_range(run.lower_bound_us, us, us + run.round_count);
     return run.lower_bound_us / 1000;
 }
 
@@ -55,10 +55,11 @@ TEST(each_task_is_bound_by_its_busiest_links)
     };
 
     for (size_t k = 0; k < sizeof(cases) / sizeof(cases[0]); k++) {
-        struct experiment e = {
-            .peers = PEERS, .up_bps = cases[k].up_mb * MB, .computers = cases[k].computers};
+        struct experiment e = {.peer_count = PEERS,
+                               .up_bps = cases[k].up_mb * MB,
+                               .computer_count = cases[k].computers};
 
-        for (size_t c = 0; c < e.computers; c++) {
+        for (size_t c = 0; c < e.computer_count; c++) {
             e.computer[c].up_bps = cases[k].link_mb[c][0] * MB;
             e.computer[c].down_bps = cases[k].link_mb[c][1] * MB;
         }

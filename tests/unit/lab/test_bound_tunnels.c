@@ -10,18 +10,21 @@
 static void expect_bound(enum experiment_task task, uint64_t up_bps, uint64_t down_bps, int64_t ms,
                          bool is_unfair)
 {
-    struct experiment e = {.peers = PEERS, .up_bps = MB, .computers = PEERS};
+    struct experiment e = {.peer_count = PEERS, .up_bps = MB, .computer_count = PEERS};
     struct experiment_file files[PEERS][PEERS];
     struct experiment_run run = {.task = task};
 
     for (uint32_t i = 0; i < PEERS; i++) {
         e.computer[i].up_bps = e.computer[i].down_bps = 100 * MB;
-        run.tunnelled[i] = 0xe;
+        run.tunnel_masks[i] = 0xe;
         run.peer[i].files = files[i];
         for (uint32_t from = 0; from < PEERS; from++)
             if (from != i)
-                files[i][run.peer[i].count++] = (struct experiment_file){
-                    .holder = from, .bytes = MB, .wire_bytes = MB, .is_relayed = i > 0 && from > 0};
+                files[i][run.peer[i].file_count++] =
+                    (struct experiment_file){.holder_index = from,
+                                             .bytes = MB,
+                                             .wire_bytes = MB,
+                                             .is_relayed = i > 0 && from > 0};
     }
     e.computer[0].up_bps = up_bps;
     e.computer[0].down_bps = down_bps;

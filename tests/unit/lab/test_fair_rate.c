@@ -15,7 +15,8 @@ TEST(all_peers_fill_half_of_the_leaders_slower_direction)
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct experiment_run fair = {0}, unfair = {.is_tunnel_limited = true};
-        struct experiment e = {.peers = 6, .computers = 3, .runs = {&fair, &fair, &fair, &fair}};
+        struct experiment e = {
+            .peer_count = 6, .computer_count = 3, .runs = {&fair, &fair, &fair, &fair}};
 
         e.computer[0].up_bps = cases[i].up_bps;
         e.computer[0].down_bps = cases[i].down_bps;

@@ -28,7 +28,7 @@ TEST(documents_shrink_only_if_that_keeps_the_repeat_within_three_minutes)
     }
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct experiment_run unfair = {.is_tunnel_limited = true};
-        struct experiment e = {.peers = PEERS, .computers = PEERS, .runs = {&unfair}};
+        struct experiment e = {.peer_count = PEERS, .computer_count = PEERS, .runs = {&unfair}};
 
         for (size_t c = 0; c < PEERS; c++)
             e.computer[c].up_bps = e.computer[c].down_bps = cases[i].link_bps;

@@ -71,12 +71,12 @@ TEST_HERE(of_repeated_runs_the_median_one_is_kept)
     cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
     cfg.repeat = 5;
     assert_int_equal(experiment(), DI_OK);
-    assert_int_equal(result.repeats[EXPERIMENT_BEST], 5);
+    assert_int_equal(result.repeat_counts[EXPERIMENT_BEST], 5);
     for (size_t i = 0; i < 5; i++) {
         int64_t us = result.repeat_us[EXPERIMENT_BEST][i];
 
-        faster += us < experiment_run_us(result.runs[EXPERIMENT_BEST]);
-        slower += us > experiment_run_us(result.runs[EXPERIMENT_BEST]);
+        faster += us < experiment_run_duration_us(result.runs[EXPERIMENT_BEST]);
+        slower += us > experiment_run_duration_us(result.runs[EXPERIMENT_BEST]);
     }
     assert_true(faster <= 2 && slower <= 2);
 }
@@ -84,8 +84,8 @@ TEST_HERE(of_repeated_runs_the_median_one_is_kept)
 TEST_HERE(every_task_gives_every_peer_what_it_lacks)
 {
     assert_int_equal(experiment(), DI_OK);
-    assert_int_equal(result.peers, 4);
-    assert_int_equal(result.files, 6);
+    assert_int_equal(result.peer_count, 4);
+    assert_int_equal(result.files_per_peer, 6);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         bool distributed = t == EXPERIMENT_BEST || t == EXPERIMENT_WORST;
 
@@ -96,9 +96,9 @@ TEST_HERE(every_task_gives_every_peer_what_it_lacks)
             unsigned from[4] = {0};
             int64_t at = 0;
 
-            assert_int_equal(p->count, i > 0 || distributed ? 6 : 0);
-            for (size_t k = 0; k < p->count; k++) {
-                from[p->files[k].holder]++;
+            assert_int_equal(p->file_count, i > 0 || distributed ? 6 : 0);
+            for (size_t k = 0; k < p->file_count; k++) {
+                from[p->files[k].holder_index]++;
                 assert_true(p->files[k].verified_us >= at);
                 assert_true(p->files[k].duration_us > 0 &&
                             p->files[k].duration_us <= p->files[k].verified_us);
@@ -108,7 +108,7 @@ TEST_HERE(every_task_gives_every_peer_what_it_lacks)
                 at = p->files[k].verified_us;
             }
             assert_true(p->elapsed_us >= at);
-            for (size_t holder = 0; holder < 4 && p->count > 0; holder++)
+            for (size_t holder = 0; holder < 4 && p->file_count > 0; holder++)
                 assert_int_equal(from[holder],
                                  distributed ? (holder == i ? 0 : 2) : (holder == 0 ? 6 : 0));
         }
@@ -195,7 +195,7 @@ TEST_HERE(an_interrupt_ends_it_at_once)
     assert_int_equal(write(ends[1], "x", 1), 1);
     assert_int_equal(experiment(), DI_CANCELLED);
     assert_int_equal(experiment_completed_count(&result), 0);
-    assert_null(result.interrupted); /* nothing was measured */
+    assert_null(result.interrupted_run); /* nothing was measured */
     close(ends[0]);
     close(ends[1]);
 }
@@ -210,12 +210,12 @@ static void watch(void *arg, const struct experiment_progress *p)
     struct seen *seen = arg;
 
     seen->calls++;
-    assert_true(p->run >= seen->last_run && p->run <= p->runs);
-    assert_int_equal(p->runs, 2);
-    assert_int_equal(p->peers, 4);
-    seen->last_run = (unsigned)p->run;
-    for (size_t i = 0; i < p->peers; i++) {
-        assert_true(p->peer[i].done_count <= p->files);
+    assert_true(p->run_number >= seen->last_run && p->run_number <= p->run_count);
+    assert_int_equal(p->run_count, 2);
+    assert_int_equal(p->peer_count, 4);
+    seen->last_run = (unsigned)p->run_number;
+    for (size_t i = 0; i < p->peer_count; i++) {
+        assert_true(p->peer[i].done_count <= p->files_per_peer);
         seen->most = p->peer[i].done_count > seen->most ? p->peer[i].done_count : seen->most;
     }
 }

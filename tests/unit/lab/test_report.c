@@ -44,13 +44,13 @@ static void make_small(void)
 {
     sample = (struct experiment){.machine = "machine",
                                  .version = "0.1.0",
-                                 .documents = "4 RFCs",
+                                 .documents_description = "4 RFCs",
                                  .started_s = 0,
                                  .seed = 7,
-                                 .peers = 2,
-                                 .files = 2};
+                                 .peer_count = 2,
+                                 .files_per_peer = 2};
     for (enum experiment_task t = 0; t <= EXPERIMENT_BEST; t++) {
-        sample.repeat_us[t][sample.repeats[t]++] = t == EXPERIMENT_CENTRALISED ? 10000 : 4200;
+        sample.repeat_us[t][sample.repeat_counts[t]++] = t == EXPERIMENT_CENTRALISED ? 10000 : 4200;
         sample.runs[t] = calloc(1, sizeof(*sample.runs[t]));
         assert_non_null(sample.runs[t]);
         for (size_t i = t == EXPERIMENT_CENTRALISED ? 1 : 0; i < 2; i++) {
@@ -58,7 +58,7 @@ static void make_small(void)
 
             p->files = calloc(2, sizeof(*p->files));
             assert_non_null(p->files);
-            p->count = 2;
+            p->file_count = 2;
             p->files[0] = (struct experiment_file){
                 8586, 1 - (uint32_t)i, 30000, 9000, 1500, 1600, 1500, 1700, false};
             p->files[1] = (struct experiment_file){
@@ -193,9 +193,9 @@ TEST_HERE(a_demo_that_is_left_early_reports_the_tasks_that_ended)
 TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
 {
     make_small();
-    sample.interrupted = sample.runs[EXPERIMENT_BEST];
-    sample.interrupted->task = EXPERIMENT_BEST;
-    sample.interrupted->interrupted_us = 5000;
+    sample.interrupted_run = sample.runs[EXPERIMENT_BEST];
+    sample.interrupted_run->task = EXPERIMENT_BEST;
+    sample.interrupted_run->interrupted_us = 5000;
     sample.runs[EXPERIMENT_BEST] = NULL;
     report_text(&out, &sample, false);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
@@ -224,7 +224,7 @@ static void assert_result_says(const char *words)
 TEST_HERE(a_slower_task_took_so_many_times_as_long)
 {
     make_small();
-    sample.repeats[EXPERIMENT_CENTRALISED] = 0;
+    sample.repeat_counts[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
     assert_result_says("Distributed (best case) was slower than the centralised case: it took "
                        "0.00420 s compared with 0.00400 s, or 1.05 times as long.");
@@ -236,7 +236,7 @@ TEST_HERE(a_slower_task_took_so_many_times_as_long)
 TEST_HERE(a_difference_within_the_range_is_none)
 {
     make_small();
-    sample.repeats[EXPERIMENT_BEST] = sample.repeats[EXPERIMENT_CENTRALISED] = 3;
+    sample.repeat_counts[EXPERIMENT_BEST] = sample.repeat_counts[EXPERIMENT_CENTRALISED] = 3;
     memcpy(sample.repeat_us[EXPERIMENT_CENTRALISED], (int64_t[]){10000, 7000, 11000}, 24);
     memcpy(sample.repeat_us[EXPERIMENT_BEST], (int64_t[]){4000, 6900, 4200}, 24);
     assert_result_says("0.00420  0.00400-0.00690");
@@ -306,14 +306,14 @@ TEST_HERE(the_answer_follows_the_times)
 TEST_HERE(the_legend_says_what_the_median_of_an_even_number_is)
 {
     make_small();
-    sample.repeats[EXPERIMENT_CENTRALISED] = 2;
+    sample.repeat_counts[EXPERIMENT_CENTRALISED] = 2;
     assert_result_says("middle runs).");
 }
 
 TEST_HERE(a_link_that_was_not_measured_has_no_speed)
 {
     make_small();
-    sample.computers = 2;
+    sample.computer_count = 2;
     sample.computer[0] = (struct experiment_computer){.name = "a", .up_bps = 2500000};
     sample.computer[1] = (struct experiment_computer){.name = "b"};
     assert_result_says("2.50     -");
@@ -346,7 +346,7 @@ TEST_HERE(a_time_below_the_bound_is_explained_by_what_limited_the_run)
     sample.up_bps = 1000;
     assert_result_says("bottleneck. A run can beat this minimum because the rate limit lets a peer "
                        "send a short burst after each pause.");
-    sample.computers = 2;
+    sample.computer_count = 2;
     assert_result_says("pause, and because a link can be faster than its measured speed.");
     sample.up_bps = 0;
     assert_result_says("this minimum because a link can be faster than its measured speed.");
@@ -364,7 +364,7 @@ TEST_HERE(times_have_three_significant_digits)
     };
 
     make_small();
-    sample.repeats[EXPERIMENT_CENTRALISED] = 0;
+    sample.repeat_counts[EXPERIMENT_CENTRALISED] = 0;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = cases[i].us;
         assert_result_says(cases[i].words);
@@ -391,10 +391,10 @@ TEST_HERE(progress_has_a_bar_for_each_downloading_peer)
 {
     struct experiment_progress p = {.task = EXPERIMENT_SWARM,
                                     .phase = EXPERIMENT_RUNNING,
-                                    .run = 2,
-                                    .runs = 3,
-                                    .peers = 3,
-                                    .files = 50,
+                                    .run_number = 2,
+                                    .run_count = 3,
+                                    .peer_count = 3,
+                                    .files_per_peer = 50,
                                     .elapsed_us = 1050000};
 
     p.peer[1].is_downloader = p.peer[2].is_downloader = true;

@@ -68,20 +68,20 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     tell(PEER_EV_START, 2, 1100);
     tell(PEER_EV_DONE, 1, 2000);
     update(false); /* the second one is being written to the disk */
-    assert_int_equal(s->run_end_us, 0);
+    assert_int_equal(s->job_end_us, 0);
     tell(PEER_EV_DONE, 2, 5000);
     update(true);
-    assert_int_equal(s->run_start_us, 1000);
-    assert_int_equal(s->run_end_us, 5000);
+    assert_int_equal(s->job_start_us, 1000);
+    assert_int_equal(s->job_end_us, 5000);
     assert_int_equal(s->individual_sum_us,
                      500 + 500); /* without the wait, and the time for saving */
     assert_int_equal(row(2)->elapsed_us, 500);
-    assert_int_equal(s->done, 2);
+    assert_int_equal(s->done_count, 2);
 
     /* The next download begins another run. */
     tell(PEER_EV_START, 3, 9000);
-    assert_int_equal(s->run_start_us, 9000);
-    assert_int_equal(s->run_end_us, 0);
+    assert_int_equal(s->job_start_us, 9000);
+    assert_int_equal(s->job_end_us, 0);
 }
 
 VIEW_TEST(a_late_document_corrects_the_end_of_a_run)
@@ -90,13 +90,13 @@ VIEW_TEST(a_late_document_corrects_the_end_of_a_run)
     tell(PEER_EV_START, 2, 1100);
     tell(PEER_EV_DONE, 1, 2000);
     update(true);
-    assert_int_equal(s->failed, 0); /* the other one looks cancelled */
-    assert_int_equal(s->active, 0);
+    assert_int_equal(s->failed_count, 0); /* the other one looks cancelled */
+    assert_int_equal(s->active_count, 0);
     tell(PEER_EV_DONE, 2, 5000);
     update(true);
-    assert_int_equal(s->run_end_us, 5000);
-    assert_int_equal(s->done, 2);
-    assert_int_equal(s->failed, 0);
+    assert_int_equal(s->job_end_us, 5000);
+    assert_int_equal(s->done_count, 2);
+    assert_int_equal(s->failed_count, 0);
 }
 
 VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
@@ -108,8 +108,8 @@ VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
     tell(PEER_EV_DROPPED, 4, 3000); /* had not begun: it gets no row, as there may be thousands */
     tell(PEER_EV_FAILED, 3, 4000);
     update(true);
-    assert_int_equal(s->done, 1);
-    assert_int_equal(s->failed, 1);
+    assert_int_equal(s->done_count, 1);
+    assert_int_equal(s->failed_count, 1);
     assert_int_equal(v->board.content.transfers.count, 3);
     const struct snap_transfer *failed = rows_at(&v->board.content.transfers, 1);
     assert_string_equal(shared_text_str(failed->failure_keyword), "cancelled");
@@ -119,8 +119,8 @@ VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
     tell(PEER_EV_FAILED, 2, 6000);
     tell(PEER_EV_DONE, 4, 6000);
     update(true);
-    assert_int_equal(s->done, 2);
-    assert_int_equal(s->failed, 2);
+    assert_int_equal(s->done_count, 2);
+    assert_int_equal(s->failed_count, 2);
 }
 
 static void tell_complete(size_t files, int64_t begin_us, int64_t end_us)
@@ -143,10 +143,10 @@ VIEW_TEST(a_run_lasts_from_its_first_download_to_its_last_saved_rfc)
         update(looks == 1);
         tell_complete(1, at_us + 800, at_us + 2100);
         update(true);
-        assert_int_equal(s->run_start_us, at_us + 900);
-        assert_int_equal(s->run_end_us, at_us + 2000);
-        assert_int_equal(s->run_done, 1);
-        assert_int_equal(s->run_failed, 1);
+        assert_int_equal(s->job_start_us, at_us + 900);
+        assert_int_equal(s->job_end_us, at_us + 2000);
+        assert_int_equal(s->job_done_count, 1);
+        assert_int_equal(s->job_failed_count, 1);
     }
 }
 
@@ -164,10 +164,10 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_request_to_the_last_sa
         tell(PEER_EV_DONE, 3 + looks, at_us + 4000);
         tell_complete(1, at_us + 500, at_us + 4100);
         update(true);
-        assert_int_equal(s->run_start_us, at_us + 1000);
-        assert_int_equal(s->run_end_us, at_us + 4000);
-        assert_int_equal(s->run_done, 2);
-        assert_int_equal(s->bytes, 2 * 1000);
+        assert_int_equal(s->job_start_us, at_us + 1000);
+        assert_int_equal(s->job_end_us, at_us + 4000);
+        assert_int_equal(s->job_done_count, 2);
+        assert_int_equal(s->job_bytes, 2 * 1000);
         assert_int_equal(s->individual_sum_us, 2 * 500);
     }
 
@@ -179,9 +179,9 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_request_to_the_last_sa
     tell(PEER_EV_DONE, 6, 23000);
     update(true);
     tell_complete(1, 21500, 23100);
-    assert_int_equal(s->run_start_us, 21000);
-    assert_int_equal(s->run_end_us, 23000);
-    assert_int_equal(s->run_done, 2);
+    assert_int_equal(s->job_start_us, 21000);
+    assert_int_equal(s->job_end_us, 23000);
+    assert_int_equal(s->job_done_count, 2);
 }
 
 VIEW_TEST(a_get_that_brings_nothing_is_not_counted_with_the_one_before)
@@ -193,11 +193,11 @@ VIEW_TEST(a_get_that_brings_nothing_is_not_counted_with_the_one_before)
     tell(PEER_EV_FAILED, 2, 6000);
     tell_complete(0, 5000, 6100);
     update(true);
-    assert_int_equal(s->run_start_us, 6000);
-    assert_int_equal(s->run_end_us, 6000);
-    assert_int_equal(s->run_total, 1);
-    assert_int_equal(s->run_failed, 1);
-    assert_int_equal(s->bytes, 0);
+    assert_int_equal(s->job_start_us, 6000);
+    assert_int_equal(s->job_end_us, 6000);
+    assert_int_equal(s->job_total_count, 1);
+    assert_int_equal(s->job_failed_count, 1);
+    assert_int_equal(s->job_bytes, 0);
 }
 
 VIEW_TEST(a_timer_runs_from_the_first_request_whichever_holder_brings_the_document)
@@ -226,8 +226,8 @@ VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)
     lock_release(&v->lock);
     count(1, false);
     assert_int_equal(row(1)->state, SNAP_TRANSFER_QUEUED);
-    assert_int_equal(s->active, 0);
-    assert_int_equal(s->queued, 1);
+    assert_int_equal(s->active_count, 0);
+    assert_int_equal(s->queued_count, 1);
     tell(PEER_EV_START, 1, 5000);
     assert_int_equal(row(1)->state, SNAP_TRANSFER_ACTIVE);
     assert_int_equal(row(1)->start_us, 1000);
@@ -236,32 +236,32 @@ VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)
 VIEW_TEST(the_whole_of_a_run_counts_each_document_once)
 {
     count(4, false);
-    assert_int_equal(s->run_total, 4);
-    assert_int_equal(s->run_done, 0);
+    assert_int_equal(s->job_total_count, 4);
+    assert_int_equal(s->job_done_count, 0);
     for (uint32_t rfc = 1; rfc <= 3; rfc++)
         tell(PEER_EV_START, rfc, 1000);
     tell(PEER_EV_DONE, 1, 2000);
     tell(PEER_EV_FAILED, 2, 2000);
     count(2, false);
-    assert_int_equal(s->run_total, 4);
-    assert_int_equal(s->run_done, 1);
-    assert_int_equal(s->run_failed, 1);
+    assert_int_equal(s->job_total_count, 4);
+    assert_int_equal(s->job_done_count, 1);
+    assert_int_equal(s->job_failed_count, 1);
 
     /* The one that failed is tried again. */
     tell(PEER_EV_START, 2, 3000);
     count(3, false);
-    assert_int_equal(s->run_total, 4);
-    assert_int_equal(s->run_failed, 0);
+    assert_int_equal(s->job_total_count, 4);
+    assert_int_equal(s->job_failed_count, 0);
 
     for (uint32_t rfc = 2; rfc <= 4; rfc++)
         tell(PEER_EV_DONE, rfc, 5000);
     update(true);
-    assert_int_equal(s->run_done, 4);
-    assert_int_equal(s->run_total, 4);
+    assert_int_equal(s->job_done_count, 4);
+    assert_int_equal(s->job_total_count, 4);
     /* The next run counts anew, also before its first request. */
     count(7, false);
-    assert_int_equal(s->run_done, 0);
-    assert_int_equal(s->run_total, 7);
+    assert_int_equal(s->job_done_count, 0);
+    assert_int_equal(s->job_total_count, 7);
 }
 
 VIEW_TEST(the_queue_has_rows_until_its_documents_start_or_are_cancelled)
@@ -290,15 +290,15 @@ VIEW_TEST(the_queue_has_rows_until_its_documents_start_or_are_cancelled)
     assert_int_equal(rows->count, 7);
     assert_int_equal(row(7)->state, SNAP_TRANSFER_DONE);
     assert_int_equal(row(3)->state, SNAP_TRANSFER_QUEUED);
-    assert_int_equal(s->done, 2);
-    assert_int_equal(s->active, 0);
+    assert_int_equal(s->done_count, 2);
+    assert_int_equal(s->active_count, 0);
 
     lock_acquire(&v->lock);
     view_queue_locked(v, 9, 9000); /* the user wants it again */
     lock_release(&v->lock);
     assert_int_equal(row(9)->state, SNAP_TRANSFER_QUEUED);
     update(false);
-    assert_int_equal(s->failed, 0);
+    assert_int_equal(s->failed_count, 0);
 }
 
 VIEW_TEST(nothing_is_kept_for_a_screen_that_nobody_opens)
@@ -310,7 +310,7 @@ VIEW_TEST(nothing_is_kept_for_a_screen_that_nobody_opens)
     tell(PEER_EV_START, 2, later_us);
     update(false);
     assert_int_equal(v->board.content.transfers.count, 0);
-    assert_int_equal(s->done, 0);
+    assert_int_equal(s->done_count, 0);
 }
 
 VIEW_TEST(the_log_names_peers_as_the_peer_index_does)
@@ -330,7 +330,7 @@ VIEW_TEST(the_log_names_peers_as_the_peer_index_does)
         view_label_log_locked(v);
         lock_release(&v->lock);
         for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
-            const struct snap_line *line = rows_at(&v->board.content.log, i);
+            const struct snap_log_line *line = rows_at(&v->board.content.log, i);
             assert_string_equal(shared_text_str(line->text), lines[i][1]);
         }
     }

@@ -164,7 +164,7 @@ static bool is_shown_dead(void)
     struct snapshot *s = rs_snapshot(rs);
     assert_int_equal(s->content.records.count, 1);
     const struct snap_record *r = rows_at(&s->content.records, 0);
-    const bool is_dead = r->dead;
+    const bool is_dead = r->is_dead;
     snapshot_unref(s);
     return is_dead;
 }

@@ -106,28 +106,28 @@ TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
     const uint64_t cookie = join();
 
     for (size_t i = 0; i < sizeof(sent) / sizeof(sent[0]); i++) {
-        const int64_t before = look()->rs.requests[sent[i].kind];
+        const int64_t before = look()->rs.request_counts[sent[i].kind];
 
         for (int n = 0; n < sent[i].times; n++)
             assert_in_range(ask_anew(sent[i].method, cookie, "Port: 20001\r\n"), 200, 204);
-        assert_int_equal(look()->rs.requests[sent[i].kind], before + sent[i].times);
+        assert_int_equal(look()->rs.request_counts[sent[i].kind], before + sent[i].times);
     }
     const struct snap_record *row = rows_at(&look()->records, 0);
 
-    assert_int_equal(row->registrations, 3);
-    assert_true(row->active);
+    assert_int_equal(row->registration_count, 3);
+    assert_true(row->is_active);
     assert_in_range((row->expires_us - clock_mono_us()) / CLOCK_US_PER_S, 7000, 7201);
     assert_in_range(clock_wall_s() - row->last_registered_s, 0, 200);
-    assert_int_equal(look()->rs.active, 1);
+    assert_int_equal(look()->rs.active_peer_count, 1);
     assert_int_equal(ask_anew("KEEP-ALIVE", 7, ""), 401);
-    assert_int_equal(look()->rs.errors, 1);
+    assert_int_equal(look()->rs.error_count, 1);
     assert_true(look()->rs.load.connections > 0);
 
     skipped_s += 7202;
     row = rows_at(&look()->records, 0);
-    assert_false(row->active);
-    assert_int_equal(look()->rs.active, 0);
-    assert_int_equal(look()->rs.known, 1);
+    assert_false(row->is_active);
+    assert_int_equal(look()->rs.active_peer_count, 0);
+    assert_int_equal(look()->rs.known_peer_count, 1);
 }
 
 #define DAY_S INT64_C(86400)

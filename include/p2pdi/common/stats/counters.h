@@ -73,8 +73,8 @@
 
 /* A per-second sum or maximum. It may be slightly off at the boundary between seconds. */
 struct stats_window {
-    _Atomic(int64_t) second;
-    _Atomic(uint64_t) current, previous;
+    _Atomic(int64_t) current_second;
+    _Atomic(uint64_t) current_value, previous_value;
     _Atomic(uint64_t) total; /* the sum of all stats_window_add calls */
 };
 void stats_window_add(struct stats_window *w, uint64_t n);
@@ -84,7 +84,7 @@ struct stats_counters {
 #define X(name, kind, help) _Atomic(int64_t) name;
     STATS_MAP(X)
 #undef X
-    struct stats_window workers_busy, sent, downloaded, tunnelled;
+    struct stats_window workers_busy, sent_bytes, downloaded_bytes, tunnelled_bytes;
 };
 
 /* The load of a peer or RS. Rates are bytes on the wire in the last full second. */
@@ -93,8 +93,8 @@ struct stats_load {
     uint64_t workers_busy; /* peak number of busy workers since the last full second began */
     uint64_t downloaders, downloaders_busy, paused;
     uint64_t down_bps, up_bps;
-    /* RS only; its up_limit_bps limits the tunnels. */
-    uint64_t tunnels, tunnels_possible, tunnel_bps;
+    /* RS only. For an RS, up_limit_bps is the rate limit of its tunnels. */
+    uint64_t tunnels, tunnels_max, tunnel_bps;
     uint64_t down_limit_bps, up_limit_bps; /* 0: no limit */
 };
 struct stats_load stats_load(const struct stats_counters *s);

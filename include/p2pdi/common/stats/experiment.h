@@ -51,23 +51,23 @@ bool experiment_parse_tasks(struct slice s, unsigned *out);
 /* One document that a peer downloaded. */
 struct experiment_file {
     uint32_t rfc;
-    uint32_t holder; /* the peer that sent the document: 0 is P0 */
+    uint32_t holder_index; /* the peer that sent the document: 0 is P0 */
     uint64_t bytes, wire_bytes;
     int64_t duration_us;   /* from the request until the document had arrived and was verified */
     int64_t verified_us;   /* when the document was verified, since the run's start */
-    int64_t individual_us; /* the individual time: duration_us minus the wait behind other files */
+    int64_t individual_us; /* duration_us minus the time queued behind other files */
     int64_t published_us;  /* when the document was safe on disk and offered to others */
     bool is_relayed;       /* relayed by the leader, from one guest to another */
 };
 
 struct experiment_peer {
     struct experiment_file *files; /* in order of arrival; owned */
-    size_t count;
+    size_t file_count;
     int64_t elapsed_us; /* from the common start to this peer's last document; 0 if it got none */
 };
 
 /* The bottleneck link of a round. The round takes at least bytes / bps. */
-struct experiment_link {
+struct experiment_bottleneck {
     char name[40]; /* "from P0", "to P1's computer" */
     uint64_t bytes, bps;
     int64_t duration_us;
@@ -75,15 +75,16 @@ struct experiment_link {
 
 struct experiment_run {
     enum experiment_task task;
-    struct experiment_peer peer[EXPERIMENT_PEERS_MAX]; /* the first experiment.peers are used */
+    /* the first experiment.peer_count are used */
+    struct experiment_peer peer[EXPERIMENT_PEERS_MAX];
     int64_t interrupted_us; /* when the run was interrupted, since its start; 0: it finished */
     int64_t lower_bound_us; /* the minimum time that the links allowed; 0: unknown */
-    /* Each round's bottleneck; their times give lower_bound_us. */
-    struct experiment_link bottlenecks[EXPERIMENT_PEERS_MAX];
-    size_t rounds;
-    int64_t skew_us; /* the maximum difference between the computers' start signals */
+    /* The bottleneck of each round; lower_bound_us is computed from their durations. */
+    struct experiment_bottleneck bottlenecks[EXPERIMENT_PEERS_MAX];
+    size_t round_count;
+    int64_t start_skew_us; /* the maximum difference between the computers' start signals */
     /* For each computer, a bit for each guest that it reaches through a tunnel. */
-    uint64_t tunnelled[EXPERIMENT_COMPUTERS_MAX];
+    uint64_t tunnel_masks[EXPERIMENT_COMPUTERS_MAX];
     bool is_tunnel_limited; /* lower_bound_us would be lower without tunnels */
 };
 
@@ -121,32 +122,32 @@ struct experiment_recording {
     char failure[DI_LONG_WHY_SIZE]; /* if not "", why the members below are invalid */
     /* Tab-separated tables of sanitised text. The first row has the headings. */
     struct buf peer_index, rfc_index;
-    size_t entries, entries_shown; /* in the full RFC index, and in rfc_index */
+    size_t entry_count, shown_entry_count; /* in the full RFC index, and in rfc_index */
     struct experiment_exchange exchange[EXPERIMENT_EXCHANGES];
 };
 
 struct experiment {
-    char machine[160];   /* "Linux 6.1 x86_64, 2 CPUs: Intel ..." */
-    char version[64];    /* p2pdi's version */
-    char documents[256]; /* "60 RFCs from DIR", "60 generated documents" */
-    int64_t started_s;   /* wall clock */
+    char machine[160];               /* "Linux 6.1 x86_64, 2 CPUs: Intel ..." */
+    char version[64];                /* p2pdi's version */
+    char documents_description[256]; /* "60 RFCs from DIR", "60 generated documents" */
+    int64_t started_s;               /* wall clock */
     uint64_t seed;
     uint64_t up_bps; /* each peer's upload limit in bytes per second; 0: none */
-    size_t peers;
-    size_t files; /* documents that each downloading peer gets in a run */
+    size_t peer_count;
+    size_t files_per_peer; /* documents that each downloading peer gets in a run */
     struct experiment_run *runs[EXPERIMENT_TASKS]; /* by task; NULL if not completed; owned */
     /* An interrupted run with its partial results, or NULL; owned. */
-    struct experiment_run *interrupted;
+    struct experiment_run *interrupted_run;
     struct experiment_recording *recording; /* NULL: no recording was attempted; owned */
     /* The times of all runs of a task, in order. `runs` holds the one with the median time. */
     int64_t repeat_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
-    size_t repeats[EXPERIMENT_TASKS];
-    size_t computers; /* 0: all peers ran on this machine; otherwise the first is the leader */
+    size_t repeat_counts[EXPERIMENT_TASKS];
+    size_t computer_count; /* 0: all peers ran on this machine; otherwise the first is the leader */
     struct experiment_computer computer[EXPERIMENT_COMPUTERS_MAX];
     size_t lost_computer; /* the computer whose failure aborted the experiment; 0: none */
     char failure[512];    /* why the experiment ended early; "": it is complete */
-    /* The minimum time of a repeat without lost_computer; 0: unknown. */
-    int64_t without_lost_us;
+    /* The minimum duration if the experiment is repeated without lost_computer; 0: unknown. */
+    int64_t min_us_without_lost_computer;
     bool shares_channel; /* a shared channel, as on Wi-Fi, has probably slowed the peers */
     /* A forecast for repeating the experiment with the upload limit experiment_fair_up_bps. */
     struct {
@@ -160,10 +161,10 @@ struct experiment {
 /* Returns the computer that runs a peer. Peers are assigned round-robin, so the leader has P0. */
 static inline size_t experiment_peer_computer(const struct experiment *e, size_t peer)
 {
-    return e->computers == 0 ? 0 : peer % e->computers;
+    return e->computer_count == 0 ? 0 : peer % e->computer_count;
 }
-/* The time of the slowest peer. */
-int64_t experiment_run_us(const struct experiment_run *run);
+/* Returns the duration of the run, which is the time of its slowest peer. */
+int64_t experiment_run_duration_us(const struct experiment_run *run);
 /* Returns the bytes that the leader relayed between guests. Accepts NULL. */
 uint64_t experiment_relayed_bytes(const struct experiment_run *run);
 /* Have tunnels raised the minimum possible time of any run? */
@@ -194,13 +195,13 @@ enum experiment_phase {
 struct experiment_progress {
     enum experiment_task task;
     enum experiment_phase phase;
-    size_t run, runs;        /* the number of this run, from 1, and the number of all runs */
-    size_t peers;            /* the number of peers, each of which gets a bar */
-    size_t registered;       /* peers that have registered with the RS */
-    size_t files;            /* documents that each downloading peer gets */
-    int64_t min_duration_us; /* the minimum total time of all runs; 0: unknown */
-    int64_t elapsed_us;      /* since the run's start */
-    uint64_t up_bps;         /* each peer's upload limit in bytes per second; 0: none */
+    size_t run_number, run_count; /* run_number counts from 1 */
+    size_t peer_count;            /* each peer gets a progress bar */
+    size_t registered_count;      /* peers that have registered with the RS */
+    size_t files_per_peer;        /* documents that each downloading peer gets */
+    int64_t min_duration_us;      /* the minimum total time of all runs; 0: unknown */
+    int64_t elapsed_us;           /* since the run's start */
+    uint64_t up_bps;              /* each peer's upload limit in bytes per second; 0: none */
     struct {
         size_t done_count;   /* documents that this peer has received */
         uint64_t bytes;      /* bytes that this peer has received */

@@ -39,7 +39,7 @@ const char *shared_text_str(const struct shared_text *t); /* "" for NULL */
 
 /* The size of a table's rows, and the offsets of the pointers to shared texts in a row. */
 struct rows_type {
-    size_t size;
+    size_t row_size;
     size_t text_count;
     size_t text_offsets[4];
 };
@@ -52,15 +52,16 @@ void row_set_text(const struct rows_type *t, void *row, size_t i, struct shared_
 struct rows_chunk;
 
 /*
- * A table, or a snapshot of one. Rows are unordered. `first` counts the rows dropped from the
- * front, so that first + i is a row's permanent number. `version` changes on every modification.
+ * A table, or a snapshot of one. Rows are unordered. `first_row_number` counts the rows dropped
+ * from the front, so that first_row_number + i is the permanent number of row i. `version` changes
+ * on every modification.
  */
 struct rows {
     const struct rows_type *type;
     struct rows_chunk **chunks;
     size_t chunk_count, chunk_cap;
     size_t count;
-    uint64_t first;
+    uint64_t first_row_number;
     uint64_t version;
 };
 
@@ -81,11 +82,11 @@ void rows_clear(struct rows *r);
 /* Drops whole chunks from the front, leaving fewer than max + ROWS_PER_CHUNK rows. */
 void rows_drop_front(struct rows *r, size_t max);
 /* Initialises *out to share all chunks of r. May fail with DI_NOMEM. */
-enum di_err rows_share(const struct rows *r, struct rows *out) DI_MUST_CHECK;
+enum di_err rows_snapshot(const struct rows *r, struct rows *out) DI_MUST_CHECK;
 /*
- * Is another pass over a table of `count` rows due? The last pass was age_us ago, and took cost_us.
- * Small tables are always due; large ones get only a small share of the time.
+ * Is it time to scan a table of `count` rows again? The last scan was `age_us` ago, and took
+ * `cost_us`. Small tables are always due; large ones get only a small share of the time.
  */
-bool rows_is_pass_due(size_t count, int64_t age_us, int64_t cost_us);
+bool rows_is_scan_due(size_t count, int64_t age_us, int64_t cost_us);
 
 #endif

@@ -109,7 +109,7 @@ bool classroom_wait(struct experiment_runner *runner, size_t machines, struct ev
 
 void classroom_report_tunnelled(const struct experiment_progress *p, struct events *e)
 {
-    for (size_t i = 0; i < p->peers; i++) {
+    for (size_t i = 0; i < p->peer_count; i++) {
         bool is_new = p->peer[i].is_relayed;
 
         for (size_t k = 0; k < i; k++)
@@ -149,7 +149,7 @@ void classroom_format_fair_command(const struct options *o, struct experiment *x
 static void print_repeat_prompt(const struct experiment *x, struct events *e)
 {
     const int64_t least_us =
-        x->lost_computer != 0 ? x->without_lost_us : x->fair_repeat.min_duration_us;
+        x->lost_computer != 0 ? x->min_us_without_lost_computer : x->fair_repeat.min_duration_us;
     const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
     char time[EXPERIMENT_TIME_SIZE];
 
@@ -177,7 +177,7 @@ bool classroom_ask_to_repeat(struct experiment_runner *runner, size_t machines,
 
     if (e->level == EVENTS_QUIET)
         return false;
-    for (size_t c = 1; c < x->computers; c++) {
+    for (size_t c = 1; c < x->computer_count; c++) {
         if (c != x->lost_computer)
             guests.computers[guests.count++] = x->computer[c];
     }

@@ -63,7 +63,7 @@ static void show_progress(void *arg, const struct experiment_progress *progress)
     if (s->events->json || s->events->level == EVENTS_QUIET)
         return;
     report_step(step, progress);
-    if (progress->run == 1 && progress->phase == EXPERIMENT_RUNNING &&
+    if (progress->run_number == 1 && progress->phase == EXPERIMENT_RUNNING &&
         strcmp(step, s->last_step) != 0)
         classroom_report_tunnelled(progress, s->events);
     if (progress_is_supported())
@@ -217,9 +217,10 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
  */
 static void print_partial_report(struct events *e, const struct experiment *x, bool is_demo)
 {
-    if (x->interrupted == NULL && signals_exit_code() == 0 && experiment_completed_count(x) == 0)
+    if (x->interrupted_run == NULL && signals_exit_code() == 0 &&
+        experiment_completed_count(x) == 0)
         return;
-    if (x->interrupted == NULL && experiment_completed_count(x) == 0)
+    if (x->interrupted_run == NULL && experiment_completed_count(x) == 0)
         events_info(e, "interrupted before the first document arrived");
     else if (!e->json)
         print_report(e, x, is_demo);
