@@ -75,7 +75,8 @@ void host_name_thread(const char *name)
 }
 
 /*
- * macOS has only this background state for a single thread. PRIO_PROCESS would lower all threads.
+ * Uses the background state, the only per-thread priority on macOS. PRIO_PROCESS would lower all
+ * threads.
  */
 void host_lower_thread_priority(int nice)
 {
@@ -121,7 +122,7 @@ void host_mount_point(const char *path, char out[PATH_MAX])
     (void)strlcpy(out, path, PATH_MAX);
     for (char *slash; (slash = strrchr(out, '/')) != NULL; *slash = '\0') {
         if (statfs(out, &fs) == 0) {
-            /* The user data volume is mounted somewhere other than its paths suggest. */
+            /* The mount point of the user data volume is not a prefix of the paths on it. */
             const bool is_above = strncmp(path, fs.f_mntonname, strlen(fs.f_mntonname)) == 0;
 
             (void)strlcpy(out, is_above ? fs.f_mntonname : "/", PATH_MAX);

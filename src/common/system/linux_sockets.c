@@ -10,8 +10,8 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
-#define ESTABLISHED 1  /* a value of tcpi_state, which only <netinet/tcp.h> names */
-#define SETTLE_MS 1000 /* the wait for further netlink messages about one change of routes */
+#define ESTABLISHED 1  /* TCP_ESTABLISHED, which only <netinet/tcp.h> defines */
+#define SETTLE_MS 1000 /* how long to wait for more netlink messages about the same route change */
 
 const int system_send_more = MSG_MORE;
 const bool system_shares_multicast_groups = true;
@@ -128,7 +128,7 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
 /* ---- address changes and system sleep -------------------------------------------------------- */
 
 /* Arms a timer that never expires, but is cancelled when the clock is set or the machine wakes. */
-static void arm_clock(struct machine_watch *w)
+static void arm_clock_change_timer(struct machine_watch *w)
 {
     const struct itimerspec never = {.it_value.tv_sec = INT_MAX};
     const int flags = TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET;
@@ -153,7 +153,7 @@ int machine_watch_start(struct machine_watch *w)
     if (w->routes_fd < 0)
         return -1;
     w->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-    arm_clock(w);
+    arm_clock_change_timer(w);
     return bind(w->routes_fd, (const struct sockaddr *)&groups, sizeof(groups));
 }
 
@@ -175,7 +175,7 @@ bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
     *woke = fds[1].revents != 0;
     if (*woke) {
         (void)!read(w->clock_fd, bytes, sizeof(uint64_t));
-        arm_clock(w);
+        arm_clock_change_timer(w);
     }
     return true;
 }

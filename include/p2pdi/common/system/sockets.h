@@ -15,8 +15,8 @@ int system_accept(int fd, struct sockaddr *from, socklen_t *len);
 
 /* Hints, which a system may ignore. */
 enum socket_hint {
-    SOCKET_WILL_CLOSE,  /* the last packet may wait for the close */
-    SOCKET_WILL_CONNECT /* bind may leave the choice of the port to connect */
+    SOCKET_WILL_CLOSE,  /* the last packet may be delayed until close */
+    SOCKET_WILL_CONNECT /* bind may defer the choice of a port until connect */
 };
 void system_socket_hint(int fd, enum socket_hint hint);
 extern const int system_send_more; /* sendmsg flag: more bytes follow immediately */

@@ -54,7 +54,10 @@ bool system_root_can_use_any_file(bool is_sticky);
 int system_poll(struct pollfd *fds, size_t count, int64_t wait_us);
 int system_pipe(int ends[2]);
 
-/* Wakes a thread that polls: fd is readable from wake_fd_signal until wake_fd_clear. It may be copied. */
+/*
+ * Wakes a polling thread: `fd` is readable from wake_fd_signal until wake_fd_clear. The struct may
+ * be copied.
+ */
 struct wake_fd {
     int fd, write_fd;
 };
@@ -107,8 +110,8 @@ FILE *system_scratch_file(void);
 /* Syncs all files on the disk that holds fd. */
 int system_sync_disk(int fd);
 /*
- * Starts a file's write-back. With should_wait, waits for one already started, and reports a failed
- * write.
+ * Starts writing a file's dirty pages to disk. With `should_wait`, instead waits for a write-back
+ * that has already started, and reports a failed write.
  */
 int system_write_back(int fd, bool should_wait);
 
