@@ -275,10 +275,10 @@ static void query_peer(struct survey_peer *p)
  */
 static bool are_offered_locked(const struct survey *s, struct slice holds)
 {
-    struct wire_holds held = wire_holds_begin(holds);
-    while (wire_holds_next(&held))
-        for (uint32_t rfc = held.first; rfc <= held.last; rfc++)
-            if (wire_holds_has(&held, rfc) && !number_set_has(&s->offered, rfc))
+    struct wire_holds_cursor held = wire_holds_begin(holds);
+    while (wire_holds_next_range(&held))
+        for (uint32_t rfc = held.first_rfc; rfc <= held.last_rfc; rfc++)
+            if (wire_holds_has_rfc(&held, rfc) && !number_set_has(&s->offered, rfc))
                 return false;
     return !held.is_malformed;
 }
@@ -288,7 +288,7 @@ static void on_holds(void *arg, const struct wire_peer_row *row, struct slice ho
     struct survey *s = arg;
     lock_acquire(&s->lock);
     for (struct survey_peer *p = s->peers; p < s->peers + s->lookup->peer_count; p++)
-        if (!p->is_finished && !row->dead && addr_equal(&p->row->addr, &row->addr) &&
+        if (!p->is_finished && !row->is_dead && addr_equal(&p->row->addr, &row->addr) &&
             p->row->tunnel.tag == row->tunnel.tag)
             p->has_nothing_new |= are_offered_locked(s, holds);
     lock_release(&s->lock);

@@ -53,7 +53,7 @@ static bool was_answered(const struct discovery *f, uint64_t nonce)
  */
 static bool is_for_us(struct slice query)
 {
-    struct slice name = wire_find_key_name(query);
+    struct slice name = wire_discovery_key_name(query);
 
     if (net_keys_are_used())
         return net_keys_contains(name);
@@ -62,12 +62,13 @@ static bool is_for_us(struct slice query)
 
 static void handle_query(struct discovery *f, struct slice message, const struct addr *from)
 {
-    char text[WIRE_FIND_SIZE];
+    char text[WIRE_DISCOVERY_SIZE];
     uint64_t nonce = 0;
 
-    if (!wire_find_parse_request(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
+    if (!wire_discovery_parse_request(message, &nonce) || !is_for_us(message) ||
+        was_answered(f, nonce))
         return;
-    size_t len = wire_find_format_response(nonce, f->port, text);
+    size_t len = wire_discovery_format_response(nonce, f->port, text);
     if (!bucket_take(&f->bucket, REPLY_BYTES, clock_mono_us()) ||
         !net_multicast_reply(f->group, from, text, len))
         return;
@@ -78,7 +79,7 @@ static void handle_query(struct discovery *f, struct slice message, const struct
 static void run_responder(void *arg)
 {
     struct discovery *f = arg;
-    char message[WIRE_FIND_SIZE];
+    char message[WIRE_DISCOVERY_SIZE];
     enum di_err err = DI_OK;
 
     while (err != DI_CANCELLED) {
@@ -111,7 +112,7 @@ enum di_err discovery_start(const struct addr *listen, struct discovery **out)
     bucket_set_burst(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
     enum di_err err = net_waker_new(&f->stop_waker);
     if (err == DI_OK)
-        err = net_multicast_open(listen, WIRE_FIND_PORT, &f->group);
+        err = net_multicast_open(listen, WIRE_DISCOVERY_PORT, &f->group);
     if (err == DI_OK) {
         if (net_monitor_start(on_changed, f, &f->monitor) != DI_OK)
             f->monitor = NULL;

@@ -71,13 +71,13 @@ static void write_row(struct buf *b, const struct peer_record *r)
 {
     struct wire_peer_row row = {
         .addr = r->addr,
-        .peer = r->peer_id,
-        .active = r->is_active,
-        .dead = r->is_dead,
+        .peer_id = r->peer_id,
+        .is_active = r->is_active,
+        .is_dead = r->is_dead,
         .holds = r->holds,
         .tunnel = {.tag = r->tunnel_tag, .rtt_us = r->rtt_us},
         .ttl_s = r->ttl_s,
-        .registrations = r->registration_count,
+        .registration_count = r->registration_count,
         .last_registered_s = r->last_registered_s,
         .reachable = reachable_of(r),
     };

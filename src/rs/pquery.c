@@ -220,7 +220,7 @@ void rs_on_pquery(struct service_request *q)
         .remote = *server_conn_remote(q->conn),
     };
     changes_copy_version(k.rows.since_version,
-                         w->since); /* a version that is too long cannot be ours */
+                         w->since_version); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
         struct peer_record self = {0};
         enum di_err err = registry_renew(rs_of(q)->registry, w, NULL, &self);

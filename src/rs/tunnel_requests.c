@@ -57,8 +57,8 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
     struct peer_record r;
 
     lock_acquire(&g->lock);
-    const bool is_found =
-        peer_index_find_tunnel(g->index, q->parsed->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
+    const bool is_found = peer_index_find_tunnel(g->index, q->parsed->peer_id, q->now_us,
+                                                 clock_wall_s(), &r) == DI_OK;
     const bool is_alive = is_found && r.is_active && !r.is_dead;
     const bool serves_by_tunnel =
         is_alive && r.addr.port == q->parsed->port && may_pick_up_locked(g, &r);

@@ -23,7 +23,7 @@ static void measure_request(const char *name, const char *head)
 
     for (int i = 0; i < ROUNDS; i++) {
         struct wire_frame f = {0};
-        sink += (unsigned)wire_request_frame(&f, head, len);
+        sink += (unsigned)wire_frame_request(&f, head, len);
     }
     frame_ns = ns_each(start_us);
     start_us = clock_mono_us();
@@ -44,7 +44,7 @@ static void measure_rows(void)
                                  .size_bytes = 83000,
                                  .title = "Content-Centric Networking (CCNx) Messages"};
     struct buf out;
-    struct wire_rows c = {0};
+    struct wire_rows_cursor c = {0};
     int64_t start_us = clock_mono_us();
     double format_ns;
 
@@ -57,7 +57,7 @@ static void measure_rows(void)
     while (wire_index_rows_next(&c, (struct slice){buf_bytes(&out), out.len}, &row))
         sink++;
     printf("%-12s %4zu bytes   format %4.0f ns   parse %5.0f ns%s\n", "index row", out.len / ROUNDS,
-           format_ns, ns_each(start_us), c.fault[0] == '\0' ? "" : " (failed)");
+           format_ns, ns_each(start_us), c.error_text[0] == '\0' ? "" : " (failed)");
     buf_fini(&out);
 }
 

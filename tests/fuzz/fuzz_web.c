@@ -41,7 +41,7 @@ static void read_request(struct slice head)
     struct wire_fault fault;
     struct page_request visit;
 
-    if (wire_request_frame(&frame, head.p, head.n) != WIRE_COMPLETE ||
+    if (wire_frame_request(&frame, head.p, head.n) != WIRE_COMPLETE ||
         wire_request_parse(head.p, frame.head_len, &request, &fault) != 0 ||
         request.form != WIRE_HTTP)
         return;

@@ -15,16 +15,16 @@ static void must_begin_with(struct slice all, const char *text, size_t n)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice all = {(const char *)data, size};
-    char text[WIRE_FIND_SIZE];
+    char text[WIRE_DISCOVERY_SIZE];
     uint64_t nonce = 0;
     uint16_t port = 0;
 
-    if (wire_find_parse_request(all, &nonce))
-        must_begin_with(all, text, wire_find_format_request(nonce, text));
-    if (wire_find_parse_response(all, &nonce, &port)) {
+    if (wire_discovery_parse_request(all, &nonce))
+        must_begin_with(all, text, wire_discovery_format_request(nonce, text));
+    if (wire_discovery_parse_response(all, &nonce, &port)) {
         if (port == 0)
             abort();
-        must_begin_with(all, text, wire_find_format_response(nonce, port, text));
+        must_begin_with(all, text, wire_discovery_format_response(nonce, port, text));
     }
     return 0;
 }

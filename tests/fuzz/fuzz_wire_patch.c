@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Writes the valid rows of the text as a holder would: ascending, and with its own address. */
 static void write_index(struct buf *out, struct slice text, const struct addr *holder)
 {
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     struct wire_index_row row;
 
     wire_index_header_format(out);
@@ -31,16 +31,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct addr holder = addr_ipv4(192, 0, 2, 1, 20001);
     struct slice second,
         first = slice_split((struct slice){(const char *)data, size}, '\f', &second);
-    struct wire_base base;
+    struct wire_patch_base base;
     struct buf table, patch, restored;
-    struct buf *all[] = {&base.table, &base.have, &table, &patch, &restored};
+    struct buf *all[] = {&base.table, &base.have_field, &table, &patch, &restored};
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
         buf_init(all[i], TABLE_MAX);
     write_index(&table, first, &holder);
     buf_append(&base.table, second.p, second.n);
-    wire_have_format(&base.have, second);
-    const uint64_t same = wire_patch_make(&patch, buf_slice(&table), buf_slice(&base.have));
+    wire_have_format(&base.have_field, second);
+    const uint64_t same = wire_patch_make(&patch, buf_slice(&table), buf_slice(&base.have_field));
     wire_patch_apply(&restored, &base, &holder, same, buf_slice(&patch));
     if (!slice_equal(buf_slice(&restored), buf_slice(&table)))
         abort();

@@ -26,7 +26,8 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(slice_equal(a->host, b->host) && slice_equal(a->os, b->os));
     must(a->has_port == b->has_port && a->port == b->port);
     must(a->has_cookie == b->has_cookie && a->cookie == b->cookie);
-    must(same_bytes(a->since, b->since) && a->wait_s == b->wait_s && a->limit == b->limit);
+    must(same_bytes(a->since_version, b->since_version) && a->wait_s == b->wait_s &&
+         a->limit == b->limit);
     must(a->is_scope_own == b->is_scope_own && a->accepted_encodings == b->accepted_encodings);
     must(a->accepts_numbers_delta == b->accepts_numbers_delta);
     must(a->has_dictionary == b->has_dictionary &&
@@ -37,7 +38,7 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(a->if_none_match_any == b->if_none_match_any && a->if_match_any == b->if_match_any);
     must(slice_equal(a->if_none_match, b->if_none_match) && slice_equal(a->if_match, b->if_match));
     must(same_bytes(a->nonce, b->nonce));
-    must(a->has_tunnel_field == b->has_tunnel_field && a->peer == b->peer);
+    must(a->has_tunnel_field == b->has_tunnel_field && a->peer_id == b->peer_id);
 }
 
 /* Inside the bytes parsed, or one of the parser's own constants. */
@@ -64,7 +65,7 @@ static void parse(const char *head, size_t len)
         return;
     must_lie_within(r.target, head, len);
     must_lie_within(r.host, head, len);
-    must_lie_within(r.since, head, len);
+    must_lie_within(r.since_version, head, len);
     must_lie_within(r.if_none_match, head, len);
     must_lie_within(r.if_match, head, len);
     must_lie_within(r.if_range, head, len);
@@ -84,7 +85,7 @@ static void parse(const char *head, size_t len)
     must_say_the_same(&r, &back);
     /* What we write is what we would take; it is longer than what was read by a few blanks at most. */
     if (out.len <= WIRE_HEAD_MAX) {
-        must(wire_request_frame(&f, buf_bytes(&out), out.len) == WIRE_COMPLETE);
+        must(wire_frame_request(&f, buf_bytes(&out), out.len) == WIRE_COMPLETE);
         must(f.head_len == out.len);
     }
     buf_fini(&out);
@@ -94,17 +95,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *bytes = (const char *)data;
     struct wire_frame whole = {0}, pieces = {0};
-    enum wire_parse_status v = wire_request_frame(&whole, bytes, size);
+    enum wire_parse_status v = wire_frame_request(&whole, bytes, size);
     enum wire_parse_status w = WIRE_INCOMPLETE;
     /* The sizes of the pieces come from the bytes, too. */
     size_t step = size > 0 ? 1 + data[size - 1] % (size / 4 + 1) : 1;
 
     for (size_t n = 0; n <= size && w == WIRE_INCOMPLETE;
          n = n < size && n + step > size ? size : n + step) {
-        pieces = (struct wire_frame){.scanned = pieces.scanned};
-        w = wire_request_frame(&pieces, bytes, n);
+        pieces = (struct wire_frame){.scanned_len = pieces.scanned_len};
+        w = wire_frame_request(&pieces, bytes, n);
     }
-    must(v == w && whole.scanned == pieces.scanned && whole.form == pieces.form);
+    must(v == w && whole.scanned_len == pieces.scanned_len && whole.form == pieces.form);
     must(whole.head_len == pieces.head_len && whole.body_len == pieces.body_len);
     must(whole.fault.status == pieces.fault.status);
     must(strcmp(whole.fault.text, pieces.fault.text) == 0);

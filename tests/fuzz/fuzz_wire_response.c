@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *bytes = (const char *)data;
     struct wire_frame whole = {0}, pieces = {0};
-    enum wire_parse_status v = wire_response_frame(&whole, bytes, size);
+    enum wire_parse_status v = wire_frame_response(&whole, bytes, size);
     enum wire_parse_status w = WIRE_INCOMPLETE;
     size_t step = size > 0 ? 1 + data[size - 1] % (size / 4 + 1) : 1;
     struct wire_response r;
@@ -28,10 +28,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     for (size_t n = 0; n <= size && w == WIRE_INCOMPLETE;
          n = n < size && n + step > size ? size : n + step) {
-        pieces = (struct wire_frame){.scanned = pieces.scanned};
-        w = wire_response_frame(&pieces, bytes, n);
+        pieces = (struct wire_frame){.scanned_len = pieces.scanned_len};
+        w = wire_frame_response(&pieces, bytes, n);
     }
-    must(v == w && whole.scanned == pieces.scanned);
+    must(v == w && whole.scanned_len == pieces.scanned_len);
     must(whole.head_len == pieces.head_len && whole.body_len == pieces.body_len);
     must(strcmp(whole.fault.text, pieces.fault.text) == 0);
     must((v == WIRE_MALFORMED) == (whole.fault.status != 0));

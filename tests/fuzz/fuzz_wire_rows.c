@@ -21,7 +21,7 @@ typedef bool rows_again(struct slice body, struct buf *out);
 
 static bool peers_again(struct slice body, struct buf *out)
 {
-    struct wire_rows c = {0};
+    struct wire_rows_cursor c = {0};
     struct wire_peer_row row;
 
     wire_peer_header_format(out);
@@ -30,12 +30,12 @@ static bool peers_again(struct slice body, struct buf *out)
         wire_peer_row_format(out, &row);
     }
     must(c.offset <= body.n);
-    return c.fault[0] == '\0';
+    return c.error_text[0] == '\0';
 }
 
 static bool index_again(struct slice body, struct buf *out)
 {
-    struct wire_rows c = {0};
+    struct wire_rows_cursor c = {0};
     struct wire_index_row row;
 
     wire_index_header_format(out);
@@ -46,7 +46,7 @@ static bool index_again(struct slice body, struct buf *out)
         wire_index_row_format(out, &row);
     }
     must(c.offset <= body.n);
-    return c.fault[0] == '\0';
+    return c.error_text[0] == '\0';
 }
 
 static void check(struct slice body, rows_again *again)
@@ -70,8 +70,8 @@ static void check_numbers(struct slice body)
     struct sha256 editions;
     size_t count = 0;
 
-    for (uint32_t rfc = 0; !wire_numbers_end(rest, &editions); count++) {
-        if (!wire_numbers_next(&rest, &rfc))
+    for (uint32_t rfc = 0; !wire_numbers_delta_end(rest, &editions); count++) {
+        if (!wire_numbers_delta_next(&rest, &rfc))
             return;
         must(rfc > 0 && rfc <= WIRE_RFC_MAX);
     }

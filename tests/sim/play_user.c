@@ -193,7 +193,7 @@ static void syncs(struct host *h, const char *text)
 static void remembers(struct host *h, const char *text)
 {
     struct wire_peer_row row = {
-        .addr = scene_addr(HOLDER), .peer = 1, .active = true, .ttl_s = 7200};
+        .addr = scene_addr(HOLDER), .peer_id = 1, .is_active = true, .ttl_s = 7200};
 
     EXPECT(peer_use_fixed_list(h->proc->peer, &row, strcmp(text, "A") == 0 ? 1 : 0) == DI_OK);
 }

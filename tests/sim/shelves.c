@@ -80,7 +80,7 @@ void shelf_read_index(int host, void (*visit)(void *arg, const struct wire_index
                       void *arg)
 {
     const char *answer = scene_ask(SERVER, host, "GET RFC-Index" V1 "Scope: own\r\n");
-    struct wire_rows rows = {0};
+    struct wire_rows_cursor rows = {0};
     struct wire_index_row row;
 
     EXPECT(scene_has(answer, OK));

@@ -77,7 +77,7 @@ static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     const char *answer = scene_ask(PEER, SERVER, "PQUERY" V1);
     const struct slice body = slice_of(strstr(answer, "\r\n\r\n") + strlen("\r\n\r\n"));
-    struct wire_rows rows = {0};
+    struct wire_rows_cursor rows = {0};
     struct wire_peer_row row;
 
     (void)arg;

@@ -168,7 +168,7 @@ static const char *update(struct list *l, bool has_ttl)
                              ? scene_ask(PEER, SERVER, "PQUERY" V1)
                              : scene_ask(PEER, SERVER, "PQUERY" V1 "Since: %s\r\n", l->version);
     const struct slice body = slice_of(strstr(answer, "\r\n\r\n") + strlen("\r\n\r\n"));
-    struct wire_rows rows = {0};
+    struct wire_rows_cursor rows = {0};
     struct wire_peer_row row;
 
     if (!scene_has(answer, "Delta: yes") && !scene_has(answer, "304 Not Modified"))
@@ -176,12 +176,12 @@ static const char *update(struct list *l, bool has_ttl)
     (void)snprintf(l->version, sizeof(l->version), "%s",
                    scene_word_after(answer, "Index-Version: "));
     while (body.n > 0 && wire_peer_rows_next(&rows, body, &row)) {
-        struct record r = {.peer = row.peer,
-                           .registrations = row.registrations,
+        struct record r = {.peer = row.peer_id,
+                           .registrations = row.registration_count,
                            .host = (int)host_of(&row.addr)->at,
                            .port = row.addr.port,
                            .is_reached = row.reachable == WIRE_REACHABLE_YES,
-                           .ends_s = row.active ? now_s() + row.ttl_s : 0,
+                           .ends_s = row.is_active ? now_s() + row.ttl_s : 0,
                            .registered_s = row.last_registered_s - WALL_S};
 
         (void)snprintf(r.name, sizeof(r.name), "%.15s", row.name);

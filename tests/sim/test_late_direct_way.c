@@ -181,7 +181,7 @@ static int64_t connect_to_second_peer(UNUSED)
 {
     const struct addr server = scene_addr(SERVER);
     struct wire_peer_row second = {
-        .addr = scene_addr(HOLDER), .peer = 99, .active = true, .tunnel.tag = 99};
+        .addr = scene_addr(HOLDER), .peer_id = 99, .is_active = true, .tunnel.tag = 99};
     struct net_stream *s = NULL;
 
     second.addr.port++;

@@ -195,7 +195,7 @@ static void note_request(struct stream *t, const struct wire_request *q)
         .method = q->method,
         .has_cookie = q->has_cookie,
         .cookie = q->cookie,
-        .is_part = q->since.p != NULL || q->limit != 0,
+        .is_part = q->since_version.p != NULL || q->limit != 0,
         .host = h,
         .port = q->port,
         .came_us = w.now_us,
@@ -234,7 +234,7 @@ void records_on_received(struct sock *s, const void *bytes, size_t len)
     buf_append(&t->in, bytes, len);
     while (!t->is_over) {
         struct wire_frame f = {0};
-        enum wire_parse_status v = wire_request_frame(&f, buf_bytes(&t->in), t->in.len);
+        enum wire_parse_status v = wire_frame_request(&f, buf_bytes(&t->in), t->in.len);
 
         if (v == WIRE_INCOMPLETE)
             return;
@@ -265,20 +265,20 @@ static void on_registered(const struct request *q, const struct wire_response *a
     struct record *x = by_cookie(a->cookie);
     bool certain = !q->overlaps && r.seq[q->host] == q->seq;
 
-    CHECK(a->has_cookie && a->has_peer && a->has_ttl, "RS: an answer to REGISTER lacks a field");
+    CHECK(a->has_cookie && a->has_peer_id && a->has_ttl, "RS: an answer to REGISTER lacks a field");
     CHECK(a->ttl_s == PEER_TTL_S, "RS: registered for %u s", a->ttl_s);
     if (q->has_cookie) {
-        CHECK(a->cookie == q->cookie && x != NULL && x->id == a->peer,
-              "RS: a cookie changes its owner: peer %u", a->peer);
+        CHECK(a->cookie == q->cookie && x != NULL && x->id == a->peer_id,
+              "RS: a cookie changes its owner: peer %u", a->peer_id);
     } else {
         CHECK(x == NULL, "RS: cookie of peer %u handed out again, to %u", x == NULL ? 0 : x->id,
-              a->peer);
-        CHECK(by_id(a->peer) == NULL, "RS: peer id %u handed out again", a->peer);
+              a->peer_id);
+        CHECK(by_id(a->peer_id) == NULL, "RS: peer id %u handed out again", a->peer_id);
         CHECK(r.count < RECORDS_MAX, "too many records for this test");
         if (r.count == RECORDS_MAX)
             return;
         x = &r.record[r.count++];
-        *x = (struct record){.cookie = a->cookie, .id = a->peer, .host = q->host};
+        *x = (struct record){.cookie = a->cookie, .id = a->peer_id, .host = q->host};
 
         char digits[24];
         int n = snprintf(digits, sizeof(digits), "%" PRIu64, a->cookie);
@@ -304,20 +304,21 @@ static void on_registered(const struct request *q, const struct wire_response *a
 
 static void check_rows(const struct request *q, struct slice body, bool is_part)
 {
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     struct wire_peer_row row;
     bool listed[RECORDS_MAX] = {false};
 
     while (body.n > 0 && wire_peer_rows_next(&cursor, body, &row)) {
-        const struct record *x = by_id(row.peer);
+        const struct record *x = by_id(row.peer_id);
 
-        check_shown(row.peer, row.active, row.ttl_s, q->came_us);
+        check_shown(row.peer_id, row.is_active, row.ttl_s, q->came_us);
         CHECK(x == NULL || !q->has_cookie || x->cookie != q->cookie,
-              "RS: peer %u is listed to itself", row.peer);
+              "RS: peer %u is listed to itself", row.peer_id);
         if (x != NULL)
             listed[x - r.record] = true;
     }
-    CHECK(cursor.fault[0] == '\0', "RS: rows that its own parser refuses: %s", cursor.fault);
+    CHECK(cursor.error_text[0] == '\0', "RS: rows that its own parser refuses: %s",
+          cursor.error_text);
     for (size_t i = 0; i < r.count && !is_part; i++)
         CHECK(listed[i] || !must_be_active(&r.record[i], q->came_us) ||
                   (q->has_cookie && r.record[i].cookie == q->cookie),
@@ -393,7 +394,7 @@ void records_on_sent(struct sock *s, const void *bytes, size_t len)
         struct wire_response a;
         struct wire_fault fault;
 
-        if (wire_response_frame(&f, buf_bytes(&t->out), t->out.len) != WIRE_COMPLETE)
+        if (wire_frame_response(&f, buf_bytes(&t->out), t->out.len) != WIRE_COMPLETE)
             return;
 
         enum di_err err = wire_response_parse(buf_bytes(&t->out), f.head_len, &a, &fault);

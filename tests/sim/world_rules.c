@@ -183,7 +183,7 @@ static void on_peers(struct proc *p, const struct peer_event *ev)
     for (size_t k = 0; k < ev->count; k++) {
         rules_contact(p, &ev->rows[k].addr)->is_listed = true;
         CHECK(ev->rows[k].ttl_s <= 7200, "host %u: peer %u has a TTL of %u s", p->host->at,
-              ev->rows[k].peer, ev->rows[k].ttl_s);
+              ev->rows[k].peer_id, ev->rows[k].ttl_s);
     }
     world_tell("host %u knows of %zu others", p->host->at, ev->count);
 }

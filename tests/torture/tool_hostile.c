@@ -32,7 +32,7 @@ static bool answer_index(struct conn *c)
     struct buf rows, out;
     bool sent;
 
-    if (c->request.since.p != NULL && !b->always_new) {
+    if (c->request.since_version.p != NULL && !b->always_new) {
         pause_ms((int64_t)c->request.wait_s * 1000);
         buf_init(&out, WIRE_HEAD_MAX);
         wire_head_begin(&out, WIRE_FRAMED, 304);
@@ -91,7 +91,7 @@ static void *serve(void *arg)
         struct wire_fault fault;
         ssize_t n = 1;
 
-        while (n > 0 && wire_request_frame(&frame, bytes, len) == WIRE_INCOMPLETE) {
+        while (n > 0 && wire_frame_request(&frame, bytes, len) == WIRE_INCOMPLETE) {
             n = recv(c->fd, bytes + len, sizeof(bytes) - len, 0);
             len += n > 0 ? (size_t)n : 0;
         }

@@ -111,7 +111,7 @@ static bool register_new(struct worker *w)
         return false;
     expect(200, &r, WIRE_REGISTER);
     e.cookie = r.cookie;
-    e.peer = r.peer;
+    e.peer = r.peer_id;
     if (!ARRAY_ROOM(w->entries, w->count, w->room))
         die("the ledger", "out of memory");
     w->entries[w->count++] = e;
@@ -131,7 +131,7 @@ static bool change(struct worker *w)
     if (call(w->client, method, e, &r) != DI_OK)
         return false;
     expect(200, &r, method);
-    if (!leave && (r.peer != e->peer || r.cookie != e->cookie))
+    if (!leave && (r.peer_id != e->peer || r.cookie != e->cookie))
         die("REGISTER", "came back as another peer");
     e->state = aim;
     return true;

@@ -22,7 +22,7 @@ static inline enum wire_parse_status wire_feed(wire_frame_fn *frame, struct wire
         abort();
     if (len > 0)
         memcpy(exact, data, len);
-    *f = (struct wire_frame){.scanned = f->scanned};
+    *f = (struct wire_frame){.scanned_len = f->scanned_len};
     v = frame(f, exact, len);
     free(exact);
     return v;
@@ -51,7 +51,7 @@ static inline bool wire_feed_all_ways(wire_frame_fn *frame, struct wire_frame *f
             for (size_t n = 1; n <= len && v == WIRE_INCOMPLETE; n++)
                 v = wire_feed(frame, &g, data, n);
         }
-        if (v != *verdict || g.scanned != f->scanned || g.head_len != f->head_len ||
+        if (v != *verdict || g.scanned_len != f->scanned_len || g.head_len != f->head_len ||
             g.body_len != f->body_len || (len > 0 && g.form != f->form) ||
             g.fault.status != f->fault.status || strcmp(g.fault.text, f->fault.text) != 0)
             return false;

@@ -55,7 +55,7 @@ static enum di_err collect_replies(struct net_multicast *g, struct net_waker *ca
     int64_t deadline_us = clock_mono_us() + TRY_US;
 
     for (;;) {
-        char text[WIRE_FIND_SIZE];
+        char text[WIRE_DISCOVERY_SIZE];
         struct addr from;
         uint64_t nonce = 0;
         size_t got = 0;
@@ -64,7 +64,7 @@ static enum di_err collect_replies(struct net_multicast *g, struct net_waker *ca
             net_multicast_receive(g, cancel, deadline_us, text, sizeof(text), &got, &from);
         if (err != DI_OK)
             return err;
-        if (!wire_find_parse_response((struct slice){text, got}, &nonce, &from.port) ||
+        if (!wire_discovery_parse_response((struct slice){text, got}, &nonce, &from.port) ||
             nonce - first >= TRIES || !shares_key(&from, cancel))
             continue;
         if (out->count == 0)
@@ -76,13 +76,13 @@ static enum di_err collect_replies(struct net_multicast *g, struct net_waker *ca
 /* Sends the query, once for each key. Returns false if it could not be sent. */
 static bool send_query(struct net_multicast *g, uint64_t nonce)
 {
-    char text[WIRE_FIND_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
-    size_t count = net_keys_names(names), len = wire_find_format_request(nonce, text);
-    bool is_sent = count == 0 && net_multicast_send(g, WIRE_FIND_PORT, text, len);
+    char text[WIRE_DISCOVERY_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
+    size_t count = net_keys_names(names), len = wire_discovery_format_request(nonce, text);
+    bool is_sent = count == 0 && net_multicast_send(g, WIRE_DISCOVERY_PORT, text, len);
 
     for (size_t i = 0; i < count; i++)
-        is_sent |=
-            net_multicast_send(g, WIRE_FIND_PORT, text, wire_find_add_key(names[i], len, text));
+        is_sent |= net_multicast_send(g, WIRE_DISCOVERY_PORT, text,
+                                      wire_discovery_add_key(names[i], len, text));
     return is_sent;
 }
 

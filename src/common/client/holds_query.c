@@ -16,13 +16,14 @@ enum di_err holds_query_read(const struct reply *reply, const struct addr *serve
                              void *arg)
 {
     const struct slice table = buf_slice(&reply->body);
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     struct wire_peer_row row;
 
     while (reply->head.status == 200 && wire_peer_rows_next(&cursor, table, &row)) {
         net_route_locate_peer(&row, server);
         visit(arg, &row, cursor.holds.n <= WIRE_HOLDS_MAX ? cursor.holds : SLICE(""));
     }
-    return cursor.fault[0] != '\0' ? warn_bad_response(server, "invalid table: %s", cursor.fault)
-                                   : DI_OK;
+    return cursor.error_text[0] != '\0'
+               ? warn_bad_response(server, "invalid table: %s", cursor.error_text)
+               : DI_OK;
 }

@@ -115,7 +115,7 @@ static enum di_err send_request(struct oneshot *a, const struct addr *to,
     if (err != DI_OK)
         return err;
     int status = reply->head.status;
-    if (status == 200 || status == 204 || (status == 304 && request->since.p != NULL))
+    if (status == 200 || status == 204 || (status == 304 && request->since_version.p != NULL))
         return DI_OK;
     if (status == 302)
         err = DI_BUSY;
@@ -139,14 +139,14 @@ static enum di_err request_list(struct oneshot *a, const struct addr *to,
                                 int64_t deadline_us, struct reply *reply)
 {
     if (seen != NULL && seen->version[0] != '\0') {
-        request->since = slice_of(seen->version);
+        request->since_version = slice_of(seen->version);
         request->wait_s = seen->long_poll_s;
     }
     request->keep_alive = seen != NULL && seen->idle_conn != NULL;
     enum di_err err = send_request(a, to, request, deadline_us, reply);
     if (err == DI_OK && reply->head.is_delta) { /* got a delta, so request the full list */
         reply_fini(reply);
-        request->since = (struct slice){0};
+        request->since_version = (struct slice){0};
         request->wait_s = 0;
         err = send_request(a, to, request, deadline_us, reply);
     }
@@ -167,7 +167,7 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
 {
     struct wire_request request = {.method = WIRE_PQUERY, .limit = a->peers_limit};
     struct wire_peer_row row;
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     struct reply reply;
 
     originals_record(a->env.originals, rs, a->is_classic);
@@ -176,7 +176,7 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
         return err;
     struct slice body = {buf_bytes(&reply.body), reply.body.len};
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
-        if (row.dead)
+        if (row.is_dead)
             continue;
         net_route_locate_peer(&row, rs);
         net_route_record(&row, rs, reply.rtt_us);
@@ -185,8 +185,9 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
             break;
     }
     reply_fini(&reply);
-    return cursor.fault[0] != '\0' ? warn_bad_response(rs, "invalid table: %s", cursor.fault)
-                                   : DI_OK;
+    return cursor.error_text[0] != '\0'
+               ? warn_bad_response(rs, "invalid table: %s", cursor.error_text)
+               : DI_OK;
 }
 
 enum di_err oneshot_get_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
@@ -221,7 +222,7 @@ static enum di_err visit_rows(const struct reply *reply, const struct addr *from
 {
     const struct slice table = buf_slice(&reply->body);
     struct wire_index_row row;
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
 
     while (reply->head.status == 200 && wire_index_rows_next(&cursor, table, &row)) {
         if (holder != NULL)
@@ -229,8 +230,9 @@ static enum di_err visit_rows(const struct reply *reply, const struct addr *from
         if (!visit(arg, &row))
             return DI_CANCELLED;
     }
-    return cursor.fault[0] != '\0' ? warn_bad_response(from, "invalid table: %s", cursor.fault)
-                                   : DI_OK;
+    return cursor.error_text[0] != '\0'
+               ? warn_bad_response(from, "invalid table: %s", cursor.error_text)
+               : DI_OK;
 }
 
 enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,

@@ -144,7 +144,7 @@ static void finish_peer_row(struct peer_list_builder *rows)
     const bool is_own = q->has_cookie && q->cookie == rows->current_key;
     if (is_own)
         rows->own_record = *p;
-    if (is_own || !p->active || p->addr.port == 0 || addr_is_any(&p->addr))
+    if (is_own || !p->is_active || p->addr.port == 0 || addr_is_any(&p->addr))
         return;
     wire_peer_row_format(&rows->text, p);
     rows->count++;
@@ -157,14 +157,14 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     char text[32];
     struct tm tm = {0};
     uint64_t n = 0;
-    if (p->peer == 0 || key != rows->current_key) {
+    if (p->peer_id == 0 || key != rows->current_key) {
         finish_peer_row(rows);
         rows->current_key = key;
         /*
          * The original's RS has no peer ids. Its list keeps its order, so the position serves as
          * the id.
          */
-        *p = (struct wire_peer_row){.peer = (p->peer != 0 ? p->peer : SELF_PEER_ID) + 1,
+        *p = (struct wire_peer_row){.peer_id = (p->peer_id != 0 ? p->peer_id : SELF_PEER_ID) + 1,
                                     .version = WIRE_LINE_VERSION};
     }
     (void)text_parse_u64(value, UINT32_MAX, &n);
@@ -176,11 +176,11 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     } else if (slice_equal(name, SLICE("port"))) {
         p->addr.port = n <= UINT16_MAX ? (uint16_t)n : 0;
     } else if (slice_equal(name, SLICE("Active_flag"))) {
-        p->active = n != 0;
+        p->is_active = n != 0;
     } else if (slice_equal(name, SLICE("TTL"))) {
         p->ttl_s = n < WIRE_TTL_MAX_S ? (uint32_t)n : WIRE_TTL_MAX_S;
     } else if (slice_equal(name, SLICE("Connected_count"))) {
-        p->registrations = (uint32_t)n;
+        p->registration_count = (uint32_t)n;
     } else if (slice_equal(name, SLICE("Recently_active"))) {
         /* The format is that of ctime(), which names no time zone. */
         (void)text_sanitise(text, sizeof(text), value);
@@ -432,7 +432,7 @@ static enum di_err write_index_response(struct original_link *l, const struct wi
         sha256_of(buf_bytes(&rows.text), rows.text.len, &digest);
     sha256_format(&digest, version);
     version[16] = '\0';
-    bool is_same = slice_equal(q->since, slice_of(version));
+    bool is_same = slice_equal(q->since_version, slice_of(version));
     begin_response(l, is_same ? 304 : 200);
     wire_head_field(&l->response, "Index-Version", version);
     if (is_same)
@@ -510,7 +510,7 @@ static enum di_err handle_next_request(struct original_link *l, int64_t deadline
     const char *head = buf_bytes(&l->requests);
     if (l->requests.len == 0)
         return DI_CLOSED;
-    if (wire_request_frame(&frame, head, l->requests.len) != WIRE_COMPLETE ||
+    if (wire_frame_request(&frame, head, l->requests.len) != WIRE_COMPLETE ||
         wire_request_parse(head, frame.head_len, &q, &fault) != 0)
         return DI_PROTOCOL;
     buf_init(&l->response, RESPONSE_MAX);

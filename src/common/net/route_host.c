@@ -33,7 +33,8 @@ static void detect_local_server(void)
     no_server_runs_here = !is_found;
 }
 
-static enum wire_place locate_peer(const struct wire_peer_row *row, const struct addr *server)
+static enum wire_peer_location locate_peer(const struct wire_peer_row *row,
+                                           const struct addr *server)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
@@ -54,7 +55,7 @@ static enum wire_place locate_peer(const struct wire_peer_row *row, const struct
 
 void net_route_locate_peer(struct wire_peer_row *row, const struct addr *server)
 {
-    row->place = locate_peer(row, server);
-    if (row->place == WIRE_PLACE_AT_SERVER && addr_is_loopback(&row->addr))
+    row->location = locate_peer(row, server);
+    if (row->location == WIRE_PLACE_AT_SERVER && addr_is_loopback(&row->addr))
         memcpy(row->addr.ip, server->ip, sizeof(server->ip));
 }

@@ -64,7 +64,7 @@ static void expire_outdated_locked(const struct wire_peer_row *row, const struct
                                    int64_t now_us)
 {
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        const bool has_id = r->dial_request.peer_id == row->peer;
+        const bool has_id = r->dial_request.peer_id == row->peer_id;
         const bool has_addr = addr_equal(&r->addr, &row->addr);
 
         if (!addr_equal(&r->dial_request.server, server))
@@ -92,7 +92,7 @@ static void update_route_locked(const struct wire_peer_row *row, const struct ad
         r->is_verified = false;
     r->peer_tag = row->tunnel.tag;
     r->dial_request = (struct dial_request){
-        .server = *server, .rtt_us = rtt_us, .peer_id = row->peer, .port = row->addr.port};
+        .server = *server, .rtt_us = rtt_us, .peer_id = row->peer_id, .port = row->addr.port};
     r->rtt_us = rtt_us + (row->tunnel.rtt_us != 0 ? row->tunnel.rtt_us : rtt_us);
     r->margin_us = row->tunnel.rtt_us != 0 ? MARGIN_US : UNKNOWN_RTT_US;
     r->is_reached_by_server = is_reached;
@@ -113,7 +113,7 @@ static void record_loopback_port_locked(const struct wire_peer_row *row)
 
 void net_route_record(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
 {
-    if (!row->active)
+    if (!row->is_active)
         return;
     (void)pthread_mutex_lock(&routes.lock);
     if (addr_is_loopback(&row->addr))

@@ -44,7 +44,7 @@ static void start_connect(struct dial *d, bool is_second)
 static void send_request(struct dial *d)
 {
     const struct wire_request request = {.method = WIRE_TUNNEL,
-                                         .peer = d->request.peer_id,
+                                         .peer_id = d->request.peer_id,
                                          .has_port = d->request.peer_id != 0,
                                          .port = d->request.port,
                                          .has_cookie = d->request.peer_id == 0,

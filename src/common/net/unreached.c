@@ -15,23 +15,23 @@ static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di
     /* A caller may give up while its connection still waits for a free tunnel. */
     if (err == DI_NO_TUNNEL || (is_silent && row->tunnel.tag != 0 && net_tunnels_are_scarce()))
         return UNREACHED_TUNNEL_LIMIT;
-    if ((!is_silent && !refuses) || row->place == WIRE_PLACE_UNLISTED)
+    if ((!is_silent && !refuses) || row->location == WIRE_PLACE_UNLISTED)
         return UNREACHED_UNKNOWN;
-    if (row->dead)
+    if (row->is_dead)
         return UNREACHED_ENDED;
     if (row->is_firewalled)
         return UNREACHED_BEHIND_NAT;
-    if (row->place == WIRE_PLACE_HERE)
+    if (row->location == WIRE_PLACE_HERE)
         return refuses ? UNREACHED_ENDED : UNREACHED_UNKNOWN;
     /*
      * Behind a port forward the peer's address is loopback. A timeout there means that a program
      * hangs, not that the network blocks the connection.
      */
-    if (row->place == WIRE_PLACE_FORWARDED)
+    if (row->location == WIRE_PLACE_FORWARDED)
         return refuses ? UNREACHED_AT_SERVER : UNREACHED_UNKNOWN;
     if (is_reached && refuses)
         return UNREACHED_ENDED;
-    if (row->place == WIRE_PLACE_AT_SERVER)
+    if (row->location == WIRE_PLACE_AT_SERVER)
         return UNREACHED_AT_SERVER;
     return is_reached ? UNREACHED_ISOLATED : UNREACHED_BEHIND_NAT;
 }

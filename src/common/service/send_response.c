@@ -73,7 +73,7 @@ void service_trace_malformed(struct service_tracer *t, const struct addr *remote
 void service_trace_exchange(struct service_tracer *t, struct service_exchange x)
 {
     void (*watch)(void *, const struct service_exchange *) = t->on_exchange;
-    if (x.request->since.p != NULL)
+    if (x.request->since_version.p != NULL)
         t->poll_count++;
     else if (watch != NULL && x.err != DI_CANCELLED)
         watch(t->exchange_arg, &x);
@@ -99,7 +99,7 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
     wire_head_begin(head, r->form, status);
     if (r->form == WIRE_HTTP)
         append_date(head);
-    if (r->should_close || wire_status_closes(status))
+    if (r->should_close || wire_status_closes_connection(status))
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
@@ -226,7 +226,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
     service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&out), out.len,
                   NULL, 0);
     server_conn_send_buf(q->conn, &out);
-    if (q->parsed->should_close || wire_status_closes(status))
+    if (q->parsed->should_close || wire_status_closes_connection(status))
         server_conn_close_after_send(q->conn);
 }
 

@@ -16,10 +16,10 @@ enum frame_status service_frame_request(void *ctx, struct server_frame *f, const
                                         size_t len)
 {
     (void)ctx;
-    struct wire_frame frame = {.scanned = f->scanned_bytes};
+    struct wire_frame frame = {.scanned_len = f->scanned_bytes};
     enum wire_parse_status result = wire_frame_any_form(&frame, data, len);
     *f = (struct server_frame){
-        .scanned_bytes = frame.scanned,
+        .scanned_bytes = frame.scanned_len,
         .message_len = result == WIRE_COMPLETE ? frame.head_len : 0,
         .discard_len = frame.body_len,
         .can_end_by_pause = result == WIRE_INCOMPLETE && frame.form == WIRE_LINE,
@@ -47,7 +47,7 @@ void service_format_refusal(void *ctx, enum server_refusal why, const char *data
         frame.fault = faults[why];
     const struct wire_request request = {
         .form = frame.form,
-        .method = frame.is_head ? WIRE_HTTP_HEAD : WIRE_HTTP_GET,
+        .method = frame.is_head_request ? WIRE_HTTP_HEAD : WIRE_HTTP_GET,
         .should_close = true,
     };
     service_format_error(out, &request, &frame.fault);
@@ -65,7 +65,7 @@ static void on_refused(void *ctx, struct server_conn *c, const struct buf *data,
 static void notify_dashboards(const struct service_request *q, bool understood)
 {
     const struct service *s = q->service;
-    const bool is_poll = q->parsed->since.p != NULL;
+    const bool is_poll = q->parsed->since_version.p != NULL;
     struct addr remote = *server_conn_remote(q->conn);
 
     remote.port = q->parsed->has_port ? q->parsed->port : 0;

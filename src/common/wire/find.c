@@ -11,21 +11,23 @@
 #define KEY_PREFIX "Key: "
 #define NONCE_DIGITS 16
 
-size_t wire_find_format_request(uint64_t nonce, char out[WIRE_FIND_SIZE])
+size_t wire_discovery_format_request(uint64_t nonce, char out[WIRE_DISCOVERY_SIZE])
 {
-    return (size_t)snprintf(out, WIRE_FIND_SIZE, REQUEST_PREFIX "%016" PRIx64 " P2P-DI/1.0\r\n",
-                            nonce);
+    return (size_t)snprintf(out, WIRE_DISCOVERY_SIZE,
+                            REQUEST_PREFIX "%016" PRIx64 " P2P-DI/1.0\r\n", nonce);
 }
 
-size_t wire_find_format_response(uint64_t nonce, uint16_t port, char out[WIRE_FIND_SIZE])
+size_t wire_discovery_format_response(uint64_t nonce, uint16_t port, char out[WIRE_DISCOVERY_SIZE])
 {
-    return (size_t)snprintf(out, WIRE_FIND_SIZE, RESPONSE_PREFIX "%016" PRIx64 " %u P2P-DI/1.0\r\n",
-                            nonce, (unsigned)port);
+    return (size_t)snprintf(out, WIRE_DISCOVERY_SIZE,
+                            RESPONSE_PREFIX "%016" PRIx64 " %u P2P-DI/1.0\r\n", nonce,
+                            (unsigned)port);
 }
 
-size_t wire_find_add_key(const char *name, size_t len, char out[WIRE_FIND_SIZE])
+size_t wire_discovery_add_key(const char *name, size_t len, char out[WIRE_DISCOVERY_SIZE])
 {
-    return len + (size_t)snprintf(out + len, WIRE_FIND_SIZE - len, KEY_PREFIX "%.8s\r\n", name);
+    return len +
+           (size_t)snprintf(out + len, WIRE_DISCOVERY_SIZE - len, KEY_PREFIX "%.8s\r\n", name);
 }
 
 /* Reads the nonce after the first word. The caller validates the message by formatting it again. */
@@ -41,7 +43,7 @@ static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
     return true;
 }
 
-struct slice wire_find_key_name(struct slice request)
+struct slice wire_discovery_key_name(struct slice request)
 {
     struct slice rest;
 
@@ -52,21 +54,21 @@ struct slice wire_find_key_name(struct slice request)
                        '\r', &rest);
 }
 
-bool wire_find_parse_request(struct slice message, uint64_t *nonce)
+bool wire_discovery_parse_request(struct slice message, uint64_t *nonce)
 {
-    char expected[WIRE_FIND_SIZE];
+    char expected[WIRE_DISCOVERY_SIZE];
 
     if (!read_nonce(message, REQUEST_PREFIX, nonce))
         return false;
 
-    size_t n = wire_find_format_request(*nonce, expected);
+    size_t n = wire_discovery_format_request(*nonce, expected);
 
     return slice_starts_with(message, (struct slice){expected, n});
 }
 
-bool wire_find_parse_response(struct slice message, uint64_t *nonce, uint16_t *port)
+bool wire_discovery_parse_response(struct slice message, uint64_t *nonce, uint16_t *port)
 {
-    char expected[WIRE_FIND_SIZE];
+    char expected[WIRE_DISCOVERY_SIZE];
     struct slice rest = message;
     uint64_t n = 0;
 
@@ -77,6 +79,6 @@ bool wire_find_parse_response(struct slice message, uint64_t *nonce, uint16_t *p
     if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest), UINT16_MAX, &n) || n == 0)
         return false;
     *port = (uint16_t)n;
-    const size_t len = wire_find_format_response(*nonce, *port, expected);
+    const size_t len = wire_discovery_format_response(*nonce, *port, expected);
     return slice_starts_with(message, (struct slice){expected, len});
 }

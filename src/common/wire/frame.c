@@ -3,14 +3,14 @@
  * on the bytes received so far.
  *
  * It examines each byte once and never looks ahead, so it decides at the same byte however the
- * input is split. Only f->scanned is preserved between calls.
+ * input is split. Only f->scanned_len is preserved between calls.
  */
 #include "head.h"
 
 #include <string.h>
 
 /* The line that ends in the LF at data[end]; without its CRLF. */
-static struct slice line_before(const char *data, size_t end)
+static struct slice line_ending_at(const char *data, size_t end)
 {
     const char *lf = text_find_last(data, '\n', end);
     const char *start = lf == NULL ? data : lf + 1;
@@ -19,7 +19,7 @@ static struct slice line_before(const char *data, size_t end)
 }
 
 /* Is the byte printable, a tab, or beyond ASCII? */
-static bool is_text(unsigned char c)
+static bool is_text_byte(unsigned char c)
 {
     return (c >= ' ' && c != 0x7f) || c == '\t';
 }
@@ -35,7 +35,7 @@ static bool check_byte(struct wire_frame *f, const char *data, size_t at)
     else if (c != '\n' && after_cr)
         wire_fault_set(&f->fault, 400,
                        "byte %zu of the header is a CR that is not followed by an LF", at - 1);
-    else if (!is_text(c) && c != '\r' && c != '\n')
+    else if (!is_text_byte(c) && c != '\r' && c != '\n')
         wire_fault_set(&f->fault, 400, "byte %zu of the header is a control character", at);
     return f->fault.status == 0;
 }
@@ -53,7 +53,7 @@ static bool check_first_line(struct wire_frame *f, struct slice line, bool is_re
  * Returns the limit for a head's length. It is higher if the request line ends within the usual
  * limit and is HTTP.
  */
-static size_t head_max(const char *data, size_t len, bool is_request)
+static size_t max_head_len(const char *data, size_t len, bool is_request)
 {
     struct head_request_line first;
     struct wire_fault fault;
@@ -70,16 +70,16 @@ static size_t head_max(const char *data, size_t len, bool is_request)
 static enum wire_parse_status scan_head(struct wire_frame *f, const char *data, size_t len,
                                         bool is_request)
 {
-    const size_t max = head_max(data, len, is_request), end = len < max ? len : max;
+    const size_t max = max_head_len(data, len, is_request), end = len < max ? len : max;
 
-    while (f->scanned < end) {
-        size_t at = f->scanned++;
-        struct head_line field;
+    while (f->scanned_len < end) {
+        size_t at = f->scanned_len++;
+        struct head_field_line field;
 
         if (!check_byte(f, data, at))
             return WIRE_MALFORMED;
         if (data[at] == '\n') {
-            const struct slice line = line_before(data, at);
+            const struct slice line = line_ending_at(data, at);
             const char *first =
                 is_request ? head_skip_empty_lines((struct slice){data, at + 1}).p : data;
             if (line.p == first) {
@@ -92,8 +92,8 @@ static enum wire_parse_status scan_head(struct wire_frame *f, const char *data, 
                 return WIRE_MALFORMED;
             }
         } else if (data[at] != '\r') {
-            while (f->scanned < end && is_text((unsigned char)data[f->scanned]))
-                f->scanned++;
+            while (f->scanned_len < end && is_text_byte((unsigned char)data[f->scanned_len]))
+                f->scanned_len++;
         }
     }
     if (end < max)
@@ -145,21 +145,21 @@ static bool check_transfer_encoding(struct wire_frame *f, struct slice value,
 static bool read_request_body_len(struct wire_frame *f, const char *data,
                                   const struct head_request_line *first)
 {
-    struct head_walk walk = {
+    struct head_field_cursor walk = {
         .rest = head_skip_empty_lines((struct slice){data, f->head_len}),
         .form = first->form,
     };
-    struct head_line field;
+    struct head_field_line field;
 
     (void)head_next_line(&walk.rest);
-    while (head_walk_next(&walk, body_fields, &field, &f->fault)) {
+    while (head_next_field(&walk, body_fields, &field, &f->fault)) {
         if (field.id == HEAD_CONTENT_LENGTH &&
             !parse_content_length(f, field.value, WIRE_REQUEST_BODY_MAX))
             return false;
         if (field.id == HEAD_TRANSFER_ENCODING && !check_transfer_encoding(f, field.value, first))
             return false;
     }
-    if ((walk.seen & body_fields) == body_fields && f->fault.status == 0)
+    if ((walk.seen_fields & body_fields) == body_fields && f->fault.status == 0)
         wire_fault_set(&f->fault, 400,
                        "Transfer-Encoding and Content-Length cannot be used together");
     return f->fault.status == 0;
@@ -167,13 +167,13 @@ static bool read_request_body_len(struct wire_frame *f, const char *data,
 
 static bool read_response_body_len(struct wire_frame *f, const char *data)
 {
-    struct head_walk walk = {.rest = {data, f->head_len}};
-    struct head_line field;
+    struct head_field_cursor walk = {.rest = {data, f->head_len}};
+    struct head_field_line field;
     int status = 0;
 
     (void)head_parse_status(walk.rest, &status, &f->fault);
     (void)head_next_line(&walk.rest);
-    while (head_walk_next(&walk, body_fields, &field, &f->fault)) {
+    while (head_next_field(&walk, body_fields, &field, &f->fault)) {
         if (field.id == HEAD_CONTENT_LENGTH && !parse_content_length(f, field.value, INT64_MAX))
             return false;
         if (field.id == HEAD_TRANSFER_ENCODING) {
@@ -222,22 +222,24 @@ static struct head_request_line parse_scanned_first_line(const char *data, size_
     return first;
 }
 
-enum wire_parse_status wire_request_frame(struct wire_frame *f, const char *data, size_t len)
+enum wire_parse_status wire_frame_request(struct wire_frame *f, const char *data, size_t len)
 {
     enum wire_parse_status v = scan_head(f, data, len, true);
-    const struct head_request_line first = parse_scanned_first_line(data, f->scanned);
+    const struct head_request_line first = parse_scanned_first_line(data, f->scanned_len);
     struct slice rest;
 
     f->form = first.form;
-    f->is_head = slice_equal(slice_split(first.method_and_target, ' ', &rest), SLICE("HEAD"));
+    f->is_head_request =
+        slice_equal(slice_split(first.method_and_target, ' ', &rest), SLICE("HEAD"));
     if (v == WIRE_COMPLETE && !read_request_body_len(f, data, &first))
         return WIRE_MALFORMED;
-    if (f->fault.status == 431 && f->form == WIRE_HTTP && memchr(data, '\n', f->scanned) == NULL)
+    if (f->fault.status == 431 && f->form == WIRE_HTTP &&
+        memchr(data, '\n', f->scanned_len) == NULL)
         wire_fault_set(&f->fault, 414, "the URL is longer than %d bytes", WIRE_HEAD_MAX);
     return v;
 }
 
-enum wire_parse_status wire_response_frame(struct wire_frame *f, const char *data, size_t len)
+enum wire_parse_status wire_frame_response(struct wire_frame *f, const char *data, size_t len)
 {
     enum wire_parse_status v = scan_head(f, data, len, false);
 

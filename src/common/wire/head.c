@@ -130,7 +130,7 @@ static enum head_field find_field(struct slice name, uint64_t known)
     return HEAD_FIELD_COUNT;
 }
 
-bool head_parse_field(struct slice line, uint64_t known, struct head_line *out,
+bool head_parse_field(struct slice line, uint64_t known, struct head_field_line *out,
                       struct wire_fault *fault)
 {
     const char *colon = memchr(line.p, ':', line.n);
@@ -154,8 +154,8 @@ bool head_parse_field(struct slice line, uint64_t known, struct head_line *out,
     return true;
 }
 
-bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
-                    struct wire_fault *fault)
+bool head_next_field(struct head_field_cursor *w, uint64_t known, struct head_field_line *out,
+                     struct wire_fault *fault)
 {
     /* The values of these fields are lists, so the fields may be repeated. */
     static const uint64_t lists = HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION);
@@ -169,7 +169,7 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
 
     if (line.n == 0)
         return false;
-    if (++w->count > max) {
+    if (++w->field_count > max) {
         wire_fault_set(fault, 431, "the header has more than %u fields", max);
         return false;
     }
@@ -178,11 +178,11 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
     if (out->id == HEAD_FIELD_COUNT)
         return true;
     const uint64_t repeatable = is_http ? lists | http_lists : lists;
-    if (w->seen & ~repeatable & HEAD_BIT(out->id)) {
+    if (w->seen_fields & ~repeatable & HEAD_BIT(out->id)) {
         wire_fault_set(fault, 400, "duplicate %s field", head_field_name(out->id));
         return false;
     }
-    w->seen |= HEAD_BIT(out->id);
+    w->seen_fields |= HEAD_BIT(out->id);
     return true;
 }
 
@@ -223,7 +223,7 @@ bool head_accepts_html(struct slice list)
     return false;
 }
 
-unsigned head_parse_accept(struct slice list, enum wire_form form)
+unsigned head_parse_accept_encoding(struct slice list, enum wire_form form)
 {
     unsigned zstd = 0, gzip = 0, plain = 0;
 

@@ -39,7 +39,7 @@ static bool split_one_line_request(struct slice *rest, struct slice *words, stru
 
 enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *data, size_t len)
 {
-    const enum wire_parse_status v = wire_request_frame(f, data, len);
+    const enum wire_parse_status v = wire_frame_request(f, data, len);
     struct slice rest = {data, len}, words, fields;
 
     if (v == WIRE_COMPLETE || !split_one_line_request(&rest, &words, &fields))
@@ -55,7 +55,7 @@ enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *dat
  * Rewrites the request in the framed form, so that the framed parser can validate it. The port may
  * appear without a name, or as "Listening port 40001".
  */
-static void write_framed(struct buf *out, struct slice words, struct slice fields)
+static void rewrite_as_framed(struct buf *out, struct slice words, struct slice fields)
 {
     uint64_t n;
 
@@ -92,13 +92,13 @@ int wire_parse_any_form(const char *request, size_t len, struct wire_request *ou
     *out = (struct wire_request){.method = WIRE_METHOD_COUNT, .should_close = true};
     *fault = (struct wire_fault){0};
     buf_init(&framed, WIRE_HEAD_MAX);
-    write_framed(&framed, words, fields);
+    rewrite_as_framed(&framed, words, fields);
 
     int status = 0;
 
     if (buf_status(&framed) != DI_OK) {
         status = wire_fault_set(fault, 431, "the line has too many fields");
-    } else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_COMPLETE) {
+    } else if (wire_frame_request(&frame, buf_bytes(&framed), framed.len) != WIRE_COMPLETE) {
         *fault = frame.fault;
         status = fault->status;
     } else if (!slice_equal_nocase(words, SLICE("CLOSE CONNECTION"))) {
@@ -151,10 +151,10 @@ struct pickle_reader {
     struct slice rest;
     struct slice last_string; /* the last item read; p is NULL if it was not a string */
     struct slice *memo;       /* the pickle's memo: strings that later instructions refer to */
-    size_t count, cap;
-    uint64_t key;
-    struct slice name; /* the name whose value comes next; p NULL: none */
-    bool is_escaped;   /* strings use the escapes of pickle protocol 0 */
+    size_t memo_count, memo_cap;
+    uint64_t outer_key;
+    struct slice pending_name; /* the name whose value comes next; p NULL: none */
+    bool is_escaped;           /* strings use the escapes of pickle protocol 0 */
     struct buf decoded;
     wire_pickle_fn *visit;
     void *arg;
@@ -167,7 +167,7 @@ enum pickle_action { ACTION_SKIP, ACTION_TEXT, ACTION_NUMBER, ACTION_MEMO_PUT, A
 /*
  * The supported instructions, apart from "0" and "." (see Python's pickletools.py for their names).
  */
-static const struct instruction {
+static const struct pickle_instruction {
     const char *opcodes;
     size_t argument_size;
     enum pickle_action action;
@@ -204,8 +204,9 @@ static bool read_bytes(struct pickle_reader *r, size_t n, struct slice *out)
  * Parses the argument both as text and as a number. A negative number is meaningless, and becomes
  * 0.
  */
-static enum wire_parse_status read_argument(struct pickle_reader *r, const struct instruction *i,
-                                            struct slice *text, uint64_t *n)
+static enum wire_parse_status read_argument(struct pickle_reader *r,
+                                            const struct pickle_instruction *i, struct slice *text,
+                                            uint64_t *n)
 {
     *n = 0;
     if (i->argument_size == LINE_ARGUMENT) {
@@ -264,16 +265,18 @@ static struct slice unescape(struct buf *out, struct slice s)
 
 static void handle_value(struct pickle_reader *r, struct slice value)
 {
-    if (r->name.p != NULL) {
+    if (r->pending_name.p != NULL) {
         if (r->visit != NULL)
-            r->visit(r->arg, r->key, r->name, r->is_escaped ? unescape(&r->decoded, value) : value);
-        r->name.p = NULL;
-    } else if (!text_parse_u64(value, UINT64_MAX, &r->key)) {
-        r->name = value;
+            r->visit(r->arg, r->outer_key, r->pending_name,
+                     r->is_escaped ? unescape(&r->decoded, value) : value);
+        r->pending_name.p = NULL;
+    } else if (!text_parse_u64(value, UINT64_MAX, &r->outer_key)) {
+        r->pending_name = value;
     }
 }
 
-static enum wire_parse_status run_instruction(struct pickle_reader *r, const struct instruction *i)
+static enum wire_parse_status run_instruction(struct pickle_reader *r,
+                                              const struct pickle_instruction *i)
 {
     struct slice text;
     char digits[24];
@@ -285,15 +288,15 @@ static enum wire_parse_status run_instruction(struct pickle_reader *r, const str
     switch (i->action) {
     case ACTION_MEMO_PUT:
         if (i->argument_size == 0)
-            n = r->count;
-        if (n > r->count || n >= MEMO_MAX || !ARRAY_ROOM(r->memo, r->count, r->cap))
+            n = r->memo_count;
+        if (n > r->memo_count || n >= MEMO_MAX || !ARRAY_ROOM(r->memo, r->memo_count, r->memo_cap))
             return WIRE_MALFORMED;
-        if (n == r->count)
-            r->count++;
+        if (n == r->memo_count)
+            r->memo_count++;
         r->memo[n] = r->last_string;
         return v;
     case ACTION_MEMO_GET:
-        if (r->memo == NULL || n >= r->count)
+        if (r->memo == NULL || n >= r->memo_count)
             return WIRE_MALFORMED;
         text = r->memo[n];
         break;
@@ -319,7 +322,8 @@ static enum wire_parse_status run_instruction(struct pickle_reader *r, const str
 static enum wire_parse_status read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
                                           size_t *len)
 {
-    const struct instruction *end = instructions + sizeof(instructions) / sizeof(instructions[0]);
+    const struct pickle_instruction *end =
+        instructions + sizeof(instructions) / sizeof(instructions[0]);
     struct pickle_reader r = {.rest = data, .visit = visit, .arg = arg};
     enum wire_parse_status v = WIRE_COMPLETE;
     struct slice op;
@@ -331,9 +335,9 @@ static enum wire_parse_status read_pickle(struct slice data, wire_pickle_fn *vis
         } else if (*op.p == '.') {
             break;
         } else if (*op.p == '0') { /* pickle's POP drops the last item */
-            r.name.p = NULL;
+            r.pending_name.p = NULL;
         } else {
-            const struct instruction *i = instructions;
+            const struct pickle_instruction *i = instructions;
             while (i < end && (*op.p == '\0' || strchr(i->opcodes, *op.p) == NULL))
                 i++;
             v = i < end ? run_instruction(&r, i) : WIRE_MALFORMED;

@@ -27,7 +27,7 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
     }
     buf_printf(out, "%s P2P-DI/1.0 Host: %.*s", wire_method_name(r->method), host_len, r->host.p);
     /*
-     * The original's RS finds fields by counting words. So even an unregistered client sends a
+     * The original RS locates fields by word position, so even an unregistered client must send a
      * cookie and a port.
      */
     if (r->has_cookie || r->method != WIRE_REGISTER)
@@ -37,7 +37,7 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
     buf_printf(out, " %u ", r->has_port ? r->port : UINT16_MAX);
 }
 
-void wire_line_protect_register(struct buf *request)
+void wire_line_tabify_register(struct buf *request)
 {
     static const char *const fields[] = {"\nHost: ", "\nOS: ", "\nUser-Agent: ", "\nNonce: "};
 
@@ -103,14 +103,14 @@ void wire_line_format_error(struct buf *out, int status)
 /*
  * Appends the next row, unless the original cannot use it. Returns false if there are no more rows.
  */
-typedef bool row_fn(struct buf *out, struct wire_rows *cursor, struct slice rows);
+typedef bool append_row_fn(struct buf *out, struct wire_rows_cursor *cursor, struct slice rows);
 
 /* Appends a pickle of as many rows as fit in max bytes. Returns false if some rows were omitted. */
-static bool append_pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
-                          size_t max)
+static bool append_pickle(struct buf *out, struct slice rows, const char *names,
+                          append_row_fn *append, size_t max)
 {
     const size_t end = out->len + max;
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     size_t row = 0;
 
     buf_append_str(out, names);
@@ -124,14 +124,14 @@ static bool append_pickle(struct buf *out, struct slice rows, const char *names,
     return fits;
 }
 
-static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice rows)
+static bool append_peer_row(struct buf *out, struct wire_rows_cursor *cursor, struct slice rows)
 {
     struct wire_peer_row peer;
 
     if (!wire_peer_rows_next(cursor, rows, &peer))
         return false;
     /* The original's peers crash on a peer that they cannot connect to, and support only IPv4. */
-    if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO || peer.dead)
+    if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO || peer.is_dead)
         return true;
 
     char host[ADDR_HOST_SIZE], when[32] = "";
@@ -141,12 +141,12 @@ static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice 
     addr_format_host(&peer.addr, host);
     if (gmtime_r(&t, &tm) != NULL) /* as ctime() writes it, in UTC */
         (void)strftime(when, sizeof(when), "%a %b %e %H:%M:%S %Y", &tm);
-    buf_printf(out, PEER_ROW, peer.peer, host, peer.addr.port, peer.active, peer.ttl_s, when,
-               peer.registrations);
+    buf_printf(out, PEER_ROW, peer.peer_id, host, peer.addr.port, peer.is_active, peer.ttl_s, when,
+               peer.registration_count);
     return true;
 }
 
-static bool append_rfc(struct buf *out, struct wire_rows *cursor, struct slice rows)
+static bool append_index_row(struct buf *out, struct wire_rows_cursor *cursor, struct slice rows)
 {
     struct wire_index_row rfc;
 
@@ -166,7 +166,8 @@ static bool append_rfc(struct buf *out, struct wire_rows *cursor, struct slice r
     return true;
 }
 
-static bool append_number(struct buf *out, struct wire_rows *cursor, struct slice rows)
+static bool append_number_only_row(struct buf *out, struct wire_rows_cursor *cursor,
+                                   struct slice rows)
 {
     struct wire_index_row rfc;
 
@@ -179,17 +180,18 @@ static bool append_number(struct buf *out, struct wire_rows *cursor, struct slic
 
 void wire_pickle_peers(struct buf *out, struct slice rows)
 {
-    (void)append_pickle(out, rows, P2PDI_MARKER PEER_NAMES, append_peer, WIRE_LINE_PEERS_MAX);
+    (void)append_pickle(out, rows, P2PDI_MARKER PEER_NAMES, append_peer_row, WIRE_LINE_PEERS_MAX);
 }
 
 void wire_pickle_index(struct buf *out, struct slice rows)
 {
     const size_t start = out->len;
 
-    if (append_pickle(out, rows, P2PDI_MARKER INDEX_NAMES, append_rfc, WIRE_LINE_INDEX_MAX))
+    if (append_pickle(out, rows, P2PDI_MARKER INDEX_NAMES, append_index_row, WIRE_LINE_INDEX_MAX))
         return;
     out->len = start;
-    (void)append_pickle(out, rows, P2PDI_MARKER NUMBERS_NAMES, append_number, WIRE_LINE_INDEX_MAX);
+    (void)append_pickle(out, rows, P2PDI_MARKER NUMBERS_NAMES, append_number_only_row,
+                        WIRE_LINE_INDEX_MAX);
 }
 
 bool wire_pickle_is_ours(struct slice data)

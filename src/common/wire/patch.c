@@ -6,17 +6,17 @@
 
 #define FINGERPRINT_DIGITS 16
 /* Libraries differ mostly in their newest RFCs, so the ranges shrink towards the end. */
-#define LONG_RANGES 40 /* with the short ones, a request for all RFCs still fits one packet */
-#define TAIL_SHARE 4   /* a range has at most 1/TAIL_SHARE of the remaining rows */
+/* few enough that a request for all RFCs, short ranges included, fits one packet */
+#define LONG_RANGES 40
+#define TAIL_SHARE 4 /* a range has at most 1/TAIL_SHARE of the remaining rows */
 #define RANGE_ROWS_MIN ((size_t)16)
 
 struct index_line {
     struct slice raw;
     struct slice before_holder,
-        after_holder; /* the bytes around Hostname and Port; valid only for a text */
-    uint32_t rfc;     /* 0 in the header row */
-    bool
-        is_text; /* rows of other formats are always sent, so that a PDF does not spoil its range */
+        after_holder;    /* the bytes around Hostname and Port; only with is_text_format */
+    uint32_t rfc;        /* 0 in the header row */
+    bool is_text_format; /* other formats are always sent, so a PDF cannot make a range differ */
 };
 
 /* Consumes the first line of *rows, unless its RFC number is above `last`. */
@@ -33,8 +33,8 @@ static bool next_line(struct slice *rows, uint32_t last, struct index_line *out)
     (void)slice_split(rest, '\t', &rest); /* Hostname */
     (void)slice_split(rest, '\t', &rest); /* Port */
     out->raw = (struct slice){rows->p, rows->n - later.n};
-    out->is_text = out->rfc != 0 && slice_starts_with(rest, SLICE("7200\t"));
-    if (out->is_text) {
+    out->is_text_format = out->rfc != 0 && slice_starts_with(rest, SLICE("7200\t"));
+    if (out->is_text_format) {
         out->before_holder = (struct slice){rows->p, number.n + 1 + title.n + 1};
         out->after_holder = (struct slice){rest.p, out->raw.n - (size_t)(rest.p - rows->p)};
     }
@@ -50,7 +50,7 @@ static struct slice fingerprint_rows(struct slice *rows, uint32_t last, char hex
 
     sha256_start(&texts);
     for (struct index_line l; next_line(rows, last, &l);) {
-        if (l.is_text) {
+        if (l.is_text_format) {
             sha256_add(&texts, l.before_holder.p, l.before_holder.n);
             sha256_add(&texts, l.after_holder.p, l.after_holder.n);
         }
@@ -61,10 +61,10 @@ static struct slice fingerprint_rows(struct slice *rows, uint32_t last, char hex
 }
 
 /* Consumes the rows up to RFC `last`, and appends them, with or without the rows for texts. */
-static void move_rows(struct buf *out, struct slice *rows, uint32_t last, bool with_texts)
+static void copy_rows_up_to(struct buf *out, struct slice *rows, uint32_t last, bool with_texts)
 {
     for (struct index_line l; next_line(rows, last, &l);)
-        if (with_texts || !l.is_text)
+        if (with_texts || !l.is_text_format)
             buf_append(out, l.raw.p, l.raw.n);
 }
 
@@ -112,24 +112,24 @@ uint64_t wire_patch_make(struct buf *out, struct slice table, struct slice have)
 
         if (is_same)
             same |= UINT64_C(1) << i;
-        move_rows(out, &table, last, !is_same);
+        copy_rows_up_to(out, &table, last, !is_same);
     }
-    move_rows(out, &table, WIRE_RFC_MAX, true);
+    copy_rows_up_to(out, &table, WIRE_RFC_MAX, true);
     return same;
 }
 
-void wire_patch_apply(struct buf *out, const struct wire_base *base, const struct addr *holder,
-                      uint64_t same, struct slice patch)
+void wire_patch_apply(struct buf *out, const struct wire_patch_base *base,
+                      const struct addr *holder, uint64_t same, struct slice patch)
 {
-    struct slice table = buf_slice(&base->table), have = buf_slice(&base->have), fingerprint;
+    struct slice table = buf_slice(&base->table), have = buf_slice(&base->have_field), fingerprint;
     char host[ADDR_HOST_SIZE];
 
     addr_format_host(holder, host);
     for (uint32_t last = 0; next_range(&have, &last, &fingerprint); same >>= 1) {
         for (struct index_line l; next_line(&table, last, &l);) {
-            if ((same & 1) == 0 || !l.is_text)
+            if ((same & 1) == 0 || !l.is_text_format)
                 continue;
-            move_rows(out, &patch, l.rfc, true);
+            copy_rows_up_to(out, &patch, l.rfc, true);
             buf_append(out, l.before_holder.p, l.before_holder.n);
             buf_append_str(out, host);
             buf_append_char(out, '\t');
@@ -138,5 +138,5 @@ void wire_patch_apply(struct buf *out, const struct wire_base *base, const struc
             buf_append(out, l.after_holder.p, l.after_holder.n);
         }
     }
-    move_rows(out, &patch, WIRE_RFC_MAX, true);
+    copy_rows_up_to(out, &patch, WIRE_RFC_MAX, true);
 }

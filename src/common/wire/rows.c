@@ -61,11 +61,11 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     char when[TEXT_RFC3339_SIZE];
 
     append_host(out, &row->addr);
-    append_number(out, row->peer);
-    append_number(out, row->active);
+    append_number(out, row->peer_id);
+    append_number(out, row->is_active);
     append_number(out, row->ttl_s);
     append_number(out, row->addr.port);
-    append_number(out, row->registrations);
+    append_number(out, row->registration_count);
     text_format_rfc3339(row->last_registered_s, when);
     buf_append_str(out, when);
     buf_append_char(out, '\t');
@@ -73,15 +73,15 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     buf_append_char(out, '\t');
     buf_append_str(out, row->version[0] != '\0' ? row->version : unknown_version);
     const bool has_more = row->holds != NULL || row->tunnel.tag != 0;
-    if (row->name[0] != '\0' || row->dead || has_more) {
+    if (row->name[0] != '\0' || row->is_dead || has_more) {
         buf_append_char(out, '\t');
         buf_append_str(out, row->name);
     }
-    if (has_more && !row->dead)
+    if (has_more && !row->is_dead)
         buf_printf(out, "\t\t%s", row->holds != NULL ? row->holds : "");
-    if (row->tunnel.tag != 0 && !row->dead)
+    if (row->tunnel.tag != 0 && !row->is_dead)
         buf_printf(out, "\t%ju %u", (uintmax_t)row->tunnel.tag, row->tunnel.rtt_us);
-    buf_append_str(out, row->dead ? "\t1\n" : "\n");
+    buf_append_str(out, row->is_dead ? "\t1\n" : "\n");
 }
 
 void wire_index_row_format(struct buf *out, const struct wire_index_row *row)
@@ -96,7 +96,7 @@ void wire_index_row_format(struct buf *out, const struct wire_index_row *row)
     buf_append_char(out, '\n');
 }
 
-void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
+void wire_index_row_write_json(struct buf *out, const struct wire_index_row *row)
 {
     char host[ADDR_HOST_SIZE];
 
@@ -113,24 +113,24 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
 
 /* ---- parsing --------------------------------------------------------------------------------- */
 
-static bool fail(struct wire_rows *c, const char *message)
+static bool set_parse_error(struct wire_rows_cursor *c, const char *message)
 {
-    (void)snprintf(c->fault, sizeof(c->fault), "line %zu: %s", c->line, message);
+    (void)snprintf(c->error_text, sizeof(c->error_text), "line %zu: %s", c->line_number, message);
     return false;
 }
 
 /* Consumes the next line, without its LF. Returns false if there is none, or its LF is missing. */
-static bool next_line(struct wire_rows *c, struct slice body, struct slice *line)
+static bool next_line(struct wire_rows_cursor *c, struct slice body, struct slice *line)
 {
     const char *start, *lf;
 
-    if (c->fault[0] != '\0' || c->offset >= body.n)
+    if (c->error_text[0] != '\0' || c->offset >= body.n)
         return false;
     start = body.p + c->offset;
     lf = memchr(start, '\n', body.n - c->offset);
-    c->line++;
+    c->line_number++;
     if (lf == NULL)
-        return fail(c, "the line does not end with LF, or Content-Length is too small");
+        return set_parse_error(c, "the line does not end with LF, or Content-Length is too small");
     *line = (struct slice){start, (size_t)(lf - start)};
     c->offset += line->n + 1;
     return true;
@@ -139,15 +139,16 @@ static bool next_line(struct wire_rows *c, struct slice body, struct slice *line
 /*
  * Splits a line into `count` columns. *more receives the remainder; its p is NULL if there is none.
  */
-static bool split_columns(struct wire_rows *c, struct slice line, struct slice *columns,
+static bool split_columns(struct wire_rows_cursor *c, struct slice line, struct slice *columns,
                           size_t count, struct slice *more)
 {
     struct slice rest = line;
 
     for (size_t i = 0; i < count; i++) {
         if (rest.p == NULL)
-            return fail(c, line.n == 0 ? "the line is empty"
-                                       : "columns are missing or are not separated by tabs");
+            return set_parse_error(c, line.n == 0
+                                          ? "the line is empty"
+                                          : "columns are missing or are not separated by tabs");
         columns[i] = slice_split(rest, '\t', &rest);
     }
     *more = rest;
@@ -155,7 +156,7 @@ static bool split_columns(struct wire_rows *c, struct slice line, struct slice *
 }
 
 /* Does the line begin with these column names? */
-static bool check_header(struct wire_rows *c, struct slice line, struct slice names)
+static bool check_header(struct wire_rows_cursor *c, struct slice line, struct slice names)
 {
     const bool has_cr = line.n > 0 && line.p[line.n - 1] == '\r';
 
@@ -168,20 +169,21 @@ static bool check_header(struct wire_rows *c, struct slice line, struct slice na
         (void)snprintf(message, sizeof(message),
                        "column %u of the header row must be %.*s (columns are tab-separated)",
                        column, (int)name.n, name.p);
-        return fail(c, has_cr ? "the line ends with CRLF instead of LF" : message);
+        return set_parse_error(c, has_cr ? "the line ends with CRLF instead of LF" : message);
     }
     return true;
 }
 
-static bool next_row(struct wire_rows *c, struct slice body, const char *header,
+static bool next_row(struct wire_rows_cursor *c, struct slice body, const char *header,
                      struct slice *columns, size_t count, struct slice *more)
 {
     struct slice line;
 
-    if (c->line == 0) {
+    if (c->line_number == 0) {
         if (body.n == 0) {
-            c->line = 1;
-            return fail(c, "the header row is missing, or the response has no Content-Length");
+            c->line_number = 1;
+            return set_parse_error(
+                c, "the header row is missing, or the response has no Content-Length");
         }
         if (!next_line(c, body, &line) || !check_header(c, line, slice_of(header)))
             return false;
@@ -189,8 +191,8 @@ static bool next_row(struct wire_rows *c, struct slice body, const char *header,
     return next_line(c, body, &line) && split_columns(c, line, columns, count, more);
 }
 
-/* Parses an address to connect to, so neither 0.0.0.0 nor ::. */
-static bool parse_holder(struct slice host, struct slice port, struct addr *out)
+/* Parses a peer's host and port. Rejects 0.0.0.0 and ::, which cannot be connected to. */
+static bool parse_peer_addr(struct slice host, struct slice port, struct addr *out)
 {
     uint64_t n;
 
@@ -230,7 +232,7 @@ static void parse_tunnel(struct slice s, struct wire_peer_row *row)
 }
 
 /* Parses the columns of PEER_HEADER_OPTIONAL. A missing column counts as empty. */
-static void parse_optional_columns(struct wire_rows *c, struct slice rest,
+static void parse_optional_columns(struct wire_rows_cursor *c, struct slice rest,
                                    struct wire_peer_row *row)
 {
     const struct slice version = slice_split(rest, '\t', &rest);
@@ -243,14 +245,14 @@ static void parse_optional_columns(struct wire_rows *c, struct slice rest,
     if (strcmp(row->version, unknown_version) == 0)
         row->version[0] = '\0';
     (void)text_sanitise(row->name, sizeof(row->name), name);
-    row->dead = slice_equal(dead, SLICE("1"));
+    row->is_dead = slice_equal(dead, SLICE("1"));
     c->holds = holds;
     row->is_firewalled =
         holds.n > 0 && holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
     parse_tunnel(tunnel, row);
 }
 
-bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row)
+bool wire_peer_rows_next(struct wire_rows_cursor *c, struct slice body, struct wire_peer_row *row)
 {
     struct slice col[PEER_COLUMNS], more;
     uint32_t active;
@@ -258,27 +260,28 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
     if (!next_row(c, body, PEER_HEADER, col, PEER_COLUMNS, &more))
         return false;
     *row = (struct wire_peer_row){0};
-    if (!parse_holder(col[0], col[4], &row->addr))
-        return fail(c,
-                    "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
-    if (!text_parse_u32(col[1], UINT32_MAX, &row->peer))
-        return fail(c, "Peer must be a decimal number that fits in 32 bits");
+    if (!parse_peer_addr(col[0], col[4], &row->addr))
+        return set_parse_error(
+            c, "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
+    if (!text_parse_u32(col[1], UINT32_MAX, &row->peer_id))
+        return set_parse_error(c, "Peer must be a decimal number that fits in 32 bits");
     if (!text_parse_u32(col[2], 1, &active))
-        return fail(c, "Active must be 0 or 1");
-    row->active = active == 1;
+        return set_parse_error(c, "Active must be 0 or 1");
+    row->is_active = active == 1;
     if (!text_parse_u32(col[3], WIRE_TTL_MAX_S, &row->ttl_s))
-        return fail(c, "TTL must be a number no greater than 7200");
-    if (!text_parse_u32(col[5], UINT32_MAX, &row->registrations))
-        return fail(c, "Registrations must be a number");
+        return set_parse_error(c, "TTL must be a number no greater than 7200");
+    if (!text_parse_u32(col[5], UINT32_MAX, &row->registration_count))
+        return set_parse_error(c, "Registrations must be a number");
     if (!text_parse_rfc3339(col[6], &row->last_registered_s))
-        return fail(c, "Last-Registered must be a UTC timestamp, such as 2026-01-02T03:04:05Z");
+        return set_parse_error(
+            c, "Last-Registered must be a UTC timestamp, such as 2026-01-02T03:04:05Z");
     if (!parse_reachable(col[7], &row->reachable))
-        return fail(c, "Reachable must be 'yes', 'no' or 'unknown'");
+        return set_parse_error(c, "Reachable must be 'yes', 'no' or 'unknown'");
     parse_optional_columns(c, more, row);
     return true;
 }
 
-bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row)
+bool wire_index_rows_next(struct wire_rows_cursor *c, struct slice body, struct wire_index_row *row)
 {
     struct slice col[INDEX_COLUMNS], attrs;
     const char *error;
@@ -286,15 +289,15 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
     if (!next_row(c, body, INDEX_HEADER, col, INDEX_COLUMNS, &attrs))
         return false;
     if (!text_parse_u32(col[0], WIRE_RFC_MAX, &row->rfc) || row->rfc == 0)
-        return fail(c, "the RFC column must contain a valid RFC number (digits only)");
-    if (!parse_holder(col[2], col[3], &row->holder))
-        return fail(c,
-                    "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
+        return set_parse_error(c, "the RFC column must contain a valid RFC number (digits only)");
+    if (!parse_peer_addr(col[2], col[3], &row->holder))
+        return set_parse_error(
+            c, "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
-        return fail(c, "TTL must be a number no greater than 7200");
+        return set_parse_error(c, "TTL must be a number no greater than 7200");
     error = rfc_attrs_parse(attrs, &row->attrs);
     if (error != NULL)
-        return fail(c, error);
+        return set_parse_error(c, error);
     (void)text_sanitise(row->title, sizeof(row->title), col[1]);
     return true;
 }
@@ -341,17 +344,17 @@ void wire_index_digest(struct slice table, struct sha256 *out)
     sha256_finish(&rows, out);
 }
 
-bool wire_numbers_next(struct slice *body, uint32_t *rfc)
+bool wire_numbers_delta_next(struct slice *body, uint32_t *rfc)
 {
     return text_parse_u32(slice_split(*body, '\n', body), WIRE_RFC_MAX, rfc) && *rfc != 0;
 }
 
-bool wire_numbers_end(struct slice rest, struct sha256 *editions)
+bool wire_numbers_delta_end(struct slice rest, struct sha256 *editions)
 {
     return sha256_parse(slice_split(rest, '\n', &rest), editions) && rest.p != NULL && rest.n == 0;
 }
 
-void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *attrs)
+void wire_numbers_delta_hash(struct sha256_stream *editions, const struct rfc_attrs *attrs)
 {
     uint8_t size[8];
     for (size_t i = 0; i < sizeof size; i++)

@@ -27,7 +27,7 @@ const char *wire_status_phrase(int status)
     }
 }
 
-bool wire_status_closes(int status)
+bool wire_status_closes_connection(int status)
 {
     return status == 400 || status == 403 || status == 408 || status == 413 || status == 414 ||
            status == 431 || status == 503 || status == 505;

@@ -46,9 +46,9 @@ void peer_table_fini(struct peer_table *t)
 static int compare_peers(const void *a, const void *b)
 {
     const struct wire_peer_row *x = a, *y = b;
-    if (x->peer == y->peer)
+    if (x->peer_id == y->peer_id)
         return 0;
-    return x->peer < y->peer ? -1 : 1;
+    return x->peer_id < y->peer_id ? -1 : 1;
 }
 
 /* Formats "Oct  1 20:33", or like the original program: "Tue Oct  1 20:33:53 2019". */
@@ -117,10 +117,10 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
 
         addr_format_host(&r->addr, host);
         format_local_time(r->last_registered_s, true, when);
-        if (r->active)
+        if (r->is_active)
             snprintf(ttl, sizeof(ttl), "%" PRIu32, r->ttl_s);
         buf_printf(out, "%-*s  %5u  %4" PRIu32 "  %5s  %4" PRIu32 "  ", widest, host,
-                   (unsigned)r->addr.port, r->peer, ttl, r->registrations);
+                   (unsigned)r->addr.port, r->peer_id, ttl, r->registration_count);
         format_last_columns(r, columns, last);
         snprintf(text, sizeof(text), "%s  %s", when, last);
         output_truncate(out, out->len - start, slice_of(text));
@@ -166,8 +166,8 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         addr_format_host(&r->addr, host);
         format_local_time(r->last_registered_s, false, when);
         buf_printf(out, "%-*s  %6" PRIu32 "  %-11s  %5" PRIu32 "  %14u  %13" PRIu32 "  %s",
-                   (int)widest, host, r->peer, r->active ? "Active" : "Inactive", r->ttl_s,
-                   (unsigned)r->addr.port, r->registrations, when);
+                   (int)widest, host, r->peer_id, r->is_active ? "Active" : "Inactive", r->ttl_s,
+                   (unsigned)r->addr.port, r->registration_count, when);
         format_last_columns(r, columns, last);
         if (has_versions)
             buf_printf(out, "  %s", last);
@@ -331,7 +331,7 @@ static void append_holder(struct buf *out, const struct copy *c, const struct pe
     }
     for (size_t i = 0; i < peers->count; i++) {
         if (addr_equal(&peers->rows[i].addr, c->holder)) {
-            buf_append_u64(out, peers->rows[i].peer);
+            buf_append_u64(out, peers->rows[i].peer_id);
             return;
         }
     }

@@ -66,11 +66,11 @@ static bool add_record(void *arg, const struct wire_peer_row *from)
 
     f->failed = row == NULL;
     if (row != NULL)
-        *row = (struct snap_record){.peer_id = from->peer,
-                                    .registration_count = from->registrations,
+        *row = (struct snap_record){.peer_id = from->peer_id,
+                                    .registration_count = from->registration_count,
                                     .addr = from->addr,
-                                    .is_active = from->active,
-                                    .is_dead = from->dead,
+                                    .is_active = from->is_active,
+                                    .is_dead = from->is_dead,
                                     .allows_tunnels = from->tunnel.tag != 0,
                                     .reachable = (enum snap_reachable)from->reachable,
                                     .expires_us = clock_mono_us() + from->ttl_s * CLOCK_US_PER_S,

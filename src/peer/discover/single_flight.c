@@ -324,7 +324,7 @@ struct sched_attempt *neighbours_list_unanswered(struct neighbours *n, int64_t s
     struct sched_attempt *out = calloc(HASH_COUNT(n->table) + 1, sizeof(*out));
     for (const struct neighbour *e = n->table; e != NULL && out != NULL; e = e->hh.next) {
         /* A peer that the user has named stays in the table after the server has dropped it. */
-        const bool has_left = !e->is_listed && e->row.peer != 0;
+        const bool has_left = !e->is_listed && e->row.peer_id != 0;
         if (e->outcome == DI_OK && e->last_alive_us >= since_us)
             ++*answered;
         else if (neighbour_is_usable(e) && e->asked_us != 0 && !has_left)

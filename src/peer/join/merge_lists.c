@@ -33,8 +33,8 @@ static int compare_by_index(const struct merge_row *x, const struct merge_row *y
 /* Compares two duplicate rows. The row to keep sorts first. */
 static int compare_by_preference(const struct merge_row *x, const struct merge_row *y)
 {
-    if (x->row.dead != y->row.dead) /* a dead peer may have returned to only one server */
-        return x->row.dead ? 1 : -1;
+    if (x->row.is_dead != y->row.is_dead) /* a dead peer may have returned to only one server */
+        return x->row.is_dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
     if ((x->row.tunnel.tag != 0) != (y->row.tunnel.tag != 0))
@@ -92,8 +92,8 @@ static size_t merge_tags(struct merge_row *rows, size_t count)
 static int compare_by_id(const void *a, const void *b)
 {
     const struct merge_row *x = a, *y = b;
-    if (x->row.peer != y->row.peer)
-        return x->row.peer > y->row.peer ? 1 : -1;
+    if (x->row.peer_id != y->row.peer_id)
+        return x->row.peer_id > y->row.peer_id ? 1 : -1;
     return compare_by_index(x, y);
 }
 
@@ -125,9 +125,9 @@ static void canonicalise_addrs(struct merge_row *rows, size_t count)
  */
 static bool is_another_peer(const struct wire_peer_row *row, const struct wire_peer_row *first)
 {
-    if (first->tunnel.tag == 0 || row->tunnel.tag == 0 || row->dead)
+    if (first->tunnel.tag == 0 || row->tunnel.tag == 0 || row->is_dead)
         return false;
-    return row->reachable != WIRE_REACHABLE_YES || row->place == WIRE_PLACE_FORWARDED;
+    return row->reachable != WIRE_REACHABLE_YES || row->location == WIRE_PLACE_FORWARDED;
 }
 
 size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
@@ -156,11 +156,11 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
     }
     qsort(all, kept, sizeof(*all), compare_by_id);
     for (size_t i = 0; i < kept; i++) {
-        bool is_taken = i > 0 && all[i].row.peer == all[i - 1].row.peer;
+        bool is_taken = i > 0 && all[i].row.peer_id == all[i - 1].row.peer_id;
         rows[i] = all[i].row;
         net_route_choose_peer(&rows[i]);
         if (is_taken) /* two servers gave this id to different peers: make it unique */
-            rows[i].peer = rows[i - 1].peer + ID_OFFSET;
+            rows[i].peer_id = rows[i - 1].peer_id + ID_OFFSET;
     }
     free(all);
     return kept;

@@ -9,7 +9,7 @@ static const struct wire_peer_row *find_same_peer(const struct roster_rows *rows
                                                   const struct wire_peer_row *peer)
 {
     for (size_t i = 0; i < rows->count; i++)
-        if (rows->list[i].peer == peer->peer || addr_equal(&rows->list[i].addr, &peer->addr))
+        if (rows->list[i].peer_id == peer->peer_id || addr_equal(&rows->list[i].addr, &peer->addr))
             return &rows->list[i];
     return NULL;
 }
@@ -31,14 +31,14 @@ void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *respo
         row->last_absent_us = 0;
         if (old != NULL)
             row->last_absent_us = old->last_absent_us;
-        else if (!l->is_sample && !has_left(l, row->peer))
+        else if (!l->is_sample && !has_left(l, row->peer_id))
             row->last_absent_us = l->responded_us;
     }
     for (size_t i = 0; i < l->rows.count; i++) {
         const struct wire_peer_row *row = find_same_peer(response, &l->rows.list[i]);
-        const bool leaves = row != NULL ? !row->active : !is_delta;
+        const bool leaves = row != NULL ? !row->is_active : !is_delta;
 
         if (leaves)
-            l->departed_ids[l->departed_count++ % ROSTER_DEPARTED_MAX] = l->rows.list[i].peer;
+            l->departed_ids[l->departed_count++ % ROSTER_DEPARTED_MAX] = l->rows.list[i].peer_id;
     }
 }

@@ -170,7 +170,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     const struct addr *from = client_remote(reply->client);
     if (head->status != 200)
         return reply_warn_unexpected(reply, from, "REGISTER");
-    if (!head->has_cookie || !head->has_peer)
+    if (!head->has_cookie || !head->has_peer_id)
         return warn_bad_response(from, "REGISTER: the %s field is missing",
                                  head->has_cookie ? "Peer" : "Cookie");
     /* A registration that expires immediately would be renewed in a tight loop. */
@@ -185,15 +185,15 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     m->has_cookie = true;
     m->is_cookie_shared = false;
     m->cookie = head->cookie;
-    bool has_new_id = m->peer_id != head->peer;
-    m->peer_id = head->peer;
+    bool has_new_id = m->peer_id != head->peer_id;
+    m->peer_id = head->peer_id;
     bool was_reported = m->reachable == WIRE_REACHABLE_NO;
     m->reachable = reachable;
     m->serves_by_tunnel = serves_by_tunnel;
     m->alias_port = m->tried_alias_port;
     if (m->server_index == 0)
         r->env->alias_port = m->alias_port;
-    wire_parse_version(head->server, m->rs_version);
+    wire_parse_version(head->server_agent, m->rs_version);
     m->is_registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
     m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
@@ -205,7 +205,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
         r->events.id_assigned(r->events.arg);
     emit_or_defer(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
                                          .addr = rs,
-                                         .peer_id = head->peer,
+                                         .peer_id = head->peer_id,
                                          .ttl_s = head->ttl_s,
                                          .reachable = reachable,
                                          .uses_tunnel = serves_by_tunnel});

@@ -26,7 +26,8 @@ static bool park(struct service_request *q, const struct postponed *until, int64
         .request = {.form = q->parsed->form,
                     .method = q->parsed->method,
                     .http_minor = q->parsed->http_minor,
-                    .should_close = wire_status_closes(until->status) || q->parsed->should_close},
+                    .should_close =
+                        wire_status_closes_connection(until->status) || q->parsed->should_close},
         .len = q->message.n};
     if (k.len > sizeof(k.message))
         return false;

@@ -61,7 +61,7 @@ static struct addr open_port(enum port_kind kind)
 static void list(struct addr at, enum wire_reachable reachable)
 {
     const struct wire_peer_row row = {
-        .addr = at, .peer = 1, .active = true, .reachable = reachable, .tunnel.tag = tag};
+        .addr = at, .peer_id = 1, .is_active = true, .reachable = reachable, .tunnel.tag = tag};
 
     server = open_port(REFUSES);
     net_route_record(&row, &server, 1000);
@@ -159,7 +159,8 @@ TEST_PEER(a_silent_further_address_does_not_hide_that_the_peer_has_ended)
 TEST_PEER(an_address_is_not_tried_unless_a_server_reaches_the_peer_there)
 {
     const struct addr name = list_both(REFUSES, peer.addr);
-    const struct wire_peer_row moved = {.addr = name, .peer = 1, .active = true, .tunnel.tag = tag};
+    const struct wire_peer_row moved = {
+        .addr = name, .peer_id = 1, .is_active = true, .tunnel.tag = tag};
 
     net_route_record(&moved, &server, 1000);
     list(peer.addr, WIRE_REACHABLE_NO);

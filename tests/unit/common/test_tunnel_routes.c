@@ -18,8 +18,10 @@
 static void list(uint8_t server, uint16_t port, uint64_t tag)
 {
     const struct addr rs = addr_ipv4(192, 0, 2, server, 65423);
-    const struct wire_peer_row row = {
-        .addr = addr_ipv4(198, 51, 100, 1, port), .peer = 1, .active = true, .tunnel.tag = tag};
+    const struct wire_peer_row row = {.addr = addr_ipv4(198, 51, 100, 1, port),
+                                      .peer_id = 1,
+                                      .is_active = true,
+                                      .tunnel.tag = tag};
 
     net_route_record(&row, &rs, 1000);
 }

@@ -4,7 +4,7 @@
 #include "p2pdi/common/net/unreached.h"
 #include "p2pdi/common/wire/line.h"
 
-#define AT(where) .place = WIRE_PLACE_##where
+#define AT(where) .location = WIRE_PLACE_##where
 #define REACHED .reachable = WIRE_REACHABLE_YES
 
 TEST(a_tunnel_is_advised_only_where_it_would_help)
@@ -29,7 +29,7 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
         {{AT(AT_SERVER)}, DI_TIMEOUT, {UNREACHED_AT_SERVER, true}},
         {{AT(AT_SERVER), REACHED}, DI_REFUSED, {UNREACHED_ENDED, false}},
         {{AT(FORWARDED), REACHED}, DI_REFUSED, {UNREACHED_AT_SERVER, true}},
-        {{AT(FORWARDED), .dead = true}, DI_REFUSED, {UNREACHED_ENDED, false}},
+        {{AT(FORWARDED), .is_dead = true}, DI_REFUSED, {UNREACHED_ENDED, false}},
         {{AT(UNLISTED)}, DI_TIMEOUT, {UNREACHED_UNKNOWN, false}},
     };
 

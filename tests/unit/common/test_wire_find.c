@@ -9,20 +9,20 @@ TEST(a_message_is_read_as_it_was_written)
 {
     static const uint64_t nonces[] = {0, 7, 0x123456789abcdef0, UINT64_MAX};
     static const uint16_t ports[] = {1, 80, 65423, 65535};
-    char text[WIRE_FIND_SIZE];
+    char text[WIRE_DISCOVERY_SIZE];
     uint64_t nonce = 0;
     uint16_t port = 0;
 
     for (size_t i = 0; i < 4; i++) {
-        size_t asked = wire_find_format_request(nonces[i], text);
-        assert_true(wire_find_parse_request((struct slice){text, asked}, &nonce));
+        size_t asked = wire_discovery_format_request(nonces[i], text);
+        assert_true(wire_discovery_parse_request((struct slice){text, asked}, &nonce));
         assert_true(nonce == nonces[i]);
-        assert_false(wire_find_parse_response((struct slice){text, asked}, &nonce, &port));
+        assert_false(wire_discovery_parse_response((struct slice){text, asked}, &nonce, &port));
 
-        size_t answered = wire_find_format_response(nonces[i], ports[i], text);
-        assert_true(wire_find_parse_response((struct slice){text, answered}, &nonce, &port));
+        size_t answered = wire_discovery_format_response(nonces[i], ports[i], text);
+        assert_true(wire_discovery_parse_response((struct slice){text, answered}, &nonce, &port));
         assert_true(nonce == nonces[i] && port == ports[i]);
-        assert_false(wire_find_parse_request((struct slice){text, answered}, &nonce));
+        assert_false(wire_discovery_parse_request((struct slice){text, answered}, &nonce));
         assert_true(answered <= asked); /* nobody can use a server to send more than he has */
     }
 }
@@ -32,10 +32,10 @@ TEST(a_later_version_may_add_lines)
     uint64_t nonce = 0;
     uint16_t port = 0;
 
-    assert_true(wire_find_parse_request(
+    assert_true(wire_discovery_parse_request(
         SLICE("DISCOVER 00000000000000ff P2P-DI/1.0\r\nMore: x\r\n"), &nonce));
     assert_true(nonce == 255);
-    assert_true(wire_find_parse_response(
+    assert_true(wire_discovery_parse_response(
         SLICE("RS 00000000000000ff 7000 P2P-DI/1.0\r\nMore: x\r\n"), &nonce, &port));
     assert_int_equal(port, 7000);
 }
@@ -61,7 +61,7 @@ TEST(other_messages_are_ignored)
     uint16_t port = 0;
 
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        assert_false(wire_find_parse_request(slice_of(others[i]), &nonce));
-        assert_false(wire_find_parse_response(slice_of(others[i]), &nonce, &port));
+        assert_false(wire_discovery_parse_request(slice_of(others[i]), &nonce));
+        assert_false(wire_discovery_parse_response(slice_of(others[i]), &nonce, &port));
     }
 }

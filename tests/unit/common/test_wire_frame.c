@@ -140,7 +140,7 @@ static void check_request(const struct request_case *c)
 {
     struct wire_frame f;
     enum wire_parse_status v;
-    bool same = wire_feed_all_ways(wire_request_frame, &f, c->bytes, c->len, &v);
+    bool same = wire_feed_all_ways(wire_frame_request, &f, c->bytes, c->len, &v);
 
     if (!same)
         fail_msg("\"%s\": the verdict depends on the cut", c->bytes);
@@ -149,8 +149,8 @@ static void check_request(const struct request_case *c)
                  f.fault.text);
     if (f.form != c->form)
         fail_msg("\"%s\": form %d", c->bytes, (int)f.form);
-    if (f.scanned != (c->falls_after == ALL ? c->len : c->falls_after))
-        fail_msg("\"%s\": the verdict falls after %zu bytes", c->bytes, f.scanned);
+    if (f.scanned_len != (c->falls_after == ALL ? c->len : c->falls_after))
+        fail_msg("\"%s\": the verdict falls after %zu bytes", c->bytes, f.scanned_len);
     if (v == WIRE_COMPLETE && (f.head_len != c->head_len || f.body_len != c->body_len))
         fail_msg("\"%s\": head %zu, body %llu", c->bytes, f.head_len,
                  (unsigned long long)f.body_len);
@@ -177,10 +177,10 @@ static void check_head(const char *first, size_t size, enum wire_parse_status wa
 
     memset(head + front, 'x', size - (size_t)front);
     memcpy(head + size - 4, "\r\n\r\n", 4);
-    assert_true(wire_feed_all_ways(wire_request_frame, &f, head, size, &v));
+    assert_true(wire_feed_all_ways(wire_frame_request, &f, head, size, &v));
     assert_int_equal(v, wanted);
     assert_int_equal(f.fault.status, v == WIRE_MALFORMED ? 431 : 0);
-    assert_int_equal(f.scanned, scanned);
+    assert_int_equal(f.scanned_len, scanned);
 }
 
 TEST(only_an_http_head_may_be_longer_than_8192_bytes)
@@ -205,15 +205,15 @@ TEST(endless_first_lines_are_refused_in_the_likely_form)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         memset(line, 'a', sizeof(line));
         memcpy(line, cases[i].front, strlen(cases[i].front));
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, line, WIRE_HEAD_MAX + 2, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, line, WIRE_HEAD_MAX + 2, &v));
         assert_int_equal(v, WIRE_MALFORMED);
         assert_int_equal(f.fault.status, cases[i].form == WIRE_HTTP ? 414 : 431);
         assert_int_equal(f.form, cases[i].form);
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, line, sizeof(line)), WIRE_MALFORMED);
-        assert_int_equal(f.scanned, WIRE_HEAD_MAX);
+        assert_int_equal(wire_frame_request(&f, line, sizeof(line)), WIRE_MALFORMED);
+        assert_int_equal(f.scanned_len, WIRE_HEAD_MAX);
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, line, WIRE_HEAD_MAX - 1), WIRE_INCOMPLETE);
+        assert_int_equal(wire_frame_request(&f, line, WIRE_HEAD_MAX - 1), WIRE_INCOMPLETE);
     }
 }
 
@@ -228,7 +228,7 @@ static void check_fields(const char *first, int max)
         for (int i = 0; i < fields; i++)
             n += snprintf(head + n, sizeof(head) - (size_t)n, "X%d: y\r\n", i);
         n += snprintf(head + n, sizeof(head) - (size_t)n, "\r\n");
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, head, (size_t)n, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, head, (size_t)n, &v));
         assert_int_equal(v, fields <= max ? WIRE_COMPLETE : WIRE_MALFORMED);
         assert_int_equal(f.fault.status, fields <= max ? 0 : 431);
     }
@@ -268,12 +268,12 @@ TEST(each_byte_is_judged_by_its_place)
         *strchr(name, '?') = (char)c;
         *strchr(value, '?') = (char)c;
         *strchr(first, '?') = (char)c;
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, name, sizeof(name) - 1, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, name, sizeof(name) - 1, &v));
         /* A colon ends the name early, and that is fine. */
         assert_int_equal(v, may_stand_in_name(c) || c == ':' ? WIRE_COMPLETE : WIRE_MALFORMED);
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, value, sizeof(value) - 1, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, value, sizeof(value) - 1, &v));
         assert_int_equal(v, may_stand_in_value(c) ? WIRE_COMPLETE : WIRE_MALFORMED);
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, first, sizeof(first) - 1, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, first, sizeof(first) - 1, &v));
         assert_int_equal(v, may_stand_in_value(c) ? WIRE_COMPLETE : WIRE_MALFORMED);
     }
 }
@@ -305,10 +305,10 @@ TEST(random_bytes_get_one_verdict)
             memcpy(text + n, w, len);
             n += len;
         }
-        assert_true(wire_feed_all_ways(wire_request_frame, &f, text, n, &v));
-        assert_true(wire_feed_all_ways(wire_response_frame, &f, text, n, &v));
+        assert_true(wire_feed_all_ways(wire_frame_request, &f, text, n, &v));
+        assert_true(wire_feed_all_ways(wire_frame_response, &f, text, n, &v));
         f = (struct wire_frame){0};
-        seen[wire_request_frame(&f, text, n)]++;
+        seen[wire_frame_request(&f, text, n)]++;
     }
     /* Otherwise the test has tried nothing. */
     assert_true(seen[WIRE_INCOMPLETE] > 100 && seen[WIRE_COMPLETE] > 100 &&
@@ -334,7 +334,7 @@ TEST(a_refusal_names_the_first_thing_that_is_wrong)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct wire_frame f = {0};
 
-        assert_int_equal(wire_request_frame(&f, cases[i].bytes, strlen(cases[i].bytes)),
+        assert_int_equal(wire_frame_request(&f, cases[i].bytes, strlen(cases[i].bytes)),
                          WIRE_MALFORMED);
         assert_string_equal(f.fault.text, cases[i].says);
         assert_int_equal(f.fault.status, cases[i].status);
@@ -356,12 +356,12 @@ TEST(pipelined_requests_are_taken_one_by_one)
 
     for (size_t i = 0; i < sizeof(begin) / sizeof(begin[0]); i++) {
         f = (struct wire_frame){0};
-        assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_COMPLETE);
+        assert_int_equal(wire_frame_request(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_COMPLETE);
         assert_memory_equal(bytes + at, begin[i], strlen(begin[i]));
         at += f.head_len + f.body_len;
     }
     f = (struct wire_frame){0};
-    assert_int_equal(wire_request_frame(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_INCOMPLETE);
+    assert_int_equal(wire_frame_request(&f, bytes + at, sizeof(bytes) - 1 - at), WIRE_INCOMPLETE);
     assert_string_equal(bytes + at, "KEEP");
 }
 
@@ -406,7 +406,7 @@ TEST(responses_end_where_they_should)
 
     for (size_t i = 0; i < sizeof(responses) / sizeof(responses[0]); i++) {
         const char *bytes = responses[i].bytes;
-        assert_true(wire_feed_all_ways(wire_response_frame, &f, bytes, strlen(bytes), &v));
+        assert_true(wire_feed_all_ways(wire_frame_response, &f, bytes, strlen(bytes), &v));
         if (v != responses[i].verdict || (v == WIRE_MALFORMED) != (f.fault.status != 0))
             fail_msg("\"%s\": verdict %d (%s)", bytes, (int)v, f.fault.text);
         if (v == WIRE_COMPLETE &&

@@ -193,7 +193,7 @@ TEST(a_shielded_register_has_at_most_five_words_and_says_the_same)
 
     buf_init(&out, 1000);
     wire_request_format(&out, &sent);
-    wire_line_protect_register(&out);
+    wire_line_tabify_register(&out);
     for (size_t i = 0; i < out.len; i++)
         blanks += buf_bytes(&out)[i] == ' ';
     assert_in_range(blanks, 1, 4);
@@ -341,7 +341,7 @@ TEST(pickles_that_are_programs_are_refused)
 
 TEST(lists_are_cut_where_their_readers_stop)
 {
-    struct wire_peer_row peer = {.addr = addr_ipv4(192, 168, 100, 100, 40001), .active = true};
+    struct wire_peer_row peer = {.addr = addr_ipv4(192, 168, 100, 100, 40001), .is_active = true};
     struct wire_index_row rfc = {
         .holder = peer.addr, .ttl_s = 7200, .title = "Caf\xc3\xa9 \\ S/MIME: Why?"};
     struct seen seen = {0};
@@ -350,7 +350,7 @@ TEST(lists_are_cut_where_their_readers_stop)
     buf_init(&rows, (size_t)4 << 20);
     buf_init(&out, (size_t)1 << 20);
     wire_peer_header_format(&rows);
-    for (peer.peer = 1; peer.peer <= 1000; peer.peer++)
+    for (peer.peer_id = 1; peer.peer_id <= 1000; peer.peer_id++)
         wire_peer_row_format(&rows, &peer);
     wire_pickle_peers(&out, (struct slice){buf_bytes(&rows), rows.len});
     assert_true(wire_pickle_is_ours((struct slice){buf_bytes(&out), out.len}));

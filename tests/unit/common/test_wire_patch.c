@@ -54,20 +54,20 @@ static void damage(struct buf *table, struct prng *dice)
 }
 
 /* Returns the length of the patch, or SIZE_MAX if it does not restore the table. Frees both tables. */
-static size_t send_patch(struct buf *table, const struct addr *holder, struct wire_base *base)
+static size_t send_patch(struct buf *table, const struct addr *holder, struct wire_patch_base *base)
 {
     struct buf patch, restored;
 
-    buf_init(&base->have, WIRE_HEAD_MAX);
+    buf_init(&base->have_field, WIRE_HEAD_MAX);
     buf_init(&patch, TABLE_MAX);
     buf_init(&restored, TABLE_MAX);
-    wire_have_format(&base->have, buf_slice(&base->table));
-    const uint64_t same = wire_patch_make(&patch, buf_slice(table), buf_slice(&base->have));
+    wire_have_format(&base->have_field, buf_slice(&base->table));
+    const uint64_t same = wire_patch_make(&patch, buf_slice(table), buf_slice(&base->have_field));
     wire_patch_apply(&restored, base, holder, same, buf_slice(&patch));
     const size_t len = slice_equal(buf_slice(&restored), buf_slice(table)) ? patch.len : SIZE_MAX;
     buf_fini(&restored);
     buf_fini(&patch);
-    buf_fini(&base->have);
+    buf_fini(&base->have_field);
     buf_fini(&base->table);
     buf_fini(table);
     return len;
@@ -92,7 +92,7 @@ TEST(the_restored_index_equals_the_plain_one)
     for (int round = 0; round < ROUNDS; round++) {
         const uint32_t size = (uint32_t)prng_below(&dice, 1500);
         const struct shape holder = draw_shape(&dice, size, 100);
-        struct wire_base base;
+        struct wire_patch_base base;
         struct buf table;
 
         write_index(&table, &dice, holder);
@@ -107,7 +107,7 @@ TEST(the_restored_index_equals_the_plain_one)
 TEST(a_new_rfc_costs_only_its_row)
 {
     const struct shape holder = {.last = 9823, .holder = addr_ipv4(192, 0, 2, 1, 20001)};
-    struct wire_base base;
+    struct wire_patch_base base;
     struct buf table;
 
     write_index(&table, NULL, holder);

@@ -28,8 +28,8 @@ static void describe(struct buf *out, const struct wire_request *r)
         buf_printf(out, " port=%u", r->port);
     if (r->has_cookie)
         buf_printf(out, " cookie=%llu", (unsigned long long)r->cookie);
-    if (r->since.p != NULL)
-        buf_printf(out, " since=%.*s", (int)r->since.n, r->since.p);
+    if (r->since_version.p != NULL)
+        buf_printf(out, " since=%.*s", (int)r->since_version.n, r->since_version.p);
     if (r->wait_s > 0)
         buf_printf(out, " wait=%u", r->wait_s);
     if (r->limit > 0)
@@ -263,7 +263,7 @@ static int judge(const char *bytes, struct wire_request *r, struct wire_fault *f
     struct wire_frame f;
     enum wire_parse_status v;
 
-    if (!wire_feed_all_ways(wire_request_frame, &f, bytes, strlen(bytes), &v))
+    if (!wire_feed_all_ways(wire_frame_request, &f, bytes, strlen(bytes), &v))
         fail_msg("\"%s\": the verdict depends on the cut", bytes);
     if (v == WIRE_INCOMPLETE)
         fail_msg("\"%s\": has no end", bytes);
@@ -451,12 +451,12 @@ TEST(formatted_requests_parse_to_the_same)
         r.has_tunnel_field = coin(&p);
         if (r.method == WIRE_TUNNEL && !r.has_cookie) {
             r.has_port = true;
-            r.peer = (uint32_t)random_number(&p, UINT32_MAX);
+            r.peer_id = (uint32_t)random_number(&p, UINT32_MAX);
         }
         if (coin(&p))
-            r.since = random_text(&p, room[2], 60);
+            r.since_version = random_text(&p, room[2], 60);
         r.wait_s = (unsigned)prng_below(&p, WIRE_WAIT_MAX_S + 1);
-        if (r.since.p == NULL && r.wait_s == 0)
+        if (r.since_version.p == NULL && r.wait_s == 0)
             r.limit = random_number(&p, UINT64_MAX);
         r.is_scope_own = coin(&p);
         r.accepted_encodings = (unsigned)prng_below(&p, 8);
@@ -488,7 +488,7 @@ TEST(formatted_requests_parse_to_the_same)
         assert_int_equal(buf_status(&out), DI_OK);
         if (wire_request_parse(buf_bytes(&out), out.len, &back, &fault) != 0)
             fail_msg("round %d: %s: %.*s", round, fault.text, (int)out.len, buf_bytes(&out));
-        assert_true(back.has_tunnel_field == r.has_tunnel_field && back.peer == r.peer);
+        assert_true(back.has_tunnel_field == r.has_tunnel_field && back.peer_id == r.peer_id);
         describe(&want, &r);
         describe(&got, &back);
         assert_string_equal(buf_bytes(&got), buf_bytes(&want));

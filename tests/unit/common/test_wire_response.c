@@ -20,14 +20,14 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " length=%llu", (unsigned long long)r->content_length);
     if (r->has_cookie)
         buf_printf(out, " cookie=%llu", (unsigned long long)r->cookie);
-    if (r->has_peer)
-        buf_printf(out, " peer=%u", r->peer);
+    if (r->has_peer_id)
+        buf_printf(out, " peer=%u", r->peer_id);
     if (r->has_ttl)
         buf_printf(out, " ttl=%u", r->ttl_s);
     if (r->reachable.n > 0)
         buf_printf(out, " reachable=%.*s", (int)r->reachable.n, r->reachable.p);
     if (r->has_active_peers)
-        buf_printf(out, " active=%llu", (unsigned long long)r->active_peers);
+        buf_printf(out, " active=%llu", (unsigned long long)r->active_peer_count);
     if (r->index_version.n > 0)
         buf_printf(out, " version=%.*s", (int)r->index_version.n, r->index_version.p);
     if (r->is_delta)
@@ -53,8 +53,8 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " modified=%lld", (long long)r->modified_s);
     if (r->companions.n > 0)
         buf_printf(out, " companions=%.*s", (int)r->companions.n, r->companions.p);
-    if (r->server.n > 0)
-        buf_printf(out, " server=%.*s", (int)r->server.n, r->server.p);
+    if (r->server_agent.n > 0)
+        buf_printf(out, " server=%.*s", (int)r->server_agent.n, r->server_agent.p);
     if (r->location.n > 0)
         buf_printf(out, " location=%.*s", (int)r->location.n, r->location.p);
     if (r->has_retry_after)
@@ -159,7 +159,7 @@ TEST(answers_are_parsed)
         enum di_err err = wire_response_parse(bytes, n, &r, &fault);
         struct buf text;
 
-        assert_true(wire_feed_all_ways(wire_response_frame, &f, bytes, n, &v));
+        assert_true(wire_feed_all_ways(wire_frame_response, &f, bytes, n, &v));
         if (cases[i].says == NULL) {
             if (err != DI_PROTOCOL || fault.text[0] == '\0' || fault.status == 0)
                 fail_msg("\"%s\" was believed", cases[i].bytes);
@@ -222,7 +222,7 @@ TEST(errors_that_leave_the_stream_in_doubt_close)
         bool closes = false;
         for (size_t j = 0; j < sizeof(closing) / sizeof(closing[0]); j++)
             closes |= closing[j] == statuses[i];
-        assert_int_equal(wire_status_closes(statuses[i]), closes);
+        assert_int_equal(wire_status_closes_connection(statuses[i]), closes);
     }
 }
 
@@ -309,11 +309,11 @@ TEST(our_error_answers_can_be_parsed)
         wire_fault_set(&fault, statuses[i], "what was wrong with what");
         buf_init(&out, 4096);
         wire_error_format(&out, WIRE_FRAMED, &fault);
-        assert_int_equal(wire_response_frame(&f, buf_bytes(&out), out.len), WIRE_COMPLETE);
+        assert_int_equal(wire_frame_response(&f, buf_bytes(&out), out.len), WIRE_COMPLETE);
         assert_int_equal(f.head_len + f.body_len, out.len);
         assert_int_equal(wire_response_parse(buf_bytes(&out), f.head_len, &r, &wrong), DI_OK);
         assert_int_equal(r.status, statuses[i]);
-        assert_int_equal(r.should_close, wire_status_closes(statuses[i]));
+        assert_int_equal(r.should_close, wire_status_closes_connection(statuses[i]));
         buf_fini(&out);
     }
 }

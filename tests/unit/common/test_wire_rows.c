@@ -36,10 +36,10 @@ static void release(struct slice s)
 TEST(rows_have_the_documented_form)
 {
     struct wire_peer_row peer = {.addr = addr_ipv4(192, 0, 2, 1, 40001),
-                                 .peer = 1,
-                                 .active = true,
+                                 .peer_id = 1,
+                                 .is_active = true,
                                  .ttl_s = 7200,
-                                 .registrations = 3,
+                                 .registration_count = 3,
                                  .last_registered_s = 1580515199,
                                  .reachable = WIRE_REACHABLE_YES,
                                  .version = "0.2.0+1a2b3c4",
@@ -88,7 +88,7 @@ TEST(peer_rows_parse_to_what_was_formatted)
     for (int round = 0; round < 500; round++) {
         struct wire_peer_row rows[20], row;
         size_t count = prng_below(&p, 21), n = 0;
-        struct wire_rows c = {0};
+        struct wire_rows_cursor c = {0};
         struct buf out;
 
         buf_init(&out, 1 << 20);
@@ -96,10 +96,10 @@ TEST(peer_rows_parse_to_what_was_formatted)
         for (size_t i = 0; i < count; i++) {
             memset(&rows[i], 0, sizeof(rows[i]));
             rows[i].addr = random_holder(&p);
-            rows[i].peer = (uint32_t)prng_next(&p);
-            rows[i].active = prng_below(&p, 2) == 0;
+            rows[i].peer_id = (uint32_t)prng_next(&p);
+            rows[i].is_active = prng_below(&p, 2) == 0;
             rows[i].ttl_s = (uint32_t)prng_below(&p, 7201);
-            rows[i].registrations = (uint32_t)prng_next(&p);
+            rows[i].registration_count = (uint32_t)prng_next(&p);
             rows[i].last_registered_s = (int64_t)prng_below(&p, 4102444800);
             rows[i].reachable = (enum wire_reachable)prng_below(&p, 3);
             if (prng_below(&p, 2) == 0)
@@ -111,17 +111,17 @@ TEST(peer_rows_parse_to_what_was_formatted)
         while (wire_peer_rows_next(&c, (struct slice){buf_bytes(&out), out.len}, &row)) {
             assert_true(n < count);
             assert_true(addr_equal(&row.addr, &rows[n].addr));
-            assert_int_equal(row.peer, rows[n].peer);
-            assert_int_equal(row.active, rows[n].active);
+            assert_int_equal(row.peer_id, rows[n].peer_id);
+            assert_int_equal(row.is_active, rows[n].is_active);
             assert_int_equal(row.ttl_s, rows[n].ttl_s);
-            assert_int_equal(row.registrations, rows[n].registrations);
+            assert_int_equal(row.registration_count, rows[n].registration_count);
             assert_int_equal(row.last_registered_s, rows[n].last_registered_s);
             assert_int_equal(row.reachable, rows[n].reachable);
             assert_string_equal(row.version, rows[n].version);
             assert_string_equal(row.name, rows[n].name);
             n++;
         }
-        assert_string_equal(c.fault, "");
+        assert_string_equal(c.error_text, "");
         assert_int_equal(n, count);
         buf_fini(&out);
     }
@@ -137,7 +137,7 @@ TEST(index_rows_parse_to_what_was_formatted)
     for (int round = 0; round < 500; round++) {
         struct wire_index_row rows[20], row;
         size_t count = prng_below(&p, 21), n = 0;
-        struct wire_rows c = {0};
+        struct wire_rows_cursor c = {0};
         struct buf out;
 
         buf_init(&out, 1 << 20);
@@ -166,7 +166,7 @@ TEST(index_rows_parse_to_what_was_formatted)
             assert_string_equal(row.title, rows[n].title);
             n++;
         }
-        assert_string_equal(c.fault, "");
+        assert_string_equal(c.error_text, "");
         assert_int_equal(n, count);
         buf_fini(&out);
     }
@@ -183,7 +183,7 @@ struct body_case {
 static void check(const struct body_case *c, bool peers)
 {
     struct slice body = exact(c->body, strlen(c->body));
-    struct wire_rows rows = {0};
+    struct wire_rows_cursor rows = {0};
     struct wire_peer_row peer;
     struct wire_index_row rfc;
     char want[32];
@@ -193,9 +193,9 @@ static void check(const struct body_case *c, bool peers)
                  : wire_index_rows_next(&rows, body, &rfc))
         n++;
     (void)snprintf(want, sizeof(want), "line %zu: ", c->line);
-    if (n != c->rows ||
-        (c->line == 0 ? rows.fault[0] != '\0' : strncmp(rows.fault, want, strlen(want)) != 0))
-        fail_msg("\"%s\": %zu rows, \"%s\"", c->body, n, rows.fault);
+    if (n != c->rows || (c->line == 0 ? rows.error_text[0] != '\0'
+                                      : strncmp(rows.error_text, want, strlen(want)) != 0))
+        fail_msg("\"%s\": %zu rows, \"%s\"", c->body, n, rows.error_text);
     /* Neither the end nor a fault goes away. */
     assert_false(peers ? wire_peer_rows_next(&rows, body, &peer)
                        : wire_index_rows_next(&rows, body, &rfc));
@@ -282,7 +282,7 @@ TEST(wrong_index_rows_are_refused)
 TEST(titles_are_cleaned_on_the_way_in)
 {
     static const char body[] = IH "1\tRed\x1b\r[31m title\xff\t192.0.2.1\t1\t0\t0\t" SHA "\n";
-    struct wire_rows c = {0};
+    struct wire_rows_cursor c = {0};
     struct wire_index_row row;
     char *big = malloc(2000);
     int n;
@@ -292,7 +292,7 @@ TEST(titles_are_cleaned_on_the_way_in)
 
     assert_non_null(big);
     n = snprintf(big, 2000, IH "1\t%01000d\t192.0.2.1\t1\t0\t0\t" SHA "\n", 0);
-    c = (struct wire_rows){0};
+    c = (struct wire_rows_cursor){0};
     assert_true(wire_index_rows_next(&c, (struct slice){big, (size_t)n}, &row));
     assert_int_equal(strlen(row.title), WIRE_TITLE_SIZE - 1);
     free(big);
@@ -304,13 +304,13 @@ TEST(a_body_cut_short_is_never_a_shorter_body)
 
     for (size_t n = 0; n < sizeof(body) - 1; n++) {
         struct slice part = exact(body, n);
-        struct wire_rows c = {0};
+        struct wire_rows_cursor c = {0};
         struct wire_index_row row;
         bool at_line_end = n > 0 && body[n - 1] == '\n';
 
         while (wire_index_rows_next(&c, part, &row))
             continue;
-        assert_int_equal(c.fault[0] == '\0', at_line_end);
+        assert_int_equal(c.error_text[0] == '\0', at_line_end);
         release(part);
     }
 }

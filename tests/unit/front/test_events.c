@@ -43,10 +43,10 @@ static void assert_event(struct peer_event ev, const char *name, const char *jso
 TEST(events_have_their_fields_and_a_sentence)
 {
     struct wire_peer_row row = {.addr = addr_ipv4(10, 0, 0, 1, 40001),
-                                .peer = 7,
-                                .active = true,
+                                .peer_id = 7,
+                                .is_active = true,
                                 .ttl_s = 7100,
-                                .registrations = 2,
+                                .registration_count = 2,
                                 .reachable = WIRE_REACHABLE_YES};
     struct addr here = addr_ipv4(127, 0, 0, 1, 40000);
 
@@ -313,12 +313,12 @@ static const struct events text = {.start_us = INT64_MAX},
 TEST(the_peer_table_has_the_columns_of_the_original)
 {
     struct wire_peer_row rows[2] = {{.addr = addr_ipv4(192, 168, 1, 47, 40001),
-                                     .peer = 76,
-                                     .active = true,
+                                     .peer_id = 76,
+                                     .is_active = true,
                                      .ttl_s = 6174,
-                                     .registrations = 3,
+                                     .registration_count = 3,
                                      .last_registered_s = 1569962033},
-                                    {.addr = addr_ipv4(10, 0, 0, 1, 40000), .peer = 30}};
+                                    {.addr = addr_ipv4(10, 0, 0, 1, 40000), .peer_id = 30}};
     struct peer_table t = {0};
     struct buf b;
 
@@ -341,7 +341,7 @@ TEST(the_peer_table_has_the_columns_of_the_original)
 
 TEST(the_index_groups_holders_by_version_of_a_document)
 {
-    struct wire_peer_row peer = {.addr = addr_ipv4(10, 0, 0, 1, 1), .peer = 7};
+    struct wire_peer_row peer = {.addr = addr_ipv4(10, 0, 0, 1, 1), .peer_id = 7};
     struct peer_table peers = {.rows = &peer, .count = 1};
     const struct rfc_entry entries[] = {
         {.rfc = 2, .holder = addr_ipv4(10, 0, 0, 2, 2), .size_bytes = 10, .title = "Two"},

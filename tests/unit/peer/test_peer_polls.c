@@ -113,14 +113,14 @@ static void expect_waiting(int64_t count)
 static void expect_news(struct caller *c, uint32_t first, size_t count)
 {
     struct wire_index_row row;
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     size_t n = 0;
     assert_int_equal(caller_wait(c), 200);
     assert_true(c->r.is_delta);
     const struct slice rows = {buf_bytes(&c->body), c->body.len};
     for (; wire_index_rows_next(&cursor, rows, &row); n++)
         assert_int_equal(row.rfc, first + n);
-    assert_string_equal(cursor.fault, "");
+    assert_string_equal(cursor.error_text, "");
     assert_int_equal(n, count);
     caller_close(c);
 }

@@ -430,7 +430,7 @@ TEST(the_digest_of_numbers_has_the_size_and_the_hash_of_each_edition)
     struct sha256_stream editions;
     struct sha256 got, wanted;
     sha256_start(&editions);
-    wire_numbers_digest(&editions, &(struct rfc_attrs){.size_bytes = 0x102});
+    wire_numbers_delta_hash(&editions, &(struct rfc_attrs){.size_bytes = 0x102});
     sha256_finish(&editions, &got);
     sha256_of(bytes, sizeof bytes, &wanted);
     assert_true(sha256_equal(&got, &wanted));

@@ -94,20 +94,20 @@ TEST(lists_of_several_servers_name_each_peer_once)
     const struct addr both = addr_ipv4(192, 0, 2, 2, 40001);
     struct wire_peer_row rows[] = {
         /* the first server's */
-        {.addr = addr_ipv4(192, 0, 2, 1, 40001), .peer = 1},
-        {.addr = both, .peer = 2},
-        {.addr = addr_ipv4(127, 0, 0, 1, 40003), .peer = 3},
+        {.addr = addr_ipv4(192, 0, 2, 1, 40001), .peer_id = 1},
+        {.addr = both, .peer_id = 2},
+        {.addr = addr_ipv4(127, 0, 0, 1, 40003), .peer_id = 3},
         /* the second one's */
-        {.addr = both, .peer = 1},
-        {.addr = addr_ipv4(192, 0, 2, 2, 40002), .peer = 2},
-        {.addr = addr_ipv4(127, 0, 0, 2, 40003), .peer = 4},
+        {.addr = both, .peer_id = 1},
+        {.addr = addr_ipv4(192, 0, 2, 2, 40002), .peer_id = 2},
+        {.addr = addr_ipv4(127, 0, 0, 2, 40003), .peer_id = 4},
     };
     assert_int_equal(registrar_merge_rows(rows, sizeof(rows) / sizeof(rows[0])), 4);
-    assert_int_equal(rows[0].peer, 1);
-    assert_int_equal(rows[1].peer, 2);
+    assert_int_equal(rows[0].peer_id, 1);
+    assert_int_equal(rows[1].peer_id, 2);
     assert_true(addr_equal(&rows[1].addr, &both));
     assert_int_equal(rows[2].addr.port, 40002);
-    assert_true(rows[2].peer > 4);
+    assert_true(rows[2].peer_id > 4);
     assert_int_equal(rows[3].addr.port, 40003);
     assert_int_equal(registrar_merge_rows(rows, 0), 0);
 }

@@ -221,7 +221,7 @@ static void choose_in_class(uint32_t self, enum oddity odd, struct prng *prng, u
     for (uint32_t id = 1; id <= CLASS; id++) {
         all[id] =
             (struct neighbour){.addr = holder,
-                               .row.peer = id,
+                               .row.peer_id = id,
                                .is_listed = id != self,
                                .poll_rank = (uint32_t)prng_next(prng),
                                .outcome = id == ODD && odd == HAS_FAILED ? DI_TIMEOUT : DI_OK,
@@ -260,7 +260,7 @@ TEST(a_peer_of_the_smallest_class_polls_three_receivers_and_at_most_the_first_ho
 
     for (uint32_t i = 0; i < 7; i++) {
         all[i] = (struct neighbour){.addr = holder,
-                                    .row.peer = i + 1,
+                                    .row.peer_id = i + 1,
                                     .is_listed = true,
                                     .first_rows = i == 0 ? 600 : 0,
                                     .hh.next = table};

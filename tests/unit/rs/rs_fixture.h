@@ -83,11 +83,11 @@ static inline uint64_t enter(struct caller *c, unsigned port)
 static inline size_t rows(const struct caller *c, struct wire_peer_row *last)
 {
     const struct slice body = {buf_bytes(&c->body), c->body.len};
-    struct wire_rows cursor = {0};
+    struct wire_rows_cursor cursor = {0};
     size_t n = 0;
     while (wire_peer_rows_next(&cursor, body, last))
         n++;
-    assert_string_equal(cursor.fault, "");
+    assert_string_equal(cursor.error_text, "");
     return n;
 }
 

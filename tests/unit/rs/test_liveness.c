@@ -46,18 +46,19 @@ TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_
     caller_close(&tethers[KILLED]);
     row = next_change(&c);
     assert_int_equal(row.addr.port, port);
-    assert_true(row.dead && row.active && row.ttl_s > 0 && row.reachable == WIRE_REACHABLE_YES);
+    assert_true(row.is_dead && row.is_active && row.ttl_s > 0 &&
+                row.reachable == WIRE_REACHABLE_YES);
 
     caller_open(&other, rs_addr(rs));
     for (int i = 0; i < 20; i++) { /* it comes last in a sample */
         assert_int_equal(ask(&other, "PQUERY", 0, i % 2 ? "Limit: 4\r\n" : "Limit: 3\r\n"), 200);
         assert_int_equal(rows(&other, &row), 3 + i % 2);
-        assert_int_equal(row.dead, i % 2);
+        assert_int_equal(row.is_dead, i % 2);
     }
     assert_int_equal(ask(&other, "KEEP-ALIVE", cookie, ""), 200);
-    assert_false(next_change(&c).dead);
+    assert_false(next_change(&c).is_dead);
     canned_stop(&peers[LISTENS]); /* its port is tried again */
-    assert_true(next_change(&c).dead);
+    assert_true(next_change(&c).is_dead);
     caller_close(&tethers[HOLDS_TETHER]);
     caller_close(&other);
     caller_close(&c);
@@ -72,13 +73,13 @@ static size_t await_dead(size_t least, size_t listed)
     caller_open(&c, rs_addr(rs));
     const int64_t deadline_us = test_deadline_us();
     do {
-        struct wire_rows cursor = {0};
+        struct wire_rows_cursor cursor = {0};
         assert_true(clock_mono_us() < deadline_us);
         clock_retry_sleep();
         assert_int_equal(count_active(&c), listed);
         for (dead = 0;
              wire_peer_rows_next(&cursor, (struct slice){buf_bytes(&c.body), c.body.len}, &row);)
-            dead += row.dead ? 1 : 0;
+            dead += row.is_dead ? 1 : 0;
     } while (dead < least);
     caller_close(&c);
     return dead;
@@ -184,7 +185,7 @@ TEST_RS(an_open_screen_learns_that_a_peer_is_dead_and_that_it_is_back)
     assert_false(is_shown_dead());
     canned_stop(&peer);
     caller_close(&tether);
-    assert_true(next_change(&c).dead);
+    assert_true(next_change(&c).is_dead);
     assert_true(is_shown_dead());
     assert_int_equal(ask(&c, "KEEP-ALIVE", cookie, ""), 200);
     assert_false(is_shown_dead());

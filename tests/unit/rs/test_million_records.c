@@ -39,7 +39,7 @@ TEST_RS(beyond_a_million_records_the_longest_inactive_one_goes)
     assert_int_equal(ask(&c, "KEEP-ALIVE", sooner, ""), 404);
 
     (void)enter(&c, 20004);
-    assert_int_equal(c.r.peer, 4);
+    assert_int_equal(c.r.peer_id, 4);
     for (int start = 0; start < 2; start++) {
         assert_int_equal(ask(&c, "KEEP-ALIVE", sooner, ""), 401);
         assert_int_equal(ask(&c, "KEEP-ALIVE", later, ""), 404);

@@ -55,7 +55,7 @@ TEST_RS(a_record_is_renewed_and_left_only_from_its_own_port)
     struct wire_peer_row row;
     assert_int_equal(rows(&c, &row), 1);
     assert_int_equal(row.addr.port, 40003);
-    assert_int_equal(row.registrations, 3);
+    assert_int_equal(row.registration_count, 3);
     caller_close(&c);
 }
 
@@ -258,7 +258,7 @@ TEST_RS(records_that_a_full_registry_drops_are_gone_from_disk_as_well)
     uint64_t first = enter(&c, 40001), dropped = enter(&c, 40002), last = 0;
     for (int i = 0; i < 20; i++)
         last = enter(&c, 40002);
-    uint32_t id = c.r.peer;
+    uint32_t id = c.r.peer_id;
     caller_close(&c);
     restart(100); /* so that everything on disk comes back */
     caller_open(&c, rs_addr(rs));
@@ -267,7 +267,7 @@ TEST_RS(records_that_a_full_registry_drops_are_gone_from_disk_as_well)
     assert_int_equal(ask(&c, "KEEP-ALIVE", last, ""), 200);
     assert_int_equal(count_active(&c), 2);
     enter(&c, 40003);
-    assert_true(c.r.peer > id);
+    assert_true(c.r.peer_id > id);
     caller_close(&c);
 }
 
@@ -367,7 +367,7 @@ TEST_RS(a_delta_or_a_sample_has_at_most_1024_rows)
         int64_t until_us = SOON;
         do /* the whole list may be a second old */
             assert_int_equal(ask(&c, "PQUERY", 0, samples[i].limit), 200);
-        while (c.r.active_peers != 1030 && clock_mono_us() < until_us);
+        while (c.r.active_peer_count != 1030 && clock_mono_us() < until_us);
         assert_int_equal(rows(&c, &row), samples[i].rows);
     }
     caller_close(&c);

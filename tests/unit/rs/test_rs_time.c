@@ -64,7 +64,7 @@ TEST_RS(the_number_of_registrations_survives_a_restart)
     for (unsigned count = 2; count <= 4; count++) {
         assert_int_equal(ask_anew("REGISTER", cookie, "Port: 20001\r\n"), 200);
         restart(0);
-        assert_int_equal(only_row().registrations, count);
+        assert_int_equal(only_row().registration_count, count);
     }
 }
 
@@ -167,7 +167,7 @@ TEST_RS(a_running_server_deletes_records_after_30_days_and_reuses_no_id)
     restart(0);
     assert_false(is_known(left));
     (void)join();
-    assert_int_equal(only_row().peer, 4);
+    assert_int_equal(only_row().peer_id, 4);
 }
 
 TEST_RS(more_old_records_than_one_sweep_deletes_all_go)

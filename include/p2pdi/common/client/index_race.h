@@ -23,7 +23,7 @@ struct index_race {
      * it is immutable until the last call ends.
      */
     struct lock base_lock; /* guards all below; held during write_base */
-    struct wire_base base;
+    struct wire_patch_base base;
     bool has_base;
     unsigned active_call_count;
 };

@@ -1,26 +1,31 @@
-/* Reads a Holds value, and writes its bitmap (PROTOCOL.md, "Firewalled peers"). Pure. */
+/*
+ * Parses the Holds field, which lists the RFCs that a peer has, and writes its bitmap (PROTOCOL.md,
+ * "Firewalled peers"). Pure.
+ */
 #ifndef P2PDI_WIRE_HOLDS_H
 #define P2PDI_WIRE_HOLDS_H
 
 #include "p2pdi/common/wire/message.h"
 
 /* A cursor over the ranges of a Holds value. Its slices point into the value. */
-struct wire_holds {
-    uint32_t first, last; /* the current range */
-    bool is_malformed;    /* the value is empty or invalid, so the peer may hold anything */
-    struct slice items;   /* the list after the semicolon */
+struct wire_holds_cursor {
+    uint32_t first_rfc, last_rfc; /* the current range */
+    bool is_malformed;            /* the value is empty or invalid, so the peer may hold anything */
+    struct slice extra_items;     /* the list after the semicolon */
     /* The remaining fields are private. */
     struct slice ranges, bitmap;
-    uint32_t bitmap_first;
+    uint32_t bitmap_first_rfc;
 };
 
-struct wire_holds wire_holds_begin(struct slice value);
+struct wire_holds_cursor wire_holds_begin(struct slice value);
 /* Moves to the next range. Returns false after the last one, or if the value is malformed. */
-bool wire_holds_next(struct wire_holds *h);
-/* Does the current range contain the RFC, without the bitmap excluding it? */
-bool wire_holds_has(const struct wire_holds *h, uint32_t rfc);
+bool wire_holds_next_range(struct wire_holds_cursor *h);
+/* Is the RFC in the current range, and not excluded by the bitmap? */
+bool wire_holds_has_rfc(const struct wire_holds_cursor *h, uint32_t rfc);
 
-/* Appends the bitmap of the lowest numbers to the items. `held` is ascending, and not empty. */
+/*
+ * Appends a bitmap of the lowest numbers in `held` to `items`. `held` is ascending, and not empty.
+ */
 void wire_holds_append_bitmap(const uint32_t *held, size_t count, char items[WIRE_HOLDS_MAX]);
 
 #endif

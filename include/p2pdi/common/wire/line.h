@@ -21,7 +21,7 @@
 /* ---- messages -------------------------------------------------------------------------------- */
 
 /*
- * Like wire_request_frame, but for all forms. A one-line request has f->form WIRE_LINE. It is
+ * Like wire_frame_request, but for all forms. A one-line request has f->form WIRE_LINE. It is
  * complete at a line ending, but may also be complete with WIRE_INCOMPLETE, since the line ending
  * is optional.
  */
@@ -42,7 +42,7 @@ void wire_line_format(struct buf *out, const struct wire_request *r);
  * spaces. Otherwise the original's RS would list its sixth word as a port, and the original's peers
  * crash on such a record.
  */
-void wire_line_protect_register(struct buf *request);
+void wire_line_tabify_register(struct buf *request);
 
 /* Returns the prefix of a successful response to REGISTER, LEAVE, KEEP-ALIVE or PQUERY. */
 struct slice wire_line_ok_prefix(enum wire_method m);
@@ -62,8 +62,8 @@ enum wire_parse_status wire_line_parse_response(struct slice text, enum wire_met
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 /*
- * Append a body of peer rows or index rows (rows.h) as a pickle, with as many rows as fit. A long
- * index has no titles.
+ * These append a body of peer rows or index rows (rows.h) as a pickle, with as many rows as fit.
+ * Titles are omitted from a long index.
  */
 void wire_pickle_peers(struct buf *out, struct slice rows);
 void wire_pickle_index(struct buf *out, struct slice rows);

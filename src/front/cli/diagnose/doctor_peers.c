@@ -39,7 +39,7 @@ struct peer_probes {
 
 static bool is_on_server_host(const struct wire_peer_row *row)
 {
-    return row->place == WIRE_PLACE_AT_SERVER || row->place == WIRE_PLACE_FORWARDED;
+    return row->location == WIRE_PLACE_AT_SERVER || row->location == WIRE_PLACE_FORWARDED;
 }
 
 /*
@@ -50,7 +50,7 @@ static bool select_peer(void *arg, const struct wire_peer_row *row)
 {
     struct peer_probes *t = arg;
 
-    if (row->is_firewalled || row->peer == t->own_id)
+    if (row->is_firewalled || row->peer_id == t->own_id)
         return true;
     if (t->count < PROBED_PEERS_MAX) {
         if (is_on_server_host(row) ||
