@@ -14,8 +14,8 @@
 
 /* How many bytes each peer sends, and how many leave and enter each computer. */
 struct link_load {
-    double peer_up[EXPERIMENT_PEERS_MAX];
-    double up[EXPERIMENT_COMPUTERS_MAX], down[EXPERIMENT_COMPUTERS_MAX];
+    double peer_up_bytes[EXPERIMENT_PEERS_MAX];
+    double up_bytes[EXPERIMENT_COMPUTERS_MAX], down_bytes[EXPERIMENT_COMPUTERS_MAX];
 };
 
 /*
@@ -44,11 +44,12 @@ static struct experiment_bottleneck find_busiest(const struct experiment *e,
     struct experiment_bottleneck busiest = {.name = "none"};
 
     for (size_t i = 0; i < e->peer_count; i++)
-        update_busiest(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
+        update_busiest(&busiest, l->peer_up_bytes[i], e->up_bps, "from P%zu", i);
     /* Computer c is named after its first peer, which also has the number c. */
     for (size_t c = 0; c < e->computer_count; c++) {
-        update_busiest(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
-        update_busiest(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
+        update_busiest(&busiest, l->up_bytes[c], e->computer[c].up_bps, "from P%zu's computer", c);
+        update_busiest(&busiest, l->down_bytes[c], e->computer[c].down_bps, "to P%zu's computer",
+                       c);
     }
     return busiest;
 }
@@ -88,18 +89,18 @@ static struct experiment_bottleneck busiest_in_round(const struct experiment *e,
     struct task_plan_download get;
 
     for (size_t i = 0; i < e->peer_count; i++) {
-        if (!task_plan_get(run->task, round, i, e->peer_count, &get))
+        if (!task_plan_get_download(run->task, round, i, e->peer_count, &get))
             continue;
 
         double bytes = received_bytes(&run->peer[i], get.holder);
         double tunnelled = with_tunnels ? tunnelled_bytes(&run->peer[i], get.holder) : 0;
         size_t from = experiment_peer_computer(e, get.holder), to = experiment_peer_computer(e, i);
 
-        l.peer_up[get.holder] += bytes;
-        l.up[from] += from == to ? tunnelled : bytes;
-        l.down[to] += from == to ? tunnelled : bytes;
-        l.up[0] += tunnelled;
-        l.down[0] += tunnelled;
+        l.peer_up_bytes[get.holder] += bytes;
+        l.up_bytes[from] += from == to ? tunnelled : bytes;
+        l.down_bytes[to] += from == to ? tunnelled : bytes;
+        l.up_bytes[0] += tunnelled;
+        l.down_bytes[0] += tunnelled;
     }
     return find_busiest(e, &l);
 }
@@ -119,7 +120,8 @@ static void add_demand(struct group_demand *n, double peer_bytes, double all_byt
     n->bytes = n->peers == 1 ? peer_bytes : all_bytes;
 }
 
-static bool reaches_a_guest(const struct experiment *e, const struct experiment_run *run, size_t c)
+static bool reaches_guest_directly(const struct experiment *e, const struct experiment_run *run,
+                                   size_t c)
 {
     for (size_t other = 1; other < e->computer_count; other++) {
         if (other != c && (run->tunnel_masks[c] >> other & 1) == 0)
@@ -160,15 +162,15 @@ static struct experiment_bottleneck busiest_in_swarm(const struct experiment *e,
             add_demand(&per_computer[c], bytes, all_wire);
         }
     }
-    l.peer_up[0] = all.bytes;
+    l.peer_up_bytes[0] = all.bytes;
     for (size_t c = 0; c < e->computer_count; c++) {
-        l.down[c] = per_computer[c].bytes;
+        l.down_bytes[c] = per_computer[c].bytes;
         crossing += per_computer[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
-        if (with_tunnels && !reaches_a_guest(e, run, c))
+        if (with_tunnels && !reaches_guest_directly(e, run, c))
             tunnelled += per_computer[c].bytes;
     }
-    l.up[0] = fmax(on_guests.bytes, tunnelled);
+    l.up_bytes[0] = fmax(on_guests.bytes, tunnelled);
 
     struct experiment_bottleneck busiest = find_busiest(e, &l);
 
@@ -192,9 +194,9 @@ static int64_t sum_round_bounds(const struct experiment *e, struct experiment_ru
     return us;
 }
 
-void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
+void bound_compute(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
 {
-    run->round_count = task_plan_rounds(run->task, e->peer_count);
+    run->round_count = task_plan_round_count(run->task, e->peer_count);
 
     const int64_t direct_us = sum_round_bounds(e, run, all_bytes, false);
 
@@ -221,14 +223,14 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
         all_bytes += share_bytes[i];
         p->files = files + i * e->peer_count;
         for (uint32_t share = 0; share < e->peer_count; share++) {
-            if (share != i && task_plan_downloads(task, i))
+            if (share != i && task_plan_is_downloader(task, i))
                 p->files[p->file_count++] = (struct experiment_file){
                     .holder_index = task_plan_is_distributed(task) ? share : 0,
                     .bytes = share_bytes[share],
                     .wire_bytes = share_bytes[share]};
         }
     }
-    run.round_count = task_plan_rounds(task, e->peer_count);
+    run.round_count = task_plan_round_count(task, e->peer_count);
 
     const int64_t us = sum_round_bounds(e, &run, all_bytes, false);
 
@@ -254,7 +256,7 @@ static bool is_limited_by_channel(const struct experiment *e, const struct exper
     return is_slow && us < 3 * channel_us;
 }
 
-bool bound_suggests_channel(const struct experiment *e)
+bool bound_suggests_shared_channel(const struct experiment *e)
 {
     const struct experiment_run *central = e->runs[EXPERIMENT_CENTRALISED];
 

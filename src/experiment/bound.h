@@ -8,7 +8,7 @@
  * Sets the bound and the busiest links of a finished run, from e->up_bps and the link rates in
  * e->computer. The bound is 0 if no limit is known. all_bytes is the total size of the documents.
  */
-void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);
+void bound_compute(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);
 /*
  * Predicts the bound of a run of the task, ignoring tunnels. share_bytes holds the size of each
  * peer's share. Returns 0 if no limit is known, or if out of memory.
@@ -20,6 +20,6 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
  * centralised run was limited by the links, while the best case or the swarm was hardly faster and
  * far from its own bound.
  */
-bool bound_suggests_channel(const struct experiment *e);
+bool bound_suggests_shared_channel(const struct experiment *e);
 
 #endif

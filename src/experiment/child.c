@@ -105,7 +105,7 @@ void child_fini(struct child *c)
     close_fd(&c->stdout_fd);
     if (c->pid > 0) {
         kill(c->pid, SIGKILL);
-        program_reap(c->pid, &c->status);
+        program_reap(c->pid, &c->wait_status);
         c->pid = 0;
     }
     buf_fini(&c->input);
@@ -174,7 +174,7 @@ enum di_err child_handle_io(struct child *c, const struct pollfd fds[2])
 
 bool child_reap(struct child *c)
 {
-    if (c->pid <= 0 || c->stdout_fd >= 0 || waitpid(c->pid, &c->status, WNOHANG) != c->pid)
+    if (c->pid <= 0 || c->stdout_fd >= 0 || waitpid(c->pid, &c->wait_status, WNOHANG) != c->pid)
         return false;
     c->pid = 0;
     close_fd(&c->stdin_fd);

@@ -16,7 +16,7 @@ struct child {
     int stdin_fd, stdout_fd;  /* our non-blocking ends of the pipes; -1: closed */
     struct buf input, output; /* lines queued for the child, and read from it */
     bool should_close_input;  /* close `stdin_fd` once `input` is empty */
-    int status;               /* the status from waitpid; valid once the child is reaped */
+    int wait_status;          /* the status from waitpid; valid once the child is reaped */
     char log_path[4200];      /* file that receives the child's standard error */
 };
 

@@ -39,7 +39,7 @@ static enum di_err read_file(const char *path, struct buf *out)
     return err;
 }
 
-/* Writes a new file. Returns DI_EXISTS if the path exists already. */
+/* Creates a file. Returns DI_EXISTS if the path already exists. */
 static enum di_err write_file(const char *path, const void *bytes, size_t len)
 {
     FILE *f = fopen(path, "wxe");
@@ -112,7 +112,7 @@ static void choose_documents(struct documents *d, size_t available, uint64_t see
 struct directory_scan {
     struct documents *docs;
     const char *source_dir;
-    size_t count, capacity; /* used and allocated entries of d->list */
+    size_t count, capacity; /* used and allocated entries of docs->list */
     enum di_err err;
     char *why;
 };
@@ -180,7 +180,7 @@ static void count_text(void *arg, uint32_t rfc, const char *name)
     ++*count;
 }
 
-size_t documents_count(const char *dir)
+size_t documents_count_in_dir(const char *dir)
 {
     size_t count = 0;
 
@@ -189,7 +189,7 @@ size_t documents_count(const char *dir)
 
 /* ---- all documents --------------------------------------------------------------------------- */
 
-static enum di_err list_generated(struct documents *d, uint64_t seed)
+static enum di_err init_generated_list(struct documents *d, uint64_t seed)
 {
     d->list = calloc(d->count, sizeof(*d->list));
     if (d->list == NULL)
@@ -234,10 +234,7 @@ enum di_err documents_init(struct documents *d, size_t peers, size_t files, cons
     return mkdir(d->dir, 0700) == 0 ? DI_OK : di_err_from_errno(errno);
 }
 
-/*
- * Returns a directory's base name. Reports are handed to others, and a full path may reveal the
- * author.
- */
+/* Returns a directory's base name. Reports get shared, and a full path may identify the user. */
 static struct slice last_component(const char *path)
 {
     size_t end = strlen(path);
@@ -262,17 +259,17 @@ static enum di_err generate_and_hash(struct documents *d, const struct experimen
 
     if (cfg->rfc_dir == NULL)
         err = generate_files(d, cfg, why);
-    d->bytes = 0;
+    d->total_bytes = 0;
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
         document_path(path, d->dir, d->list[i].number);
         err = hash_document(path, &d->list[i]);
-        d->bytes += d->list[i].bytes;
+        d->total_bytes += d->list[i].bytes;
         if (err != DI_OK)
             snprintf(why, DI_LONG_WHY_SIZE, "cannot read %.300s: %s", path, di_err_text(err));
     }
     if (err != DI_OK)
         return err;
-    text_format_bytes(d->bytes, human);
+    text_format_bytes(d->total_bytes, human);
     if (cfg->rfc_dir == NULL) {
         snprintf(d->description, sizeof(d->description), "%zu generated documents, %s", d->count,
                  human);
@@ -293,14 +290,14 @@ static enum di_err generate_and_hash(struct documents *d, const struct experimen
 enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
                            const char *tempdir, char why[DI_LONG_WHY_SIZE])
 {
-    enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
+    enum di_err err = documents_init(d, cfg->peers, cfg->files_per_peer, tempdir);
 
     if (err != DI_OK)
         return err;
     if (cfg->rfc_dir != NULL)
         err = copy_from_directory(d, cfg, why);
     else
-        err = list_generated(d, cfg->seed);
+        err = init_generated_list(d, cfg->seed);
     if (err == DI_OK)
         err = generate_and_hash(d, cfg, why);
     if (err != DI_OK)
@@ -308,7 +305,7 @@ enum di_err documents_open(struct documents *d, const struct experiment_config *
     return err;
 }
 
-void documents_remove(const struct documents *d)
+void documents_remove_files(const struct documents *d)
 {
     char path[4200];
 
@@ -321,7 +318,7 @@ void documents_remove(const struct documents *d)
 enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
                                  char why[DI_LONG_WHY_SIZE])
 {
-    documents_remove(d);
+    documents_remove_files(d);
     return generate_and_hash(d, cfg, why);
 }
 
@@ -340,7 +337,7 @@ enum di_err documents_read(const struct documents *d, size_t index, struct buf *
     return read_file(path, out);
 }
 
-bool documents_has(const struct documents *d, size_t index)
+bool documents_file_exists(const struct documents *d, size_t index)
 {
     char path[4200];
 
@@ -386,8 +383,8 @@ enum di_err documents_install(const struct documents *d, size_t first, size_t co
     return DI_OK;
 }
 
-enum di_err documents_check(const struct experiment_document *doc, const char *dir,
-                            char why[DI_LONG_WHY_SIZE])
+enum di_err documents_verify_copy(const struct experiment_document *doc, const char *dir,
+                                  char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_document copy = {.number = doc->number};
     char path[4200];

@@ -21,7 +21,7 @@ struct documents {
     char dir[4096]; /* temporary directory with the original files */
     struct experiment_document *list;
     size_t count, group_size;
-    uint64_t bytes;        /* total size of the documents */
+    uint64_t total_bytes;  /* total size of the documents */
     char description[256]; /* shown in the report */
 };
 
@@ -32,13 +32,13 @@ struct documents {
 enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
                            const char *tempdir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns the number of shareable documents in `dir`, or 0 if it cannot be read. */
-size_t documents_count(const char *dir);
+size_t documents_count_in_dir(const char *dir);
 /* Sets the counts and creates the empty directory. The caller must build the list. */
 enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
     DI_MUST_CHECK;
 void documents_close(struct documents *d);
 /* Removes the files, but keeps the list. */
-void documents_remove(const struct documents *d);
+void documents_remove_files(const struct documents *d);
 /*
  * Generates the documents again. Their numbers do not change, so other threads may call
  * documents_read concurrently.
@@ -48,7 +48,7 @@ enum di_err documents_regenerate(struct documents *d, const struct experiment_co
 
 /* Initialises `out`, and reads the document at that index into it for a guest. Any thread. */
 enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;
-bool documents_has(const struct documents *d, size_t index);
+bool documents_file_exists(const struct documents *d, size_t index);
 /* Stores the document at that index. Returns DI_MISMATCH unless the text has the listed hash. */
 enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
@@ -57,8 +57,8 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
 enum di_err documents_install(const struct documents *d, size_t first, size_t count,
                               const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns DI_MISMATCH unless `dir` contains an exact copy of the document under its name. */
-enum di_err documents_check(const struct experiment_document *doc, const char *dir,
-                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err documents_verify_copy(const struct experiment_document *doc, const char *dir,
+                                  char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns the document with that RFC number, or NULL if the list has none. */
 const struct experiment_document *documents_find(const struct documents *d, uint32_t number);
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* 46 days; the sum of a million such times does not overflow. */
+/* Upper limit of a time in an event (46 days), so that a million of them sum without overflow. */
 #define TIME_MAX_US INT64_C(4000000000000)
 
 static const char *const event_names[] = {
@@ -55,7 +55,7 @@ static void describe_failure(json_t *tried, struct experiment_event *ev)
     }
     if (i == 0)
         buf_append_str(&b, " no peer has it");
-    text_sanitise(ev->text, sizeof(ev->text), buf_slice(&b));
+    text_sanitise(ev->error_text, sizeof(ev->error_text), buf_slice(&b));
     buf_fini(&b);
 }
 
@@ -83,7 +83,7 @@ static void read_unanswered(const json_t *rows, struct experiment_event *ev)
         const char *from = json_string_value(json_object_get(json_array_get(rows, i), "from"));
 
         if (from != NULL)
-            (void)addr_parse(slice_of(from), &ev->unanswered[i]);
+            (void)addr_parse(slice_of(from), &ev->unanswered_addrs[i]);
     }
 }
 
@@ -161,7 +161,7 @@ static bool store_members(const struct event_members *m, struct experiment_event
         char both[600];
 
         snprintf(both, sizeof(both), "%s: %s", m->what, m->why);
-        text_sanitise(ev->text, sizeof(ev->text), slice_of(both));
+        text_sanitise(ev->error_text, sizeof(ev->error_text), slice_of(both));
     }
     return true;
 }
@@ -178,7 +178,7 @@ static bool read_event(json_t *o, struct experiment_event *ev)
     ev->time_us = llround(t * 1e6);
     if (!unpack_members(o, ev->kind, &members) || !store_members(&members, ev))
         return false;
-    ev->id = read_peer_id(o);
+    ev->peer_id = read_peer_id(o);
     ev->has_tunnel = json_is_true(json_object_get(o, "tunnel"));
     read_peers(json_object_get(o, "peers"), ev);
     read_unanswered(json_object_get(o, "unanswered"), ev);

@@ -40,14 +40,15 @@ struct experiment_event {
     uint64_t count; /* other active peers in `peers`, known RFCs in `index`; 1 in other events */
     struct experiment_neighbour peers[EXPERIMENT_PEERS_MAX];
     /* For `index`: the peers that did not respond. Terminated by an entry with port 0. */
-    struct addr unanswered[EXPERIMENT_PEERS_MAX];
-    uint32_t id;     /* for `registered`: the id assigned to the peer */
-    bool has_tunnel; /* "tunnel" in `registered` and `done`; older peers omit it */
+    struct addr unanswered_addrs[EXPERIMENT_PEERS_MAX];
+    uint32_t peer_id; /* for `registered`: the id assigned to the peer */
+    bool has_tunnel;  /* "tunnel" in `registered` and `done`; older peers omit it */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;
     int64_t duration_us, own_us;
     struct sha256 sha256;
-    char text[300]; /* in `failed` and `error`: the message for the user, after text_sanitise */
+    char error_text
+        [300]; /* in `failed` and `error`: the message for the user, after text_sanitise */
 };
 
 /* Returns DI_PROTOCOL if the line is not an event, or if a documented member is missing. */

@@ -28,28 +28,29 @@
 
 void experiment_config_init(struct experiment_config *cfg)
 {
-    *cfg = (struct experiment_config){.tasks = EXPERIMENT_ALL, .seed = 1, .interrupt_fd = -1};
+    *cfg = (struct experiment_config){.task_mask = EXPERIMENT_ALL, .seed = 1, .interrupt_fd = -1};
 }
 
 void experiment_config_init_demo(struct experiment_config *cfg)
 {
     experiment_config_init(cfg);
-    cfg->tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_BEST) |
-                 EXPERIMENT_BIT(EXPERIMENT_SWARM);
-    cfg->files = (size_t)DEMO_FILES_PER_HOLDER * (PEERS_DEFAULT - 1);
+    cfg->task_mask = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_BEST) |
+                     EXPERIMENT_BIT(EXPERIMENT_SWARM);
+    cfg->files_per_peer = (size_t)DEMO_FILES_PER_HOLDER * (PEERS_DEFAULT - 1);
     cfg->may_reduce_files = true;
-    cfg->centralised_s = DEMO_CENTRALISED_S;
+    cfg->centralised_target_s = DEMO_CENTRALISED_S;
 }
 
 /*
- * Returns the largest file count, up to cfg->files, that divides the documents into equal shares.
+ * Returns the largest file count, up to cfg->files_per_peer, that divides the documents into equal
+ * shares.
  */
-static size_t reduced_files(const struct experiment_config *cfg)
+static size_t reduced_file_count(const struct experiment_config *cfg)
 {
-    size_t share = cfg->files / (cfg->peers - 1);
+    size_t share = cfg->files_per_peer / (cfg->peers - 1);
 
     if (cfg->rfc_dir != NULL)
-        share = DI_MIN(share, documents_count(cfg->rfc_dir) / cfg->peers);
+        share = DI_MIN(share, documents_count_in_dir(cfg->rfc_dir) / cfg->peers);
     return DI_MAX(share, (size_t)1) * (cfg->peers - 1);
 }
 
@@ -60,19 +61,19 @@ static enum di_err complete_config(const struct experiment_config *given,
     *cfg = *given;
     if (cfg->peers == 0)
         cfg->peers = DI_MAX(cfg->machines, (size_t)PEERS_DEFAULT);
-    if (cfg->repeat == 0)
-        cfg->repeat = 1;
+    if (cfg->repeat_count == 0)
+        cfg->repeat_count = 1;
     if (cfg->timeout_s <= 0)
         cfg->timeout_s = timeout_scaled(WAIT_EXPERIMENT_RUN) / CLOCK_US_PER_S;
     if (cfg->program == NULL)
         cfg->program = host_program_path();
-    if ((cfg->tasks & EXPERIMENT_ALL) == 0)
+    if ((cfg->task_mask & EXPERIMENT_ALL) == 0)
         return experiment_fail(why, DI_INVALID, "no tasks to run");
     if (cfg->rfc_dir != NULL && cfg->size_bytes != 0)
         return experiment_fail(
             why, DI_INVALID,
             "--size applies only to generated documents and cannot be combined with --rfcs");
-    if (cfg->repeat > EXPERIMENT_REPEAT_MAX)
+    if (cfg->repeat_count > EXPERIMENT_REPEAT_MAX)
         return experiment_fail(why, DI_INVALID, "a task can be repeated at most %d times",
                                EXPERIMENT_REPEAT_MAX);
     if (cfg->machines > EXPERIMENT_COMPUTERS_MAX)
@@ -90,37 +91,38 @@ static enum di_err complete_config(const struct experiment_config *given,
     size_t others = cfg->peers - 1;
 
     if (cfg->may_reduce_files)
-        cfg->files = reduced_files(cfg);
+        cfg->files_per_peer = reduced_file_count(cfg);
     /*
      * With many computers, use about as many documents in total as for six peers; otherwise a run
      * would take minutes.
      */
-    if (cfg->files == 0 && cfg->machines > PEERS_DEFAULT)
-        cfg->files = ((size_t)FILES_PER_HOLDER * PEERS_DEFAULT + others) / cfg->peers * others;
-    if (cfg->files == 0)
-        cfg->files = FILES_PER_HOLDER * others;
-    if (cfg->files % others != 0 || cfg->files > EXPERIMENT_FILES_MAX)
+    if (cfg->files_per_peer == 0 && cfg->machines > PEERS_DEFAULT)
+        cfg->files_per_peer =
+            ((size_t)FILES_PER_HOLDER * PEERS_DEFAULT + others) / cfg->peers * others;
+    if (cfg->files_per_peer == 0)
+        cfg->files_per_peer = FILES_PER_HOLDER * others;
+    if (cfg->files_per_peer % others != 0 || cfg->files_per_peer > EXPERIMENT_FILES_MAX)
         return experiment_fail(
             why, DI_INVALID,
             "%zu files cannot be split evenly among %zu other peers: use a multiple of "
             "%zu, such as %zu",
-            cfg->files, others, others, FILES_PER_HOLDER * others);
+            cfg->files_per_peer, others, others, FILES_PER_HOLDER * others);
     return DI_OK;
 }
 
 /*
  * Returns each peer's upload limit: cfg.up_bps, or the rate at which P0 can serve all other peers
- * in cfg.centralised_s.
+ * in cfg.centralised_target_s.
  */
-static uint64_t up_limit(const struct experiment_runner *runner)
+static uint64_t upload_limit_bps(const struct experiment_runner *runner)
 {
     uint64_t others = runner->cfg.peers - 1;
 
-    if (runner->cfg.up_bps != 0 || runner->cfg.centralised_s <= 0)
+    if (runner->cfg.up_bps != 0 || runner->cfg.centralised_target_s <= 0)
         return runner->cfg.up_bps;
-    /* Each peer other than P0 downloads all shares of the documents but one. */
-    return 1 + runner->docs.bytes * others / runner->cfg.peers * others /
-                   (uint64_t)runner->cfg.centralised_s;
+    /* Each peer other than P0 downloads every share of the documents except its own. */
+    return 1 + runner->docs.total_bytes * others / runner->cfg.peers * others /
+                   (uint64_t)runner->cfg.centralised_target_s;
 }
 
 /*
@@ -138,7 +140,9 @@ static int64_t link_allowance_s(const struct experiment_runner *runner)
         if (slowest == 0 || bps < slowest)
             slowest = bps;
     }
-    return slowest == 0 ? 0 : (int64_t)(2 * runner->docs.bytes * (runner->cfg.peers - 1) / slowest);
+    return slowest == 0
+               ? 0
+               : (int64_t)(2 * runner->docs.total_bytes * (runner->cfg.peers - 1) / slowest);
 }
 
 static int compare_by_time(const void *a, const void *b)
@@ -152,7 +156,7 @@ static int compare_by_time(const void *a, const void *b)
 }
 
 /* Returns the run with the median time, and frees the others. NULL if there is none. */
-static struct experiment_run *take_median(struct experiment_run **runs, size_t count)
+static struct experiment_run *take_median_run(struct experiment_run **runs, size_t count)
 {
     if (count == 0)
         return NULL;
@@ -173,13 +177,13 @@ static enum di_err run_once(struct experiment_runner *runner, enum experiment_ta
 
     if (run == NULL)
         return DI_NOMEM;
-    runner->run++;
+    runner->run_number++;
     runner->is_run_checked = false;
 
     enum di_err err = run_task(runner, t, run, why);
 
     if (runner->is_run_checked) {
-        bound_set(e, run, runner->docs.bytes);
+        bound_compute(e, run, runner->docs.total_bytes);
         e->repeat_us[t][e->repeat_counts[t]] = experiment_run_duration_us(run);
         runs[e->repeat_counts[t]++] = run;
     } else if (run->interrupted_us > 0) {
@@ -200,21 +204,22 @@ static enum di_err run_all(struct experiment_runner *runner, char why[DI_LONG_WH
     enum di_err err = DI_OK;
 
     runner->timeout_s = runner->cfg.timeout_s + link_allowance_s(runner);
-    runner->run = runner->runs = 0;
+    runner->run_number = runner->run_count = 0;
     runner->min_total_us = 0;
     if (runner->result->computer_count > 0)
-        runner->min_total_us = forecast_us(&runner->cfg, &runner->docs, runner->result);
+        runner->min_total_us =
+            forecast_min_duration_us(&runner->cfg, &runner->docs, runner->result);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        if ((runner->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
-            runner->runs += runner->cfg.repeat;
-    for (size_t i = 0; i < runner->cfg.repeat; i++) {
+        if ((runner->cfg.task_mask & EXPERIMENT_BIT(t)) != 0)
+            runner->run_count += runner->cfg.repeat_count;
+    for (size_t i = 0; i < runner->cfg.repeat_count; i++) {
         for (enum experiment_task t = 0; t < EXPERIMENT_TASKS && err == DI_OK; t++) {
-            if ((runner->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
+            if ((runner->cfg.task_mask & EXPERIMENT_BIT(t)) != 0)
                 err = run_once(runner, t, runs[t], why);
         }
     }
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        runner->result->runs[t] = take_median(runs[t], runner->result->repeat_counts[t]);
+        runner->result->runs[t] = take_median_run(runs[t], runner->result->repeat_counts[t]);
     return err;
 }
 
@@ -224,14 +229,14 @@ static void assign_computers(struct experiment_runner *runner)
     struct experiment *e = runner->result;
     struct local_peers *s = &runner->local_peers;
 
-    workspace_describe(&e->computer[0]);
+    workspace_describe_computer(&e->computer[0]);
     snprintf(e->machine, sizeof(e->machine), "%s", e->computer[0].machine);
     s->own_addr = addr_ipv4(127, 0, 0, 1, 0);
 
     size_t guests = 0;
 
     if (runner->leader_server != NULL)
-        guests = leader_server_begin(runner->leader_server, &e->computer[1], &s->own_addr);
+        guests = leader_server_begin_runs(runner->leader_server, &e->computer[1], &s->own_addr);
     s->leader_addr = s->own_addr;
     /* Behind a port forwarder on this computer, even distant guests connect to a loopback address. */
     if (guests > 0 && addr_is_loopback(&s->own_addr) && !addr_is_loopback(&runner->cfg.listen))
@@ -241,10 +246,10 @@ static void assign_computers(struct experiment_runner *runner)
 }
 
 /* Are the documents generated, and can all guests accept a new document list? */
-static bool can_resize(const struct experiment_runner *runner)
+static bool can_resize_documents(const struct experiment_runner *runner)
 {
     for (size_t c = 1; c < runner->result->computer_count; c++) {
-        if (!leader_server_can_retry(runner->leader_server, c))
+        if (!leader_server_guest_can_retry(runner->leader_server, c))
             return false;
     }
     return runner->cfg.rfc_dir == NULL;
@@ -257,7 +262,7 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
 
     *out = (struct experiment){.up_bps = runner->up_bps,
                                .peer_count = runner->cfg.peers,
-                               .files_per_peer = runner->cfg.files,
+                               .files_per_peer = runner->cfg.files_per_peer,
                                .seed = runner->cfg.seed,
                                .started_s = clock_wall_s()};
     snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
@@ -265,30 +270,30 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
              runner->docs.description);
     why[0] = '\0';
     runner->result = out;
-    runner->culprit = 0;
+    runner->culprit_computer = 0;
     assign_computers(runner);
     if (out->computer_count > 0) {
         struct experiment_progress measuring = {.phase = EXPERIMENT_MEASURING};
 
         if (runner->cfg.on_progress != NULL)
             runner->cfg.on_progress(runner->cfg.arg, &measuring);
-        err = links_measure(runner, why);
-        leader_server_order_all(runner->leader_server,
-                                &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
+        err = link_rates_measure(runner, why);
+        leader_server_queue_order_all(runner->leader_server,
+                                      &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
     }
     if (err == DI_OK)
         err = run_all(runner, why);
-    out->lost_computer = runner->culprit;
+    out->lost_computer = runner->culprit_computer;
     if (err == DI_CANCELLED)
         snprintf(out->failure, sizeof(out->failure), "it was interrupted by the user");
     else if (err != DI_OK)
         snprintf(out->failure, sizeof(out->failure), "%s", why[0] != '\0' ? why : di_err_text(err));
     if (runner->leader_server == NULL)
         return err;
-    if (err == DI_OK && bound_suggests_channel(out))
-        out->shares_channel = links_share_channel(runner);
-    forecast_repeats(&runner->cfg, &runner->docs, can_resize(runner), out);
-    leader_server_end(runner->leader_server, out->lost_computer, why);
+    if (err == DI_OK && bound_suggests_shared_channel(out))
+        out->shares_channel = link_rates_detect_shared_channel(runner);
+    forecast_repeats(&runner->cfg, &runner->docs, can_resize_documents(runner), out);
+    leader_server_end_runs(runner->leader_server, out->lost_computer, why);
     return err;
 }
 
@@ -302,7 +307,7 @@ enum di_err experiment_run_interactive(struct experiment_runner *runner, char wh
     why[0] = '\0';
     runner->result = &alone;
     runner->is_interactive = true;
-    runner->up_bps = 1000 + runner->docs.bytes / runner->cfg.peers / INTERACTIVE_UPLOAD_S;
+    runner->up_bps = 1000 + runner->docs.total_bytes / runner->cfg.peers / INTERACTIVE_UPLOAD_S;
     runner->timeout_s = runner->cfg.timeout_s;
     runner->cfg.peers--;
     assign_computers(runner);
@@ -328,23 +333,23 @@ enum di_err experiment_open(const struct experiment_config *cfg, struct experime
     enum di_err err = complete_config(cfg, &runner->cfg, why);
 
     if (err == DI_OK) {
-        err = workspace_make(runner->dir, why);
+        err = workspace_make(runner->temp_dir, why);
         *tmpdir_failed = err != DI_OK;
     }
     if (err == DI_OK)
-        err = documents_open(&runner->docs, &runner->cfg, runner->dir, why);
+        err = documents_open(&runner->docs, &runner->cfg, runner->temp_dir, why);
     if (err == DI_OK && runner->cfg.machines > 1)
         err = leader_server_open(&runner->cfg, &runner->docs, &runner->leader_server, why);
     if (err != DI_OK) {
         experiment_close(runner, "");
         return err;
     }
-    runner->up_bps = up_limit(runner);
+    runner->up_bps = upload_limit_bps(runner);
     local_peers_init(&runner->local_peers);
     runner->local_peers.program = runner->cfg.program;
-    runner->local_peers.dir = runner->dir;
+    runner->local_peers.temp_dir = runner->temp_dir;
     runner->local_peers.docs = &runner->docs;
-    runner->local_peers.peers = runner->cfg.peers;
+    runner->local_peers.total_peer_count = runner->cfg.peers;
     *out = runner;
     return DI_OK;
 }
@@ -355,8 +360,8 @@ void experiment_close(struct experiment_runner *runner, const char *error)
         return;
     leader_server_close(runner->leader_server, error);
     documents_close(&runner->docs);
-    if (runner->dir[0] != '\0')
-        workspace_remove(runner->dir);
+    if (runner->temp_dir[0] != '\0')
+        workspace_remove(runner->temp_dir);
     free(runner);
 }
 
@@ -368,8 +373,8 @@ void experiment_set_observer(struct experiment_runner *runner, int interrupt_fd,
     runner->cfg.arg = arg;
 }
 
-enum di_err experiment_make_fair(struct experiment_runner *runner, const struct experiment *e,
-                                 char why[DI_LONG_WHY_SIZE])
+enum di_err experiment_apply_fair_settings(struct experiment_runner *runner,
+                                           const struct experiment *e, char why[DI_LONG_WHY_SIZE])
 {
     runner->up_bps = experiment_fair_up_bps(e);
     if (e->fair_repeat.size_bytes == 0)
@@ -383,18 +388,19 @@ const char *experiment_invitation(const struct experiment_runner *runner)
     return leader_server_invitation(runner->leader_server);
 }
 
-size_t experiment_guests(struct experiment_runner *runner, struct experiment_computer *out)
+size_t experiment_list_guests(struct experiment_runner *runner, struct experiment_computer *out)
 {
-    return leader_server_guests(runner->leader_server, out);
+    return leader_server_list_guests(runner->leader_server, out);
 }
 
-void experiment_announce(struct experiment_runner *runner, struct slice text)
+void experiment_broadcast_text(struct experiment_runner *runner, struct slice text)
 {
     char line[512];
 
     while (text.p != NULL && text.n > 0) {
         text_sanitise(line, sizeof(line), slice_split(text, '\n', &text));
-        leader_server_order_all(runner->leader_server,
-                                &(struct experiment_message){EXPERIMENT_MSG_RESULT, .text = line});
+        leader_server_queue_order_all(
+            runner->leader_server,
+            &(struct experiment_message){EXPERIMENT_MSG_RESULT, .text = line});
     }
 }

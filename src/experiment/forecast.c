@@ -24,14 +24,14 @@ static int64_t sum_bounds(const struct experiment_config *cfg, const struct docu
     for (size_t i = 0; i < docs->count; i++)
         share_bytes[i / docs->group_size] += size_bytes != 0 ? size_bytes : docs->list[i].bytes;
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if ((cfg->tasks & EXPERIMENT_BIT(t)) != 0)
+        if ((cfg->task_mask & EXPERIMENT_BIT(t)) != 0)
             us += bound_predict_us(e, t, share_bytes);
     }
-    return us * (int64_t)cfg->repeat;
+    return us * (int64_t)cfg->repeat_count;
 }
 
-int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
-                    const struct experiment *e)
+int64_t forecast_min_duration_us(const struct experiment_config *cfg, const struct documents *docs,
+                                 const struct experiment *e)
 {
     return sum_bounds(cfg, docs, e, 0);
 }
@@ -40,12 +40,12 @@ int64_t forecast_us(const struct experiment_config *cfg, const struct documents 
  * Returns the largest document size in whole kB that keeps the runs short enough, or 0 if there is
  * none.
  */
-static uint64_t fitting_size(const struct experiment_config *cfg, const struct documents *docs,
-                             const struct experiment *e)
+static uint64_t largest_fitting_doc_size(const struct experiment_config *cfg,
+                                         const struct documents *docs, const struct experiment *e)
 {
     const int64_t us_per_kb = sum_bounds(cfg, docs, e, 1000) + 1;
     /* The guests have agreed to the present total size, so the new documents must be smaller. */
-    const uint64_t max_kb = (docs->bytes - 1) / docs->count / 1000;
+    const uint64_t max_kb = (docs->total_bytes - 1) / docs->count / 1000;
     const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_REPEAT_MAX_US / us_per_kb), max_kb);
 
     return bytes >= EXPERIMENT_SIZE_MIN ? bytes : 0;
@@ -62,12 +62,12 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
             next.computer[c] = e->computer[c + 1];
         /* On a single computer the peers may compress, so there is no forecast. */
         if (next.computer_count > 1)
-            e->min_us_without_lost_computer = forecast_us(cfg, docs, &next);
+            e->min_us_without_lost_computer = forecast_min_duration_us(cfg, docs, &next);
     }
     next.up_bps = experiment_fair_up_bps(e);
     if (next.up_bps == 0)
         return;
-    if (can_resize && forecast_us(cfg, docs, &next) > FAIR_REPEAT_MAX_US)
-        e->fair_repeat.size_bytes = fitting_size(cfg, docs, &next);
+    if (can_resize && forecast_min_duration_us(cfg, docs, &next) > FAIR_REPEAT_MAX_US)
+        e->fair_repeat.size_bytes = largest_fitting_doc_size(cfg, docs, &next);
     e->fair_repeat.min_duration_us = sum_bounds(cfg, docs, &next, e->fair_repeat.size_bytes);
 }

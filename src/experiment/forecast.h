@@ -11,10 +11,11 @@
  * Returns the sum of the bounds of all runs of cfg, given e's link rates and upload limit; 0 if
  * unknown.
  */
-int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
-                    const struct experiment *e);
+int64_t forecast_min_duration_us(const struct experiment_config *cfg, const struct documents *docs,
+                                 const struct experiment *e);
 /*
- * Sets e->min_us_without_lost_computer and e->fair, where applicable. can_resize: the documents can be replaced.
+ * Sets e->min_us_without_lost_computer and e->fair_repeat, where applicable. `can_resize` means
+ * that the documents can be regenerated with a smaller size.
  */
 void forecast_repeats(const struct experiment_config *cfg, const struct documents *docs,
                       bool can_resize, struct experiment *e);

@@ -71,10 +71,10 @@ static const char *const words[] = {
 struct generator {
     struct prng prng;
     struct buf *out;
-    uint32_t number;
+    uint32_t rfc_number;
     char title[64], author[32], month[24];
-    size_t lines;   /* lines written so far, without page headers and footers */
-    size_t max_len; /* the length that out must not exceed */
+    size_t body_line_count; /* lines written so far, without page headers and footers */
+    size_t max_len;         /* the length that out must not exceed */
 };
 
 /*
@@ -127,9 +127,9 @@ static void end_page(struct generator *d)
 {
     char page[32];
 
-    for (; d->lines % PAGE_BODY_LINES != 0; d->lines++)
+    for (; d->body_line_count % PAGE_BODY_LINES != 0; d->body_line_count++)
         buf_append_char(d->out, '\n');
-    snprintf(page, sizeof(page), "[Page %zu]", d->lines / PAGE_BODY_LINES);
+    snprintf(page, sizeof(page), "[Page %zu]", d->body_line_count / PAGE_BODY_LINES);
     buf_append_str(d->out, "\n\n");
     put_three_columns(d, d->author, "Informational", page);
 }
@@ -143,18 +143,18 @@ static void put_line(struct generator *d, const char *text)
 {
     if (is_full(d))
         return;
-    if (d->lines > 0 && d->lines % PAGE_BODY_LINES == 0) {
+    if (d->body_line_count > 0 && d->body_line_count % PAGE_BODY_LINES == 0) {
         char rfc[24];
 
         end_page(d);
         buf_append_str(d->out, "\f\n");
-        snprintf(rfc, sizeof(rfc), "RFC %u", d->number);
+        snprintf(rfc, sizeof(rfc), "RFC %u", d->rfc_number);
         put_three_columns(d, rfc, d->title + strlen("The "), d->month);
         buf_append_str(d->out, "\n\n");
     }
     buf_append_str(d->out, text);
     buf_append_char(d->out, '\n');
-    d->lines++;
+    d->body_line_count++;
 }
 
 /* Writes the document's header. The first page has empty lines instead of a page header. */
@@ -169,10 +169,10 @@ static void put_header(struct generator *d)
                "Status of This Memo\n\n"
                "   This document was generated to try out P2P-DI.  It is not an RFC: it\n"
                "   has the shape of one, a number that no RFC has, and no meaning.\n\n",
-               "Network Working Group", d->author, d->number, "Example Networks",
+               "Network Working Group", d->author, d->rfc_number, "Example Networks",
                "Category: Informational", d->month, (TEXT_WIDTH - (int)strlen(d->title)) / 2, "",
                d->title);
-    d->lines = HEAD_LINES;
+    d->body_line_count = HEAD_LINES;
 }
 
 /* Writes a paragraph of random words, wrapped at TEXT_WIDTH. */
@@ -211,7 +211,7 @@ static void put_text(struct generator *d, uint64_t seed, uint64_t size)
 {
     const size_t before = d->out->len;
 
-    prng_seed(&d->prng, seed ^ (uint64_t)d->number * UINT64_C(0x9e3779b97f4a7c15));
+    prng_seed(&d->prng, seed ^ (uint64_t)d->rfc_number * UINT64_C(0x9e3779b97f4a7c15));
     choose_metadata(d);
     if (size == 0)
         size = random_size(&d->prng);
@@ -231,7 +231,7 @@ static void put_text(struct generator *d, uint64_t seed, uint64_t size)
 
 void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 {
-    struct generator d = {.out = out, .number = number, .max_len = SIZE_MAX};
+    struct generator d = {.out = out, .rfc_number = number, .max_len = SIZE_MAX};
 
     put_text(&d, seed, 0);
     end_page(&d);
@@ -239,11 +239,12 @@ void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 
 void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
 {
-    struct generator d = {.out = out, .number = number, .max_len = out->len + bytes};
+    struct generator d = {.out = out, .rfc_number = number, .max_len = out->len + bytes};
 
     put_text(&d, seed, bytes);
 
-    const size_t empty_lines = (PAGE_BODY_LINES - d.lines % PAGE_BODY_LINES) % PAGE_BODY_LINES;
+    const size_t empty_lines =
+        (PAGE_BODY_LINES - d.body_line_count % PAGE_BODY_LINES) % PAGE_BODY_LINES;
 
     buf_printf(out, "%*s", (int)(d.max_len - out->len - empty_lines - FOOTER_BYTES), "");
     end_page(&d);

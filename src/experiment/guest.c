@@ -28,25 +28,26 @@ struct guest_session {
     struct leader_conn leader_conn;
     char dir[512];
     struct documents docs;
-    size_t announced_count;   /* documents announced by the leader */
-    uint64_t announced_bytes; /* total size of the announced documents */
+    size_t announced_doc_count; /* documents announced by the leader */
+    uint64_t announced_bytes;   /* total size of the announced documents */
     struct local_peers local_peers;
-    size_t peers_started; /* in the current run */
-    bool is_cut_off;      /* a peer was unreachable; waiting for the run to end */
-    bool is_waiting;      /* waiting for the experiment, or a repeat, to start */
+    size_t started_peer_count; /* peers started in the current run */
+    bool has_unreachable_peer; /* a peer was unreachable; waiting for the run to end */
+    bool is_awaiting_start;    /* waiting for the experiment, or a repeat, to start */
     bool is_finished;
-    bool expects_new_list; /* between runs: the next EXPERIMENT_MSG_DOCUMENT starts a new list */
+    bool
+        expects_new_doc_list; /* between runs: the next EXPERIMENT_MSG_DOCUMENT starts a new list */
     struct experiment_progress progress;
     int64_t start_us, last_progress_us;
 };
 
 /*
- * Returns the maximum number of peers that a guest may have to run: half of the total, rounded
- * down, which applies if it is the only guest.
+ * Returns the maximum number of peers that a guest may have to run. A sole guest runs the most:
+ * half of all peers, rounded down.
  */
 static size_t max_local_peers(const struct guest_session *v)
 {
-    return v->local_peers.peers / 2;
+    return v->local_peers.total_peer_count / 2;
 }
 
 static void report_progress_now(struct guest_session *v)
@@ -69,7 +70,7 @@ static void enter_phase(struct guest_session *v, enum experiment_phase phase)
  * Counts a peer's downloads. Fails as soon as a download starts that does not match the announced
  * list.
  */
-static enum di_err check_event(struct guest_session *v, size_t peer, const char *line)
+static enum di_err check_download_event(struct guest_session *v, size_t peer, const char *line)
 {
     struct experiment_event ev;
 
@@ -98,9 +99,9 @@ static enum di_err forward_report(void *arg, size_t computer, const struct exper
 
     (void)computer;
     if (m->kind == EXPERIMENT_MSG_EVENT)
-        err = check_event(v, (size_t)m->n[REPORT_PEER], m->text);
+        err = check_download_event(v, (size_t)m->numbers[REPORT_PEER], m->text);
     if (m->kind == EXPERIMENT_MSG_UNREACHED)
-        v->is_cut_off = true;
+        v->has_unreachable_peer = true;
     return err == DI_OK ? leader_conn_send(&v->leader_conn, *m) : err;
 }
 
@@ -108,43 +109,44 @@ static enum di_err forward_report(void *arg, size_t computer, const struct exper
 
 static enum di_err add_document(struct guest_session *v, const struct experiment_message *m)
 {
-    struct experiment_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
+    struct experiment_document doc = {.number = (uint32_t)m->numbers[0], .bytes = m->numbers[1]};
 
-    if (v->expects_new_list) {
-        v->expects_new_list = false;
-        documents_remove(&v->docs);
+    if (v->expects_new_doc_list) {
+        v->expects_new_doc_list = false;
+        documents_remove_files(&v->docs);
         v->docs.count = 0;
-        v->docs.bytes = 0;
+        v->docs.total_bytes = 0;
     }
-    if (v->docs.count == v->announced_count || doc.bytes > v->announced_bytes - v->docs.bytes ||
+    if (v->docs.count == v->announced_doc_count ||
+        doc.bytes > v->announced_bytes - v->docs.total_bytes ||
         !sha256_parse(slice_of(m->text), &doc.sha256))
         return DI_PROTOCOL;
     v->docs.list[v->docs.count++] = doc;
-    v->docs.bytes += doc.bytes;
+    v->docs.total_bytes += doc.bytes;
     return DI_OK;
 }
 
-/* Fetches those of a peer's initial documents that are not yet stored locally. */
+/* Fetches any of the peer's initial documents that are not yet stored locally. */
 static enum di_err prepare_peer(struct guest_session *v, uint64_t peer)
 {
     const struct local_peers *s = &v->local_peers;
     enum di_err err = DI_OK;
 
-    if (peer >= s->peers || ++v->peers_started > max_local_peers(v))
+    if (peer >= s->total_peer_count || ++v->started_peer_count > max_local_peers(v))
         return DI_PROTOCOL;
 
     struct task_plan_share share =
-        task_plan_share(s->task, (size_t)peer, s->peers, v->docs.group_size);
+        task_plan_share(s->task, (size_t)peer, s->total_peer_count, v->docs.group_size);
 
     v->progress.peer[peer].is_downloader = true;
     for (size_t i = share.first; i < share.first + share.count && err == DI_OK; i++) {
         struct buf text;
 
-        if (documents_has(&v->docs, i))
+        if (documents_file_exists(&v->docs, i))
             continue;
         buf_init(&text, DOCUMENT_BYTES_MAX);
-        err = leader_conn_send(&v->leader_conn,
-                               (struct experiment_message){EXPERIMENT_MSG_FETCH, .n = {0, i}});
+        err = leader_conn_send(
+            &v->leader_conn, (struct experiment_message){EXPERIMENT_MSG_FETCH, .numbers = {0, i}});
         if (err == DI_OK)
             err = leader_conn_receive(&v->leader_conn, v->docs.list[i].bytes, &text);
         if (err == DI_OK)
@@ -160,13 +162,13 @@ static enum di_err run_link_probe(struct guest_session *v, uint64_t push, uint64
         return DI_PROTOCOL;
 
     enum di_err err = leader_conn_send(
-        &v->leader_conn, (struct experiment_message){EXPERIMENT_MSG_PUSH, .n = {0, push}});
+        &v->leader_conn, (struct experiment_message){EXPERIMENT_MSG_PUSH, .numbers = {0, push}});
 
     if (err == DI_OK)
         err = leader_conn_send_filler(&v->leader_conn, push);
     if (err == DI_OK)
-        err = leader_conn_send(&v->leader_conn,
-                               (struct experiment_message){EXPERIMENT_MSG_PULL, .n = {0, pull}});
+        err = leader_conn_send(&v->leader_conn, (struct experiment_message){EXPERIMENT_MSG_PULL,
+                                                                            .numbers = {0, pull}});
     if (err == DI_OK)
         err = leader_conn_receive(&v->leader_conn, pull, NULL);
     if (err != DI_OK)
@@ -175,28 +177,25 @@ static enum di_err run_link_probe(struct guest_session *v, uint64_t push, uint64
                             (struct experiment_message){.kind = EXPERIMENT_MSG_PROBED});
 }
 
-/*
- * Validates an order for the local peers, and does the guest's own part of it before
- * local_peers_execute executes it.
- */
+/* Validates an order and updates the guest's state, before local_peers_execute_order runs it. */
 static enum di_err prepare_order(struct guest_session *v, const struct experiment_message *m)
 {
-    if (v->docs.count < v->announced_count)
+    if (v->docs.count < v->announced_doc_count)
         return DI_PROTOCOL;
-    v->expects_new_list = m->kind == EXPERIMENT_MSG_RESET;
+    v->expects_new_doc_list = m->kind == EXPERIMENT_MSG_RESET;
     switch (m->kind) {
     case EXPERIMENT_MSG_TASK:
-        if (m->n[0] >= EXPERIMENT_TASKS)
+        if (m->numbers[0] >= EXPERIMENT_TASKS)
             return DI_PROTOCOL;
-        v->progress = (struct experiment_progress){.task = (enum experiment_task)m->n[0],
-                                                   .run_number = (size_t)m->n[2],
-                                                   .run_count = (size_t)m->n[3],
-                                                   .peer_count = v->local_peers.peers,
+        v->progress = (struct experiment_progress){.task = (enum experiment_task)m->numbers[0],
+                                                   .run_number = (size_t)m->numbers[2],
+                                                   .run_count = (size_t)m->numbers[3],
+                                                   .peer_count = v->local_peers.total_peer_count,
                                                    .files_per_peer = v->progress.files_per_peer};
         enter_phase(v, EXPERIMENT_PREPARING);
         return DI_OK;
     case EXPERIMENT_MSG_START:
-        return prepare_peer(v, m->n[0]);
+        return prepare_peer(v, m->numbers[0]);
     case EXPERIMENT_MSG_GO:
         v->start_us = clock_mono_us();
         enter_phase(v, EXPERIMENT_RUNNING);
@@ -205,8 +204,8 @@ static enum di_err prepare_order(struct guest_session *v, const struct experimen
         enter_phase(v, EXPERIMENT_CHECKING);
         return DI_OK;
     case EXPERIMENT_MSG_RESET:
-        v->peers_started = 0;
-        v->is_cut_off = false;
+        v->started_peer_count = 0;
+        v->has_unreachable_peer = false;
         v->progress.phase = EXPERIMENT_PREPARING;
         return leader_conn_send(&v->leader_conn,
                                 (struct experiment_message){.kind = EXPERIMENT_MSG_CLEAN});
@@ -221,14 +220,14 @@ static enum di_err handle_order(struct guest_session *v, const struct experiment
     enum di_err err;
 
     if (m->kind != EXPERIMENT_MSG_DOCUMENT && m->kind != EXPERIMENT_MSG_OVER)
-        v->is_waiting = false;
+        v->is_awaiting_start = false;
     switch (m->kind) {
     case EXPERIMENT_MSG_DOCUMENT:
         return add_document(v, m);
     case EXPERIMENT_MSG_PROBE:
-        return run_link_probe(v, m->n[0], m->n[1]);
+        return run_link_probe(v, m->numbers[0], m->numbers[1]);
     case EXPERIMENT_MSG_RESULT:
-        v->is_waiting = true;
+        v->is_awaiting_start = true;
         text_sanitise(clean, sizeof(clean), slice_of(m->text));
         v->cfg->on_result(v->cfg->arg, clean);
         return DI_OK;
@@ -239,10 +238,10 @@ static enum di_err handle_order(struct guest_session *v, const struct experiment
         return leader_conn_send(&v->leader_conn,
                                 (struct experiment_message){.kind = EXPERIMENT_MSG_ALIVE});
     default:
-        if (v->is_cut_off && m->kind != EXPERIMENT_MSG_RESET)
+        if (v->has_unreachable_peer && m->kind != EXPERIMENT_MSG_RESET)
             return DI_OK;
         err = prepare_order(v, m);
-        return err == DI_OK ? local_peers_execute(&v->local_peers, m, v->why) : err;
+        return err == DI_OK ? local_peers_execute_order(&v->local_peers, m, v->why) : err;
     }
 }
 
@@ -255,39 +254,39 @@ static enum di_err handle_order(struct guest_session *v, const struct experiment
 static enum di_err apply_welcome(struct guest_session *v, const struct experiment_message *welcome)
 {
     struct local_peers *s = &v->local_peers;
-    uint64_t peers = welcome->n[1], files = welcome->n[2];
+    uint64_t peers = welcome->numbers[1], files = welcome->numbers[2];
 
     if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 ||
         files > EXPERIMENT_FILES_MAX)
         return DI_PROTOCOL;
     s->program = host_program_path();
-    s->dir = v->dir;
+    s->temp_dir = v->dir;
     s->docs = &v->docs;
-    s->peers = (size_t)peers;
-    s->leader_addr = v->leader_conn.leader;
+    s->total_peer_count = (size_t)peers;
+    s->leader_addr = v->leader_conn.leader_addr;
     s->is_multi_host = true;
-    s->report = forward_report;
+    s->on_report = forward_report;
     s->arg = v;
     if (!net_source_address(&s->leader_addr, &s->own_addr))
         return DI_UNREACHABLE;
     s->own_addr.port = 0;
     v->progress.files_per_peer = (size_t)files;
-    v->announced_bytes = welcome->n[3];
+    v->announced_bytes = welcome->numbers[3];
 
-    enum di_err err = documents_init(&v->docs, s->peers, (size_t)files, v->dir);
+    enum di_err err = documents_init(&v->docs, s->total_peer_count, (size_t)files, v->dir);
 
-    v->announced_count = v->docs.count;
+    v->announced_doc_count = v->docs.count;
     v->docs.count = 0;
-    v->docs.list = calloc(v->announced_count, sizeof(*v->docs.list));
+    v->docs.list = calloc(v->announced_doc_count, sizeof(*v->docs.list));
     if (err != DI_OK)
         return err;
     if (v->docs.list == NULL)
         return DI_NOMEM;
 
     /* Each peer's library may end up with all documents, and so may the directory of originals. */
-    uint64_t library = v->announced_bytes + v->announced_count * BLOCK_BYTES;
+    uint64_t library = v->announced_bytes + v->announced_doc_count * BLOCK_BYTES;
 
-    v->is_waiting = true;
+    v->is_awaiting_start = true;
     v->cfg->on_joined(v->cfg->arg, v->dir, library + max_local_peers(v) * (library + STATE_BYTES));
     return DI_OK;
 }
@@ -297,7 +296,8 @@ static enum di_err run_order_loop(struct guest_session *v)
     enum di_err err = DI_OK;
 
     while (err == DI_OK && !v->is_finished) {
-        struct pollfd others[2] = {{.fd = v->leader_conn.pipe[0], .events = POLLIN}, {.fd = -1}};
+        struct pollfd others[2] = {{.fd = v->leader_conn.order_pipe[0], .events = POLLIN},
+                                   {.fd = -1}};
         const char *line = experiment_next_line(&v->leader_conn.orders);
         struct experiment_message order;
 
@@ -382,7 +382,7 @@ enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_
         err = read_final_orders(v);
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, DI_LONG_WHY_SIZE, "%s", error_text(err));
-    *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
+    *was_dropped = v->is_awaiting_start && (err == DI_CLOSED || err == DI_TIMEOUT);
     leader_conn_close(&v->leader_conn, v->is_finished || err == DI_TIMEOUT ? NULL : why);
     local_peers_reset(&v->local_peers);
     documents_close(&v->docs);

@@ -85,12 +85,12 @@ static void poll_for_orders(void *arg)
             err = receive_line(t->poll_stream, &in, &line);
         if (err == DI_OK)
             err = experiment_message_parse(line, &order);
-        if (err == DI_OK && dprintf(t->pipe[1], "%s\n", line) < 0)
+        if (err == DI_OK && dprintf(t->order_pipe[1], "%s\n", line) < 0)
             err = DI_CANCELLED;
     }
     buf_fini(&in);
     t->poll_error = err == DI_OK ? DI_CLOSED : err;
-    close(t->pipe[1]);
+    close(t->order_pipe[1]);
 }
 
 /* ---- the main thread ------------------------------------------------------------------------- */
@@ -117,7 +117,7 @@ static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **
     for (;;) {
         const int64_t attempt_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_REACH);
         const enum di_err err =
-            net_stream_open(&t->leader, DI_MIN(attempt_us, until_us), t->cancel, out);
+            net_stream_open(&t->leader_addr, DI_MIN(attempt_us, until_us), t->cancel, out);
         const bool is_transient = err == DI_TIMEOUT || err == DI_UNREACHABLE ||
                                   (err == DI_REFUSED && t->poll_stream != NULL);
 
@@ -142,7 +142,7 @@ static enum di_err resolve_and_connect(struct leader_conn *t, struct slice host,
         return err;
     if (count > 1)
         (void)net_prefer_reachable(list, count, io_deadline_us());
-    t->leader = list[0];
+    t->leader_addr = list[0];
     return connect_to_leader(t, &t->poll_stream);
 }
 
@@ -154,7 +154,7 @@ static enum di_err request_join(struct leader_conn *t, struct slice code,
     enum di_err err = DI_OK;
     struct buf in;
 
-    workspace_describe(&self);
+    workspace_describe_computer(&self);
     text_sanitise(clean, sizeof(clean), code);
     snprintf(text, sizeof(text), "%s\t%s\t%s", clean, self.name, self.machine);
     buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
@@ -189,7 +189,7 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     struct slice host, code;
     uint16_t port;
 
-    *t = (struct leader_conn){.cancel = cancel, .pipe = {-1, -1}};
+    *t = (struct leader_conn){.cancel = cancel, .order_pipe = {-1, -1}};
     buf_init(&t->orders, 2 * EXPERIMENT_MSG_LINE_MAX);
     if (!experiment_split_invitation(invitation, &host, &port, &code))
         return DI_INVALID;
@@ -203,18 +203,19 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = connect_to_leader(t, &t->presence_stream);
     if (err == DI_OK)
-        err = send_message(t->presence_stream,
-                           &(struct experiment_message){EXPERIMENT_MSG_STAY, .n = {welcome->n[0]}});
+        err = send_message(
+            t->presence_stream,
+            &(struct experiment_message){EXPERIMENT_MSG_STAY, .numbers = {welcome->numbers[0]}});
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, DI_LONG_WHY_SIZE, "no response from the leader: %s", di_err_text(err));
     if (err != DI_OK)
         return err;
-    t->token = welcome->n[0];
-    if (system_pipe(t->pipe) != 0)
+    t->token = welcome->numbers[0];
+    if (system_pipe(t->order_pipe) != 0)
         return di_err_from_errno(errno);
-    err = thread_start(&t->thread, "leader-poll", poll_for_orders, t);
+    err = thread_start(&t->poll_thread, "leader-poll", poll_for_orders, t);
     if (err != DI_OK)
-        close(t->pipe[1]);
+        close(t->order_pipe[1]);
     return err;
 }
 
@@ -226,8 +227,8 @@ void leader_conn_close(struct leader_conn *t, const char *why)
         (void)!leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);
-    close_if_open(t->pipe[0]);
-    thread_join(&t->thread);
+    close_if_open(t->order_pipe[0]);
+    thread_join(&t->poll_thread);
     net_stream_close(t->presence_stream);
     net_stream_close(t->request_stream);
     net_stream_close(t->poll_stream);
@@ -236,7 +237,7 @@ void leader_conn_close(struct leader_conn *t, const char *why)
 
 bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us)
 {
-    struct pollfd orders = {.fd = t->pipe[0], .events = POLLIN};
+    struct pollfd orders = {.fd = t->order_pipe[0], .events = POLLIN};
 
     if (t->poll_error != DI_OK)
         return true;
@@ -251,7 +252,7 @@ enum di_err leader_conn_read_orders(struct leader_conn *t)
     if (room == NULL)
         return buf_status(&t->orders);
 
-    ssize_t n = read(t->pipe[0], room, CHUNK_BYTES);
+    ssize_t n = read(t->order_pipe[0], room, CHUNK_BYTES);
 
     if (n < 0)
         return errno == EINTR ? DI_OK : di_err_from_errno(errno);
@@ -261,7 +262,7 @@ enum di_err leader_conn_read_orders(struct leader_conn *t)
 
 enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m)
 {
-    m.n[REPORT_TOKEN] = t->token;
+    m.numbers[REPORT_TOKEN] = t->token;
     return send_message(t->request_stream, &m);
 }
 

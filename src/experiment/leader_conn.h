@@ -12,12 +12,12 @@
 #include "p2pdi/common/net/stream.h"
 
 struct leader_conn {
-    struct addr leader;
+    struct addr leader_addr;
     struct net_waker *cancel;
     struct net_stream *poll_stream, *request_stream, *presence_stream;
     uint64_t token;
-    struct thread thread;
-    int pipe[2]; /* the leader-poll thread writes orders to it, and closes it on exit */
+    struct thread poll_thread;
+    int order_pipe[2]; /* the leader-poll thread writes orders to it, and closes it on exit */
     _Atomic(enum di_err) poll_error; /* why the leader-poll thread exited; DI_OK while it runs */
     struct buf orders;               /* unprocessed lines read from the pipe */
 };
@@ -39,8 +39,8 @@ void leader_conn_close(struct leader_conn *t, const char *why);
 /* Waits for orders, at most until until_us. Returns true if leader_conn_read_orders will not block. */
 bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
 /*
- * Reads orders into t->orders. Call it when t->pipe[0] is readable. Fails at the end of the order
- * stream.
+ * Reads orders into t->orders. Call it when t->order_pipe[0] is readable. Fails at the end of the
+ * order stream.
  */
 enum di_err leader_conn_read_orders(struct leader_conn *t) DI_MUST_CHECK;
 /* Sends a message with this guest's token. */

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 /* Are there several guests, and have all of them been silent for at least `us` microseconds? */
-static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
+static bool are_all_guests_silent_locked(const struct leader_server *r, int64_t us)
 {
     size_t silent = 0;
 
-    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (const struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (!is_guest_connected(g))
             continue;
         if (clock_mono_us() - g->last_seen_us < us)
@@ -35,18 +35,18 @@ static void drop_silent_guests_locked(struct leader_server *r)
     const char *cause = "it may be asleep or offline";
     char reason[120];
 
-    if (are_all_silent_locked(r, silence_us / 2))
+    if (are_all_guests_silent_locked(r, silence_us / 2))
         cause = "no other guest is responding either, so the leader's own network may be down";
     snprintf(reason, sizeof(reason), "has not responded for %d s: %s",
              (int)(silence_us / CLOCK_US_PER_S), cause);
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (is_guest_connected(g) && clock_mono_us() - g->last_seen_us > silence_us)
             leader_drop_guest_locked(r, g, reason);
     }
 }
 
 /* Generates the invitation code from letters and digits that cannot be confused on a blackboard. */
-static void make_code(char code[CODE_LENGTH + 1])
+static void make_invitation_code(char code[CODE_LENGTH + 1])
 {
     static const char letters[] = "23456789abcdefghjkmnpqrstuvwxyz";
 
@@ -69,12 +69,12 @@ enum di_err leader_server_open(const struct experiment_config *cfg, const struct
         return DI_NOMEM;
     r->cfg = cfg;
     r->docs = docs;
-    r->max_total_bytes = docs->bytes;
-    make_code(r->code);
+    r->max_total_bytes = docs->total_bytes;
+    make_invitation_code(r->invitation_code);
     lock_init(&r->lock);
     for (size_t i = 0; i < GUESTS_MAX; i++) {
-        buf_init(&r->guest[i].orders, QUEUE_MAX);
-        buf_init(&r->guest[i].reports, QUEUE_MAX);
+        buf_init(&r->guests[i].orders, QUEUE_MAX);
+        buf_init(&r->guests[i].reports, QUEUE_MAX);
     }
     (void)wake_fd_open(&r->wake);
 
@@ -93,17 +93,17 @@ enum di_err leader_server_open(const struct experiment_config *cfg, const struct
         own = addr_ipv4(127, 0, 0, 1, 0);
     own.port = server_addr(r->server)->port;
     addr_format(&own, addr_text);
-    snprintf(r->invitation, sizeof(r->invitation), "%s/%s", addr_text, r->code);
+    snprintf(r->invitation, sizeof(r->invitation), "%s/%s", addr_text, r->invitation_code);
     *out = r;
     return DI_OK;
 }
 
-static bool has_orders(struct leader_server *r)
+static bool has_queued_orders(struct leader_server *r)
 {
     bool has = false;
 
     lock_acquire(&r->lock);
-    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
+    for (const struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++)
         if (is_guest_connected(g) && g->orders.len > 0)
             has = true;
     lock_release(&r->lock);
@@ -117,18 +117,19 @@ void leader_server_close(struct leader_server *r, const char *error)
     if (r == NULL)
         return;
     if (r->server != NULL) {
-        leader_server_order_all(r, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = error});
+        leader_server_queue_order_all(
+            r, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = error});
         /* A guest that is between two long polls gets the `bye` with its next poll. */
         do {
             leader_server_flush(r);
             clock_retry_sleep();
-        } while (has_orders(r) && clock_mono_us() < until_us);
+        } while (has_queued_orders(r) && clock_mono_us() < until_us);
         server_stop(r->server, timeout_scaled(WAIT_EXPERIMENT_FAREWELL));
         server_free(r->server);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {
-        buf_fini(&r->guest[i].orders);
-        buf_fini(&r->guest[i].reports);
+        buf_fini(&r->guests[i].orders);
+        buf_fini(&r->guests[i].reports);
     }
     wake_fd_close(r->wake);
     lock_fini(&r->lock);
@@ -143,17 +144,17 @@ const char *leader_server_invitation(const struct leader_server *r)
 static size_t number_guests_locked(struct leader_server *r, struct experiment_computer *out)
 {
     drop_silent_guests_locked(r);
-    r->computers = 1;
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    r->computer_count = 1;
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (is_guest_connected(g)) {
             *out++ = g->info;
-            r->computer[r->computers++] = g;
+            r->guest_by_computer[r->computer_count++] = g;
         }
     }
-    return r->computers - 1;
+    return r->computer_count - 1;
 }
 
-size_t leader_server_guests(struct leader_server *r, struct experiment_computer *out)
+size_t leader_server_list_guests(struct leader_server *r, struct experiment_computer *out)
 {
     lock_acquire(&r->lock);
     size_t guests = number_guests_locked(r, out);
@@ -161,19 +162,19 @@ size_t leader_server_guests(struct leader_server *r, struct experiment_computer 
     return guests;
 }
 
-size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
-                           struct addr *own)
+size_t leader_server_begin_runs(struct leader_server *r, struct experiment_computer *out,
+                                struct addr *own)
 {
     lock_acquire(&r->lock);
     size_t guests = number_guests_locked(r, out);
     r->phase = LEADER_RUNNING;
     for (size_t i = 1; i <= guests; i++) {
-        r->computer[i]->is_participating = true;
-        buf_clear(&r->computer[i]->reports);
-        leader_queue_documents_locked(r, r->computer[i]);
+        r->guest_by_computer[i]->is_participating = true;
+        buf_clear(&r->guest_by_computer[i]->reports);
+        leader_queue_documents_locked(r, r->guest_by_computer[i]);
     }
     for (size_t i = 1; i <= guests && addr_is_loopback(own); i++)
-        *own = r->computer[i]->local_addr;
+        *own = r->guest_by_computer[i]->local_addr;
     lock_release(&r->lock);
     own->port = 0;
     return guests;
@@ -218,32 +219,32 @@ static void queue_order_locked(struct guest *g, const struct experiment_message 
     }
 }
 
-void leader_server_order(struct leader_server *r, size_t computer,
-                         const struct experiment_message *order)
+void leader_server_queue_order(struct leader_server *r, size_t computer,
+                               const struct experiment_message *order)
 {
     lock_acquire(&r->lock);
-    queue_order_locked(r->computer[computer], order);
+    queue_order_locked(r->guest_by_computer[computer], order);
     lock_release(&r->lock);
 }
 
-void leader_server_order_all(struct leader_server *r, const struct experiment_message *order)
+void leader_server_queue_order_all(struct leader_server *r, const struct experiment_message *order)
 {
     if (r == NULL)
         return;
     lock_acquire(&r->lock);
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (is_guest_connected(g) && (g->is_participating || order->kind != EXPERIMENT_MSG_RESET))
             queue_order_locked(g, order);
     }
     lock_release(&r->lock);
 }
 
-void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
+void leader_server_end_runs(struct leader_server *r, size_t culprit, const char *why)
 {
     lock_acquire(&r->lock);
     r->phase = LEADER_AFTER_RUNS;
-    for (size_t i = 1; i < r->computers; i++) {
-        struct guest *g = r->computer[i];
+    for (size_t i = 1; i < r->computer_count; i++) {
+        struct guest *g = r->guest_by_computer[i];
 
         if (i == culprit) {
             queue_order_locked(g, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = why});
@@ -257,10 +258,10 @@ void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
     leader_server_flush(r);
 }
 
-bool leader_server_can_retry(struct leader_server *r, size_t computer)
+bool leader_server_guest_can_retry(struct leader_server *r, size_t computer)
 {
     lock_acquire(&r->lock);
-    const bool repeats = r->computer[computer]->can_retry;
+    const bool repeats = r->guest_by_computer[computer]->can_retry;
     lock_release(&r->lock);
     return repeats;
 }
@@ -273,7 +274,7 @@ int leader_server_fd(const struct leader_server *r)
 static enum di_err read_guest_reports(struct leader_server *r, size_t computer,
                                       experiment_report_fn *on_report, void *arg)
 {
-    struct guest *g = r->computer[computer];
+    struct guest *g = r->guest_by_computer[computer];
     char gone[sizeof(g->lost_reason)];
     const char *line;
 
@@ -299,7 +300,8 @@ static enum di_err read_guest_reports(struct leader_server *r, size_t computer,
     return err;
 }
 
-enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *on_report, void *arg)
+enum di_err leader_server_read_reports(struct leader_server *r, experiment_report_fn *on_report,
+                                       void *arg)
 {
     enum di_err err = DI_OK;
 
@@ -307,7 +309,7 @@ enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *on
     lock_acquire(&r->lock);
     drop_silent_guests_locked(r);
     lock_release(&r->lock);
-    for (size_t i = 1; i < r->computers && err == DI_OK; i++)
+    for (size_t i = 1; i < r->computer_count && err == DI_OK; i++)
         err = read_guest_reports(r, i, on_report, arg);
     return err;
 }

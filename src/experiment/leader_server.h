@@ -23,21 +23,21 @@ void leader_server_close(struct leader_server *r, const char *error);
 const char *leader_server_invitation(const struct leader_server *r);
 
 /* Describes the connected guests in `out`, and returns their number. */
-size_t leader_server_guests(struct leader_server *r, struct experiment_computer *out);
+size_t leader_server_list_guests(struct leader_server *r, struct experiment_computer *out);
 /*
- * Starts the runs. Works like leader_server_guests, and numbers these guests as computers 1, 2 and
+ * Starts the runs. Works like leader_server_list_guests, and numbers these guests as computers 1, 2 and
  * so on. Guests that join later wait for the next call. If there are any guests, sets *own to the
  * address at which they reach the leader.
  */
-size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
-                           struct addr *own);
+size_t leader_server_begin_runs(struct leader_server *r, struct experiment_computer *out,
+                                struct addr *own);
 /* Can the guest retry a failed order (EXPERIMENT_MSG_REPEATS)? Versions before 1.6.0 cannot. */
-bool leader_server_can_retry(struct leader_server *r, size_t computer);
+bool leader_server_guest_can_retry(struct leader_server *r, size_t computer);
 /*
  * Ends the runs. Unless `culprit` is 0, dismisses that guest, which caused a failure, and sends it
- * `why`. Until the next leader_server_begin, the caller may make the documents smaller.
+ * `why`. Until the next leader_server_begin_runs, the caller may make the documents smaller.
  */
-void leader_server_end(struct leader_server *r, size_t culprit, const char *why);
+void leader_server_end_runs(struct leader_server *r, size_t culprit, const char *why);
 
 /*
  * Starts a run's registration server in this process, with its state in dir. The server shares the
@@ -49,20 +49,20 @@ enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uin
 void leader_server_stop_rs(struct leader_server *r);
 
 /* Queues an order for a guest. After EXPERIMENT_MSG_RESET, the guest's reports on the previous task are dropped. */
-void leader_server_order(struct leader_server *r, size_t computer,
-                         const struct experiment_message *order);
+void leader_server_queue_order(struct leader_server *r, size_t computer,
+                               const struct experiment_message *order);
 /* Queues an order for all guests. Guests that wait for a later run get no EXPERIMENT_MSG_RESET. r may be NULL. */
-void leader_server_order_all(struct leader_server *r, const struct experiment_message *order);
+void leader_server_queue_order_all(struct leader_server *r, const struct experiment_message *order);
 /* Sends the queued orders to the guests. */
 void leader_server_flush(struct leader_server *r);
 
-/* Returns a descriptor that is readable when leader_server_read has reports. */
+/* Returns a descriptor that is readable when leader_server_read_reports has reports. */
 int leader_server_fd(const struct leader_server *r);
 /*
  * Calls `on_report` for each pending report, until it fails. Every call reports each lost guest as
  * EXPERIMENT_MSG_LEAVE, with a text such as "has left: ..." to print after the guest's name.
  */
-enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *on_report, void *arg)
-    DI_MUST_CHECK;
+enum di_err leader_server_read_reports(struct leader_server *r, experiment_report_fn *on_report,
+                                       void *arg) DI_MUST_CHECK;
 
 #endif

@@ -13,8 +13,8 @@
 #include "p2pdi/rs/rs.h"
 
 /*
- * Twice the maximum number of guests: a lost guest keeps its record until the runs end, and a new
- * one may join meanwhile.
+ * The number of guest records. It is twice the guest limit, because a lost guest keeps its record
+ * until the runs end, and a new one may join meanwhile.
  */
 #define GUESTS_MAX ((size_t)2 * (EXPERIMENT_COMPUTERS_MAX - 1))
 #define QUEUE_MAX ((size_t)128 << 20)
@@ -32,15 +32,15 @@ struct guest {
     struct experiment_computer info;
     struct addr remote_addr, local_addr; /* endpoints of the guest's connection */
     struct buf orders, reports;
-    bool is_parked; /* the guest's long poll is pending */
+    bool is_poll_parked; /* the guest's long poll is pending */
     struct server_token poll_token;
     bool has_stay_request; /* the `stay` request is open; if it closes, the guest is gone */
     struct server_token stay_token;
-    int64_t last_seen_us, parked_us;
-    bool is_participating; /* participates in the current runs */
-    bool can_retry;        /* the guest has sent EXPERIMENT_MSG_REPEATS */
+    int64_t last_seen_us, poll_parked_us;
+    bool is_participating;
+    bool can_retry; /* the guest has sent EXPERIMENT_MSG_REPEATS */
     /* Total size of the documents in the list last sent to the guest; 0: none sent. */
-    uint64_t listed_bytes;
+    uint64_t doc_list_total_bytes;
     unsigned pending_resets; /* EXPERIMENT_MSG_RESET orders not yet confirmed */
     char lost_reason[300];   /* "" while the guest is connected */
 };
@@ -54,15 +54,15 @@ struct leader_server {
     uint64_t max_total_bytes;
     struct server *server;
     struct stats_counters stats;
-    char code[CODE_LENGTH + 1];
+    char invitation_code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
     struct wake_fd wake;
     /* The guests by computer number, which starts at 1. Experiment thread only. */
-    struct guest *computer[EXPERIMENT_COMPUTERS_MAX];
-    size_t computers;
+    struct guest *guest_by_computer[EXPERIMENT_COMPUTERS_MAX];
+    size_t computer_count;
 
     struct lock lock; /* guards the fields below */
-    struct guest guest[GUESTS_MAX];
+    struct guest guests[GUESTS_MAX];
     enum { LEADER_GATHERING, LEADER_RUNNING, LEADER_AFTER_RUNS } phase;
     struct rs *rs; /* the registration server of the current run, or NULL */
     int64_t blocked_until_us[PENALTY_SLOTS];

@@ -29,9 +29,9 @@ void leader_queue_documents_locked(const struct leader_server *r, struct guest *
 {
     char hex[SHA256_HEX_SIZE];
 
-    if (g->listed_bytes == r->docs->bytes)
+    if (g->doc_list_total_bytes == r->docs->total_bytes)
         return;
-    g->listed_bytes = r->docs->bytes;
+    g->doc_list_total_bytes = r->docs->total_bytes;
     for (size_t i = 0; i < r->docs->count; i++) {
         const struct experiment_document *d = &r->docs->list[i];
 
@@ -45,32 +45,33 @@ void leader_queue_documents_locked(const struct leader_server *r, struct guest *
 /* Responds to each long poll that has queued orders or needs a heartbeat. Any thread. */
 void leader_server_flush(struct leader_server *r)
 {
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        struct buf handle_request;
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
+        struct buf response;
 
         lock_acquire(&r->lock);
         struct server_token poll = g->poll_token;
-        bool is_due = g->is_parked && (g->orders.len > 0 || clock_mono_us() - g->parked_us >=
-                                                                EXPERIMENT_MSG_HEARTBEAT_US);
+        bool is_due = g->is_poll_parked &&
+                      (g->orders.len > 0 ||
+                       clock_mono_us() - g->poll_parked_us >= EXPERIMENT_MSG_HEARTBEAT_US);
         if (is_due) {
-            handle_request = g->orders;
+            response = g->orders;
             buf_init(&g->orders, QUEUE_MAX);
-            g->is_parked = false;
+            g->is_poll_parked = false;
         }
         lock_release(&r->lock);
         if (is_due) {
-            experiment_message_format(&handle_request,
+            experiment_message_format(&response,
                                       &(struct experiment_message){.kind = EXPERIMENT_MSG_OVER});
-            server_respond(r->server, poll, &handle_request, NULL, 0);
-            buf_fini(&handle_request);
+            server_respond(r->server, poll, &response, NULL, 0);
+            buf_fini(&response);
         }
     }
 }
 
 /* ---- the server's threads -------------------------------------------------------------------- */
 
-static void admit_locked(struct leader_server *r, struct guest *g, struct server_conn *c,
-                         struct slice about)
+static void admit_guest_locked(struct leader_server *r, struct guest *g, struct server_conn *c,
+                               struct slice about)
 {
     struct slice machine;
     char name[64], host[ADDR_HOST_SIZE];
@@ -86,9 +87,7 @@ static void admit_locked(struct leader_server *r, struct guest *g, struct server
     text_sanitise(g->info.machine, sizeof(g->info.machine), machine);
     addr_format_host(server_conn_remote(c), host);
     snprintf(g->info.name, sizeof(g->info.name), "%s (%s)", name, host);
-    /*
-     * A late guest gets the list when the repeat starts, since the documents may change until then.
-     */
+    /* A late guest gets the document list when the repeat starts, since it may still change. */
     if (r->phase == LEADER_GATHERING)
         leader_queue_documents_locked(r, g);
     else if (r->phase == LEADER_RUNNING)
@@ -103,7 +102,7 @@ static struct guest *find_free_slot_locked(struct leader_server *r)
     struct guest *slot = NULL;
     size_t computers = 1;
 
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (is_guest_connected(g))
             computers++;
         else if (slot == NULL && !g->is_participating)
@@ -112,21 +111,21 @@ static struct guest *find_free_slot_locked(struct leader_server *r)
     return computers < r->cfg->machines ? slot : NULL;
 }
 
-static struct experiment_message join_locked(struct leader_server *r, struct server_conn *c,
-                                             const struct experiment_message *m)
+static struct experiment_message handle_join_locked(struct leader_server *r, struct server_conn *c,
+                                                    const struct experiment_message *m)
 {
     const struct addr *from = server_conn_remote(c);
     int64_t *blocked_us = &r->blocked_until_us[hash_bytes(from->ip, 16) % PENALTY_SLOTS];
     struct slice about, code = slice_split(slice_of(m->text), '\t', &about);
     struct guest *g = find_free_slot_locked(r);
 
-    if (m->n[0] != EXPERIMENT_MSG_VERSION)
+    if (m->numbers[0] != EXPERIMENT_MSG_VERSION)
         return (struct experiment_message){
             EXPERIMENT_MSG_REFUSED,
             .text = "the leader is running an incompatible version of p2pdi"};
     if (clock_mono_us() < *blocked_us)
         return (struct experiment_message){.kind = EXPERIMENT_MSG_WAIT};
-    if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->code))) {
+    if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->invitation_code))) {
         *blocked_us = clock_mono_us() + PENALTY_US;
         return (struct experiment_message){EXPERIMENT_MSG_REFUSED, .text = EXPERIMENT_WRONG_CODE};
     }
@@ -134,14 +133,15 @@ static struct experiment_message join_locked(struct leader_server *r, struct ser
         return (struct experiment_message){
             EXPERIMENT_MSG_REFUSED,
             .text = "the experiment is full (the leader's --machines limit has been reached)"};
-    admit_locked(r, g, c, about);
+    admit_guest_locked(r, g, c, about);
     return (struct experiment_message){
-        EXPERIMENT_MSG_WELCOME, .n = {g->token, r->cfg->peers, r->cfg->files, r->max_total_bytes}};
+        EXPERIMENT_MSG_WELCOME,
+        .numbers = {g->token, r->cfg->peers, r->cfg->files_per_peer, r->max_total_bytes}};
 }
 
 static struct guest *find_guest_locked(struct leader_server *r, uint64_t token)
 {
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (g->token != 0 && g->token == token)
             return g;
     }
@@ -152,7 +152,7 @@ static struct guest *find_guest_locked(struct leader_server *r, uint64_t token)
 static bool record_message_locked(struct leader_server *r, struct server_conn *c,
                                   const struct experiment_message *m)
 {
-    struct guest *g = find_guest_locked(r, m->n[REPORT_TOKEN]);
+    struct guest *g = find_guest_locked(r, m->numbers[REPORT_TOKEN]);
     char reason[300];
 
     if (g == NULL)
@@ -160,8 +160,8 @@ static bool record_message_locked(struct leader_server *r, struct server_conn *c
     g->last_seen_us = clock_mono_us();
     if (m->kind == EXPERIMENT_MSG_NEXT) {
         g->poll_token = server_conn_park(c);
-        g->is_parked = true;
-        g->parked_us = g->last_seen_us;
+        g->is_poll_parked = true;
+        g->poll_parked_us = g->last_seen_us;
         g->can_retry = strcmp(m->text, EXPERIMENT_MSG_REPEATS) == 0;
     } else if (m->kind == EXPERIMENT_MSG_STAY) {
         g->stay_token = server_conn_park(c);
@@ -201,7 +201,7 @@ static bool handle_request(struct leader_server *r, struct server_conn *c,
     buf_init(&out, EXPERIMENT_MSG_LINE_MAX);
     lock_acquire(&r->lock);
     if (m->kind == EXPERIMENT_MSG_JOIN) {
-        struct experiment_message response = join_locked(r, c, m);
+        struct experiment_message response = handle_join_locked(r, c, m);
 
         experiment_message_format(&out, &response);
     } else if (is_valid) {
@@ -211,12 +211,12 @@ static bool handle_request(struct leader_server *r, struct server_conn *c,
 
     if (is_valid && m->kind == EXPERIMENT_MSG_NEXT)
         leader_server_flush(r);
-    else if (is_valid && m->kind == EXPERIMENT_MSG_PULL && m->n[1] > 0 &&
-             m->n[1] <= EXPERIMENT_MSG_PROBE_MAX)
-        server_conn_send_from_reader(c, read_zeros, 0, m->n[1], release_nothing, NULL);
+    else if (is_valid && m->kind == EXPERIMENT_MSG_PULL && m->numbers[1] > 0 &&
+             m->numbers[1] <= EXPERIMENT_MSG_PROBE_MAX)
+        server_conn_send_from_reader(c, read_zeros, 0, m->numbers[1], release_nothing, NULL);
     else if (is_valid && m->kind == EXPERIMENT_MSG_FETCH)
-        is_valid =
-            m->n[1] < r->docs->count && documents_read(r->docs, (size_t)m->n[1], &out) == DI_OK;
+        is_valid = m->numbers[1] < r->docs->count &&
+                   documents_read(r->docs, (size_t)m->numbers[1], &out) == DI_OK;
     if (is_valid && out.len > 0)
         server_conn_send_buf(c, &out);
     buf_fini(&out);
@@ -241,7 +241,7 @@ static void pass_to_rs(struct leader_server *r, struct server_conn *c)
     bool has_joined = addr_same_host(from, server_conn_local(c));
 
     lock_acquire(&r->lock);
-    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
+    for (const struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++)
         if (is_guest_connected(g) && addr_same_host(from, &g->remote_addr))
             has_joined = true;
     if (has_joined && r->rs != NULL)
@@ -283,7 +283,7 @@ static enum frame_status frame_message(void *ctx, struct server_frame *f, const 
     f->message_len = (size_t)(end - data) + 1;
     if (f->message_len <= sizeof(line) && parse_message(data, f->message_len, line, &m) &&
         m.kind == EXPERIMENT_MSG_PUSH)
-        f->discard_len = m.n[1];
+        f->discard_len = m.numbers[1];
     return f->discard_len <= EXPERIMENT_MSG_PROBE_MAX ? FRAME_COMPLETE : FRAME_MALFORMED;
 }
 
@@ -303,7 +303,7 @@ static void on_dropped(void *ctx, struct server_token token)
     struct leader_server *r = ctx;
 
     lock_acquire(&r->lock);
-    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+    for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
         if (g->has_stay_request && memcmp(&g->stay_token, &token, sizeof(token)) == 0)
             leader_drop_guest_locked(
                 r, g, "has left: its p2pdi process was killed or the connection was lost");

@@ -25,7 +25,7 @@ enum direction { TO_LEADER, FROM_LEADER };
 struct link_probe {
     struct experiment_runner *runner;
     char *why;
-    size_t first, count; /* the range of computers that are being measured */
+    size_t first_computer, computer_count; /* the range of computers that are being measured */
     struct experiment_message order[EXPERIMENT_COMPUTERS_MAX];
     bool is_pending[EXPERIMENT_COMPUTERS_MAX];
 };
@@ -36,8 +36,9 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
 
     if (m->kind == EXPERIMENT_MSG_PROBED)
         p->is_pending[computer] = false;
-    return m->kind == EXPERIMENT_MSG_LEAVE ? experiment_blame(p->runner, computer, m->text, p->why)
-                                           : DI_OK;
+    return m->kind == EXPERIMENT_MSG_LEAVE
+               ? experiment_blame_computer(p->runner, computer, m->text, p->why)
+               : DI_OK;
 }
 
 static enum di_err wait_for_reports(struct link_probe *p)
@@ -46,10 +47,11 @@ static enum di_err wait_for_reports(struct link_probe *p)
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_EXPERIMENT_STEP);
     enum di_err err = DI_OK;
 
-    for (size_t c = p->first; c < p->first + p->count; c++) {
+    for (size_t c = p->first_computer; c < p->first_computer + p->computer_count; c++) {
         while (p->is_pending[c] && err == DI_OK) {
             if (clock_mono_us() >= deadline_us)
-                return experiment_blame(runner, c, "took too long to measure its link", p->why);
+                return experiment_blame_computer(runner, c, "took too long to measure its link",
+                                                 p->why);
             err = experiment_poll(runner, on_report, p);
         }
     }
@@ -60,17 +62,17 @@ static struct experiment_message probe_order(enum direction d, uint64_t bytes)
 {
     /* The guest pulls at least one byte, so that every transfer has the same round trips. */
     if (d == TO_LEADER)
-        return (struct experiment_message){EXPERIMENT_MSG_PROBE, .n = {bytes, 1}};
-    return (struct experiment_message){EXPERIMENT_MSG_PROBE, .n = {0, bytes}};
+        return (struct experiment_message){EXPERIMENT_MSG_PROBE, .numbers = {bytes, 1}};
+    return (struct experiment_message){EXPERIMENT_MSG_PROBE, .numbers = {0, bytes}};
 }
 
-static enum di_err time_once(struct link_probe *p, int64_t *us)
+static enum di_err time_orders_once(struct link_probe *p, int64_t *us)
 {
     int64_t start_us = clock_mono_us();
 
-    for (size_t c = p->first; c < p->first + p->count; c++) {
+    for (size_t c = p->first_computer; c < p->first_computer + p->computer_count; c++) {
         p->is_pending[c] = true;
-        leader_server_order(p->runner->leader_server, c, &p->order[c]);
+        leader_server_queue_order(p->runner->leader_server, c, &p->order[c]);
     }
 
     enum di_err err = wait_for_reports(p);
@@ -85,12 +87,12 @@ static enum di_err time_once(struct link_probe *p, int64_t *us)
  */
 static enum di_err time_orders(struct link_probe *p, int64_t stalled_us, int64_t *us)
 {
-    enum di_err err = time_once(p, us);
+    enum di_err err = time_orders_once(p, us);
 
     for (int i = 1; i < TRANSFER_TRIALS && err == DI_OK && *us >= stalled_us; i++) {
         int64_t again_us = 0;
 
-        err = time_once(p, &again_us);
+        err = time_orders_once(p, &again_us);
         *us = DI_MIN(*us, again_us);
     }
     return err;
@@ -100,7 +102,7 @@ static enum di_err time_orders(struct link_probe *p, int64_t stalled_us, int64_t
 static enum di_err time_transfer(struct link_probe *p, enum direction d, uint64_t bytes,
                                  int64_t stalled_us, int64_t *us)
 {
-    for (size_t c = p->first; c < p->first + p->count; c++)
+    for (size_t c = p->first_computer; c < p->first_computer + p->computer_count; c++)
         p->order[c] = probe_order(d, bytes);
     return time_orders(p, stalled_us, us);
 }
@@ -116,7 +118,8 @@ static int64_t retry_threshold_us(const struct link_probe *p, uint64_t bytes)
 
     if (best_bps == 0)
         return MEASURE_MIN_US;
-    return DI_MAX((int64_t)(2 * bytes * p->count * CLOCK_US_PER_S / best_bps), MEASURE_MIN_US);
+    return DI_MAX((int64_t)(2 * bytes * p->computer_count * CLOCK_US_PER_S / best_bps),
+                  MEASURE_MIN_US);
 }
 
 /*
@@ -134,7 +137,7 @@ static enum di_err measure_rate(struct link_probe *p, enum direction d, uint64_t
         /* Temporary congestion may have inflated the measured round-trip time. */
         us -= DI_MIN(trips_us, us / 4);
 
-        uint64_t rate = bytes * p->count * CLOCK_US_PER_S / (uint64_t)us;
+        uint64_t rate = bytes * p->computer_count * CLOCK_US_PER_S / (uint64_t)us;
 
         if (us >= MEASURE_MIN_US || bytes == EXPERIMENT_MSG_PROBE_MAX) {
             *bps = DI_MAX(*bps, rate);
@@ -149,15 +152,16 @@ static enum di_err measure_rate(struct link_probe *p, enum direction d, uint64_t
     return err;
 }
 
-enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
+enum di_err link_rates_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment *e = runner->result;
     struct experiment_computer *leader = &e->computer[0];
-    struct link_probe p = {.runner = runner, .why = why, .count = 1};
+    struct link_probe p = {.runner = runner, .why = why, .computer_count = 1};
     enum di_err err = DI_OK;
 
-    for (p.first = 1; p.first < e->computer_count && err == DI_OK; p.first++) {
-        struct experiment_computer *guest = &e->computer[p.first];
+    for (p.first_computer = 1; p.first_computer < e->computer_count && err == DI_OK;
+         p.first_computer++) {
+        struct experiment_computer *guest = &e->computer[p.first_computer];
 
         err = measure_rate(&p, TO_LEADER, &guest->up_bps);
         if (err == DI_OK)
@@ -165,31 +169,31 @@ enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY
         leader->down_bps = DI_MAX(leader->down_bps, guest->up_bps);
         leader->up_bps = DI_MAX(leader->up_bps, guest->down_bps);
     }
-    p.first = 1;
-    p.count = e->computer_count - 1;
-    if (err == DI_OK && p.count > 1)
+    p.first_computer = 1;
+    p.computer_count = e->computer_count - 1;
+    if (err == DI_OK && p.computer_count > 1)
         err = measure_rate(&p, TO_LEADER, &leader->down_bps);
-    if (err == DI_OK && p.count > 1)
+    if (err == DI_OK && p.computer_count > 1)
         err = measure_rate(&p, FROM_LEADER, &leader->up_bps);
     return err;
 }
 
 /*
- * One guest sends for half a second, then another receives, and then both do so at once. On a
- * switch, that takes as long as the slower transfer alone. On a shared channel, the two times add
+ * Times an upload of half a second by one guest, then a download by another, then both at once. On
+ * a switch, both together take as long as the slower one. On a shared channel, the two times add
  * up.
  */
-bool links_share_channel(struct experiment_runner *runner)
+bool link_rates_detect_shared_channel(struct experiment_runner *runner)
 {
     char why[DI_LONG_WHY_SIZE];
     const struct experiment *e = runner->result;
-    struct link_probe p = {.runner = runner, .why = why, .first = 1, .count = 1};
+    struct link_probe p = {.runner = runner, .why = why, .first_computer = 1, .computer_count = 1};
     int64_t up_us = 0, down_us = 0, both_us = 0;
     enum di_err err =
         time_transfer(&p, TO_LEADER, DI_MIN(e->computer[1].up_bps / 2, EXPERIMENT_MSG_PROBE_MAX),
                       STALLED_US, &up_us);
 
-    p.first = 2;
+    p.first_computer = 2;
     if (err == DI_OK)
         err = time_transfer(&p, FROM_LEADER,
                             DI_MIN(e->computer[2].down_bps / 2, EXPERIMENT_MSG_PROBE_MAX),
@@ -197,8 +201,8 @@ bool links_share_channel(struct experiment_runner *runner)
 
     const int64_t halfway_us = (DI_MAX(up_us, down_us) + up_us + down_us) / 2;
 
-    p.first = 1;
-    p.count = 2;
+    p.first_computer = 1;
+    p.computer_count = 2;
     for (int i = 0; i < CHANNEL_TRIALS && err == DI_OK; i++) {
         err = time_orders(&p, STALLED_US, &both_us);
         if (both_us < halfway_us)

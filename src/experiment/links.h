@@ -8,12 +8,12 @@
  * Sets up_bps and down_bps of all computers in runner->result, which takes about a second each.
  * Errors as for run_task.
  */
-enum di_err links_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
+enum di_err link_rates_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 /*
  * Do the first two guests share one channel, as on Wi-Fi? Takes about three seconds. Returns false
  * on failure.
  */
-bool links_share_channel(struct experiment_runner *runner);
+bool link_rates_detect_shared_channel(struct experiment_runner *runner);
 
 #endif

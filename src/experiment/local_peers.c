@@ -42,8 +42,8 @@ void local_peers_reset(struct local_peers *s)
 static enum di_err send_report(const struct local_peers *s, enum experiment_message_kind kind,
                                size_t peer, int64_t value, const char *text)
 {
-    return s->report(s->arg, 0,
-                     &(struct experiment_message){kind, {0, peer, (uint64_t)value}, text});
+    return s->on_report(s->arg, 0,
+                        &(struct experiment_message){kind, {0, peer, (uint64_t)value}, text});
 }
 
 /* ---- starting -------------------------------------------------------------------------------- */
@@ -72,7 +72,7 @@ static enum di_err begin_task(struct local_peers *s, uint64_t task, uint64_t up_
         return DI_PROTOCOL;
     s->task = (enum experiment_task)task;
     s->up_bps = up_bps;
-    snprintf(s->run_dir, sizeof(s->run_dir), "%s/%s", s->dir, experiment_task_name(s->task));
+    snprintf(s->run_dir, sizeof(s->run_dir), "%s/%s", s->temp_dir, experiment_task_name(s->task));
     return make_dir(s->run_dir, why);
 }
 
@@ -117,11 +117,11 @@ static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
     struct addr rs_addr = s->leader_addr;
     char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE], own[ADDR_TEXT_SIZE], up[24];
     /*
-     * Pass options even where they are the default: a file or the environment could override them,
-     * which the report would not mention. A peer would compress on some links but not on others, so
-     * the tasks would not transfer the same bytes. By joining, the user has agreed to tunnels.
-     * Without --wifi=no, the swarm would degenerate into a central server on Wi-Fi and through
-     * tunnels.
+     * Pass options even where they are the default, because a file or the environment could
+     * override them without the report showing it. Compression is off across computers: it would
+     * apply on some links only, so the tasks would not transfer the same bytes. By joining, the
+     * user has agreed to tunnels. Without --wifi=no, the swarm would degenerate into a central
+     * server on Wi-Fi and through tunnels.
      */
     /* clang-format off */
     const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--search=no", "--rs", rs, "--listen", own,
@@ -132,7 +132,7 @@ static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
     /* clang-format on */
 
     if (!is_extra)
-        share = task_plan_share(s->task, i, s->peers, s->docs->group_size);
+        share = task_plan_share(s->task, i, s->total_peer_count, s->docs->group_size);
     rs_addr.port = rs_port;
     addr_format(&rs_addr, rs);
     addr_format(&s->own_addr, own);
@@ -159,7 +159,7 @@ enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port
 
     if (err != DI_OK)
         return err;
-    /* At a low rate, the index and the document could take as long as the run itself. */
+    /* Lift P0's limit: at a low rate, these requests could take as long as the run itself. */
     buf_append_str(&s->child[0].input, "limit up off\n");
     buf_printf(&s->child[EXTRA_PEER].input,
                "register; pquery; keepalive; rfcquery %u; get %u from %u serial; leave; quit\n",
@@ -170,14 +170,14 @@ enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port
 
 /* ---- other orders ---------------------------------------------------------------------------- */
 
-/* Parses an address from an order. A remote leader may not name this computer's loopback ports. */
+/* Parses an address from an order. Rejects a loopback address if the leader is remote. */
 static bool parse_peer_addr(const struct local_peers *s, const char *text, struct addr *out)
 {
     return addr_parse(slice_of(text), out) && !addr_is_any(out) &&
            (!addr_is_loopback(out) || addr_is_loopback(&s->leader_addr));
 }
 
-/* Tries briefly to connect to a peer of another computer. A download would try for most of a minute. */
+/* Briefly probes a peer on another computer. A download would take most of a minute to fail. */
 static enum di_err check_reachable(const struct local_peers *s, size_t peer, const char *addr_text)
 {
     struct addr to;
@@ -205,8 +205,8 @@ static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const
     struct addr addr;
     char from[ADDR_TEXT_SIZE];
 
-    if (round >= task_plan_rounds(s->task, s->peers) ||
-        !task_plan_get(s->task, round, i, s->peers, &get))
+    if (round >= task_plan_round_count(s->task, s->total_peer_count) ||
+        !task_plan_get_download(s->task, round, i, s->total_peer_count, &get))
         return DI_PROTOCOL;
     if (get.holder != TASK_PLAN_ANYONE && !parse_peer_addr(s, holder, &addr))
         return DI_PROTOCOL;
@@ -235,8 +235,8 @@ static enum di_err check_files(const struct local_peers *s, size_t i, char why[D
 
     library_path(s, i, library);
     for (size_t k = 0; k < s->docs->count && err == DI_OK; k++) {
-        if (task_plan_downloads(s->task, i) && k / s->docs->group_size != i)
-            err = documents_check(&s->docs->list[k], library, why);
+        if (task_plan_is_downloader(s->task, i) && k / s->docs->group_size != i)
+            err = documents_verify_copy(&s->docs->list[k], library, why);
     }
     return err == DI_OK ? send_report(s, EXPERIMENT_MSG_CHECKED, i, 0, NULL) : err;
 }
@@ -247,13 +247,13 @@ static enum di_err execute_for_peer(struct local_peers *s, size_t i,
 {
     switch (order->kind) {
     case EXPERIMENT_MSG_START:
-        /* Uses the port on which this guest has joined, since a router may forward it to another one. */
+        /* Connect to the port that this guest joined on: a router may forward it to another one. */
         if (s->leader_addr.port != 0 && order->text != NULL &&
             strcmp(order->text, EXPERIMENT_MSG_SAME_PORT) == 0)
             return start_peer(s, i, s->leader_addr.port, why);
-        if (order->n[1] > UINT16_MAX)
+        if (order->numbers[1] > UINT16_MAX)
             return DI_PROTOCOL;
-        return start_peer(s, i, (uint16_t)order->n[1], why);
+        return start_peer(s, i, (uint16_t)order->numbers[1], why);
     case EXPERIMENT_MSG_REACH:
         return check_reachable(s, i, order->text);
     case EXPERIMENT_MSG_REGISTER:
@@ -266,7 +266,7 @@ static enum di_err execute_for_peer(struct local_peers *s, size_t i,
         begin_command(s, i, "rfcquery all\n");
         return DI_OK;
     case EXPERIMENT_MSG_GET:
-        return send_get(s, i, (size_t)order->n[1], order->text);
+        return send_get(s, i, (size_t)order->numbers[1], order->text);
     case EXPERIMENT_MSG_CHECK:
         return check_files(s, i, why);
     case EXPERIMENT_MSG_END:
@@ -279,21 +279,21 @@ static enum di_err execute_for_peer(struct local_peers *s, size_t i,
     }
 }
 
-enum di_err local_peers_execute(struct local_peers *s, const struct experiment_message *order,
-                                char why[DI_LONG_WHY_SIZE])
+enum di_err local_peers_execute_order(struct local_peers *s, const struct experiment_message *order,
+                                      char why[DI_LONG_WHY_SIZE])
 {
     switch (order->kind) {
     case EXPERIMENT_MSG_TASK:
-        return begin_task(s, order->n[0], order->n[1], why);
+        return begin_task(s, order->numbers[0], order->numbers[1], why);
     case EXPERIMENT_MSG_GO:
         return send_report(s, EXPERIMENT_MSG_STARTED, 0, clock_mono_us(), NULL);
     case EXPERIMENT_MSG_RESET:
         local_peers_reset(s);
         return DI_OK;
     default:
-        if (s->run_dir[0] == '\0' || order->n[0] >= s->peers)
+        if (s->run_dir[0] == '\0' || order->numbers[0] >= s->total_peer_count)
             return DI_PROTOCOL;
-        return execute_for_peer(s, (size_t)order->n[0], order, why);
+        return execute_for_peer(s, (size_t)order->numbers[0], order, why);
     }
 }
 
@@ -311,7 +311,7 @@ static enum di_err read_child_output(struct local_peers *s, size_t i, const stru
     if (err != DI_OK || !child_reap(c))
         return err;
     child_last_error_line(c, last_line);
-    return send_report(s, EXPERIMENT_MSG_ENDED, i, c->status, last_line);
+    return send_report(s, EXPERIMENT_MSG_ENDED, i, c->wait_status, last_line);
 }
 
 enum di_err local_peers_poll(struct local_peers *s, struct pollfd others[2])
@@ -346,16 +346,16 @@ static enum di_err ignore_report(void *arg, size_t computer, const struct experi
     return DI_OK;
 }
 
-struct user_wait {
+struct interactive_wait {
     struct local_peers *local_peers;
-    struct pollfd others[2];
+    struct pollfd extra_fds[2];
 };
 
 static bool is_interrupted(void *arg)
 {
-    struct user_wait *w = arg;
+    struct interactive_wait *w = arg;
 
-    return local_peers_poll(w->local_peers, w->others) != DI_OK || w->others[0].revents != 0;
+    return local_peers_poll(w->local_peers, w->extra_fds) != DI_OK || w->extra_fds[0].revents != 0;
 }
 
 enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port, int interrupt_fd,
@@ -367,14 +367,14 @@ enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port,
                           "--share", library, "--state", state, "--up", "0", "--down", "0", "--trust=none",
                           "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--json=no", NULL};
     /* clang-format on */
-    struct user_wait user_wait = {s, {{.fd = interrupt_fd, .events = POLLIN}, {.fd = -1}}};
+    struct interactive_wait user_wait = {s, {{.fd = interrupt_fd, .events = POLLIN}, {.fd = -1}}};
     pid_t pid = 0;
 
     snprintf(rs, sizeof(rs), "127.0.0.1:%u", (unsigned)rs_port);
     snprintf(library, sizeof(library), "%s/yours", s->run_dir);
-    /* The peer shares the server's state directory, so that the dashboard's key S finds the server. */
+    /* Share the server's state directory, so that the dashboard's S key finds the server. */
     snprintf(state, sizeof(state), "%s/rs", s->run_dir);
-    s->report = ignore_report;
+    s->on_report = ignore_report;
 
     enum di_err err = make_dir(library, why);
 

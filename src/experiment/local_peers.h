@@ -20,13 +20,13 @@
 struct local_peers {
     /* The caller sets these after local_peers_init. */
     const char *program;
-    const char *dir; /* the experiment's temporary directory */
+    const char *temp_dir; /* the experiment's temporary directory */
     const struct documents *docs;
-    size_t peers; /* number of peers on all computers together */
+    size_t total_peer_count; /* number of peers on all computers together */
     /* The address of this computer, and that of the leader as seen by a guest. */
     struct addr own_addr, leader_addr;
     bool is_multi_host; /* other computers take part */
-    experiment_report_fn *report;
+    experiment_report_fn *on_report;
     void *arg;
 
     char run_dir[600]; /* directory of the current task; "" if no task is under way */
@@ -41,10 +41,10 @@ void local_peers_reset(struct local_peers *s);
 
 /*
  * Executes an order. Returns DI_PROTOCOL if the order is not for the local peers, or is out of
- * sequence. Can also return DI_MISMATCH, an error from the `report` callback, or a system error.
+ * sequence. Can also return DI_MISMATCH, an error from `on_report`, or a system error.
  */
-enum di_err local_peers_execute(struct local_peers *s, const struct experiment_message *order,
-                                char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err local_peers_execute_order(struct local_peers *s, const struct experiment_message *order,
+                                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /*
  * Starts the registration server as a child, whose events are reported like a peer's. Only for a
  * leader without guests, after EXPERIMENT_MSG_TASK.

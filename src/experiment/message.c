@@ -17,7 +17,7 @@ void experiment_message_format(struct buf *out, const struct experiment_message 
     buf_append_str(out, kinds[m->kind].word);
     for (size_t i = 0; i < kinds[m->kind].numbers; i++) {
         buf_append_char(out, ' ');
-        buf_append_u64(out, m->n[i]);
+        buf_append_u64(out, m->numbers[i]);
     }
     if (m->text != NULL && m->text[0] != '\0')
         buf_printf(out, " %s", m->text);
@@ -34,8 +34,8 @@ enum di_err experiment_message_parse(const char *line, struct experiment_message
     if (m->kind == EXPERIMENT_MSG_KINDS)
         return DI_PROTOCOL;
     for (size_t i = 0; i < kinds[m->kind].numbers; i++) {
-        if (rest.p == NULL ||
-            !text_parse_u64(slice_split(rest, ' ', &rest), EXPERIMENT_MSG_NUMBER_MAX, &m->n[i]))
+        if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest),
+                                              EXPERIMENT_MSG_NUMBER_MAX, &m->numbers[i]))
             return DI_PROTOCOL;
     }
     m->text = rest.p != NULL ? rest.p : "";

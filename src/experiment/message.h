@@ -13,7 +13,7 @@
 #define EXPERIMENT_MSG_VERSION 1
 #define EXPERIMENT_MSG_LINE_MAX ((size_t)64 << 10)
 #define EXPERIMENT_MSG_NUMBER_MAX (UINT64_C(1) << 53)
-#define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* per link measurement */
+#define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* byte limit of a link measurement */
 /*
  * The heartbeat interval between leader and guest. The other side is considered lost after
  * WAIT_EXPERIMENT_SILENCE.
@@ -33,7 +33,7 @@
     X(WELCOME, "welcome", 4) /* token, peers, files for each peer, bytes of all documents */       \
     X(WAIT, "wait", 0)                                                                             \
     X(REFUSED, "refused", 0) /* text: the reason for the refusal */                                \
-    /* Orders for a computer's peers, run by local_peers_execute. */                               \
+    /* Orders for a computer's peers, run by local_peers_execute_order. */                         \
     X(TASK, "task", 4)         /* task, upload limit, number of this run, count of runs */         \
     X(START, "start", 2)       /* peer to start, port of the RS; text: EXPERIMENT_MSG_SAME_PORT */ \
     X(REACH, "reach", 1)       /* remote peer to connect to; text: its address */                  \
@@ -78,11 +78,11 @@ enum experiment_message_kind {
 
 struct experiment_message {
     enum experiment_message_kind kind;
-    uint64_t n[4];
+    uint64_t numbers[4];
     const char *text; /* without a newline; NULL is the same as "" */
 };
 
-/* Indexes into experiment_message.n for a report. */
+/* Indexes into experiment_message.numbers for a report. */
 enum { REPORT_TOKEN, REPORT_PEER, REPORT_VALUE };
 
 /* Handles a report from that computer. Computer 0 is the leader. */

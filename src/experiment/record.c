@@ -27,7 +27,7 @@ struct traced_message {
 };
 
 /* Consumes the next message of the trace. Returns false if there is none. */
-static bool next_message(struct slice *trace, struct traced_message *m)
+static bool next_traced_message(struct slice *trace, struct traced_message *m)
 {
     while (trace->p != NULL) {
         m->remote = slice_split(*trace, '\n', trace);
@@ -54,10 +54,10 @@ static struct slice next_field(struct slice *line)
 }
 
 /*
- * Appends traced lines without their margin, and with real tabs. In the rows of an RFC index, only
- * the first and the last five are tabs: a title may itself contain the characters of TAB.
+ * Appends traced lines without their margin, and turns each TAB back into a tab. In an RFC index
+ * row, only the first and the last five are separators: the title may contain a literal TAB.
  */
-static void append_traced(struct buf *out, struct slice text, bool is_index)
+static void append_traced_lines(struct buf *out, struct slice text, bool is_index)
 {
     while (text.n > 0) {
         struct slice line = slice_split(text, '\n', &text);
@@ -79,10 +79,10 @@ static void append_traced(struct buf *out, struct slice text, bool is_index)
 }
 
 /* Consumes messages of the trace, up to the next one that matches all the arguments. */
-static bool find_message(struct slice *trace, bool is_sent, const struct slice *remote,
-                         const char *start, const char *part, struct traced_message *m)
+static bool find_traced_message(struct slice *trace, bool is_sent, const struct slice *remote,
+                                const char *start, const char *part, struct traced_message *m)
 {
-    while (next_message(trace, m)) {
+    while (next_traced_message(trace, m)) {
         if (m->is_sent == is_sent && (remote == NULL || slice_equal(m->remote, *remote)) &&
             slice_starts_with(m->text, slice_of(start)) &&
             memmem(m->text.p, m->text.n, part, strlen(part)) != NULL)
@@ -116,22 +116,22 @@ static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind
     const char *body_start = responses[kind].body_start;
     struct traced_message request, m;
 
-    if (!find_message(&trace, true, NULL, starts[kind], "P2P-DI/", &request) ||
-        !find_message(&trace, false, &request.remote, MARGIN "P2P-DI/1.0 2", responses[kind].part,
-                      &m))
+    if (!find_traced_message(&trace, true, NULL, starts[kind], "P2P-DI/", &request) ||
+        !find_traced_message(&trace, false, &request.remote, MARGIN "P2P-DI/1.0 2",
+                             responses[kind].part, &m))
         return false;
-    append_traced(&out->request, request.text, false);
-    append_traced(&out->response, m.text, false);
+    append_traced_lines(&out->request, request.text, false);
+    append_traced_lines(&out->response, m.text, false);
     if (body_start == NULL)
         return true;
-    if (!find_message(&trace, false, &request.remote, body_start, TAB, &m))
+    if (!find_traced_message(&trace, false, &request.remote, body_start, TAB, &m))
         return false;
     *body = m.text;
     return true;
 }
 
 /* Appends the first non-empty lines of a body, without control characters other than tabs. */
-static void append_body(struct buf *response, struct slice body)
+static void append_body_excerpt(struct buf *response, struct slice body)
 {
     char clean[512];
 
@@ -169,7 +169,7 @@ static void append_cells(struct buf *table, struct slice row, size_t count)
 static void read_peer_index(const struct run *r, struct slice body, struct buf *table)
 {
     buf_append_str(table, "Peer\tHost\tID\tActive\tTTL\tPort\tRegistrations\tLast registered\n");
-    for (size_t i = 0; i < run_peers(r); i++) {
+    for (size_t i = 0; i < run_peer_count(r); i++) {
         for (struct slice rest = body; rest.n > 0;) {
             const struct slice row = slice_split(rest, '\n', &rest);
             struct slice cells;
@@ -177,7 +177,7 @@ static void read_peer_index(const struct run *r, struct slice body, struct buf *
 
             (void)slice_split(row, '\t', &cells);
             if (text_parse_u32(slice_split(cells, '\t', &cells), UINT32_MAX, &id) &&
-                id == r->children[i].id) {
+                id == r->children[i].peer_id) {
                 buf_printf(table, "P%zu\t", i);
                 append_cells(table, row, 7);
             }
@@ -217,13 +217,13 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
     struct recorder *rec = arg;
     struct experiment_event ev;
 
-    if (m->n[REPORT_PEER] != EXTRA_PEER)
+    if (m->numbers[REPORT_PEER] != EXTRA_PEER)
         return run_on_report(rec->run, computer, m);
     if (m->kind == EXPERIMENT_MSG_ENDED) {
         rec->has_ended = true;
-        rec->exit_status = (int)m->n[REPORT_VALUE];
+        rec->exit_status = (int)m->numbers[REPORT_VALUE];
     } else if (rec->first_error[0] == '\0' && experiment_event_parse(m->text, &ev) == DI_OK) {
-        snprintf(rec->first_error, sizeof(rec->first_error), "%s", ev.text);
+        snprintf(rec->first_error, sizeof(rec->first_error), "%s", ev.error_text);
     }
     return DI_OK;
 }
@@ -245,11 +245,11 @@ static bool read_trace(const struct run *r, size_t document)
         is_complete = find_exchange(slice_of(trace), i, &out->exchange[i], &bodies[i]);
     buf_init(&peers, TRACE_BYTES_MAX);
     buf_init(&index, TRACE_BYTES_MAX);
-    append_traced(&peers, bodies[EXPERIMENT_PQUERY], false);
-    append_traced(&index, bodies[EXPERIMENT_RFC_QUERY], true);
-    append_body(&out->exchange[EXPERIMENT_PQUERY].response, buf_slice(&peers));
-    append_body(&out->exchange[EXPERIMENT_RFC_QUERY].response, buf_slice(&index));
-    append_body(&out->exchange[EXPERIMENT_GET_RFC].response, buf_slice(&text));
+    append_traced_lines(&peers, bodies[EXPERIMENT_PQUERY], false);
+    append_traced_lines(&index, bodies[EXPERIMENT_RFC_QUERY], true);
+    append_body_excerpt(&out->exchange[EXPERIMENT_PQUERY].response, buf_slice(&peers));
+    append_body_excerpt(&out->exchange[EXPERIMENT_RFC_QUERY].response, buf_slice(&index));
+    append_body_excerpt(&out->exchange[EXPERIMENT_GET_RFC].response, buf_slice(&text));
     read_peer_index(r, buf_slice(&peers), &out->peer_index);
     read_rfc_index(buf_slice(&index), out);
     if (buf_status(&peers) != DI_OK || buf_status(&index) != DI_OK)
@@ -296,15 +296,15 @@ enum di_err record_messages(struct run *r)
     if (out == NULL)
         return DI_NOMEM;
     runner->result->recording = out;
-    if (local_peers_start_extra_peer(s, r->children[RS].addr.port, r->children[0].id,
+    if (local_peers_start_extra_peer(s, r->children[RS].addr.port, r->children[0].peer_id,
                                      runner->docs.list[document].number, out->failure) != DI_OK)
         return DI_OK;
-    s->report = on_report;
+    s->on_report = on_report;
     s->arg = &rec;
     while (err == DI_OK && !rec.has_ended &&
            clock_mono_us() - start_us < timeout_scaled(WAIT_EXPERIMENT_SILENCE))
         err = experiment_poll(runner, run_on_report, r);
-    s->report = run_on_report;
+    s->on_report = run_on_report;
     s->arg = r;
     snprintf(out->failure, sizeof(out->failure), "%s",
              err == DI_OK ? finish_recording(&rec, document) : "the experiment ended first");

@@ -14,20 +14,20 @@
 #include <stdlib.h>
 
 /* Sends a peer its order for the next step, and saves the order for a retry. */
-static enum di_err order_peer(struct run *r, size_t i, struct experiment_message m)
+static enum di_err send_peer_order(struct run *r, size_t i, struct experiment_message m)
 {
     struct child_state *t = &r->children[i];
 
-    t->order = m;
+    t->current_order = m;
     t->retry_at_us = 0;
     t->first_failure_us = 0;
     return run_send_order(r, t->computer, &m);
 }
 
-static enum di_err order_all(struct run *r, const struct experiment_message *m)
+static enum di_err send_order_to_all(struct run *r, const struct experiment_message *m)
 {
     for (size_t c = 1; c < r->runner->result->computer_count; c++)
-        leader_server_order(r->runner->leader_server, c, m);
+        leader_server_queue_order(r->runner->leader_server, c, m);
     return run_send_order(r, 0, m);
 }
 
@@ -49,13 +49,14 @@ static enum di_err start_rs(struct run *r)
 static enum di_err start_processes(struct run *r)
 {
     struct experiment_runner *runner = r->runner;
-    enum di_err err = order_all(
-        r, &(struct experiment_message){EXPERIMENT_MSG_TASK,
-                                        .n = {r->task, runner->up_bps, runner->run, runner->runs}});
+    enum di_err err = send_order_to_all(
+        r, &(struct experiment_message){
+               EXPERIMENT_MSG_TASK,
+               .numbers = {r->task, runner->up_bps, runner->run_number, runner->run_count}});
 
     if (err == DI_OK)
         err = start_rs(r);
-    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
+    for (size_t i = 0; i < run_peer_count(r) && err == DI_OK; i++)
         err = run_send_order(r, r->children[i].computer,
                              &(struct experiment_message){EXPERIMENT_MSG_START,
                                                           {i, r->children[RS].addr.port},
@@ -76,7 +77,7 @@ static enum di_err check_reachability(struct run *r)
         for (size_t to = 0; to < computers && err == DI_OK; to++) {
             char addr_text[ADDR_TEXT_SIZE];
 
-            addr_format(run_address(r, from, to), addr_text);
+            addr_format(run_holder_addr(r, from, to), addr_text);
             if (to != from && !(r->children[from].has_tunnels && r->children[to].has_tunnels))
                 err = run_send_order(
                     r, from, &(struct experiment_message){EXPERIMENT_MSG_REACH, {to}, addr_text});
@@ -91,18 +92,18 @@ static enum di_err run_step(struct run *r, enum experiment_message_kind kind,
 {
     enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
-        r->children[i].missed_mask = MISSED_ALL;
-        err = order_peer(r, i, (struct experiment_message){kind, .n = {i}});
+    for (size_t i = 0; i < run_peer_count(r) && err == DI_OK; i++) {
+        r->children[i].unresponsive_peer_mask = MISSED_ALL;
+        err = send_peer_order(r, i, (struct experiment_message){kind, .numbers = {i}});
     }
     return err == DI_OK ? run_wait_peers(r, awaited, min_count, step_name) : err;
 }
 
 static enum di_err list_peers(struct run *r)
 {
-    for (size_t i = 0; i < run_peers(r); i++)
+    for (size_t i = 0; i < run_peer_count(r); i++)
         r->children[i].event_counts[EXPERIMENT_EV_PEERS] = 0;
-    return run_step(r, EXPERIMENT_MSG_PQUERY, EXPERIMENT_EV_PEERS, run_peers(r) - 1,
+    return run_step(r, EXPERIMENT_MSG_PQUERY, EXPERIMENT_EV_PEERS, run_peer_count(r) - 1,
                     "requesting the peer list");
 }
 
@@ -127,21 +128,21 @@ static enum di_err begin_round(struct run *r, size_t round)
 {
     enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
+    for (size_t i = 0; i < run_peer_count(r) && err == DI_OK; i++) {
         struct child_state *t = &r->children[i];
         struct task_plan_download get;
-        bool is_downloading = task_plan_get(r->task, round, i, run_peers(r), &get);
+        bool is_downloading = task_plan_get_download(r->task, round, i, run_peer_count(r), &get);
 
         /* A peer with nothing to download is complete at once. */
         t->event_counts[EXPERIMENT_EV_COMPLETE] = is_downloading ? 0 : 1;
-        t->missed_mask = 0;
+        t->unresponsive_peer_mask = 0;
         if (!is_downloading)
             continue;
         if (get.holder != TASK_PLAN_ANYONE)
-            addr_format(run_address(r, i, get.holder), t->holder_addr);
-        t->files_expected += get.only_group == TASK_PLAN_ALL_BUT_OWN ? r->runner->cfg.files
+            addr_format(run_holder_addr(r, i, get.holder), t->holder_addr);
+        t->files_expected += get.only_group == TASK_PLAN_ALL_BUT_OWN ? r->runner->cfg.files_per_peer
                                                                      : r->runner->docs.group_size;
-        err = order_peer(
+        err = send_peer_order(
             r, i, (struct experiment_message){EXPERIMENT_MSG_GET, {i, round}, t->holder_addr});
     }
     return err;
@@ -151,10 +152,10 @@ static enum di_err run_rounds(struct run *r)
 {
     r->start_us = clock_mono_us();
 
-    enum di_err err = order_all(r, &(struct experiment_message){.kind = EXPERIMENT_MSG_GO});
+    enum di_err err = send_order_to_all(r, &(struct experiment_message){.kind = EXPERIMENT_MSG_GO});
 
-    for (size_t round = 0; round < task_plan_rounds(r->task, run_peers(r)) && err == DI_OK;
-         round++) {
+    for (size_t round = 0;
+         round < task_plan_round_count(r->task, run_peer_count(r)) && err == DI_OK; round++) {
         err = begin_round(r, round);
         if (err == DI_OK)
             err = run_wait_peers(r, EXPERIMENT_EV_COMPLETE, 1, "downloading");
@@ -177,10 +178,10 @@ static int compare_by_arrival(const void *a, const void *b)
  */
 static void normalise_times(struct run *r)
 {
-    for (size_t i = 0; i < run_peers(r); i++) {
+    for (size_t i = 0; i < run_peer_count(r); i++) {
         struct child_state *t = &r->children[i];
         struct experiment_peer *peer = &r->result->peer[i];
-        int64_t offset = t->clock_offset_us - r->started_us[t->computer];
+        int64_t offset = t->clock_offset_us - r->computer_start_us[t->computer];
 
         if (peer->file_count == 0)
             continue;
@@ -192,7 +193,7 @@ static void normalise_times(struct run *r)
             f->published_us += offset;
         }
         qsort(peer->files, peer->file_count, sizeof(*peer->files), compare_by_arrival);
-        /* An interrupted peer has not reported completion. */
+        /* An interrupted peer has not reported completion, so also consider its last file. */
         peer->elapsed_us = t->last_complete_us + offset;
         for (size_t k = 0; k < peer->file_count; k++)
             if (peer->files[k].published_us > peer->elapsed_us)
@@ -201,10 +202,10 @@ static void normalise_times(struct run *r)
 }
 
 /* Fails unless the peer has reported each of its documents once. */
-static enum di_err check_reports(struct run *r, size_t i)
+static enum di_err check_reported_downloads(struct run *r, size_t i)
 {
     const struct experiment_peer *peer = &r->result->peer[i];
-    size_t want = task_plan_downloads(r->task, i) ? r->runner->cfg.files : 0;
+    size_t want = task_plan_is_downloader(r->task, i) ? r->runner->cfg.files_per_peer : 0;
 
     if (peer->file_count != want)
         return experiment_fail(r->why, DI_PROTOCOL,
@@ -222,9 +223,9 @@ static enum di_err check_reports(struct run *r, size_t i)
 
 static enum di_err check_files(struct run *r)
 {
-    for (size_t i = 0; i < run_peers(r); i++) {
-        if (check_reports(r, i) != DI_OK) {
-            r->runner->culprit = r->children[i].computer;
+    for (size_t i = 0; i < run_peer_count(r); i++) {
+        if (check_reported_downloads(r, i) != DI_OK) {
+            r->runner->culprit_computer = r->children[i].computer;
             return DI_PROTOCOL;
         }
     }
@@ -233,7 +234,7 @@ static enum di_err check_files(struct run *r)
 
 static enum di_err stop_processes(struct run *r)
 {
-    for (size_t i = 0; i < run_peers(r); i++)
+    for (size_t i = 0; i < run_peer_count(r); i++)
         r->children[i].is_exit_expected = true;
 
     const enum di_err err = run_step(r, EXPERIMENT_MSG_END, EXPERIMENT_EV_END, 1, "shutting down");
@@ -256,7 +257,7 @@ static enum di_err run_measured(struct run *r)
     run_enter_phase(r, EXPERIMENT_RUNNING);
     err = run_rounds(r);
     normalise_times(r);
-    if (err == DI_CANCELLED || r->runner->culprit != 0)
+    if (err == DI_CANCELLED || r->runner->culprit_computer != 0)
         r->result->interrupted_us = clock_mono_us() - r->start_us;
     if (err != DI_OK)
         return err;
@@ -308,14 +309,14 @@ enum di_err run_task(struct experiment_runner *runner, enum experiment_task task
     r->why = why;
     r->deadline_us = clock_mono_us() + runner->timeout_s * CLOCK_US_PER_S;
     r->progress = (struct experiment_progress){.task = task,
-                                               .run_number = runner->run,
-                                               .run_count = runner->runs,
+                                               .run_number = runner->run_number,
+                                               .run_count = runner->run_count,
                                                .min_duration_us = runner->min_total_us,
                                                .peer_count = runner->cfg.peers,
-                                               .files_per_peer = runner->cfg.files,
+                                               .files_per_peer = runner->cfg.files_per_peer,
                                                .up_bps = runner->up_bps};
     out->task = task;
-    runner->local_peers.report = run_on_report;
+    runner->local_peers.on_report = run_on_report;
     runner->local_peers.arg = r;
     for (size_t i = 0; i < CHILDREN_MAX; i++) {
         init_child_state(r, i);
@@ -324,10 +325,10 @@ enum di_err run_task(struct experiment_runner *runner, enum experiment_task task
     for (size_t i = 0; i < runner->cfg.peers && err == DI_OK; i++) {
         if (runner->result->computer_count > 0)
             r->progress.peer[i].computer = runner->result->computer[r->children[i].computer].name;
-        r->progress.peer[i].is_downloader = task_plan_downloads(task, i);
+        r->progress.peer[i].is_downloader = task_plan_is_downloader(task, i);
         r->children[i].download_start_us =
             calloc(runner->docs.count, sizeof(*r->children[i].download_start_us));
-        out->peer[i].files = calloc(runner->cfg.files, sizeof(*out->peer[i].files));
+        out->peer[i].files = calloc(runner->cfg.files_per_peer, sizeof(*out->peer[i].files));
         if (r->children[i].download_start_us == NULL || out->peer[i].files == NULL)
             err = DI_NOMEM;
     }
@@ -335,8 +336,8 @@ enum di_err run_task(struct experiment_runner *runner, enum experiment_task task
         run_enter_phase(r, EXPERIMENT_PREPARING);
         err = runner->is_interactive ? run_interactive(r) : run_measured(r);
     }
-    leader_server_order_all(runner->leader_server,
-                            &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
+    leader_server_queue_order_all(runner->leader_server,
+                                  &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
     leader_server_stop_rs(runner->leader_server);
     local_peers_reset(&runner->local_peers);
     for (size_t i = 0; i < CHILDREN_MAX; i++)

@@ -32,7 +32,7 @@ enum di_err experiment_poll(struct experiment_runner *runner, experiment_report_
         return DI_CANCELLED;
     if (err != DI_OK || runner->leader_server == NULL)
         return err;
-    return leader_server_read(runner->leader_server, on_report, arg);
+    return leader_server_read_reports(runner->leader_server, on_report, arg);
 }
 
 enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
@@ -45,15 +45,15 @@ enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const c
     return err;
 }
 
-enum di_err experiment_blame(struct experiment_runner *runner, size_t computer, const char *reason,
-                             char why[DI_LONG_WHY_SIZE])
+enum di_err experiment_blame_computer(struct experiment_runner *runner, size_t computer,
+                                      const char *reason, char why[DI_LONG_WHY_SIZE])
 {
-    runner->culprit = computer;
+    runner->culprit_computer = computer;
     return experiment_fail(why, DI_REMOTE, "%s %.380s", runner->result->computer[computer].name,
                            reason);
 }
 
-size_t run_peers(const struct run *r)
+size_t run_peer_count(const struct run *r)
 {
     return r->runner->cfg.peers;
 }
@@ -61,8 +61,8 @@ size_t run_peers(const struct run *r)
 enum di_err run_send_order(struct run *r, size_t computer, const struct experiment_message *m)
 {
     if (computer == 0)
-        return local_peers_execute(&r->runner->local_peers, m, r->why);
-    leader_server_order(r->runner->leader_server, computer, m);
+        return local_peers_execute_order(&r->runner->local_peers, m, r->why);
+    leader_server_queue_order(r->runner->leader_server, computer, m);
     return DI_OK;
 }
 
@@ -93,9 +93,10 @@ static uint64_t peer_bit(size_t peer)
     return UINT64_C(1) << peer;
 }
 
-static bool has_missed(const struct run *r, size_t requester, size_t holder)
+static bool is_unresponsive_to(const struct run *r, size_t requester, size_t holder)
 {
-    return requester != holder && (r->children[requester].missed_mask & peer_bit(holder)) != 0;
+    return requester != holder &&
+           (r->children[requester].unresponsive_peer_mask & peer_bit(holder)) != 0;
 }
 
 /* Counts the failures of this step in which `peer` was the requester or the holder. */
@@ -103,10 +104,10 @@ static size_t count_failures(const struct run *r, size_t peer)
 {
     size_t count = 0;
 
-    for (size_t other = 0; other < run_peers(r); other++) {
-        if (has_missed(r, peer, other))
+    for (size_t other = 0; other < run_peer_count(r); other++) {
+        if (is_unresponsive_to(r, peer, other))
             count++;
-        if (has_missed(r, other, peer))
+        if (is_unresponsive_to(r, other, peer))
             count++;
     }
     return count;
@@ -117,12 +118,12 @@ static size_t count_failures(const struct run *r, size_t peer)
  * responded to it. A holder wins a tie. Holders on the leader's computer are skipped, since the
  * experiment cannot be repeated without the leader.
  */
-static size_t find_suspect(const struct run *r, size_t requester)
+static size_t find_suspect_peer(const struct run *r, size_t requester)
 {
     size_t suspect = requester;
 
-    for (size_t holder = 0; holder < run_peers(r); holder++) {
-        if (!has_missed(r, requester, holder) || r->children[holder].computer == 0)
+    for (size_t holder = 0; holder < run_peer_count(r); holder++) {
+        if (!is_unresponsive_to(r, requester, holder) || r->children[holder].computer == 0)
             continue;
         if (count_failures(r, holder) >= count_failures(r, suspect))
             suspect = holder;
@@ -140,14 +141,14 @@ static bool is_leader_cut_off(const struct run *r)
     size_t first_guest = 0;
     bool are_several = false;
 
-    for (size_t i = 1; i < run_peers(r); i++) {
+    for (size_t i = 1; i < run_peer_count(r); i++) {
         const struct child_state *t = &r->children[i];
         const bool has_finished = r->awaited_event == EXPERIMENT_EV_COMPLETE &&
                                   r->result->peer[i].file_count >= t->files_expected;
 
         if (t->computer == 0 || has_finished)
             continue;
-        if (!has_missed(r, i, 0) && !has_missed(r, 0, i))
+        if (!is_unresponsive_to(r, i, 0) && !is_unresponsive_to(r, 0, i))
             return false;
         if (first_guest == 0)
             first_guest = t->computer;
@@ -173,9 +174,10 @@ static enum di_err fail_step(struct run *r, size_t late, const char *step_name)
             "%s took too long: the leader, %s, cannot establish new connections with any guest",
             step_name, r->runner->result->computer[0].name);
 
-    const struct child_state *t = &r->children[is_discovering(r) ? find_suspect(r, late) : late];
+    const struct child_state *t =
+        &r->children[is_discovering(r) ? find_suspect_peer(r, late) : late];
 
-    r->runner->culprit = t->computer;
+    r->runner->culprit_computer = t->computer;
     if (t != &r->children[late])
         return experiment_fail(r->why, DI_TIMEOUT, "%s took too long: %s is not responding",
                                step_name, t->name);
@@ -184,7 +186,7 @@ static enum di_err fail_step(struct run *r, size_t late, const char *step_name)
 
 /* ---- events from the children ---------------------------------------------------------------- */
 
-const struct addr *run_address(const struct run *r, size_t requester, size_t holder)
+const struct addr *run_holder_addr(const struct run *r, size_t requester, size_t holder)
 {
     const struct addr *seen = &r->children[requester].peer_addrs[holder];
 
@@ -195,14 +197,14 @@ static void on_neighbour(struct run *r, size_t i, const struct experiment_neighb
 {
     struct experiment_computer *computers = r->runner->result->computer;
 
-    for (size_t k = 0; k < run_peers(r) && n->id != 0; k++) {
+    for (size_t k = 0; k < run_peer_count(r) && n->id != 0; k++) {
         const size_t requester = r->children[i].computer, holder = r->children[k].computer;
 
-        if (r->children[k].id != n->id)
+        if (r->children[k].peer_id != n->id)
             continue;
         r->children[i].peer_addrs[k] = n->addr;
         if (r->awaited_event == EXPERIMENT_EV_PEERS)
-            r->children[i].missed_mask &= ~peer_bit(k);
+            r->children[i].unresponsive_peer_mask &= ~peer_bit(k);
         if (n->is_tunnelled && holder != 0) {
             computers[holder].is_relayed = true;
             r->progress.peer[k].is_relayed = true;
@@ -212,37 +214,37 @@ static void on_neighbour(struct run *r, size_t i, const struct experiment_neighb
 }
 
 /*
- * Returns the number of the peer that the requester sees at `addr`, or run_peers(r) if there is
+ * Returns the number of the peer that the requester sees at `addr`, or run_peer_count(r) if there is
  * none.
  */
 static size_t find_peer_by_addr(const struct run *r, size_t requester, const struct addr *addr)
 {
-    for (size_t i = 0; i < run_peers(r); i++) {
-        if (i != requester && addr_equal(run_address(r, requester, i), addr))
+    for (size_t i = 0; i < run_peer_count(r); i++) {
+        if (i != requester && addr_equal(run_holder_addr(r, requester, i), addr))
             return i;
     }
-    return run_peers(r);
+    return run_peer_count(r);
 }
 
-static void on_index(struct run *r, size_t i, const struct experiment_event *ev)
+static void on_index_event(struct run *r, size_t i, const struct experiment_event *ev)
 {
-    r->children[i].missed_mask = 0;
-    for (size_t k = 0; k < EXPERIMENT_PEERS_MAX && ev->unanswered[k].port != 0; k++) {
-        const size_t holder = find_peer_by_addr(r, i, &ev->unanswered[k]);
+    r->children[i].unresponsive_peer_mask = 0;
+    for (size_t k = 0; k < EXPERIMENT_PEERS_MAX && ev->unanswered_addrs[k].port != 0; k++) {
+        const size_t holder = find_peer_by_addr(r, i, &ev->unanswered_addrs[k]);
 
-        if (holder < run_peers(r))
-            r->children[i].missed_mask |= peer_bit(holder);
+        if (holder < run_peer_count(r))
+            r->children[i].unresponsive_peer_mask |= peer_bit(holder);
     }
 }
 
 /* Does that peer keep running after a command has failed? */
-static bool survives_failure(const struct run *r, size_t i)
+static bool peer_survives_failure(const struct run *r, size_t i)
 {
     const size_t computer = r->children[i].computer;
 
     if (computer == 0)
         return r->runner->local_peers.is_multi_host;
-    return leader_server_can_retry(r->runner->leader_server, computer);
+    return leader_server_guest_can_retry(r->runner->leader_server, computer);
 }
 
 static void schedule_retry(struct child_state *t)
@@ -251,31 +253,33 @@ static void schedule_retry(struct child_state *t)
 }
 
 /* A failed download ends the run only if its retries also fail. */
-static enum di_err on_failed(struct run *r, size_t i, const struct experiment_event *ev)
+static enum di_err on_download_failed(struct run *r, size_t i, const struct experiment_event *ev)
 {
     struct child_state *t = &r->children[i];
     size_t holder = find_peer_by_addr(r, i, &ev->addr);
     char reason[512];
 
-    if (holder < run_peers(r))
-        t->missed_mask |= peer_bit(holder);
+    if (holder < run_peer_count(r))
+        t->unresponsive_peer_mask |= peer_bit(holder);
     if (t->first_failure_us == 0)
         t->first_failure_us = clock_mono_us();
-    if (survives_failure(r, i) &&
+    if (peer_survives_failure(r, i) &&
         clock_mono_us() - t->first_failure_us < timeout_scaled(WAIT_EXPERIMENT_RETRY))
         return DI_OK;
     if (is_leader_cut_off(r))
-        return experiment_blame(r->runner, 0, "(the leader) cannot exchange files with the guests",
-                                r->why);
-    holder = find_suspect(r, i);
+        return experiment_blame_computer(
+            r->runner, 0, "(the leader) cannot exchange files with the guests", r->why);
+    holder = find_suspect_peer(r, i);
     if (holder == i)
-        return experiment_fail(r->why, DI_PROTOCOL, "%s could not download %s", t->name, ev->text);
-    snprintf(reason, sizeof(reason), "failed to supply %s with %s", r->children[i].name, ev->text);
-    return experiment_blame(r->runner, r->children[holder].computer, reason, r->why);
+        return experiment_fail(r->why, DI_PROTOCOL, "%s could not download %s", t->name,
+                               ev->error_text);
+    snprintf(reason, sizeof(reason), "failed to supply %s with %s", r->children[i].name,
+             ev->error_text);
+    return experiment_blame_computer(r->runner, r->children[holder].computer, reason, r->why);
 }
 
 /* Records when a download began. If its holder fails, another `start` follows, which is ignored. */
-static void on_start(struct run *r, size_t i, const struct experiment_event *ev)
+static void on_download_start(struct run *r, size_t i, const struct experiment_event *ev)
 {
     const struct experiment_document *doc = documents_find(&r->runner->docs, ev->rfc);
 
@@ -288,16 +292,18 @@ static void on_start(struct run *r, size_t i, const struct experiment_event *ev)
         *start_t_us = ev->time_us;
 }
 
-static enum di_err on_done(struct run *r, size_t i, const struct experiment_event *ev)
+static enum di_err on_download_done(struct run *r, size_t i, const struct experiment_event *ev)
 {
     struct experiment_peer *peer = &r->result->peer[i];
     const struct experiment_document *doc = documents_find(&r->runner->docs, ev->rfc);
     size_t holder = find_peer_by_addr(r, i, &ev->addr);
 
-    if (doc == NULL || holder == run_peers(r) || peer->file_count == r->runner->cfg.files)
-        return experiment_fail(
-            r->why, DI_PROTOCOL, "%s reported an unexpected download of RFC %u%s",
-            r->children[i].name, ev->rfc, holder == run_peers(r) ? " from an unknown peer" : "");
+    if (doc == NULL || holder == run_peer_count(r) ||
+        peer->file_count == r->runner->cfg.files_per_peer)
+        return experiment_fail(r->why, DI_PROTOCOL,
+                               "%s reported an unexpected download of RFC %u%s",
+                               r->children[i].name, ev->rfc,
+                               holder == run_peer_count(r) ? " from an unknown peer" : "");
     if (!sha256_equal(&ev->sha256, &doc->sha256))
         return experiment_fail(r->why, DI_MISMATCH,
                                "%s downloaded RFC %u from P%zu, but its SHA-256 does not match",
@@ -320,7 +326,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct experiment_even
     if (is_carried)
         r->runner->result->computer[r->children[holder].computer].is_relayed = true;
     r->children[i].first_failure_us = 0;
-    r->children[i].missed_mask &= ~peer_bit(holder);
+    r->children[i].unresponsive_peer_mask &= ~peer_bit(holder);
     r->progress.peer[i].done_count = peer->file_count;
     r->progress.peer[i].bytes += ev->bytes;
     r->progress.peer[holder].sent_bytes += ev->bytes;
@@ -342,43 +348,43 @@ static enum di_err on_event(struct run *r, size_t i, const struct experiment_eve
     case EXPERIMENT_EV_REGISTERED:
         if (t->event_counts[EXPERIMENT_EV_REGISTERED] == 0)
             r->progress.registered_count++;
-        t->id = ev->id;
+        t->peer_id = ev->peer_id;
         t->has_tunnels = ev->has_tunnel;
         if (r->awaited_event == EXPERIMENT_EV_REGISTERED)
-            t->missed_mask = 0;
+            t->unresponsive_peer_mask = 0;
         break;
     case EXPERIMENT_EV_PEERS:
         for (size_t k = 0; k < EXPERIMENT_PEERS_MAX; k++)
             on_neighbour(r, i, &ev->peers[k]);
         break;
     case EXPERIMENT_EV_INDEX:
-        on_index(r, i, ev);
+        on_index_event(r, i, ev);
         break;
     case EXPERIMENT_EV_START:
         if (i != RS)
-            on_start(r, i, ev);
+            on_download_start(r, i, ev);
         break;
     case EXPERIMENT_EV_DONE:
-        return i == RS ? DI_OK : on_done(r, i, ev);
+        return i == RS ? DI_OK : on_download_done(r, i, ev);
     case EXPERIMENT_EV_COMPLETE:
         if (i != RS && r->result->peer[i].file_count < t->files_expected &&
-            survives_failure(r, i)) {
+            peer_survives_failure(r, i)) {
             schedule_retry(t);
             return DI_OK;
         }
         t->last_complete_us = ev->time_us;
         break;
     case EXPERIMENT_EV_FAILED:
-        return on_failed(r, i, ev);
+        return on_download_failed(r, i, ev);
     case EXPERIMENT_EV_ERROR:
-        snprintf(t->last_error, sizeof(t->last_error), "%s", ev->text);
-        if (strstr(ev->text, EXPERIMENT_STORE_FAILED) == NULL)
+        snprintf(t->last_error, sizeof(t->last_error), "%s", ev->error_text);
+        if (strstr(ev->error_text, EXPERIMENT_STORE_FAILED) == NULL)
             break;
         /*
          * The peer's own disk has failed. Stop now, because the `failed` event that follows would
          * blame a holder.
          */
-        return experiment_fail(r->why, DI_PROTOCOL, "%s failed: %s", t->name, ev->text);
+        return experiment_fail(r->why, DI_PROTOCOL, "%s failed: %s", t->name, ev->error_text);
     default:
         break;
     }
@@ -388,7 +394,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct experiment_eve
     return DI_OK;
 }
 
-static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t clock_us)
+static enum di_err on_event_line(struct run *r, size_t i, const char *line, int64_t clock_us)
 {
     struct experiment_event ev;
     char clean[200];
@@ -434,9 +440,9 @@ static enum di_err on_child_report(struct run *r, size_t i, const struct experim
 {
     switch (m->kind) {
     case EXPERIMENT_MSG_EVENT:
-        return on_line(r, i, m->text, (int64_t)m->n[REPORT_VALUE]);
+        return on_event_line(r, i, m->text, (int64_t)m->numbers[REPORT_VALUE]);
     case EXPERIMENT_MSG_ENDED:
-        return on_child_exit(r, i, (int)(m->n[REPORT_VALUE] & 0xffff), m->text);
+        return on_child_exit(r, i, (int)(m->numbers[REPORT_VALUE] & 0xffff), m->text);
     case EXPERIMENT_MSG_CHECKED:
         r->children[i].event_counts[EXPERIMENT_EV_CHECKED] = 1;
         return DI_OK;
@@ -446,7 +452,8 @@ static enum di_err on_child_report(struct run *r, size_t i, const struct experim
 }
 
 /* Fails the run because `computer` could not connect to `peer`, and decides which side is to blame. */
-static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, const char *text)
+static enum di_err on_peer_unreachable(struct run *r, size_t computer, size_t peer,
+                                       const char *text)
 {
     size_t target = r->children[peer].computer;
     const bool blames_requester = target == 0 || r->children[peer].has_tunnels;
@@ -460,35 +467,35 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
              "requires p2pdi 1.5 or later)",
              blames_requester ? "cannot reach" : "cannot be reached from",
              r->runner->result->computer[other].name, clean);
-    return experiment_blame(r->runner, culprit, reason, r->why);
+    return experiment_blame_computer(r->runner, culprit, reason, r->why);
 }
 
 enum di_err run_on_report(void *arg, size_t computer, const struct experiment_message *m)
 {
     struct run *r = arg;
-    size_t i = (size_t)m->n[REPORT_PEER];
-    bool is_peer = m->n[REPORT_PEER] < run_peers(r);
+    size_t i = (size_t)m->numbers[REPORT_PEER];
+    bool is_peer = m->numbers[REPORT_PEER] < run_peer_count(r);
 
     if (m->kind == EXPERIMENT_MSG_LEAVE)
-        return experiment_blame(r->runner, computer, m->text, r->why);
+        return experiment_blame_computer(r->runner, computer, m->text, r->why);
     if (m->kind == EXPERIMENT_MSG_STARTED) {
-        r->started_us[computer] = (int64_t)m->n[REPORT_VALUE];
+        r->computer_start_us[computer] = (int64_t)m->numbers[REPORT_VALUE];
         /* The start signal reached the guest between start_us and now, which bounds the skew. */
         if (computer != 0)
             r->result->start_skew_us = clock_mono_us() - r->start_us;
         return DI_OK;
     }
     if (m->kind == EXPERIMENT_MSG_UNREACHED && is_peer)
-        return on_unreached(r, computer, i, m->text);
+        return on_peer_unreachable(r, computer, i, m->text);
     if (computer != 0 && (!is_peer || r->children[i].computer != computer))
-        return experiment_blame(r->runner, computer,
-                                "sent a report about a peer that it is not running", r->why);
+        return experiment_blame_computer(
+            r->runner, computer, "sent a report about a peer that it is not running", r->why);
 
     enum di_err err = on_child_report(r, i, m);
 
-    /* After DI_REMOTE, experiment_blame has chosen the culprit, which may be the leader. */
-    if (err != DI_OK && err != DI_REMOTE && r->runner->culprit == 0)
-        r->runner->culprit = computer;
+    /* After DI_REMOTE, experiment_blame_computer has chosen the culprit, which may be the leader. */
+    if (err != DI_OK && err != DI_REMOTE && r->runner->culprit_computer == 0)
+        r->runner->culprit_computer = computer;
     return err;
 }
 
@@ -502,12 +509,13 @@ static enum di_err retry_orders(struct run *r, uint64_t min_count)
 {
     enum di_err err = DI_OK;
 
-    for (struct child_state *t = r->children; t < r->children + run_peers(r) && err == DI_OK; t++) {
+    for (struct child_state *t = r->children; t < r->children + run_peer_count(r) && err == DI_OK;
+         t++) {
         if (t->retry_at_us == 0 || clock_mono_us() < t->retry_at_us)
             continue;
         t->retry_at_us = 0;
         if (t->event_counts[r->awaited_event] < min_count)
-            err = run_send_order(r, t->computer, &t->order);
+            err = run_send_order(r, t->computer, &t->current_order);
     }
     return err;
 }
@@ -524,8 +532,8 @@ static enum di_err wait_for_events(struct run *r, size_t first, size_t count,
     enum di_err err = DI_OK;
 
     /*
-     * Downloads may use the run's entire time limit. So may starting with guests, which first have
-     * to fetch documents.
+     * Downloads may use the run's entire time limit. So may start-up if there are guests, because
+     * they must fetch their documents first.
      */
     const bool moves_documents =
         kind == EXPERIMENT_EV_COMPLETE ||
@@ -555,5 +563,5 @@ enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const ch
 enum di_err run_wait_peers(struct run *r, enum experiment_event_kind kind, uint64_t min_count,
                            const char *step_name)
 {
-    return wait_for_events(r, 0, run_peers(r), kind, min_count, step_name);
+    return wait_for_events(r, 0, run_peer_count(r), kind, min_count, step_name);
 }

@@ -12,7 +12,7 @@
 struct experiment_runner {
     struct experiment_config cfg; /* the configuration, with all defaults filled in */
     struct documents docs;
-    char dir[512];       /* the experiment's temporary directory */
+    char temp_dir[512];  /* the experiment's temporary directory */
     uint64_t up_bps;     /* each peer's --up; 0: no limit */
     bool is_interactive; /* the user runs the last peer (experiment_run_interactive) */
     struct local_peers local_peers;
@@ -20,10 +20,10 @@ struct experiment_runner {
     /* The following members are valid during experiment_execute. */
     struct experiment *result;
     int64_t timeout_s; /* time limit of one run */
-    size_t run, runs;
-    bool is_run_checked;  /* the current run's results are final, even if a later step fails */
-    int64_t min_total_us; /* lower bound for all runs together; 0: unknown */
-    size_t culprit;       /* number of the guest that caused the failure; 0 if no guest did */
+    size_t run_number, run_count;
+    bool is_run_checked;     /* the current run's results are final, even if a later step fails */
+    int64_t min_total_us;    /* lower bound for all runs together; 0: unknown */
+    size_t culprit_computer; /* number of the guest that caused the failure; 0 if no guest did */
 };
 
 /*
@@ -38,8 +38,8 @@ enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const c
 /*
  * Blames a failure on `computer`: writes its name and `reason` into `why`, and returns DI_REMOTE.
  */
-enum di_err experiment_blame(struct experiment_runner *runner, size_t computer, const char *reason,
-                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_blame_computer(struct experiment_runner *runner, size_t computer,
+                                      const char *reason, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #define MISSED_ALL UINT64_MAX
 
@@ -48,7 +48,7 @@ struct child_state {
     char name[160]; /* for messages: "P3", "P3 on anna (192.0.2.7)" or "the registration server" */
     size_t computer;
     struct addr addr; /* where the child listens */
-    uint32_t id;      /* the peer's id at the registration server */
+    uint32_t peer_id; /* the peer's id at the registration server */
     bool has_tunnels;
     /* The address at which this peer sees each other peer; port 0: not reported yet. */
     struct addr peer_addrs[EXPERIMENT_PEERS_MAX];
@@ -58,19 +58,21 @@ struct child_state {
     int64_t *
         download_start_us; /* for each document, the time of its first `start` event; 0: none yet */
     /*
-     * The computer's clock minus the child's. The smallest value seen is kept, since it has the least
-     * delay.
+     * The computer's clock minus the child's. The smallest sample is kept, since it includes the
+     * least reporting delay.
      */
     int64_t clock_offset_us;
     bool is_exit_expected; /* the child was ordered to exit */
     char last_error[300];
     size_t files_expected; /* documents that the peer must have by the end of this round */
     /* The following members describe the current step. */
-    struct experiment_message order;
+    struct experiment_message current_order;
     char holder_addr[ADDR_TEXT_SIZE]; /* the text of an EXPERIMENT_MSG_GET order */
     int64_t retry_at_us;              /* when to resend the order; 0: no retry scheduled */
-    int64_t first_failure_us;         /* first failed download since the last success; 0: none */
-    uint64_t missed_mask; /* a bit per peer that has not responded to this one, or MISSED_ALL */
+    /* time of the first failed download since the last success; 0: none */
+    int64_t first_failure_us;
+    uint64_t
+        unresponsive_peer_mask; /* a bit per peer that has not responded to this one, or MISSED_ALL */
 };
 
 struct run {
@@ -81,19 +83,19 @@ struct run {
     int64_t deadline_us;
     int64_t start_us; /* when the leader sent the start signal */
     /* When each computer got the start signal, by its own clock. */
-    int64_t started_us[EXPERIMENT_COMPUTERS_MAX];
+    int64_t computer_start_us[EXPERIMENT_COMPUTERS_MAX];
     struct child_state children[CHILDREN_MAX];
     enum experiment_event_kind awaited_event; /* the event that ends the current step */
     struct experiment_progress progress;
     int64_t last_progress_us;
 };
 
-size_t run_peers(const struct run *r);
+size_t run_peer_count(const struct run *r);
 /*
  * Returns the address at which the requester sees the holder. Behind NAT, it differs from the
  * holder's listening address.
  */
-const struct addr *run_address(const struct run *r, size_t requester, size_t holder);
+const struct addr *run_holder_addr(const struct run *r, size_t requester, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
 enum di_err run_send_order(struct run *r, size_t computer, const struct experiment_message *m)
     DI_MUST_CHECK;

@@ -14,20 +14,20 @@ struct task_plan_share task_plan_share(enum experiment_task task, size_t peer, s
     return (struct task_plan_share){0, peer == 0 ? peers * group_size : 0};
 }
 
-bool task_plan_downloads(enum experiment_task task, size_t peer)
+bool task_plan_is_downloader(enum experiment_task task, size_t peer)
 {
     return task_plan_is_distributed(task) || peer != 0;
 }
 
-size_t task_plan_rounds(enum experiment_task task, size_t peers)
+size_t task_plan_round_count(enum experiment_task task, size_t peers)
 {
     if (task == EXPERIMENT_BEST)
         return peers - 1;
     return task == EXPERIMENT_WORST ? peers : 1;
 }
 
-bool task_plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
-                   struct task_plan_download *out)
+bool task_plan_get_download(enum experiment_task task, size_t round, size_t peer, size_t peers,
+                            struct task_plan_download *out)
 {
     if (!task_plan_is_distributed(task)) {
         out->holder = task == EXPERIMENT_CENTRALISED ? 0 : TASK_PLAN_ANYONE;

@@ -25,11 +25,11 @@ bool task_plan_is_distributed(enum experiment_task task);
 struct task_plan_share task_plan_share(enum experiment_task task, size_t peer, size_t peers,
                                        size_t group_size);
 /* Does the peer download in this task? Otherwise it only serves. */
-bool task_plan_downloads(enum experiment_task task, size_t peer);
+bool task_plan_is_downloader(enum experiment_task task, size_t peer);
 /* Returns the number of rounds. A round begins when all peers have finished the previous one. */
-size_t task_plan_rounds(enum experiment_task task, size_t peers);
+size_t task_plan_round_count(enum experiment_task task, size_t peers);
 /* Sets what the peer downloads in this round, counted from 0. Returns false if it downloads nothing. */
-bool task_plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
-                   struct task_plan_download *out);
+bool task_plan_get_download(enum experiment_task task, size_t round, size_t peer, size_t peers,
+                            struct task_plan_download *out);
 
 #endif

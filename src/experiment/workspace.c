@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* The description looks like "Linux 6.1.0 x86_64, 2 CPUs: Intel ...". */
-void workspace_describe(struct experiment_computer *out)
+void workspace_describe_computer(struct experiment_computer *out)
 {
     struct utsname u = {0};
     FILE *f = fopen("/proc/cpuinfo", "re");

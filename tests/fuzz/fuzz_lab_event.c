@@ -10,15 +10,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *line = malloc(size + 1);
     struct experiment_event ev;
-    char again[sizeof(ev.text)];
+    char again[sizeof(ev.error_text)];
 
     if (line == NULL)
         abort();
     memcpy(line, data, size);
     line[size] = '\0';
     if (experiment_event_parse(line, &ev) == DI_OK &&
-        (text_sanitise(again, sizeof(again), slice_of(ev.text)) != strlen(ev.text) ||
-         strcmp(again, ev.text) != 0))
+        (text_sanitise(again, sizeof(again), slice_of(ev.error_text)) != strlen(ev.error_text) ||
+         strcmp(again, ev.error_text) != 0))
         abort();
     free(line);
     return 0;

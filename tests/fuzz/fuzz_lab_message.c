@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         experiment_message_format(&out, &m);
         line = experiment_next_line(&out);
         if (line == NULL || experiment_message_parse(line, &again) != DI_OK ||
-            again.kind != m.kind || memcmp(again.n, m.n, sizeof(m.n)) != 0 ||
+            again.kind != m.kind || memcmp(again.numbers, m.numbers, sizeof(m.numbers)) != 0 ||
             strcmp(again.text, m.text) != 0)
             abort();
     }

@@ -575,7 +575,7 @@ int64_t silent_guest(UNUSED)
     scene_sleep(5 * SECOND);
     scene_send(s, "alive %s\n", token);
     const int64_t start_us = w.now_us;
-    while (leader_server_guests(leader, guests) == 1)
+    while (leader_server_list_guests(leader, guests) == 1)
         scene_sleep(50 * MS);
     return w.now_us - start_us;
 }

@@ -21,22 +21,23 @@
 typedef void experiment_progress_fn(void *arg, const struct experiment_progress *p);
 
 struct experiment_config {
-    unsigned tasks;      /* the tasks to run: an EXPERIMENT_BIT for each */
+    unsigned task_mask;  /* the tasks to run: an EXPERIMENT_BIT for each */
     const char *rfc_dir; /* directory with the RFCs to use; NULL: generate them from the seed */
     size_t peers;        /* 2 to EXPERIMENT_PEERS_MAX; 0 means 6, or `machines` if that is more */
     size_t machines;     /* number of computers, this one included; 0 or 1: no guest can join */
-    struct addr listen;  /* where guests connect; all zero: any address, and a free port */
-    size_t repeat;       /* runs of each task; 0 means one run */
+    /* the address on which to listen for guests; all zero: any address, and a free port */
+    struct addr listen;
+    size_t repeat_count; /* runs of each task; 0 means one run */
     /* How many files each peer downloads: a multiple of peers - 1; 0: ten from each other peer. */
-    size_t files;
+    size_t files_per_peer;
     bool may_reduce_files; /* use fewer files if `peers` or `rfc_dir` requires it */
     uint64_t seed;         /* chooses the documents and their distribution over the peers */
     uint64_t size_bytes;   /* size of each generated document; 0: realistic RFC sizes */
     /* Time limit of a run, before the allowance for slow links is added; 0: WAIT_EXPERIMENT_RUN. */
     int64_t timeout_s;
-    uint64_t up_bps; /* each peer's upload limit in bytes/s; 0: derived from centralised_s */
+    uint64_t up_bps; /* each peer's upload limit in bytes/s; 0: derived from centralised_target_s */
     /* Without up_bps, limits uploads so that a centralised run takes this long; 0: no limit. */
-    int64_t centralised_s;
+    int64_t centralised_target_s;
     bool
         should_record; /* record the indexes and protocol messages after the first run's timed part */
     const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
@@ -76,14 +77,15 @@ void experiment_set_observer(struct experiment_runner *runner, int interrupt_fd,
  * Adopts the upload limit and the document size that `e` proposes for a fair repeat of the
  * experiment. After a failure, only experiment_close may be called.
  */
-enum di_err experiment_make_fair(struct experiment_runner *runner, const struct experiment *e,
-                                 char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_apply_fair_settings(struct experiment_runner *runner,
+                                           const struct experiment *e, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 
 /*
  * Runs the tasks with the connected guests, and fills *out. Call experiment_fini even after a
  * failure; *out then holds the partial results. Never leaves a process running. If a guest caused
- * the failure, out->lost identifies it, and the next call runs without it. Besides DI_TIMEOUT and
- * system errors, it can return:
+ * the failure, out->lost_computer identifies it, and the next call runs without it. Besides
+ * DI_TIMEOUT and system errors, it can return:
  *    DI_MISMATCH   a peer published a file that differs from the original
  *    DI_CANCELLED  interrupt_fd became readable
  *    DI_PROTOCOL   a child failed or produced unexpected output
@@ -104,9 +106,9 @@ enum di_err experiment_run_interactive(struct experiment_runner *runner, char wh
 /* Returns the "HOST:PORT/CODE" with which guests join. Requires several machines. */
 const char *experiment_invitation(const struct experiment_runner *runner);
 /* Describes the connected guests in `out`, and returns their number. Requires several machines. */
-size_t experiment_guests(struct experiment_runner *runner, struct experiment_computer *out);
+size_t experiment_list_guests(struct experiment_runner *runner, struct experiment_computer *out);
 /* Sends these lines to all guests, which show them to their users. */
-void experiment_announce(struct experiment_runner *runner, struct slice text);
+void experiment_broadcast_text(struct experiment_runner *runner, struct slice text);
 
 /* ---- a guest --------------------------------------------------------------------------------- */
 

@@ -12,7 +12,7 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
 {
     struct experiment_file files[PEERS][PEERS];
     struct experiment_run run = {.task = task};
-    bool is_distributed = task_plan_downloads(task, 0);
+    bool is_distributed = task_plan_is_downloader(task, 0);
 
     for (size_t i = is_distributed ? 0 : 1; i < PEERS; i++) {
         run.peer[i].files = files[i];
@@ -22,7 +22,7 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
                     .holder_index = is_distributed ? share : 0, .bytes = MB, .wire_bytes = MB};
         }
     }
-    bound_set(e, &run, PEERS * MB);
+    bound_compute(e, &run, PEERS * MB);
 
     /* The numbers that the report shows beside the bound give the same. */
     uint64_t us = 0;

@@ -28,7 +28,7 @@ static void expect_bound(enum experiment_task task, uint64_t up_bps, uint64_t do
     }
     e.computer[0].up_bps = up_bps;
     e.computer[0].down_bps = down_bps;
-    bound_set(&e, &run, PEERS * MB);
+    bound_compute(&e, &run, PEERS * MB);
     assert_int_equal(run.lower_bound_us / 1000, ms);
     assert_int_equal(run.is_tunnel_limited, is_unfair);
 }

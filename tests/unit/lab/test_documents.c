@@ -23,7 +23,7 @@ static enum di_err open_from(struct documents *d, const char *from, size_t files
     struct experiment_config cfg;
     experiment_config_init(&cfg);
     cfg.peers = 2;
-    cfg.files = files;
+    cfg.files_per_peer = files;
     cfg.rfc_dir = from;
     cfg.seed = 1;
     why[0] = '\0';
@@ -94,7 +94,7 @@ TEST_WITH(a_directory_that_is_not_there_is_named, make_dir, NULL)
     struct experiment_config cfg;
     experiment_config_init(&cfg);
     cfg.peers = 2;
-    cfg.files = 1;
+    cfg.files_per_peer = 1;
     assert_int_not_equal(documents_open(&d, &cfg, none, why), DI_OK);
 }
 
@@ -110,10 +110,10 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     assert_int_equal(mkdir(library, 0700), 0);
 
     const struct experiment_document *seven = documents_find(&d, 7);
-    assert_int_not_equal(documents_check(seven, library, why), DI_OK);
+    assert_int_not_equal(documents_verify_copy(seven, library, why), DI_OK);
     assert_non_null(strstr(why, "was reported as downloaded but"));
     assert_int_equal(documents_install(&d, 0, 2, library, why), DI_OK);
-    assert_int_equal(documents_check(seven, library, why), DI_OK);
+    assert_int_equal(documents_verify_copy(seven, library, why), DI_OK);
     /* They are there: not written over. */
     assert_int_equal(documents_install(&d, 0, 2, library, why), DI_EXISTS);
     assert_int_not_equal(documents_install(&d, 0, 2, none, why), DI_OK);
@@ -123,9 +123,9 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     (void)snprintf(copy, sizeof copy, "%s/rfc7.txt", library);
     assert_int_equal(unlink(copy), 0);
     help_write_text(library, "rfc7.txt", "Seven");
-    assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
+    assert_int_equal(documents_verify_copy(seven, library, why), DI_MISMATCH);
     help_write_text(library, "rfc7.txt", "seven, and more");
-    assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
+    assert_int_equal(documents_verify_copy(seven, library, why), DI_MISMATCH);
     assert_non_null(strstr(why, "copy: 15 bytes, original: 5 bytes"));
     documents_close(&d);
 }

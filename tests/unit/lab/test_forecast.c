@@ -18,13 +18,13 @@ TEST(documents_shrink_only_if_that_keeps_the_repeat_within_three_minutes)
         {12000000, false, false, false},
         {500000, true, false, false}, /* even the smallest documents take longer */
     };
-    const struct experiment_config cfg = {.tasks = EXPERIMENT_ALL, .repeat = 2};
+    const struct experiment_config cfg = {.task_mask = EXPERIMENT_ALL, .repeat_count = 2};
     struct experiment_document list[PEERS];
     struct documents docs = {.list = list, .count = PEERS, .group_size = 1};
 
     for (size_t i = 0; i < PEERS; i++) {
         list[i].bytes = 60000;
-        docs.bytes += list[i].bytes;
+        docs.total_bytes += list[i].bytes;
     }
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct experiment_run unfair = {.is_tunnel_limited = true};

@@ -35,7 +35,7 @@ static int set_up(void **state)
     unsetenv("FAKE_UP");
     experiment_config_init(&cfg);
     cfg.peers = 4;
-    cfg.files = 6;
+    cfg.files_per_peer = 6;
     return 0;
 }
 
@@ -68,8 +68,8 @@ TEST_HERE(of_repeated_runs_the_median_one_is_kept)
 {
     size_t faster = 0, slower = 0;
 
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
-    cfg.repeat = 5;
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_BEST);
+    cfg.repeat_count = 5;
     assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.repeat_counts[EXPERIMENT_BEST], 5);
     for (size_t i = 0; i < 5; i++) {
@@ -140,7 +140,7 @@ static void assert_fails(const char *fault, enum di_err want, const char *word)
 
 TEST_HERE(faults_are_found_and_named)
 {
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_BEST);
     assert_fails("wrong bytes", DI_MISMATCH, "p1/rfc");
     assert_fails("wrong hash", DI_MISMATCH, "P1 downloaded RFC 9000");
     assert_fails("garbage", DI_PROTOCOL, "P1 printed an invalid event line:  [2J oops");
@@ -152,14 +152,14 @@ TEST_HERE(faults_are_found_and_named)
 
 TEST_HERE(a_peer_that_hangs_is_given_up)
 {
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_WORST);
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_WORST);
     cfg.timeout_s = 1;
     assert_fails("hangs", DI_TIMEOUT, "took too long");
 }
 
 TEST_HERE(each_peer_is_told_what_it_may_send)
 {
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED);
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED);
     setenv("FAKE_UP", "0", 1);
     assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.up_bps, 0);
@@ -167,7 +167,7 @@ TEST_HERE(each_peer_is_told_what_it_may_send)
 
     setenv("FAKE_UP", "50000", 1);
     cfg.up_bps = 50000;
-    cfg.centralised_s = 1; /* what is asked for goes before what is worked out */
+    cfg.centralised_target_s = 1; /* what is asked for goes before what is worked out */
     assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.up_bps, 50000);
 }
@@ -175,7 +175,7 @@ TEST_HERE(each_peer_is_told_what_it_may_send)
 /* Otherwise a slow link would make an experiment impossible instead of long. */
 TEST_HERE(slow_links_are_given_the_time_they_need)
 {
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_WORST);
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_WORST);
     cfg.timeout_s = 1;
     cfg.up_bps = 500000; /* all eight documents to three peers: some seconds */
 
@@ -224,7 +224,7 @@ TEST_HERE(progress_is_reported)
 {
     struct seen seen = {0};
 
-    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_WORST);
+    cfg.task_mask = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_WORST);
     cfg.on_progress = watch;
     cfg.arg = &seen;
     assert_int_equal(experiment(), DI_OK);
@@ -236,18 +236,18 @@ TEST_HERE(progress_is_reported)
 
 TEST_HERE(impossible_settings_are_refused_with_advice)
 {
-    cfg.files = 7;
+    cfg.files_per_peer = 7;
     assert_int_equal(experiment(), DI_INVALID);
     assert_non_null(strstr(why, "multiple of 3"));
-    cfg.files = 0;
+    cfg.files_per_peer = 0;
     cfg.peers = 1;
     assert_int_equal(experiment(), DI_INVALID);
     cfg.peers = EXPERIMENT_PEERS_MAX + 1;
     assert_int_equal(experiment(), DI_INVALID);
     cfg.peers = 4;
-    cfg.tasks = 0;
+    cfg.task_mask = 0;
     assert_int_equal(experiment(), DI_INVALID);
-    cfg.tasks = EXPERIMENT_ALL;
+    cfg.task_mask = EXPERIMENT_ALL;
     cfg.rfc_dir = "/nowhere";
     assert_int_equal(experiment(), DI_NOT_FOUND);
     assert_non_null(strstr(why, "/nowhere"));

@@ -58,14 +58,14 @@ TEST(fields_are_read)
                          "\"why\":\"b\\u001b[2Jusy\"},{\"why\":5},3]}",
                          &ev),
                      DI_OK);
-    assert_string_equal(ev.text, "RFC 7: 10.0.0.1:5 b [2Jusy; ? ?; ? ?");
+    assert_string_equal(ev.error_text, "RFC 7: 10.0.0.1:5 b [2Jusy; ? ?; ? ?");
     assert_int_equal(
         experiment_event_parse("{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", &ev), DI_OK);
-    assert_string_equal(ev.text, "RFC 7: no peer has it");
+    assert_string_equal(ev.error_text, "RFC 7: no peer has it");
     assert_int_equal(
         experiment_event_parse("{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", &ev),
         DI_OK);
-    assert_string_equal(ev.text, "a: b");
+    assert_string_equal(ev.error_text, "a: b");
 }
 
 TEST(incomplete_lines_are_refused)

@@ -58,7 +58,7 @@ static void refresh_guests(struct experiment_runner *runner, size_t machines,
 {
     struct guest_list now;
 
-    now.count = experiment_guests(runner, now.computers);
+    now.count = experiment_list_guests(runner, now.computers);
     report_guest_changes(e, guests, &now, machines);
     *guests = now;
 }

@@ -136,11 +136,11 @@ static enum cli_exit open_runner(struct experiment_session *s, struct experiment
     if (options_text(o, OPT_PEERS) != NULL)
         cfg->peers = (size_t)options_number(o, OPT_PEERS);
     if (options_text(o, OPT_FILES) != NULL) {
-        cfg->files = (size_t)options_number(o, OPT_FILES);
+        cfg->files_per_peer = (size_t)options_number(o, OPT_FILES);
         cfg->may_reduce_files = false;
     }
     cfg->machines = (size_t)options_number(o, OPT_MACHINES);
-    cfg->repeat = (size_t)options_number(o, OPT_REPEAT);
+    cfg->repeat_count = (size_t)options_number(o, OPT_REPEAT);
     cfg->seed = options_number(o, OPT_SEED);
     cfg->size_bytes = options_number(o, OPT_SIZE);
     cfg->up_bps = options_number(o, OPT_UP);
@@ -278,7 +278,7 @@ static void send_result_to_guests(struct experiment_session *s, const struct exp
     if (x->lost_computer != 0 || offers_fair_repeat(s, x))
         buf_append_str(
             &text, "\nWaiting in case the leader repeats the experiment. Press Ctrl-C to leave.\n");
-    experiment_announce(s->runner, buf_slice(&text));
+    experiment_broadcast_text(s->runner, buf_slice(&text));
     buf_fini(&text);
 }
 
@@ -311,7 +311,7 @@ static enum cli_exit run_attempt(struct experiment_session *s, struct experiment
 
 static enum cli_exit prepare_fair_repeat(struct experiment_session *s, const struct experiment *x)
 {
-    const enum di_err err = experiment_make_fair(s->runner, x, s->why);
+    const enum di_err err = experiment_apply_fair_settings(s->runner, x, s->why);
 
     if (err != DI_OK)
         return fail_experiment(s, err);
@@ -469,7 +469,7 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
         return join_experiment(&s);
     experiment_config_init(&cfg);
     cfg.should_record = dir != NULL; /* only the report files use the recording */
-    if (!experiment_parse_tasks(slice_of(options_text(o, OPT_TASK)), &cfg.tasks))
+    if (!experiment_parse_tasks(slice_of(options_text(o, OPT_TASK)), &cfg.task_mask))
         return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
     enum cli_exit code = setup_resolve_listen(w, &cfg.listen, &p);
     if (code != CLI_EXIT_OK) {
