@@ -46,9 +46,10 @@ void report_csv_matrix(struct buf *out, const struct experiment *e)
                 continue;
             buf_printf(out, "%s,P%zu", experiment_task_name(t), i);
             for (size_t holder = 0; holder < e->peer_count; holder++)
-                buf_printf(out, ",%lld", (long long)peer_sums(p, holder).us);
-            buf_printf(out, ",%lld,%lld,%lld\n", (long long)peer_sums(p, ALL_HOLDERS).us,
-                       (long long)p->elapsed_us, (long long)peer_sums(p, ALL_HOLDERS).own_us);
+                buf_printf(out, ",%lld", (long long)peer_time_sums(p, holder).duration_us);
+            buf_printf(out, ",%lld,%lld,%lld\n",
+                       (long long)peer_time_sums(p, ALL_HOLDERS).duration_us,
+                       (long long)p->elapsed_us, (long long)peer_time_sums(p, ALL_HOLDERS).own_us);
         }
     }
 }
@@ -76,7 +77,7 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
     json_object_begin(out, NULL);
     put_peer_name(out, "peer", index);
     json_i64(out, "elapsed_us", p->elapsed_us);
-    json_i64(out, "sum_us", peer_sums(p, ALL_HOLDERS).us);
+    json_i64(out, "sum_us", peer_time_sums(p, ALL_HOLDERS).duration_us);
     json_array_begin(out, "files");
     for (size_t k = 0; k < p->file_count; k++) {
         const struct experiment_file *f = &p->files[k];
@@ -93,7 +94,7 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
         json_object_end(out);
     }
     json_array_end(out);
-    json_i64(out, "own_sum_us", peer_sums(p, ALL_HOLDERS).own_us);
+    json_i64(out, "own_sum_us", peer_time_sums(p, ALL_HOLDERS).own_us);
     json_object_end(out);
 }
 
@@ -106,8 +107,8 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_text(out, "title", experiment_task_title(task));
     put_peer_name(out, "slowest_peer", totals.slowest_peer);
     json_i64(out, "slowest_us", totals.slowest_us);
-    json_i64(out, "sum_us", totals.sums.us);
-    json_u64(out, "files", totals.files);
+    json_i64(out, "sum_us", totals.sums.duration_us);
+    json_u64(out, "files", totals.file_count);
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
     json_i64(out, "bound_us", e->runs[task]->lower_bound_us); /* 0 if no bound is known */

@@ -8,7 +8,7 @@
 /* The links do not explain a run that takes less than this percentage of its bound. */
 #define BELOW_BOUND_PERCENT 90
 
-static bool is_compared(const struct experiment *e, enum experiment_task task)
+static bool is_comparable_to_centralised(const struct experiment *e, enum experiment_task task)
 {
     return task != EXPERIMENT_CENTRALISED && e->runs[task] != NULL &&
            e->runs[EXPERIMENT_CENTRALISED] != NULL;
@@ -19,7 +19,7 @@ static bool is_faster(const struct experiment *e, enum experiment_task a, enum e
 {
     struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
 
-    return fast.max_us < slow.min_us &&
+    return fast.slowest_repeat_us < slow.fastest_repeat_us &&
            strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
 }
 
@@ -175,7 +175,7 @@ static void put_fair_proposal(struct page *p, const struct experiment *e)
 }
 
 /* Describes how the network affected the comparison, and suggests a remedy. */
-static void put_network(struct page *p, const struct experiment *e)
+static void put_network_effects(struct page *p, const struct experiment *e)
 {
     put_tunnels(p, e);
     if (e->shares_channel) {
@@ -196,7 +196,7 @@ void put_answer(struct page *p, const struct experiment *e)
     size_t compared = 0, wins = 0, losses = 0;
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (!is_compared(e, t))
+        if (!is_comparable_to_centralised(e, t))
             continue;
         compared++;
         if (is_faster(e, t, EXPERIMENT_CENTRALISED))
@@ -222,12 +222,12 @@ void put_answer(struct page *p, const struct experiment *e)
      * The text report would otherwise describe the network only at its end, with the comparisons.
      */
     if (p->format == PAGE_TEXT)
-        put_network(p, e);
+        put_network_effects(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computer_count == 0) {
         page_printf(
             p, "No link was rate-limited, so this single-machine experiment measures processor "
                "speed, disk speed and waiting time rather than the network. ");
-        if (!p->is_file)
+        if (!p->is_saved_report)
             page_printf(p,
                         "Use --up 1m to simulate an uplink for each peer, or --machines 6 to use "
                         "real links.");
@@ -238,12 +238,12 @@ void put_answer(struct page *p, const struct experiment *e)
 void put_comparisons(struct page *p, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (is_compared(e, t) && !experiment_is_tunnel_limited(e)) {
+        if (is_comparable_to_centralised(e, t) && !experiment_is_tunnel_limited(e)) {
             describe_comparison(p, e, t);
             page_paragraph(p);
         }
     }
-    put_network(p, e);
+    put_network_effects(p, e);
 }
 
 void put_explanation(struct page *p, const struct experiment *e)
@@ -261,7 +261,7 @@ void put_explanation(struct page *p, const struct experiment *e)
     if (experiment_completed_count(e) > 1 && e->repeat_counts[EXPERIMENT_CENTRALISED] == 1) {
         page_printf(p, "Each arrangement was run only once, so a small difference may be due to "
                        "chance. ");
-        if (!p->is_file)
+        if (!p->is_saved_report)
             page_printf(p, "Use --repeat 5 to find out.");
         page_paragraph(p);
     }

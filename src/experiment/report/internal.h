@@ -29,20 +29,21 @@ struct value_text links_text(const struct experiment *e);
 
 /* The summed download times of a peer's files, from one holder or from ALL_HOLDERS. */
 struct time_sums {
-    int64_t us, own_us; /* sums of the members of these names in struct experiment_file */
+    int64_t duration_us, own_us; /* sums of the files' duration_us and individual_us */
 };
 #define ALL_HOLDERS SIZE_MAX
-struct time_sums peer_sums(const struct experiment_peer *p, size_t holder);
+struct time_sums peer_time_sums(const struct experiment_peer *p, size_t holder);
 
 struct run_totals {
-    size_t downloaders;
+    size_t downloader_count;
     size_t slowest_peer;
     int64_t slowest_us;
-    int64_t min_us, max_us; /* slowest_us of the fastest and of the slowest repeat of the task */
+    int64_t fastest_repeat_us,
+        slowest_repeat_us; /* slowest_us of the fastest and of the slowest repeat of the task */
     struct time_sums sums;
     uint64_t bytes, wire_bytes;
     uint64_t sent_bytes[EXPERIMENT_PEERS_MAX]; /* bytes on the wire that each peer has sent */
-    size_t files;
+    size_t file_count;
 };
 struct run_totals run_totals(const struct experiment *e, enum experiment_task task);
 

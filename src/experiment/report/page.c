@@ -10,12 +10,12 @@
 void page_init(struct page *p, struct buf *out, enum page_format format)
 {
     *p = (struct page){.out = out, .format = format};
-    buf_init(&p->text, out->max);
+    buf_init(&p->pending_text, out->max);
 }
 
 void page_fini(struct page *p)
 {
-    buf_fini(&p->text);
+    buf_fini(&p->pending_text);
 }
 
 void page_printf(struct page *p, const char *fmt, ...)
@@ -23,7 +23,7 @@ void page_printf(struct page *p, const char *fmt, ...)
     va_list ap;
 
     va_start(ap, fmt);
-    buf_vprintf(&p->text, fmt, ap);
+    buf_vprintf(&p->pending_text, fmt, ap);
     va_end(ap);
 }
 
@@ -33,11 +33,11 @@ void page_printf(struct page *p, const char *fmt, ...)
  */
 static struct slice consume_text(struct page *p)
 {
-    struct slice text = {buf_bytes(&p->text), p->text.len};
+    struct slice text = {buf_bytes(&p->pending_text), p->pending_text.len};
 
     if (buf_status(p->out) == DI_OK)
-        p->out->err = buf_status(&p->text);
-    buf_clear(&p->text);
+        p->out->err = buf_status(&p->pending_text);
+    buf_clear(&p->pending_text);
     return text;
 }
 

@@ -12,8 +12,8 @@ enum page_format { PAGE_TEXT, PAGE_HTML };
 struct page {
     struct buf *out;
     enum page_format format;
-    bool is_file;    /* for handing in: includes the recording, but no tips for the user */
-    struct buf text; /* collected by page_printf; its errors propagate to `out` */
+    bool is_saved_report;    /* a saved report: includes the recording, but no tips for the user */
+    struct buf pending_text; /* collected by page_printf; its errors propagate to `out` */
 };
 
 void page_init(struct page *p, struct buf *out, enum page_format format);
@@ -38,23 +38,24 @@ void page_exchange(struct page *p, const char *title, struct slice request, stru
 
 /* Defined in recording.c, and used only for the report's files. */
 /* Writes the recorded peer index and RFC index, or the reason why nothing was recorded. */
-void put_indexes(struct page *p, const struct experiment *e);
+void put_recorded_indexes(struct page *p, const struct experiment *e);
 /* Writes the recorded messages, if there are any. */
-void put_messages(struct page *p, const struct experiment *e);
+void put_recorded_messages(struct page *p, const struct experiment *e);
 
 /* Defined in tables.c. */
 void put_setup(struct page *p, const struct experiment *e);
-void put_computers(struct page *p, const struct experiment *e);
+void put_computers_table(struct page *p, const struct experiment *e);
 /* Writes the table of the peers of a finished task. With `files`, also lists each document. */
-void put_task(struct page *p, const struct experiment *e, enum experiment_task task, bool files);
+void put_task_results(struct page *p, const struct experiment *e, enum experiment_task task,
+                      bool files);
 /* Writes what the peers had received in an interrupted task, if there is one. */
-void put_interrupted(struct page *p, const struct experiment *e);
+void put_interrupted_run(struct page *p, const struct experiment *e);
 /* Writes a table with a row for each finished task. At least one task must have finished. */
-void put_summary(struct page *p, const struct experiment *e);
-/* Shows how the least possible time of each task was computed, if any is known. */
-void put_bounds(struct page *p, const struct experiment *e);
+void put_summary_table(struct page *p, const struct experiment *e);
+/* Shows how each task's lower bound was computed, if any bound is known. */
+void put_bounds_table(struct page *p, const struct experiment *e);
 /* Explains the Sum column, and compares it with Time for each finished task. */
-void put_sums(struct page *p, const struct experiment *e);
+void put_time_sums(struct page *p, const struct experiment *e);
 
 /* Defined in explain.c. */
 #define PAGE_TITLE "Which is faster: one server or peer-to-peer?"
@@ -63,8 +64,8 @@ void put_question(struct page *p, const struct experiment *e);
 /* Answers the experiment's question in one sentence, and warns if no link was limited. */
 void put_answer(struct page *p, const struct experiment *e);
 /*
- * Compares each task with the centralised one, if that has run and the network was fair. Reports
- * tunnels.
+ * Compares each task with the centralised one, unless that has not run or tunnels made the
+ * comparison unfair. Also describes the network's effects.
  */
 void put_comparisons(struct page *p, const struct experiment *e);
 /*

@@ -48,7 +48,7 @@ static void embed_svg(struct buf *out, struct buf *svg)
 static void put_explanation_section(struct page *p, const struct experiment *e)
 {
     page_heading(p, "Explanation");
-    put_summary(p, e);
+    put_summary_table(p, e);
     put_explanation(p, e);
 }
 
@@ -67,7 +67,7 @@ void report_html(struct buf *out, const struct experiment *e)
     struct buf svg;
 
     page_init(&p, out, PAGE_HTML);
-    p.is_file = true;
+    p.is_saved_report = true;
     buf_init(&svg, out->max);
     html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .inline_css = style});
     html_page_begin_body(out);
@@ -83,23 +83,23 @@ void report_html(struct buf *out, const struct experiment *e)
         report_svg_totals(&svg, e);
         embed_svg(out, &svg);
         put_section(&p, e, put_explanation_section);
-        put_section(&p, e, put_bounds);
+        put_section(&p, e, put_bounds_table);
     }
-    put_section(&p, e, put_computers);
+    put_section(&p, e, put_computers_table);
     put_section(&p, e, put_setup);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
         html_printf(out, "<section>\n");
-        put_task(&p, e, t, false);
+        put_task_results(&p, e, t, false);
         report_svg_run(&svg, e, t);
         embed_svg(out, &svg);
         html_printf(out, "</section>\n");
     }
-    put_interrupted(&p, e);
-    put_section(&p, e, put_sums);
-    put_section(&p, e, put_indexes);
-    put_messages(&p, e);
+    put_interrupted_run(&p, e);
+    put_section(&p, e, put_time_sums);
+    put_section(&p, e, put_recorded_indexes);
+    put_recorded_messages(&p, e);
     html_printf(out, "</main>\n");
     html_page_end(out);
     buf_fini(&svg);

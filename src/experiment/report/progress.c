@@ -21,7 +21,7 @@ const char *report_phase_text(enum experiment_phase phase)
     return texts[phase];
 }
 
-void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p)
+void report_format_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p)
 {
     if (p->phase == EXPERIMENT_MEASURING)
         snprintf(out, REPORT_STEP_SIZE, "%s", report_phase_text(p->phase));
@@ -54,7 +54,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
 
     if (p->phase == EXPERIMENT_RUNNING)
         text_format_duration_us(p->elapsed_us, duration);
-    report_step(step, p);
+    report_format_step(step, p);
     snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
 

@@ -7,7 +7,7 @@ static void put_table(struct page *p, const struct buf *rows, size_t text_column
     page_table(p, text_columns);
 }
 
-void put_indexes(struct page *p, const struct experiment *e)
+void put_recorded_indexes(struct page *p, const struct experiment *e)
 {
     const struct experiment_recording *rec = e->recording;
 
@@ -44,7 +44,7 @@ void put_indexes(struct page *p, const struct experiment *e)
     page_legend(p);
 }
 
-void put_messages(struct page *p, const struct experiment *e)
+void put_recorded_messages(struct page *p, const struct experiment *e)
 {
     static const char *const titles[] = {
 #define X(name, start, purpose) start ": " purpose,

@@ -84,13 +84,13 @@ struct value_text links_text(const struct experiment *e)
     return out;
 }
 
-struct time_sums peer_sums(const struct experiment_peer *p, size_t holder)
+struct time_sums peer_time_sums(const struct experiment_peer *p, size_t holder)
 {
     struct time_sums sums = {0};
 
     for (size_t i = 0; i < p->file_count; i++) {
         if (holder == ALL_HOLDERS || p->files[i].holder_index == holder) {
-            sums.us += p->files[i].duration_us;
+            sums.duration_us += p->files[i].duration_us;
             sums.own_us += p->files[i].individual_us;
         }
     }
@@ -107,26 +107,26 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
 
         if (p->file_count == 0)
             continue;
-        t.downloaders++;
-        t.files += p->file_count;
-        t.sums.us += peer_sums(p, ALL_HOLDERS).us;
-        t.sums.own_us += peer_sums(p, ALL_HOLDERS).own_us;
+        t.downloader_count++;
+        t.file_count += p->file_count;
+        t.sums.duration_us += peer_time_sums(p, ALL_HOLDERS).duration_us;
+        t.sums.own_us += peer_time_sums(p, ALL_HOLDERS).own_us;
         for (size_t k = 0; k < p->file_count; k++) {
             t.bytes += p->files[k].bytes;
             t.wire_bytes += p->files[k].wire_bytes;
             t.sent_bytes[p->files[k].holder_index] += p->files[k].wire_bytes;
         }
-        if (p->elapsed_us > t.slowest_us || t.downloaders == 1) {
+        if (p->elapsed_us > t.slowest_us || t.downloader_count == 1) {
             t.slowest_peer = i;
             t.slowest_us = p->elapsed_us;
         }
     }
-    t.min_us = t.max_us = t.slowest_us;
+    t.fastest_repeat_us = t.slowest_repeat_us = t.slowest_us;
     for (size_t i = 0; i < e->repeat_counts[task]; i++) {
         int64_t us = e->repeat_us[task][i];
 
-        t.min_us = DI_MIN(t.min_us, us);
-        t.max_us = DI_MAX(t.max_us, us);
+        t.fastest_repeat_us = DI_MIN(t.fastest_repeat_us, us);
+        t.slowest_repeat_us = DI_MAX(t.slowest_repeat_us, us);
     }
     return t;
 }

@@ -33,14 +33,14 @@ static void put_arrow(struct buf *out, struct point from, struct point to)
                lround(from.x + dx), lround(from.y + dy), lround(to.x - dx), lround(to.y - dy));
 }
 
-static bool sends_to_next(enum experiment_task task, size_t peer, size_t peers)
+static bool sends_to_next_peer(enum experiment_task task, size_t peer, size_t peers)
 {
     if (task == EXPERIMENT_SWARM)
         return peer > 0 && peer + 1 < peers;
     return task == EXPERIMENT_BEST;
 }
 
-static bool gets_from_p0(enum experiment_task task, size_t peer)
+static bool downloads_from_p0(enum experiment_task task, size_t peer)
 {
     if (task == EXPERIMENT_SWARM)
         return peer % 2 == 1;
@@ -58,9 +58,9 @@ static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
         buf_printf(out,
                    "<circle class=\"peer\" cx=\"%ld\" cy=\"%ld\" r=\"%d\" fill-opacity=\"%s\"/>\n",
                    lround(at.x), lround(at.y), DOT_RADIUS, has_shares ? ".35" : opacity);
-        if (sends_to_next(task, i, peers))
+        if (sends_to_next_peer(task, i, peers))
             put_arrow(out, at, peer_position(task, i + 1, peers));
-        if (gets_from_p0(task, i))
+        if (downloads_from_p0(task, i))
             put_arrow(out, peer_position(task, 0, peers), at);
     }
 }

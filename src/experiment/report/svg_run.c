@@ -15,10 +15,10 @@
 #define TICKS 8
 
 struct plot {
-    const struct experiment *e;
+    const struct experiment *experiment;
     enum experiment_task task;
-    int64_t width, height;     /* size of the plot area, inside the margins */
-    int64_t files_max, us_max; /* the upper ends of the axes */
+    int64_t width, height;          /* size of the plot area, inside the margins */
+    int64_t files_max, time_max_us; /* the upper ends of the axes */
 };
 
 /* Extends the axes so that the peer's whole curve fits. */
@@ -26,8 +26,8 @@ static void extend_axes(struct plot *p, const struct experiment_peer *peer)
 {
     if ((int64_t)peer->file_count > p->files_max)
         p->files_max = (int64_t)peer->file_count;
-    if (peer->elapsed_us > p->us_max)
-        p->us_max = peer->elapsed_us;
+    if (peer->elapsed_us > p->time_max_us)
+        p->time_max_us = peer->elapsed_us;
 }
 
 static int64_t files_to_x(const struct plot *p, size_t files)
@@ -37,7 +37,7 @@ static int64_t files_to_x(const struct plot *p, size_t files)
 
 static int64_t time_to_y(const struct plot *p, int64_t us)
 {
-    return TOP + p->height - svg_scale(us, p->us_max, p->height);
+    return TOP + p->height - svg_scale(us, p->time_max_us, p->height);
 }
 
 /*
@@ -47,19 +47,19 @@ static int64_t time_to_y(const struct plot *p, int64_t us)
  */
 static const struct experiment_peer *reference_peer(const struct plot *p)
 {
-    const struct experiment_run *run = p->e->runs[EXPERIMENT_CENTRALISED];
+    const struct experiment_run *run = p->experiment->runs[EXPERIMENT_CENTRALISED];
 
     if (p->task == EXPERIMENT_CENTRALISED || run == NULL)
         return NULL;
 
     const struct experiment_peer *slowest =
-        &run->peer[run_totals(p->e, EXPERIMENT_CENTRALISED).slowest_peer];
+        &run->peer[run_totals(p->experiment, EXPERIMENT_CENTRALISED).slowest_peer];
 
-    return slowest->elapsed_us / 3 <= p->us_max / 2 ? slowest : NULL;
+    return slowest->elapsed_us / 3 <= p->time_max_us / 2 ? slowest : NULL;
 }
 
 /* Returns a step for an axis: 1, 2 or 5 times a power of ten, such that max / step is at most count. */
-static int64_t nice_step(int64_t max, int64_t count)
+static int64_t round_tick_step(int64_t max, int64_t count)
 {
     int64_t step = 1;
 
@@ -89,11 +89,11 @@ static struct value_text tick_text(int64_t us, int64_t step_us)
 
 static void put_axes(struct buf *out, const struct plot *p)
 {
-    int64_t us_step = nice_step(p->us_max, TICKS);
-    int64_t files_step = nice_step(p->files_max, 10);
+    int64_t us_step = round_tick_step(p->time_max_us, TICKS);
+    int64_t files_step = round_tick_step(p->files_max, 10);
     int64_t baseline = TOP + p->height;
 
-    for (int64_t us = 0; us <= p->us_max; us += us_step) {
+    for (int64_t us = 0; us <= p->time_max_us; us += us_step) {
         int64_t y = time_to_y(p, us);
 
         svg_line(out, LEFT, y, LEFT + p->width, y, us == 0 ? "axis" : "grid");
@@ -135,23 +135,23 @@ static void put_curve(struct buf *out, const struct plot *p, const struct experi
     buf_append_str(out, "\"/>\n");
 }
 
-struct label {
+struct curve_label {
     size_t peer;   /* the peer's number, or NO_PEER for the curve of the centralised run */
     int64_t end_x; /* where the labelled curve ends */
     int64_t end_y;
-    int64_t y;  /* vertical position of the label's text */
-    int64_t us; /* the peer's total time */
+    int64_t y;          /* vertical position of the label's text */
+    int64_t elapsed_us; /* the peer's total time */
 };
 
 #define NO_PEER SIZE_MAX
 
-static size_t add_label(const struct plot *p, struct label *labels, size_t count, size_t index,
-                        const struct experiment_peer *peer)
+static size_t add_label(const struct plot *p, struct curve_label *labels, size_t count,
+                        size_t index, const struct experiment_peer *peer)
 {
-    struct label l = {.peer = index,
-                      .end_x = files_to_x(p, peer->file_count),
-                      .end_y = time_to_y(p, peer->elapsed_us),
-                      .us = peer->elapsed_us};
+    struct curve_label l = {.peer = index,
+                            .end_x = files_to_x(p, peer->file_count),
+                            .end_y = time_to_y(p, peer->elapsed_us),
+                            .elapsed_us = peer->elapsed_us};
     size_t at = count;
 
     for (; at > 0 && labels[at - 1].end_y > l.end_y; at--)
@@ -165,7 +165,7 @@ static size_t add_label(const struct plot *p, struct label *labels, size_t count
  * Places each label as close to its curve's end as the others allow. The labels are sorted from top
  * to bottom.
  */
-static void spread_labels(const struct plot *p, struct label *labels, size_t count)
+static void spread_labels(const struct plot *p, struct curve_label *labels, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
         if (labels[i].y < labels[i - 1].y + LABEL_GAP)
@@ -177,7 +177,7 @@ static void spread_labels(const struct plot *p, struct label *labels, size_t cou
         if (i + 1 < count && labels[i].y > labels[i + 1].y - LABEL_GAP)
             labels[i].y = labels[i + 1].y - LABEL_GAP;
     }
-    /* Keep the labels between the top edge and the axis, where all of them fit. */
+    /* Clamp each label between the top edge and the axis, leaving room for the others. */
     for (size_t i = 0; i < count; i++) {
         int64_t first = TOP + (int64_t)i * LABEL_GAP;
         int64_t last = TOP + p->height - (int64_t)(count - 1 - i) * LABEL_GAP;
@@ -189,15 +189,17 @@ static void spread_labels(const struct plot *p, struct label *labels, size_t cou
     }
 }
 
-static void put_label(struct buf *out, const struct plot *p, const struct label *l, bool is_slowest)
+static void put_label(struct buf *out, const struct plot *p, const struct curve_label *l,
+                      bool is_slowest)
 {
     char text[100], css_class[32] = "tick";
 
     if (l->peer == NO_PEER) {
-        snprintf(text, sizeof(text), "centralised" EN_SPACE "%s", seconds_text_short(l->us).s);
+        snprintf(text, sizeof(text), "centralised" EN_SPACE "%s",
+                 seconds_text_short(l->elapsed_us).s);
     } else {
-        snprintf(text, sizeof(text), "P%zu" EN_SPACE "%s%s", l->peer, seconds_text_short(l->us).s,
-                 is_slowest ? EN_SPACE "slowest" : "");
+        snprintf(text, sizeof(text), "P%zu" EN_SPACE "%s%s", l->peer,
+                 seconds_text_short(l->elapsed_us).s, is_slowest ? EN_SPACE "slowest" : "");
         snprintf(css_class, sizeof(css_class), "f%u%s", (unsigned)(l->peer % SVG_COLOURS),
                  is_slowest ? " strong" : "");
     }
@@ -207,11 +209,11 @@ static void put_label(struct buf *out, const struct plot *p, const struct label 
 
 static void put_labels(struct buf *out, const struct plot *p, const struct experiment_peer *ref)
 {
-    struct label labels[EXPERIMENT_PEERS_MAX + 1];
-    const struct experiment_run *run = p->e->runs[p->task];
-    size_t count = 0, slowest = run_totals(p->e, p->task).slowest_peer;
+    struct curve_label labels[EXPERIMENT_PEERS_MAX + 1];
+    const struct experiment_run *run = p->experiment->runs[p->task];
+    size_t count = 0, slowest = run_totals(p->experiment, p->task).slowest_peer;
 
-    for (size_t i = 0; i < p->e->peer_count; i++) {
+    for (size_t i = 0; i < p->experiment->peer_count; i++) {
         if (run->peer[i].file_count > 0)
             count = add_label(p, labels, count, i, &run->peer[i]);
     }
@@ -225,11 +227,14 @@ static void put_labels(struct buf *out, const struct plot *p, const struct exper
 void report_svg_run(struct buf *out, const struct experiment *e, enum experiment_task task)
 {
     struct run_totals totals = run_totals(e, task);
-    struct plot p = {
-        .e = e, .task = task, .width = WIDTH - LEFT - RIGHT, .files_max = 1, .us_max = 1};
+    struct plot p = {.experiment = e,
+                     .task = task,
+                     .width = WIDTH - LEFT - RIGHT,
+                     .files_max = 1,
+                     .time_max_us = 1};
     char sub[400];
 
-    p.height = (int64_t)(totals.downloaders + 1) * LABEL_GAP;
+    p.height = (int64_t)(totals.downloader_count + 1) * LABEL_GAP;
     if (p.height < HEIGHT_MIN)
         p.height = HEIGHT_MIN;
     for (size_t i = 0; i < e->peer_count; i++)

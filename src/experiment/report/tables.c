@@ -50,7 +50,7 @@ static struct value_text megabytes_text(uint64_t bytes)
     return ratio_text((int64_t)bytes, 1000000);
 }
 
-void put_computers(struct page *p, const struct experiment *e)
+void put_computers_table(struct page *p, const struct experiment *e)
 {
     bool is_wide = p->format == PAGE_HTML;
 
@@ -117,7 +117,7 @@ static void append_peer_legend(struct page *p, const struct experiment_run *run)
                 run->interrupted_us > 0 ? "the documents counted here" : "every document");
 }
 
-/* Writes each peer's times by holder. */
+/* Writes a table of each peer's download times, with a column for each holder. */
 static void put_matrix_table(struct page *p, const struct experiment *e,
                              const struct experiment_run *run)
 {
@@ -132,8 +132,8 @@ static void put_matrix_table(struct page *p, const struct experiment *e,
             continue;
         page_printf(p, "P%zu", i);
         for (size_t holder = 0; holder < e->peer_count; holder++)
-            page_printf(p, "\t%s", seconds_digits(peer_sums(peer, holder).own_us).s);
-        page_printf(p, "\t%s\t%s\n", seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
+            page_printf(p, "\t%s", seconds_digits(peer_time_sums(peer, holder).own_us).s);
+        page_printf(p, "\t%s\t%s\n", seconds_digits(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
                     seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
@@ -155,7 +155,7 @@ static void put_peers_table(struct page *p, const struct experiment *e,
             bytes += peer->files[k].bytes;
         if (peer->file_count > 0)
             page_printf(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
-                        seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
+                        seconds_digits(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
                         seconds_digits(peer->elapsed_us).s, peer->file_count, bytes_text(bytes).s);
     }
     page_table(p, 1);
@@ -163,7 +163,8 @@ static void put_peers_table(struct page *p, const struct experiment *e,
     page_legend(p);
 }
 
-void put_task(struct page *p, const struct experiment *e, enum experiment_task task, bool files)
+void put_task_results(struct page *p, const struct experiment *e, enum experiment_task task,
+                      bool files)
 {
     page_heading(p, experiment_task_title(task));
     page_printf(p, "%s", experiment_task_description(task));
@@ -178,7 +179,7 @@ void put_task(struct page *p, const struct experiment *e, enum experiment_task t
         put_matrix_table(p, e, e->runs[task]);
 }
 
-void put_interrupted(struct page *p, const struct experiment *e)
+void put_interrupted_run(struct page *p, const struct experiment *e)
 {
     const struct experiment_run *run = e->interrupted_run;
     char title[120];
@@ -206,7 +207,7 @@ static bool has_bounds(const struct experiment *e)
     return false;
 }
 
-void put_summary(struct page *p, const struct experiment *e)
+void put_summary_table(struct page *p, const struct experiment *e)
 {
     bool has_range = false, has_two_medians = false, has_bound = has_bounds(e);
 
@@ -227,8 +228,8 @@ void put_summary(struct page *p, const struct experiment *e)
 
         page_printf(p, "%s\t%s", arrangement_name(t), seconds_digits(totals.slowest_us).s);
         if (has_range)
-            page_printf(p, "\t%s-%s", seconds_digits(totals.min_us).s,
-                        seconds_digits(totals.max_us).s);
+            page_printf(p, "\t%s-%s", seconds_digits(totals.fastest_repeat_us).s,
+                        seconds_digits(totals.slowest_repeat_us).s);
         if (has_bound)
             page_printf(p, "\t%s\t%s", seconds_digits(bound_us).s,
                         ratio_text(totals.slowest_us, bound_us).s);
@@ -249,7 +250,7 @@ void put_summary(struct page *p, const struct experiment *e)
     page_legend(p);
 }
 
-void put_bounds(struct page *p, const struct experiment *e)
+void put_bounds_table(struct page *p, const struct experiment *e)
 {
     if (!has_bounds(e))
         return;
@@ -286,7 +287,7 @@ void put_bounds(struct page *p, const struct experiment *e)
     page_legend(p);
 }
 
-void put_sums(struct page *p, const struct experiment *e)
+void put_time_sums(struct page *p, const struct experiment *e)
 {
     if (experiment_completed_count(e) == 0)
         return;

@@ -3,20 +3,20 @@
 
 #include "p2pdi/experiment/report/report.h"
 
-/* Writes the result. It comes last in the report, because the end stays visible on a terminal. */
+/* Writes the result. It comes last in the report, so that it stays visible on a terminal. */
 static void put_result(struct page *p, const struct experiment *e)
 {
-    put_computers(p, e);
+    put_computers_table(p, e);
     if (experiment_completed_count(e) == 0)
         return;
-    put_bounds(p, e);
+    put_bounds_table(p, e);
     page_heading(p, "Result");
-    put_summary(p, e);
+    put_summary_table(p, e);
     put_explanation(p, e);
     put_comparisons(p, e);
 }
 
-void report_result(struct buf *out, const struct experiment *e)
+void report_guest_summary(struct buf *out, const struct experiment *e)
 {
     struct page p;
 
@@ -32,13 +32,13 @@ static void put_report(struct page *p, const struct experiment *e, bool files)
     put_answer(p, e);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
-            put_task(p, e, t, files);
+            put_task_results(p, e, t, files);
     }
-    put_interrupted(p, e);
-    put_sums(p, e);
-    if (p->is_file) {
-        put_indexes(p, e);
-        put_messages(p, e);
+    put_interrupted_run(p, e);
+    put_time_sums(p, e);
+    if (p->is_saved_report) {
+        put_recorded_indexes(p, e);
+        put_recorded_messages(p, e);
     }
     put_setup(p, e);
     put_result(p, e);
@@ -58,7 +58,7 @@ void report_text_file(struct buf *out, const struct experiment *e)
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
-    p.is_file = true;
+    p.is_saved_report = true;
     put_report(&p, e, true);
     page_fini(&p);
 }
@@ -76,7 +76,7 @@ static void put_tasks(struct buf *out, const struct experiment *e)
     }
 }
 
-void report_demo(struct buf *out, const struct experiment *e, const char *program)
+void report_demo_summary(struct buf *out, const struct experiment *e, const char *program)
 {
     static const struct {
         const char *arguments, *description;
@@ -95,7 +95,7 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
                e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s",
                e->documents_description);
     put_tasks(out, e);
-    put_interrupted(&p, e);
+    put_interrupted_run(&p, e);
     if (e->up_bps != 0) {
         char rate[TEXT_HUMAN_SIZE];
 

@@ -40,7 +40,7 @@ struct report_writer {
  * Writes w->content to the named file, and clears it. If it is empty, removes the file instead: an
  * earlier experiment may have left plots of other tasks, which would look like new results.
  */
-static void put_file(struct report_writer *w, const char *name)
+static void write_or_remove_file(struct report_writer *w, const char *name)
 {
     char path[4096];
     FILE *f = NULL;
@@ -65,7 +65,7 @@ static void put_file(struct report_writer *w, const char *name)
     buf_clear(&w->content);
 }
 
-enum di_err report_prepare(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
+enum di_err report_prepare_dir(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
 {
     struct stat st;
 
@@ -90,7 +90,7 @@ enum di_err report_prepare(const char *dir, bool *was_created, char why[DI_LONG_
  * Creates the first of dir/earlier-1, dir/earlier-2 and so on that does not exist. Sets errno on
  * failure.
  */
-static bool make_subdirectory(const char *dir, char out[PATH_MAX])
+static bool make_archive_dir(const char *dir, char out[PATH_MAX])
 {
     for (unsigned number = 1;; number++) {
         snprintf(out, PATH_MAX, "%s/earlier-%u", dir, number);
@@ -113,7 +113,7 @@ enum di_err report_archive_previous(const char *dir, char archive_dir[PATH_MAX],
         snprintf(from, sizeof(from), "%s/%s", dir, name);
         if (lstat(from, &st) != 0 || !S_ISREG(st.st_mode))
             continue;
-        if (archive_dir[0] != '\0' || make_subdirectory(dir, archive_dir)) {
+        if (archive_dir[0] != '\0' || make_archive_dir(dir, archive_dir)) {
             snprintf(to, sizeof(to), "%s/%s", archive_dir, name);
             if (rename(from, to) == 0)
                 continue;
@@ -132,18 +132,18 @@ enum di_err report_write(const struct experiment *e, const char *dir, char why[D
     struct report_writer w = {.dir = dir, .why = why};
     bool was_created;
 
-    w.err = report_prepare(dir, &was_created, why);
+    w.err = report_prepare_dir(dir, &was_created, why);
     if (w.err != DI_OK)
         return w.err;
     buf_init(&w.content, REPORT_BYTES_MAX);
     for (size_t i = 0; i < FILE_COUNT; i++) {
         files[i].write(&w.content, e);
-        put_file(&w, files[i].name);
+        write_or_remove_file(&w, files[i].name);
     }
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             report_svg_run(&w.content, e, t);
-        put_file(&w, plot_files[t]);
+        write_or_remove_file(&w, plot_files[t]);
     }
     buf_fini(&w.content);
     return w.err;

@@ -157,7 +157,7 @@ static void experiment_main(void *arg)
 
     buf_init(&text, (size_t)64 << 10);
     if (stays_open)
-        report_demo(&text, d->out, host_program_name());
+        report_demo_summary(&text, d->out, host_program_name());
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays_open)

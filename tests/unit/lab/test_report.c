@@ -99,7 +99,7 @@ TEST_HERE(a_small_run_is_reported_as_expected)
     snprintf(path, sizeof(path), "%s/demo.txt", dir);
     f = fopen(path, "we");
     assert_non_null(f);
-    report_demo(&out, &sample, "./p2pdi");
+    report_demo_summary(&out, &sample, "./p2pdi");
     assert_int_equal(fwrite(buf_bytes(&out), 1, out.len, f), out.len);
     assert_int_equal(fclose(f), 0);
     if (getenv("UPDATE") != NULL)
@@ -181,7 +181,7 @@ TEST_HERE(a_demo_that_is_left_early_reports_the_tasks_that_ended)
     experiment_run_free(sample.runs[EXPERIMENT_BEST]);
     sample.runs[EXPERIMENT_BEST] = NULL;
     assert_int_equal(experiment_completed_count(&sample), 1);
-    report_demo(&out, &sample, "./p2pdi");
+    report_demo_summary(&out, &sample, "./p2pdi");
     assert_non_null(strstr(text(), "\nTask 1, centralised: 10.0 ms until"));
     assert_null(strstr(buf_bytes(&out), "Task 2"));
     assert_null(strstr(buf_bytes(&out), "faster"));
@@ -205,7 +205,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     assert_null(strstr(buf_bytes(&out), "slower than"));
     assert_null(strstr(buf_bytes(&out), "Answer:"));
     buf_clear(&out);
-    report_demo(&out, &sample, "./p2pdi");
+    report_demo_summary(&out, &sample, "./p2pdi");
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_null(strstr(buf_bytes(&out), "\n\n\n"));
 }
@@ -214,7 +214,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
 static void assert_result_says(const char *words)
 {
     buf_clear(&out);
-    report_result(&out, &sample);
+    report_guest_summary(&out, &sample);
     for (char *at = out.data; at < out.data + out.len; at++)
         *at = *at == '\n' ? ' ' : *at;
     if (strstr(text(), words) == NULL)

@@ -1,7 +1,6 @@
 /*
  * Formats the results of `p2pdi experiment`. The functions append to a buffer; check buf_status for
- * errors. They are pure and run on any thread, except that the three that take a directory access
- * the disk.
+ * errors. Any thread. All are pure, except the three with a `dir` parameter, which access the disk.
  */
 #ifndef P2PDI_REPORT_REPORT_H
 #define P2PDI_REPORT_REPORT_H
@@ -14,19 +13,19 @@
 /* ---- text ------------------------------------------------------------------------------------ */
 
 /*
- * Writes the whole report for a terminal: question and answer, the tables of each run, and the result.
- * With `files`, also writes a line for each document.
+ * Writes the whole report for a terminal: the question and its answer, the tables of each run, and
+ * the result. If `files` is set, also writes a line for each document.
  */
 void report_text(struct buf *out, const struct experiment *e, bool files);
 
 /* Writes the part of the report that a guest shows: the computers, the bounds and the result. */
-void report_result(struct buf *out, const struct experiment *e);
+void report_guest_summary(struct buf *out, const struct experiment *e);
 
 /*
  * Writes the closing text of the demo: the finished tasks, of which there must be at least one, their
  * comparison, and commands to try next. `program` is the name by which the user called p2pdi.
  */
-void report_demo(struct buf *out, const struct experiment *e, const char *program);
+void report_demo_summary(struct buf *out, const struct experiment *e, const char *program);
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
@@ -36,7 +35,10 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
  *    cumulative_own_us
  */
 void report_csv_files(struct buf *out, const struct experiment *e);
-/* Writes microseconds for each downloading peer. Header: task,peer,P0..Pn,total,elapsed,own_total */
+/*
+ * Writes each peer's download time in microseconds, by holder. The header is
+ * task,peer,P0..Pn,total,elapsed,own_total.
+ */
 void report_csv_matrix(struct buf *out, const struct experiment *e);
 /* Writes a row for each run, repeats included. Header: task,repeat,slowest_us */
 void report_csv_runs(struct buf *out, const struct experiment *e);
@@ -58,7 +60,7 @@ void report_svg_totals(struct buf *out, const struct experiment *e);
  * if it is missing, and sets *was_created so that the caller can remove it if there is no report.
  * Sets `why` on failure.
  */
-enum di_err report_prepare(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
+enum di_err report_prepare_dir(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 /*
  * Moves the files of an earlier report in `dir` to a new subdirectory. Sets `archive_dir` to its
@@ -84,7 +86,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
                      size_t rows);
 /* Describes the current step, such as "[2/4] Task 3, swarm: downloading". */
 #define REPORT_STEP_SIZE 128
-void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p);
+void report_format_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p);
 /* Returns the label of a phase, such as "downloading". */
 const char *report_phase_text(enum experiment_phase phase);
 

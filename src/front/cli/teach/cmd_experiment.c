@@ -62,7 +62,7 @@ static void show_progress(void *arg, const struct experiment_progress *progress)
     s->has_printed_estimate = progress->min_duration_us > 0;
     if (s->events->json || s->events->level == EVENTS_QUIET)
         return;
-    report_step(step, progress);
+    report_format_step(step, progress);
     if (progress->run_number == 1 && progress->phase == EXPERIMENT_RUNNING &&
         strcmp(step, s->last_step) != 0)
         classroom_report_tunnelled(progress, s->events);
@@ -203,7 +203,7 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
         report_json_members(&out, x);
         event_json_end(&out);
     } else if (is_demo) {
-        report_demo(&out, x, shell_word(host_program_name(), "p2pdi").text);
+        report_demo_summary(&out, x, shell_word(host_program_name(), "p2pdi").text);
     } else {
         report_text(&out, x, e->level == EVENTS_VERBOSE);
     }
@@ -274,7 +274,7 @@ static void send_result_to_guests(struct experiment_session *s, const struct exp
     buf_init(&text, EVENTS_RESULT_MAX);
     if (x->lost_computer != 0)
         buf_printf(&text, "The experiment is incomplete: %s.\n", x->failure);
-    report_result(&text, x);
+    report_guest_summary(&text, x);
     if (x->lost_computer != 0 || offers_fair_repeat(s, x))
         buf_append_str(
             &text, "\nWaiting in case the leader repeats the experiment. Press Ctrl-C to leave.\n");
@@ -476,7 +476,7 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
         events_problem(e, &p);
         return code;
     }
-    if (dir != NULL && report_prepare(dir, &made, s.why) != DI_OK)
+    if (dir != NULL && report_prepare_dir(dir, &made, s.why) != DI_OK)
         return fail_report(e, s.why);
     code = open_runner(&s, &cfg);
     if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
