@@ -134,7 +134,7 @@ static void run_typed(void *text)
 static void run_start(void *text)
 {
     struct batch_session s = {
-        .peer = task_proc()->peer, .events = &events, .at_prompt = true, .is_automatic = true};
+        .peer = task_proc()->peer, .events = &events, .at_prompt = true, .is_startup_script = true};
 
     peer_watch(s.peer);
     const enum cli_exit code = script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));

@@ -18,13 +18,13 @@
 
 #define TIME_MAX_S INT64_C(8640000)
 
-static const struct batch_info verbs[] = {
+static const struct batch_verb_info verbs[] = {
 #define X(ID, word, arguments, help) {word, arguments, help},
     BATCH_MAP(X)
 #undef X
 };
 
-const struct batch_info *batch_info(enum batch_verb v)
+const struct batch_verb_info *batch_verb_info(enum batch_verb v)
 {
     return &verbs[v];
 }
@@ -167,10 +167,10 @@ static enum di_err syntax_error(struct batch_parser *p, const char *fmt, ...)
     return DI_INVALID;
 }
 
-static enum di_err parse_end(struct batch_parser *p)
+static enum di_err expect_no_more_arguments(struct batch_parser *p)
 {
     struct slice word = user_text_next_word(&p->rest);
-    const struct batch_info *info = &verbs[p->out->verb];
+    const struct batch_verb_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
         return syntax_error(p, "unexpected argument '%.*s'; usage: %s%s%s", quote_len(word), word.p,
@@ -229,8 +229,9 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
         return DI_OK;
     }
     if (gets && user_text_equals(word, "from")) {
-        c->from = next_peer(p);
-        return c->from.n > 0 ? DI_OK : syntax_error(p, "'from' requires a peer ID or HOST:PORT");
+        c->peer_name = next_peer(p);
+        return c->peer_name.n > 0 ? DI_OK
+                                  : syntax_error(p, "'from' requires a peer ID or HOST:PORT");
     }
     if ((c->count > 0 || c->is_all) && find_verb(word, &next))
         return syntax_error(p, "missing ';' or newline before '%.*s'", quote_len(word), word.p);
@@ -247,7 +248,7 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
 }
 
 /* Parses the arguments of `get` or `cancel`. `cancel` without numbers means all downloads. */
-static enum di_err parse_documents(struct batch_parser *p)
+static enum di_err parse_rfc_selection(struct batch_parser *p)
 {
     struct batch_command *c = p->out;
     struct rfc_range range;
@@ -283,7 +284,7 @@ static enum di_err parse_wait(struct batch_parser *p)
     struct batch_command *c = p->out;
     struct slice noun = user_text_next_word(&p->rest), number = user_text_next_word(&p->rest);
 
-    if (number.n > 0 && text_parse_u64(noun, UINT32_MAX, &c->number)) {
+    if (number.n > 0 && text_parse_u64(noun, UINT32_MAX, &c->count_or_rate)) {
         struct slice first = noun;
         noun = number;
         number = first;
@@ -292,7 +293,7 @@ static enum di_err parse_wait(struct batch_parser *p)
     if (!c->waits_for_rfcs && !user_text_equals(noun, "peers") && !user_text_equals(noun, "peer"))
         return syntax_error(
             p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
-    if (!text_parse_u64(number, UINT32_MAX, &c->number))
+    if (!text_parse_u64(number, UINT32_MAX, &c->count_or_rate))
         return syntax_error(p, "'wait %.*s' requires a number", quote_len(noun), noun.p);
     struct slice word = user_text_next_word(&p->rest);
     if (word.n == 0)
@@ -301,10 +302,10 @@ static enum di_err parse_wait(struct batch_parser *p)
         return syntax_error(p, "expected 'timeout', but found '%.*s'", quote_len(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
         return syntax_error(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
-    return parse_end(p);
+    return expect_no_more_arguments(p);
 }
 
-static enum di_err parse_switch(struct batch_parser *p)
+static enum di_err parse_on_off(struct batch_parser *p)
 {
     struct slice word = user_text_next_word(&p->rest);
     bool on = true;
@@ -312,7 +313,7 @@ static enum di_err parse_switch(struct batch_parser *p)
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
         return syntax_error(p, "expected 'on' or 'off', but found '%.*s'", quote_len(word), word.p);
     p->out->is_off = !on;
-    return parse_end(p);
+    return expect_no_more_arguments(p);
 }
 
 static enum di_err parse_limit(struct batch_parser *p)
@@ -324,7 +325,7 @@ static enum di_err parse_limit(struct batch_parser *p)
         return syntax_error(
             p,
             "'limit' requires 'up' or 'down' followed by a rate or 'off', as in 'limit down 500k'");
-    if (!user_text_equals(rate, "off") && !options_parse_rate(rate, &p->out->number))
+    if (!user_text_equals(rate, "off") && !options_parse_rate(rate, &p->out->count_or_rate))
         return syntax_error(p,
                             "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
                             "(bits), or 'off' for no limit; the minimum is 1k",
@@ -339,7 +340,7 @@ static enum di_err parse_arguments(struct batch_parser *p)
     switch (c->verb) {
     case BATCH_GET:
     case BATCH_CANCEL:
-        return parse_documents(p);
+        return parse_rfc_selection(p);
     case BATCH_WAIT:
         return parse_wait(p);
     case BATCH_SLEEP:
@@ -347,13 +348,13 @@ static enum di_err parse_arguments(struct batch_parser *p)
             return syntax_error(p, "'sleep' requires a number of seconds, such as 2 or 0.5");
         break;
     case BATCH_RFCQUERY:
-        c->from = next_peer(p);
-        if (user_text_equals(c->from, "all"))
-            c->from.n = 0;
+        c->peer_name = next_peer(p);
+        if (user_text_equals(c->peer_name, "all"))
+            c->peer_name.n = 0;
         break;
     case BATCH_SYNC:
     case BATCH_TUNNEL:
-        return parse_switch(p);
+        return parse_on_off(p);
     case BATCH_LIMIT:
         return parse_limit(p);
     case BATCH_INDEX:
@@ -362,7 +363,7 @@ static enum di_err parse_arguments(struct batch_parser *p)
     default:
         break;
     }
-    return parse_end(p);
+    return expect_no_more_arguments(p);
 }
 
 enum batch_verb batch_parse_verb(struct slice *text)
@@ -431,7 +432,7 @@ bool batch_is_script(struct slice text)
 void batch_format_help(struct buf *out)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
-        const struct batch_info *b = batch_info(i);
+        const struct batch_verb_info *b = batch_verb_info(i);
         char left[80];
         int width = snprintf(left, sizeof(left), "  %s %s", b->word, b->arguments);
 

@@ -100,7 +100,7 @@ static void add_failure(struct exit_status_result *v, enum cli_exit status, cons
                         const char *why, const char *hint)
 {
     problem_set(&add_line(v, EXIT_STATUS_ERROR)->error, hint, why, "%s", what);
-    v->failure = DI_MAX(v->failure, status);
+    v->failure_code = DI_MAX(v->failure_code, status);
 }
 
 static void add_incomplete(struct exit_status_result *v, const char *what, const char *why,
@@ -121,7 +121,7 @@ static struct phrase format_cannot_download(const struct rfc_summary *rfcs)
  * Reports RFCs that are not on the signed list. This is an error only if the user requested them by
  * number.
  */
-static void check_unlisted(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct signed_list_status *list = &g->snapshot->list;
 
@@ -142,7 +142,8 @@ static void check_unlisted(const struct exit_status_input *g, struct exit_status
     }
 }
 
-static void check_differing(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_differing_editions(const struct exit_status_input *g,
+                                     struct exit_status_result *v)
 {
     const struct rfc_summary *differing = &g->snapshot->list.differing;
 
@@ -163,7 +164,7 @@ static bool is_single_rfc(const struct get_request *get)
 }
 
 /* Was any peer unreachable only because its server had no free tunnel? */
-static bool was_server_full(const struct silent_peers *silent)
+static bool was_server_out_of_tunnels(const struct silent_peers *silent)
 {
     for (size_t i = 0; i < silent->unresponsive.count && i < PEER_SILENT_MAX; i++)
         if (silent->unresponsive.first[i].why == SCHED_NO_TUNNEL)
@@ -184,7 +185,8 @@ static bool has_found_nothing(const struct exit_status_input *g)
     const struct peer_result *r = &g->snapshot->result;
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
 
-    if (g->snapshot->has_wanted || r->no_holder_count < r->failed || was_server_full(silent))
+    if (g->snapshot->has_wanted || r->no_holder_count < r->failed ||
+        was_server_out_of_tunnels(silent))
         return false;
     if (r->failed > 0)
         return true;
@@ -192,11 +194,11 @@ static bool has_found_nothing(const struct exit_status_input *g)
         silent->firewalled.rfcs.count > 0)
         return false;
     if (g->snapshot->list.unlisted.count > 0 &&
-        !g->snapshot->gaps.may_be_incomplete) /* those were never queried */
+        !g->snapshot->gaps.may_be_incomplete) /* peers are never asked for unlisted RFCs */
         return false;
     if (g->request->has_from && !g->snapshot->list.is_on)
         return true;
-    /* If they are on offer, another check explains why they were not downloaded. */
+    /* If a peer offers the RFCs, another check explains why they were not downloaded. */
     return !g->snapshot->is_wanted_offered;
 }
 
@@ -236,7 +238,7 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
     else if (r->local_error_count > 0)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, "they could not be saved locally",
                     "p2pdi doctor");
-    else if (was_server_full(silent))
+    else if (was_server_out_of_tunnels(silent))
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, di_err_text(DI_NO_TUNNEL), HINT_RETRY);
     else if (g->request->has_from)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, "the specified peer did not send the files",
@@ -249,10 +251,10 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
 static void check_downloads(const struct exit_status_input *g, struct exit_status_result *v)
 {
     /* For a single RFC, report only one error. Signed-list and size errors take precedence. */
-    if (is_single_rfc(g->request) && v->failure != CLI_EXIT_OK)
+    if (is_single_rfc(g->request) && v->failure_code != CLI_EXIT_OK)
         return;
     if (is_single_rfc(g->request) && g->snapshot->too_large != 0)
-        v->failure = CLI_EXIT_INCOMPLETE;
+        v->failure_code = CLI_EXIT_INCOMPLETE;
     else if (has_found_nothing(g))
         report_nothing_found(g, v);
     else if (g->snapshot->result.failed > 0)
@@ -270,7 +272,8 @@ static struct phrase format_missing_count(const struct rfc_summary *rfcs)
  * Reports missing RFCs that are on the signed list, except after `get ... from`, which queries only
  * one peer.
  */
-static void check_listed(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_missing_listed_rfcs(const struct exit_status_input *g,
+                                      struct exit_status_result *v)
 {
     const struct rfc_summary *missing = &g->snapshot->list.missing;
     const bool are_named_as_failed = missing->count <= g->snapshot->result.failed;
@@ -301,7 +304,7 @@ static void check_companions(const struct exit_status_input *g, struct exit_stat
     }
 }
 
-static void check_size(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_oversized_rfc(const struct exit_status_input *g, struct exit_status_result *v)
 {
     if (g->snapshot->too_large != 0)
         add_incomplete(v, phrase("RFC %" PRIu32 " is missing", g->snapshot->too_large).text,
@@ -313,7 +316,7 @@ static void check_size(const struct exit_status_input *g, struct exit_status_res
  * Reports a local copy that is still damaged, or could not be compared with another edition. A copy
  * that merely differs from the majority's may well be correct, so it is kept, with a warning.
  */
-static void check_copies(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_local_copies(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct peer_result *r = &g->snapshot->result;
 
@@ -344,8 +347,8 @@ static bool has_all_listed_files(const struct exit_status_input *g)
  * Reports a host that did not respond. The job is incomplete unless the library has everything on
  * the signed list.
  */
-static void report_silence(const struct exit_status_input *g, struct exit_status_result *v,
-                           const char *what, const char *why, const char *hint)
+static void report_no_response(const struct exit_status_input *g, struct exit_status_result *v,
+                               const char *what, const char *why, const char *hint)
 {
     const struct phrase remark =
         phrase("%s; the library has every file on %s, but a newer list may exist", what,
@@ -357,7 +360,8 @@ static void report_silence(const struct exit_status_input *g, struct exit_status
         add_incomplete(v, what, why, hint);
 }
 
-static void check_unresponsive(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_unresponsive_peers(const struct exit_status_input *g,
+                                     struct exit_status_result *v)
 {
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
     const size_t named = DI_MIN(silent->unresponsive.count, (size_t)PEER_SILENT_MAX);
@@ -382,10 +386,11 @@ static void check_unresponsive(const struct exit_status_input *g, struct exit_st
     }
     if (silent->unresponsive.count > named)
         what = phrase("%s and %zu more", what.text, silent->unresponsive.count - named);
-    report_silence(g, v, what.text, "some RFCs may be missing as a result", hint);
+    report_no_response(g, v, what.text, "some RFCs may be missing as a result", hint);
 }
 
-static void report_servers(const struct exit_status_input *g, struct exit_status_result *v)
+static void report_unresponsive_servers(const struct exit_status_input *g,
+                                        struct exit_status_result *v)
 {
     const struct get_gaps *gaps = &g->snapshot->gaps;
 
@@ -402,15 +407,15 @@ static void check_servers(const struct exit_status_input *g, struct exit_status_
     const struct get_gaps *gaps = &g->snapshot->gaps;
     const char *what = NULL;
 
-    report_servers(g, v);
+    report_unresponsive_servers(g, v);
     for (size_t i = 0; i < gaps->server_count; i++)
         if (gaps->servers[i].is_hanging)
             what = NO_RESPONSE_SERVER_HANGS;
     if (gaps->has_no_server)
         what = "only previously known peers were queried";
     if (what != NULL)
-        report_silence(g, v, what, "other peers may have more RFCs",
-                       "run the same command again when the server is back online");
+        report_no_response(g, v, what, "other peers may have more RFCs",
+                           "run the same command again when the server is back online");
 }
 
 static struct phrase format_dead_peers(const struct addr *one, size_t count)
@@ -424,7 +429,7 @@ static struct phrase format_dead_peers(const struct addr *one, size_t count)
  * Reports dead peers, which are treated as having left. The job is still incomplete if RFCs that
  * they offered are missing.
  */
-static void check_dead(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_dead_peers(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct rfc_summary *stranded = &g->snapshot->on_dead_peers;
     const size_t count = g->snapshot->gaps.dead_count;
@@ -456,8 +461,9 @@ static struct phrase format_no_response(const struct addr *one, size_t count)
  * Reports that nothing is missing although a peer did not respond. Skipped after a failed download,
  * which may have been from that peer.
  */
-static void report_harmless_silence(const struct exit_status_input *g, struct exit_status_result *v,
-                                    const char *what, bool needs_tunnel)
+static void report_harmless_no_response(const struct exit_status_input *g,
+                                        struct exit_status_result *v, const char *what,
+                                        bool needs_tunnel)
 {
     const char *advice =
         needs_tunnel ? " (if that peer is running, it needs --tunnel to serve files)" : "";
@@ -485,7 +491,7 @@ static struct phrase format_exclusive_files(const struct exit_status_input *g)
     return phrase("%s", g->snapshot->list.is_on ? "it may have a newer signed list" : "");
 }
 
-static void check_firewalled(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_firewalled_peers(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
 
@@ -500,9 +506,9 @@ static void check_firewalled(const struct exit_status_input *g, struct exit_stat
     if (silent->firewalled.needs_tunnel)
         hint = HINT_VERBATIM "run `p2pdi peer --tunnel` or `p2pdi doctor` on that machine";
     if (why.text[0] != '\0')
-        report_silence(g, v, what.text, why.text, hint);
+        report_no_response(g, v, what.text, why.text, hint);
     else
-        report_harmless_silence(g, v, what.text, silent->firewalled.needs_tunnel);
+        report_harmless_no_response(g, v, what.text, silent->firewalled.needs_tunnel);
 }
 
 static void check_unneeded_peers(const struct exit_status_input *g, struct exit_status_result *v)
@@ -510,7 +516,7 @@ static void check_unneeded_peers(const struct exit_status_input *g, struct exit_
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
 
     if (silent->unneeded.count > 0)
-        report_harmless_silence(
+        report_harmless_no_response(
             g, v, format_no_response(&silent->unneeded.example, silent->unneeded.count).text,
             silent->unneeded.needs_tunnel);
 }
@@ -519,7 +525,7 @@ static void check_unneeded_peers(const struct exit_status_input *g, struct exit_
  * Warns about local copies that look truncated. This is not a failure, since some RFCs were
  * published that way.
  */
-static void check_truncated(const struct exit_status_input *g, struct exit_status_result *v)
+static void check_truncated_copies(const struct exit_status_input *g, struct exit_status_result *v)
 {
     for (size_t i = 0; i < g->snapshot->truncated_count; i++) {
         const struct holding *copy = &g->snapshot->truncated[i];
@@ -562,38 +568,38 @@ static const char *explain_no_downloads(const struct exit_status_input *g)
                : "no other peer has any RFCs";
 }
 
-static void check_all(const struct exit_status_input *g, struct exit_status_result *v)
+static void run_all_checks(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct peer_result *r = &g->snapshot->result;
 
-    check_unlisted(g, v);
-    check_differing(g, v);
+    check_unlisted_rfcs(g, v);
+    check_differing_editions(g, v);
     check_downloads(g, v);
-    check_listed(g, v);
+    check_missing_listed_rfcs(g, v);
     check_companions(g, v);
-    check_size(g, v);
-    check_copies(g, v);
+    check_oversized_rfc(g, v);
+    check_local_copies(g, v);
     /*
-     * Silent peers are reported only for a range or `all`. An RFC that the user named by its number is
-     * reported as a failed download.
+     * Unresponsive peers are reported only for a range or `all`. If the user requested an RFC by
+     * number, its download is reported as failed instead.
      */
     if (g->snapshot->gaps.may_be_incomplete) {
-        check_unresponsive(g, v);
+        check_unresponsive_peers(g, v);
         check_servers(g, v);
-        check_dead(g, v);
-        check_firewalled(g, v);
+        check_dead_peers(g, v);
+        check_firewalled_peers(g, v);
         check_unneeded_peers(g, v);
     } else if (r->failed > 0) {
-        report_servers(g, v);
+        report_unresponsive_servers(g, v);
     }
-    check_truncated(g, v);
+    check_truncated_copies(g, v);
     /* This comes last, since a dashboard shows only the last line. */
     if (g->snapshot->gaps.may_be_incomplete && g->snapshot->gaps.has_old_list)
         add_message(
             v, EXIT_STATUS_NOTICE,
             "no server is responding, so an older peer list was used; other peers may have more "
             "RFCs");
-    else if (v->failure == CLI_EXIT_OK && !v->is_incomplete && r->done + r->replaced == 0)
+    else if (v->failure_code == CLI_EXIT_OK && !v->is_incomplete && r->done + r->replaced == 0)
         add_message(v, EXIT_STATUS_INFO,
                     phrase("nothing to download: %s", explain_no_downloads(g)).text);
 }
@@ -605,7 +611,7 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
         end->result.is_all_cancelled || (end->result.cancelled && end->result.done == 0);
     const bool is_alone = end->gaps.has_no_server && end->peers == 0;
 
-    v->failure = CLI_EXIT_OK;
+    v->failure_code = CLI_EXIT_OK;
     v->is_incomplete = false;
     v->line_count = 0;
     if (is_given_up)
@@ -621,6 +627,6 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
                     "no reachable peer has a list signed by a trusted key (--trust)",
                     HINT_VERBATIM "run `p2pdi sign` on the signer's machine");
     else
-        check_all(g, v);
-    v->is_ok = v->failure == CLI_EXIT_OK && !v->is_incomplete && !end->result.cancelled;
+        run_all_checks(g, v);
+    v->is_ok = v->failure_code == CLI_EXIT_OK && !v->is_incomplete && !end->result.cancelled;
 }

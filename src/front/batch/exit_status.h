@@ -14,7 +14,7 @@ struct exit_status_input {
     const struct get_snapshot *snapshot;
     const struct problem
         *no_server_problem; /* why no server responded; needed if gaps.has_no_server */
-    bool is_quiet;          /* -q */
+    bool is_quiet;          /* -q was given */
     bool in_dashboard;      /* hints name the dashboard's keys instead of commands */
 };
 
@@ -36,15 +36,15 @@ struct exit_status_line {
 };
 
 /*
- * Each check in exit_status.c adds at most two lines, or one for each server, companion file or truncated
- * text.
+ * Each check in exit_status.c adds at most two lines, or one for each server, companion file (such
+ * as rfc-index.txt) or truncated text.
  */
 #define EXIT_STATUS_LINES_MAX (16 + PEER_RS_MAX + COMPANION_COUNT + PEER_SILENT_MAX)
 
 struct exit_status_result {
-    enum cli_exit failure; /* stops a script immediately, unless it is CLI_EXIT_OK */
-    bool is_incomplete;    /* files may be missing: a script continues, but exits with status 1 */
-    bool is_ok;            /* the `ok` field of the `complete` event */
+    enum cli_exit failure_code; /* stops a script immediately, unless it is CLI_EXIT_OK */
+    bool is_incomplete; /* files may be missing: a script continues, but exits with status 1 */
+    bool is_ok;         /* the `ok` field of the `complete` event */
     struct exit_status_line lines[EXIT_STATUS_LINES_MAX];
     size_t line_count;
 };

@@ -92,7 +92,7 @@ enum cli_exit script_run_input(struct batch_session *s)
     for (unsigned number = 1; code == CLI_EXIT_OK && !s->should_quit; number++) {
         enum input_event ev = input_line(s->input, &line);
         if (ev == INPUT_TOO_LONG)
-            code = batch_input_too_long(s->events);
+            code = batch_report_input_too_long(s->events);
         if (ev != INPUT_LINE)
             break;
         buf_clear(&copy);

@@ -245,7 +245,7 @@ static bool matches_name(const char *word, const char *name)
 static bool explain_batch_command(struct buf *out, const char *word)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
-        const struct batch_info *b = batch_info(i);
+        const struct batch_verb_info *b = batch_verb_info(i);
         char text[HELP_SENTENCES_MAX];
 
         if (strcasecmp(word, b->word) != 0)

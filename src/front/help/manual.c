@@ -216,8 +216,8 @@ static void list_experiment_items(struct buf *out)
 static void list_batch_commands(struct buf *out)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
-        begin_item(out, "Ic", batch_info(i)->word, batch_info(i)->arguments);
-        append_sentences(out, batch_info(i)->help);
+        begin_item(out, "Ic", batch_verb_info(i)->word, batch_verb_info(i)->arguments);
+        append_sentences(out, batch_verb_info(i)->help);
     }
 }
 

@@ -28,7 +28,7 @@ TEST(every_verb_of_the_table_is_known)
 
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         char text[64];
-        snprintf(text, sizeof(text), " \t%s%s ", batch_info(i)->word,
+        snprintf(text, sizeof(text), " \t%s%s ", batch_verb_info(i)->word,
                  arguments[i] == NULL ? "" : arguments[i]);
         struct batch_command c = good(text);
         assert_int_equal(c.verb, i);
@@ -86,7 +86,7 @@ TEST(get_and_cancel_take_numbers_and_ranges)
             snprintf(ranges + strlen(ranges), sizeof(ranges) - strlen(ranges), "%u-%u ",
                      c.ranges[j].first, c.ranges[j].last);
         assert_string_equal(ranges, cases[i].ranges);
-        assert_true(slice_equal(c.from, slice_of(cases[i].from)));
+        assert_true(slice_equal(c.peer_name, slice_of(cases[i].from)));
         assert_int_equal(c.is_all, cases[i].all);
         assert_int_equal(c.is_serial, cases[i].serial);
         batch_command_fini(&c);
@@ -98,11 +98,11 @@ TEST(times_and_numbers_are_read)
     struct batch_command c = good("wait peers 5");
 
     assert_false(c.waits_for_rfcs);
-    assert_int_equal(c.number, 5);
+    assert_int_equal(c.count_or_rate, 5);
     assert_int_equal(c.time_us, -1);
     c = good("wait rfcs 60 timeout 2.5");
     assert_true(c.waits_for_rfcs);
-    assert_int_equal(c.number, 60);
+    assert_int_equal(c.count_or_rate, 60);
     assert_int_equal(c.time_us, 2500000);
     assert_int_equal(good("wait peers 0 timeout 0").time_us, 0);
     assert_int_equal(good("sleep 0.000001").time_us, 1);
@@ -113,7 +113,7 @@ TEST(times_and_numbers_are_read)
     assert_int_equal(good("sleep .5").time_us, 500000);
     assert_int_equal(good("sleep 2 Minutes").time_us, 120000000);
     assert_int_equal(good("sleep 1d").time_us, INT64_C(86400000000));
-    assert_int_equal(good("wait 3 peers").number, 3);
+    assert_int_equal(good("wait 3 peers").count_or_rate, 3);
     assert_true(good("WAIT 1 RFC timeout 5").waits_for_rfcs);
     assert_false(good("sync").is_off);
     assert_false(good("sync on").is_off);

@@ -86,10 +86,10 @@ enum batch_verb {
         BATCH_VERBS
 };
 
-struct batch_info {
+struct batch_verb_info {
     const char *word, *arguments, *help;
 };
-const struct batch_info *batch_info(enum batch_verb v);
+const struct batch_verb_info *batch_verb_info(enum batch_verb v);
 
 /* Slices point into the text that was parsed. */
 struct batch_command {
@@ -97,15 +97,16 @@ struct batch_command {
     bool may_fail;            /* prefixed with "-": a failure does not stop the script */
     struct rfc_range *ranges; /* the RFCs of `get` or `cancel`; batch_command_fini frees them */
     size_t count, cap;
-    bool is_all;          /* the command is `get all`, `get missing` or `cancel all` */
-    bool is_serial;       /* `get ... serial`: download one RFC at a time */
-    bool is_off;          /* the command is `sync off` or `tunnel off` */
-    struct slice from;    /* the PEER of `get ... from PEER` or `rfcquery PEER`; empty: any peer */
+    bool is_all;    /* the command is `get all`, `get missing` or `cancel all` */
+    bool is_serial; /* `get ... serial`: download one RFC at a time */
+    bool is_off;    /* the command is `sync off` or `tunnel off` */
+    struct slice
+        peer_name;        /* the PEER of `get ... from PEER` or `rfcquery PEER`; empty: any peer */
     struct slice pattern; /* the PATTERN of `index`; empty: list everything */
     bool waits_for_rfcs;  /* true for `wait rfcs`, false for `wait peers` */
     bool is_upload;       /* true for `limit up`, false for `limit down` */
-    uint64_t number;      /* the N of `wait`, or the `limit` in bytes per second (0 for off) */
-    int64_t time_us;      /* the duration of `sleep`, or the timeout of `wait` (-1 for none) */
+    uint64_t count_or_rate; /* the N of `wait`, or the `limit` in bytes per second (0 for off) */
+    int64_t time_us;        /* the duration of `sleep`, or the timeout of `wait` (-1 for none) */
 };
 
 #define BATCH_WHY_SIZE 200
@@ -136,7 +137,7 @@ struct batch_iter {
     struct slice rest;
     struct slice line;
     unsigned line_number;         /* line number of the last command returned */
-    struct slice suspect_comment; /* its comment, if that looks like RFC numbers: "#8610 #8611" */
+    struct slice suspect_comment; /* a comment on that command that looks like RFC numbers */
 };
 bool batch_iter_next(struct batch_iter *t, struct slice *command);
 
