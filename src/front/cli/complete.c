@@ -8,9 +8,9 @@
 #include <strings.h>
 
 struct completions {
-    struct slice prefix; /* "rfc", if the user has typed that */
-    struct slice digits; /* the digits of the RFC number typed so far */
-    bool has_longer;     /* a longer RFC number begins with the typed digits */
+    struct slice prefix;    /* "rfc", if the user has typed that */
+    struct slice digits;    /* the digits of the RFC number typed so far */
+    bool has_longer_number; /* a longer RFC number begins with the typed digits */
     struct buf lines;
 };
 
@@ -23,7 +23,7 @@ static bool suggest_number(void *arg, const struct card_brief *card)
     if (strncmp(number, o->digits.p, o->digits.n) == 0) {
         buf_printf(&o->lines, "%.*s%s\t%s%s\n", (int)o->prefix.n, o->prefix.p, number,
                    card->is_obsolete ? "[obsolete] " : "", card->title);
-        o->has_longer |= strlen(number) > o->digits.n;
+        o->has_longer_number |= strlen(number) > o->digits.n;
     }
     return true;
 }
@@ -57,7 +57,7 @@ static enum di_err suggest_locations(struct lookup_session *q, void *arg)
     q->has_fetched_peers = true; /* stops the session from asking a server for peers */
     buf_init(&o.lines, EVENTS_RESULT_MAX);
     enum di_err err = mark == NULL ? lookup_cards(q->lookup, NULL, suggest_number, &o) : DI_OK;
-    if (err == DI_OK && !o.has_longer)
+    if (err == DI_OK && !o.has_longer_number)
         err = lookup_open(q->lookup, LOOKUP_TEXT, &doc);
     if (err == DI_OK && doc.text != NULL)
         suggest_sections(&o, doc.text, mark != NULL ? mark + 1 : "");

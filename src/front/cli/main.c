@@ -42,7 +42,7 @@ static command_fn *const command_functions[] = {
  * Reopens any closed standard stream on /dev/null, so that no other file gets its descriptor. The
  * stream is opened read-only, so writes fail as they would on a full disk.
  */
-static void open_standard_streams(void)
+static void reopen_closed_standard_streams(void)
 {
     int fd = 0;
     do
@@ -93,7 +93,8 @@ static enum cli_exit run_with_options(command_fn *run, const struct options *o,
     if (code == CLI_EXIT_OK) {
         struct cmd_context w = user_library_choose(needs, o, user_file, &host, e);
 
-        xdg_fallback_record(o->command); /* before the command, since a peer may never exit */
+        /* Record this before running the command, since a peer may never exit. */
+        xdg_fallback_record(o->command);
         code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
@@ -112,7 +113,7 @@ static enum events_level verbosity_level(const struct options *o)
     return options_flag(o, OPT_VERBOSE) ? EVENTS_VERBOSE : EVENTS_NORMAL;
 }
 
-static void append_same_options(const void *options, const char *advice, struct buf *out)
+static void append_options_to_repeat(const void *options, const char *advice, struct buf *out)
 {
     options_append_same(options, advice, out);
 }
@@ -129,7 +130,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     enum di_err err =
         options_load(&o, c, argc, argv, user_file,
                      text_file_system_path(SYSTEM_CONFIG, system_file), batch_is_script, &p);
-    events_set_reminder(e, append_same_options, &o);
+    events_set_reminder(e, append_options_to_repeat, &o);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);
@@ -275,7 +276,7 @@ int main(int argc, char **argv)
     /* In the background, reading the terminal or showing a dashboard would stop the process. */
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
-    open_standard_streams();
+    reopen_closed_standard_streams();
     xdg_fallback_fix_home();
     system_prepare();
     if (argc > 1 && has_background_tasks(find_command(argv[1])))
