@@ -8,7 +8,8 @@
 #include <stdlib.h>
 
 /* Do more of the other holders have the new hash than the cached one? */
-static bool is_confirmed(struct peer *peer, const struct survey_entry *f, const struct bit_rot *rot)
+static bool is_new_hash_confirmed(struct peer *peer, const struct survey_entry *f,
+                                  const struct bit_rot *rot)
 {
     uint32_t rfc = f->file;
     struct holding *offers = NULL;
@@ -30,43 +31,44 @@ static bool is_confirmed(struct peer *peer, const struct survey_entry *f, const 
     return for_new > 0 && for_new > for_cached;
 }
 
-void damage_check_file(struct damage *d, const struct survey_entry *f, bool is_signed)
+void damage_check_file(struct damage_report *d, const struct survey_entry *f, bool is_signed)
 {
     struct bit_rot rot;
 
-    if (!bit_rot_check_text(d->check, f, &rot))
+    if (!bit_rot_check_text(d->rot_check, f, &rot))
         return;
-    if (is_signed || is_confirmed(d->peer, f, &rot)) {
-        bit_rot_check_accept(d->check, f);
+    if (is_signed || is_new_hash_confirmed(d->peer, f, &rot)) {
+        bit_rot_check_accept(d->rot_check, f);
         return;
     }
-    d->count++;
-    d->last_rfc = f->file;
-    (void)snprintf(d->last_path, sizeof(d->last_path), "%s/%s", d->library, f->path);
+    d->damaged_count++;
+    d->last_damaged_rfc = f->file;
+    (void)snprintf(d->last_damaged_path, sizeof(d->last_damaged_path), "%s/%s", d->library,
+                   f->path);
     signed_list_print_file(d->events, "damaged", f->file,
                            "its SHA-256 has changed, but its size and times have not");
 }
 
-enum cli_exit damage_report_summary(const struct damage *d)
+enum cli_exit damage_report_summary(const struct damage_report *d)
 {
     struct problem p;
 
-    if (d->count == 0)
+    if (d->damaged_count == 0)
         return CLI_EXIT_OK;
-    if (d->count == 1) {
+    if (d->damaged_count == 1) {
         problem_set(&p, "", "the disk may be failing", "the file for RFC %" PRIu32 " is damaged",
-                    d->last_rfc);
+                    d->last_damaged_rfc);
         problem_hint(
             &p,
             "to accept the file as it is, run `touch %s`; to replace it, move it out of the "
             "library and run `p2pdi get %" PRIu32 "` or `p2pdi update`",
-            shell_quote_path(d->last_path, "FILE").text, d->last_rfc);
+            shell_quote_path(d->last_damaged_path, "FILE").text, d->last_damaged_rfc);
     } else {
         problem_set(
             &p,
             "to accept a file as it is, run `touch FILE`; to replace it, move it out of the "
             "library and run `p2pdi get NUMBER` or `p2pdi update`",
-            "the disk may be failing", "%zu files are damaged", d->count);
+            "the disk may be failing", "%zu files are damaged", d->damaged_count);
     }
     events_problem(d->events, &p);
     return CLI_EXIT_MISMATCH;

@@ -5,23 +5,23 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/library/store/bit_rot.h"
 
-struct damage {
+struct damage_report {
     struct events *events;
     const char *library;
-    struct rot_check *check;
+    struct rot_check *rot_check;
     struct peer *peer; /* source of the other holders' hashes; NULL if none was queried */
     /* Set by damage_check_file: */
-    size_t count;
-    uint32_t last_rfc;
-    char last_path[STATE_PATH_SIZE];
+    size_t damaged_count;
+    uint32_t last_damaged_rfc;
+    char last_damaged_path[STATE_PATH_SIZE];
 };
 
 /*
  * Reports a surveyed text if it is corrupt. If the signed list (is_signed) or the other holders
  * confirm its contents, corrects the cached hash instead.
  */
-void damage_check_file(struct damage *d, const struct survey_entry *f, bool is_signed);
+void damage_check_file(struct damage_report *d, const struct survey_entry *f, bool is_signed);
 /* Explains how to replace or accept the damaged files. Returns CLI_EXIT_OK if there are none. */
-enum cli_exit damage_report_summary(const struct damage *d);
+enum cli_exit damage_report_summary(const struct damage_report *d);
 
 #endif

@@ -29,8 +29,8 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
     if (signals_exit_code() != 0)
         return; /* the check may have failed because of the signal */
     /* CLI_EXIT_OPEN takes precedence over CLI_EXIT_RS (manual, "EXIT STATUS"). */
-    if (result > CLI_EXIT_OK && d->code != CLI_EXIT_OPEN)
-        d->code = (enum cli_exit)result;
+    if (result > CLI_EXIT_OK && d->exit_code != CLI_EXIT_OPEN)
+        d->exit_code = (enum cli_exit)result;
     va_start(ap, fmt);
     vsnprintf(finding, sizeof(finding), fmt, ap);
     va_end(ap);

@@ -21,8 +21,8 @@ struct doctor {
     size_t responsive_count;
     const struct addr *responsive_server; /* the first server that responded, or NULL */
     bool is_unchosen_server;              /* the server was discovered, not chosen by the user */
-    bool is_library_denied;               /* the user has no permission to write to the library */
-    enum cli_exit code;
+    bool is_library_write_denied;         /* the user has no permission to write to the library */
+    enum cli_exit exit_code;
 };
 
 /*
@@ -33,14 +33,14 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
 void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
                          const struct problem *p);
 
-/* Check the state directory and the library (doctor_disks.c). doctor_check_state opens d->state. */
-void doctor_check_state(struct doctor *d);
+/* Check the state directory and the library (doctor_disks.c). The first also opens d->state. */
+void doctor_check_state_dir(struct doctor *d);
 void doctor_check_library(struct doctor *d);
-/* Check the local signed list, and the lists that the active peers offer (doctor_list.c). */
-void doctor_check_list(struct doctor *d);
+/* Check the local signed list, and those that the active peers offer (doctor_signed_list.c). */
+void doctor_check_signed_list(struct doctor *d);
 void doctor_check_signers(struct doctor *d);
-/* Reports whether a peer would treat this machine's link as Wi-Fi (doctor_link.c). */
-void doctor_check_link(struct doctor *d);
+/* Reports whether a peer would treat this machine's link as Wi-Fi (doctor_wifi.c). */
+void doctor_check_wifi(struct doctor *d);
 /* Tries to connect directly to some of the active peers (doctor_peers.c). */
 void doctor_check_peers(struct doctor *d);
 

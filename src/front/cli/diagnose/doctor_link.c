@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/net/wifi.h"
 
-void doctor_check_link(struct doctor *d)
+void doctor_check_wifi(struct doctor *d)
 {
     const struct net_wifi wifi = net_wifi_read();
     char own[ADDR_HOST_SIZE];

@@ -48,7 +48,7 @@ static void check_local_list(struct doctor *d, const char *dir, int dir_fd)
                       what);
 }
 
-void doctor_check_list(struct doctor *d)
+void doctor_check_signed_list(struct doctor *d)
 {
     const char *dir = d->context->library;
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -101,7 +101,7 @@ static void query_peer(void *arg, size_t i)
     buf_fini(&field);
 }
 
-static bool is_first_of_signer(const struct signer_survey *a, const struct offered_list *o)
+static bool is_first_offer_of_signer(const struct signer_survey *a, const struct offered_list *o)
 {
     for (const struct offered_list *before = a->offers; before < o; before++)
         if (before->description[0] != '\0' && sha256_equal(&before->signer, &o->signer))
@@ -122,7 +122,7 @@ void doctor_check_signers(struct doctor *d)
     fanout_run(&(struct fanout){.count = a.count, .query = query_peer, .arg = &a});
     for (const struct offered_list *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);
-        if (o->description[0] != '\0' && is_first_of_signer(&a, o))
+        if (o->description[0] != '\0' && is_first_offer_of_signer(&a, o))
             doctor_report(d, NOTE, "signer", TRUST_OTHER_HINT, "%s offers %s", name,
                           o->description);
     }

@@ -70,8 +70,8 @@ static void probe_peer(void *arg, size_t i)
 }
 
 /* Reports one of the peers that failed for this cause, and returns how many did. */
-static size_t report_cause(struct doctor *d, const struct peer_probes *t,
-                           enum unreached_cause cause)
+static size_t report_failures_with_cause(struct doctor *d, const struct peer_probes *t,
+                                         enum unreached_cause cause)
 {
     const struct wire_peer_row *named = NULL;
     const char *hint = "";
@@ -126,7 +126,7 @@ void doctor_check_peers(struct doctor *d)
     t.deadline_us = clock_mono_us() + timeout_for_urgency(oneshot_rtt(d->client), URGENCY_RESULT);
     fanout_run(&(struct fanout){.count = t.count, .query = probe_peer, .arg = &t});
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
-        failed += report_cause(d, &t, cause);
+        failed += report_failures_with_cause(d, &t, cause);
     if (failed == 0)
         doctor_report(d, CLI_EXIT_OK, "peers", "", "this machine can reach all tested peers (%zu)",
                       t.count);
