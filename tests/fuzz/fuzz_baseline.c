@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (copy != NULL && baseline_init(&b, copy, &line) == DI_OK) {
         ask_for_each_line(&b, text, true, true);
         ask_for_each_line(&b, text, false, false);
-        (void)baseline_hash(text, strlen(text) / 2);
+        (void)baseline_hash_line(text, strlen(text) / 2);
     }
     baseline_fini(&b);
     free(text);

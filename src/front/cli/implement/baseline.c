@@ -12,7 +12,10 @@
 
 struct baseline_use {
     bool is_used;
-    /* Number of consecutive entries, starting here, known to be used; one count per match mode. */
+    /*
+     * How many consecutive entries from this one are known to be used, so that a search can skip
+     * them. There is one count for each value of `needs_hash`.
+     */
     size_t skip_without_hash, skip_with_hash;
 };
 
@@ -72,8 +75,8 @@ enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
 
     const enum di_err err = sorted_lines_init(&b->lines, text, strlen(text), '\n');
 
-    b->uses = calloc(b->lines.count + 1, sizeof(*b->uses));
-    if (err != DI_OK || b->uses == NULL)
+    b->entry_uses = calloc(b->lines.count + 1, sizeof(*b->entry_uses));
+    if (err != DI_OK || b->entry_uses == NULL)
         return DI_NOMEM;
     return is_baseline ? DI_OK : DI_INVALID;
 }
@@ -81,11 +84,11 @@ enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
 void baseline_fini(struct baseline *b)
 {
     sorted_lines_fini(&b->lines);
-    free(b->uses);
-    b->uses = NULL;
+    free(b->entry_uses);
+    b->entry_uses = NULL;
 }
 
-uint32_t baseline_hash(const char *text, size_t offset)
+uint32_t baseline_hash_line(const char *text, size_t offset)
 {
     const char *at = text + offset, *s = at;
     char bytes[2 * HASH_CONTEXT_BYTES];
@@ -102,11 +105,11 @@ uint32_t baseline_hash(const char *text, size_t offset)
            (uint32_t)hash.byte[2] << 8 | hash.byte[3];
 }
 
-void baseline_append(struct buf *out, const struct finding *f)
+void baseline_append_entry(struct buf *out, const struct finding *f)
 {
     finding_append_uri(out, f->relative_path);
     buf_printf(out, " %s %u%s%s %08x\n", finding_kind_name(f->kind), f->rfc,
-               f->section[0] != '\0' ? "#" : "", f->section, f->hash);
+               f->section[0] != '\0' ? "#" : "", f->section, f->line_hash);
 }
 
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
@@ -114,11 +117,12 @@ bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
     const struct slice start = {line.p, line.n - 1 - (needs_hash ? 0 : HASH_DIGITS)};
     const size_t first = sorted_lines_find(&b->lines, start);
 
-    if (b->uses == NULL)
+    if (b->entry_uses == NULL)
         return false;
-    size_t *skip = needs_hash ? &b->uses[first].skip_with_hash : &b->uses[first].skip_without_hash;
+    size_t *skip =
+        needs_hash ? &b->entry_uses[first].skip_with_hash : &b->entry_uses[first].skip_without_hash;
     while (sorted_lines_starts_with(&b->lines, first + *skip, start)) {
-        struct baseline_use *use = &b->uses[first + *skip];
+        struct baseline_use *use = &b->entry_uses[first + *skip];
 
         (*skip)++;
         if (!use->is_used) {
@@ -149,8 +153,8 @@ size_t baseline_count_unused(struct baseline *b, const char *name)
 
     for (size_t i = sorted_lines_find(&b->lines, uri); sorted_lines_starts_with(&b->lines, i, uri);
          i++) {
-        if (!b->uses[i].is_used && is_under_path(b->lines.items[i], uri)) {
-            b->uses[i].is_used = true;
+        if (!b->entry_uses[i].is_used && is_under_path(b->lines.items[i], uri)) {
+            b->entry_uses[i].is_used = true;
             count++;
         }
     }

@@ -18,7 +18,7 @@
 /* The accepted findings of `check`. A zeroed baseline accepts nothing. */
 struct baseline {
     struct sorted_lines lines;
-    struct baseline_use *uses; /* one per line */
+    struct baseline_use *entry_uses; /* one per line */
 };
 
 /* Does the text start with the baseline header? */
@@ -30,12 +30,13 @@ bool baseline_has_header(const char *text);
 enum di_err baseline_init(struct baseline *b, char *text, size_t *line) DI_MUST_CHECK;
 void baseline_fini(struct baseline *b);
 /* Returns the hash of the line that contains `offset`, ignoring white space. */
-uint32_t baseline_hash(const char *text, size_t offset);
-void baseline_append(struct buf *out, const struct finding *f);
+uint32_t baseline_hash_line(const char *text, size_t offset);
+void baseline_append_entry(struct buf *out, const struct finding *f);
 /*
- * Does an unused entry match `line`, as written by baseline_append? If so, marks the entry as used.
- * Match all findings with needs_hash first, and then the rest without it. That way an edited source
- * line stays accepted, and if a section is cited twice, the new citation is the one reported.
+ * Does an unused entry match `line`, as written by baseline_append_entry? If so, marks the entry as
+ * used. Match all findings with `needs_hash` set first, and then the rest without it. That way an
+ * edited source line stays accepted, and if a section is cited twice, the new citation is the one
+ * reported.
  */
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
 /*

@@ -21,9 +21,9 @@
 
 struct citation_entry {
     struct rfc_citation citation;
-    size_t order;       /* sequence number in reading order */
+    size_t read_order;  /* sequence number in reading order */
     size_t path_offset; /* offset of the path in check_state.paths; the relative name follows */
-    uint32_t hash;
+    uint32_t line_hash;
     enum finding_kind kind;
     /*
      * Offsets in check_state.findings of the baseline entry, of the output, and of the output's
@@ -37,18 +37,19 @@ struct check_state {
     enum check_format format;
     struct baseline baseline;
     struct citation_entry *citations;
-    size_t count, cap;
-    const char *path;   /* the file being read; NULL once its path is stored in `paths` */
-    size_t path_offset; /* offset of the current file's path in `paths` */
-    const char *text;   /* the contents of the file being read */
-    struct buf paths;   /* path and relative name of each file with citations, NUL-terminated */
+    size_t citation_count, cap;
+    const char *current_path; /* the file being read; NULL once its path is stored in `paths` */
+    size_t path_offset;       /* offset of the current file's path in `paths` */
+    const char *current_text; /* the contents of the file being read */
+    struct buf paths; /* path and relative name of each file with citations, NUL-terminated */
     struct buf findings;
-    struct source_counts files;
+    struct source_file_counts file_counts;
     size_t rfc_count, ignored_count, accepted_count;
-    bool has_only_unknown; /* the only failures are RFCs missing from rfc-index.txt */
-    bool has_index, is_out_of_memory, is_index_missing, is_errata_missing, is_unchecked;
+    bool has_only_unknown_rfcs; /* the only failures are RFCs missing from rfc-index.txt */
+    bool has_rfc_index, is_out_of_memory, is_index_missing, is_errata_missing,
+        has_unsigned_metadata;
     struct lookup_gaps unknown_gaps; /* what was unavailable for the last unknown RFC */
-    enum cli_exit code;              /* the exit code, if something could not be checked */
+    enum cli_exit exit_code;         /* the exit code, if something could not be checked */
 };
 
 /* Data about the RFC whose citations are being checked. */
@@ -85,25 +86,25 @@ static void add_citation(void *arg, const struct rfc_citation *citation)
         c->ignored_count++;
         return;
     }
-    if (c->path != NULL) {
+    if (c->current_path != NULL) {
         char absolute[PATH_MAX];
-        const char *name = relative_name(c->path, absolute);
+        const char *name = relative_name(c->current_path, absolute);
 
         c->path_offset = c->paths.len;
-        buf_append(&c->paths, c->path, strlen(c->path) + 1);
+        buf_append(&c->paths, c->current_path, strlen(c->current_path) + 1);
         buf_append(&c->paths, name, strlen(name) + 1);
-        c->path = NULL;
+        c->current_path = NULL;
     }
-    if (buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->citations, c->count, c->cap))
+    if (buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->citations, c->citation_count, c->cap))
         c->is_out_of_memory = true;
     if (!c->is_out_of_memory) {
-        c->citations[c->count] =
-            (struct citation_entry){.citation = *citation,
-                                    .order = c->count,
-                                    .path_offset = c->path_offset,
-                                    .hash = baseline_hash(c->text, citation->offset),
-                                    .kind = FINDING_NONE};
-        c->count++;
+        c->citations[c->citation_count] = (struct citation_entry){
+            .citation = *citation,
+            .read_order = c->citation_count,
+            .path_offset = c->path_offset,
+            .line_hash = baseline_hash_line(c->current_text, citation->offset),
+            .kind = FINDING_NONE};
+        c->citation_count++;
     }
 }
 
@@ -111,8 +112,8 @@ static void add_file(void *arg, const char *path, const char *text)
 {
     struct check_state *c = arg;
 
-    c->path = path;
-    c->text = text;
+    c->current_path = path;
+    c->current_text = text;
     if (!baseline_has_header(text)) /* the paths in a baseline may look like citations */
         rfc_citations_find(text, add_citation, c);
 }
@@ -121,9 +122,9 @@ static int compare_by_order(const void *a, const void *b)
 {
     const struct citation_entry *x = a, *y = b;
 
-    if (x->order == y->order)
+    if (x->read_order == y->read_order)
         return 0;
-    return x->order < y->order ? -1 : 1;
+    return x->read_order < y->read_order ? -1 : 1;
 }
 
 static int compare_by_rfc(const void *a, const void *b)
@@ -141,7 +142,7 @@ static int compare_by_rfc(const void *a, const void *b)
  * Does a paragraph begin with this number, such as "4.2"? Then it may be a heading that the parser
  * has missed, or a numbered paragraph.
  */
-static bool begins_paragraph(const struct rfc_text *t, const char *number)
+static bool has_paragraph_numbered(const struct rfc_text *t, const char *number)
 {
     const size_t n = strlen(number);
 
@@ -192,7 +193,7 @@ static void classify_citation(struct cited_rfc *k, const struct rfc_citation *ci
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
     } else if (!citation->is_anchor_certain || !rfc_anchor_number(citation->anchor, v->section)) {
         v->section[0] = '\0';
-    } else if (t != NULL && !begins_paragraph(t, v->section)) {
+    } else if (t != NULL && !has_paragraph_numbered(t, v->section)) {
         v->kind = FINDING_NO_SECTION;
     }
     if (s != NULL)
@@ -215,7 +216,7 @@ static void store_finding(struct check_state *c, struct citation_entry *x, const
 
     x->kind = f->kind;
     x->baseline_offset = out->len;
-    baseline_append(out, f);
+    baseline_append_entry(out, f);
     x->output_offset = out->len;
     if (c->format == FORMAT_SARIF)
         finding_append_sarif(out, f);
@@ -271,18 +272,18 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
         c->unknown_gaps = doc->gaps;
     } else if (err == DI_OK) {
         if (doc->text_err != DI_OK)
-            c->code = lookup_session_fail_no_text(session, doc);
-        c->has_index |= doc->notes.has_index;
+            c->exit_code = lookup_session_fail_no_text(session, doc);
+        c->has_rfc_index |= doc->notes.has_index;
         c->is_index_missing |= !doc->notes.has_index;
         c->is_errata_missing |= needs_text && !doc->notes.has_errata;
-        c->is_unchecked |= doc->gaps.is_unchecked;
+        c->has_unsigned_metadata |= doc->gaps.is_unchecked;
     }
     for (struct citation_entry *x = first; x < end && err == DI_OK; x++) {
         const char *path = buf_bytes(&c->paths) + x->path_offset;
         struct finding f = {.path = path,
                             .relative_path = path + strlen(path) + 1,
                             .line = x->citation.line,
-                            .hash = x->hash,
+                            .line_hash = x->line_hash,
                             .rfc = rfc,
                             .kind = FINDING_NONE,
                             .notes = &doc->notes,
@@ -302,7 +303,7 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
 
 static void accept_by_baseline(struct check_state *c, bool needs_hash)
 {
-    for (struct citation_entry *x = c->citations; x < c->citations + c->count; x++) {
+    for (struct citation_entry *x = c->citations; x < c->citations + c->citation_count; x++) {
         const struct slice line = {buf_bytes(&c->findings) + x->baseline_offset,
                                    x->output_offset - x->baseline_offset};
 
@@ -318,34 +319,36 @@ static void accept_by_baseline(struct check_state *c, bool needs_hash)
  * rfc-index.txt is missing: then any RFC may be unknown, and that baseline would check nothing. In
  * SARIF, each citation is also a result, since GitHub ignores the results of a failed run.
  */
-static void report_unknown(struct lookup_session *session, struct check_state *c)
+static void report_unknown_rfcs(struct lookup_session *session, struct check_state *c)
 {
     uint32_t reported = 0;
 
-    c->has_only_unknown = c->has_index && c->code == CLI_EXIT_OK;
-    for (struct citation_entry *x = c->citations; x < c->citations + c->count; x++) {
+    c->has_only_unknown_rfcs = c->has_rfc_index && c->exit_code == CLI_EXIT_OK;
+    for (struct citation_entry *x = c->citations; x < c->citations + c->citation_count; x++) {
         char what[256];
 
-        if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_index))
+        if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_rfc_index))
             continue;
         if (c->format != FORMAT_SARIF)
             x->kind = FINDING_NONE;
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + x->path_offset, x->citation.line, x->citation.rfc);
-        if (x->citation.rfc != reported && c->code != CLI_EXIT_RS)
-            c->code = lookup_session_fail_not_found(session, &c->unknown_gaps, what);
+        if (x->citation.rfc != reported && c->exit_code != CLI_EXIT_RS)
+            c->exit_code = lookup_session_fail_not_found(session, &c->unknown_gaps, what);
         reported = x->citation.rfc;
     }
 }
 
-static enum di_err check_all(struct lookup_session *session, void *arg)
+static enum di_err check_all_citations(struct lookup_session *session, void *arg)
 {
     struct check_state *c = arg;
     enum di_err err = DI_OK;
 
-    qsort(c->citations, c->count, sizeof(*c->citations), compare_by_rfc);
-    for (size_t i = 0, end = 0; i < c->count && err == DI_OK && c->code != CLI_EXIT_RS; i = end) {
-        while (end < c->count && c->citations[end].citation.rfc == c->citations[i].citation.rfc)
+    qsort(c->citations, c->citation_count, sizeof(*c->citations), compare_by_rfc);
+    for (size_t i = 0, end = 0;
+         i < c->citation_count && err == DI_OK && c->exit_code != CLI_EXIT_RS; i = end) {
+        while (end < c->citation_count &&
+               c->citations[end].citation.rfc == c->citations[i].citation.rfc)
             end++;
         if (signals_exit_code() != 0)
             err = DI_CANCELLED;
@@ -357,8 +360,8 @@ static enum di_err check_all(struct lookup_session *session, void *arg)
         return err;
     accept_by_baseline(c, true);
     accept_by_baseline(c, false);
-    report_unknown(session, c);
-    qsort(c->citations, c->count, sizeof(*c->citations), compare_by_order);
+    report_unknown_rfcs(session, c);
+    qsort(c->citations, c->citation_count, sizeof(*c->citations), compare_by_order);
     lookup_session_report_gaps(session);
     return DI_OK;
 }
@@ -374,7 +377,7 @@ static enum cli_exit print_findings(const struct check_state *c, bool is_complet
         finding_begin_sarif(&out);
     else if (c->format == FORMAT_BASELINE)
         buf_append_str(&out, BASELINE_HEAD);
-    for (size_t i = 0; i < c->count; i++) {
+    for (size_t i = 0; i < c->citation_count; i++) {
         const struct citation_entry *x = &c->citations[i];
 
         if (x->kind == FINDING_NONE)
@@ -415,9 +418,10 @@ static void report_unused_baseline(struct check_state *c, const struct options *
 static enum cli_exit print_results(struct check_state *c, const struct options *o)
 {
     struct events *e = c->events;
-    const bool has_gaps = c->is_index_missing || c->is_errata_missing || c->is_unchecked;
-    const bool is_complete = !has_gaps && (c->code == CLI_EXIT_OK ||
-                                           (c->code == CLI_EXIT_NOBODY && c->has_only_unknown));
+    const bool has_gaps = c->is_index_missing || c->is_errata_missing || c->has_unsigned_metadata;
+    const bool is_complete =
+        !has_gaps && (c->exit_code == CLI_EXIT_OK ||
+                      (c->exit_code == CLI_EXIT_NOBODY && c->has_only_unknown_rfcs));
     size_t found = 0;
     const enum cli_exit code = print_findings(c, is_complete, &found);
     const bool fails = found > 0 && c->format != FORMAT_BASELINE;
@@ -430,13 +434,13 @@ static enum cli_exit print_results(struct check_state *c, const struct options *
         events_notice(e,
                       "results may be incomplete: errata.json is missing or damaged, so errata may "
                       "go undetected");
-    if (c->is_unchecked)
+    if (c->has_unsigned_metadata)
         events_notice(
             e,
             "some citations were checked against metadata that is not covered by the signed list");
     if (code != CLI_EXIT_OK)
         return code;
-    if (c->code == CLI_EXIT_RS)
+    if (c->exit_code == CLI_EXIT_RS)
         return CLI_EXIT_RS;
     if (fails)
         events_info(e, FINDING_HELP);
@@ -444,10 +448,11 @@ static enum cli_exit print_results(struct check_state *c, const struct options *
         report_unused_baseline(c, o);
     events_info(e,
                 "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
-                c->files.read, c->files.skipped, c->count + c->ignored_count, c->rfc_count,
+                c->file_counts.read_count, c->file_counts.skipped_count,
+                c->citation_count + c->ignored_count, c->rfc_count,
                 c->ignored_count + c->accepted_count, found);
-    if (c->code != CLI_EXIT_OK)
-        return c->code;
+    if (c->exit_code != CLI_EXIT_OK)
+        return c->exit_code;
     if (fails)
         return CLI_EXIT_FINDINGS;
     return has_gaps ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
@@ -483,13 +488,16 @@ enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
     events_configure(e, c.format == FORMAT_JSON, e->level);
     buf_init(&c.paths, EVENTS_RESULT_MAX);
     buf_init(&c.findings, EVENTS_RESULT_MAX);
-    /* A new baseline lists all findings, and the shell may have emptied the old one already. */
+    /*
+     * Do not load the old baseline when writing a new one: the new one lists all findings, and the
+     * shell's redirection may already have emptied the file.
+     */
     if (options_text(o, OPT_BASELINE) != NULL && c.format != FORMAT_BASELINE)
         code = load_baseline(&c, options_text(o, OPT_BASELINE));
     if (code == CLI_EXIT_OK)
-        c.code = source_files_read(w, e, add_file, &c, &c.files);
-    if (c.count > 0)
-        code = lookup_session_run(w, e, check_all, &c);
+        c.exit_code = source_files_read(w, e, add_file, &c, &c.file_counts);
+    if (c.citation_count > 0)
+        code = lookup_session_run(w, e, check_all_citations, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
         code = print_results(&c, o);
     free(c.citations);

@@ -16,8 +16,8 @@
 #define QUOTED_BYTES_MAX 80 /* maximum bytes of arguments quoted in a message */
 
 struct diff_request {
-    struct rfc_location old, against;
-    enum cli_exit code;
+    struct rfc_location old_location, new_location;
+    enum cli_exit exit_code;
 };
 
 static void append_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
@@ -59,19 +59,20 @@ static enum cli_exit print_diff(struct events *e, const struct lookup_rfc *doc)
 static enum di_err run_diff(struct lookup_session *session, void *arg)
 {
     struct diff_request *p = arg;
-    struct lookup_rfc doc = {.rfc = p->old.rfc,
-                             .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
+    struct lookup_rfc doc = {
+        .rfc = p->old_location.rfc,
+        .question = {p->old_location.anchor, p->new_location.rfc, p->new_location.anchor}};
     const enum di_err err = lookup_open(session->lookup, LOOKUP_DIFF, &doc);
 
     if (err == DI_OK && doc.text == NULL)
-        p->code = lookup_session_fail_no_text(session, &doc);
+        p->exit_code = lookup_session_fail_no_text(session, &doc);
     else if (err == DI_OK && doc.diff.is_text_missing)
-        p->code = lookup_session_fail_not_found(session, &doc.gaps, doc.diff.failure);
+        p->exit_code = lookup_session_fail_not_found(session, &doc.gaps, doc.diff.failure);
     else if (err == DI_OK && doc.diff.failure[0] != '\0')
-        p->code = events_fail(session->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s",
-                              doc.diff.failure);
+        p->exit_code = events_fail(session->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s",
+                                   doc.diff.failure);
     else if (err == DI_OK)
-        p->code = print_diff(session->events, &doc);
+        p->exit_code = print_diff(session->events, &doc);
     lookup_session_close(session, &doc);
     if (err == DI_OK)
         lookup_session_report_gaps(session);
@@ -96,13 +97,13 @@ static bool parse_locations(struct slice words, struct diff_request *p)
 
         if (words.p[i] != ' ' || text_parse_u32(second, SECTION_MAX, &section))
             continue;
-        if (parse_location((struct slice){words.p, i}, RFC_LOCATION_SURE, &p->old) &&
-            strchr(p->old.anchor, ' ') == NULL &&
-            parse_location(second, RFC_LOCATION_SURE, &p->against))
+        if (parse_location((struct slice){words.p, i}, RFC_LOCATION_SURE, &p->old_location) &&
+            strchr(p->old_location.anchor, ' ') == NULL &&
+            parse_location(second, RFC_LOCATION_SURE, &p->new_location))
             return true;
     }
-    p->against = (struct rfc_location){0};
-    return parse_location(words, RFC_LOCATION_MAYBE, &p->old);
+    p->new_location = (struct rfc_location){0};
+    return parse_location(words, RFC_LOCATION_MAYBE, &p->old_location);
 }
 
 static bool has_file_argument(const struct options *o)
@@ -123,7 +124,7 @@ static enum cli_exit parse_file_arguments(const struct options *o, struct events
     enum cli_exit code = CLI_EXIT_OK;
 
     for (int i = 0; i < 2 && code == CLI_EXIT_OK; i++) {
-        struct rfc_location *location = i == 0 ? &p->old : &p->against;
+        struct rfc_location *location = i == 0 ? &p->old_location : &p->new_location;
 
         if (o->arg_count == 2 && drafts_is_file(o->args[i]))
             code = drafts_read(e, o->args[i], location);
@@ -155,13 +156,15 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
             events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
                         "expected one or two RFCs, sections or existing files",
                         "cannot compare `%.*s`", (int)DI_MIN(words.n, QUOTED_BYTES_MAX), words.p);
-    /* If both arguments mean the same RFC and one is a file, compare the RFC with that file. */
+    /*
+     * If both arguments name the same RFC and one is also a file, compare the RFC with that file.
+     */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
-        if (p.old.rfc == p.against.rfc && p.against.anchor[0] == '\0' &&
+        if (p.old_location.rfc == p.new_location.rfc && p.new_location.anchor[0] == '\0' &&
             drafts_find_path(w->options->args[i]) > 0)
-            code = drafts_read(e, w->options->args[i], i == 0 ? &p.old : &p.against);
+            code = drafts_read(e, w->options->args[i], i == 0 ? &p.old_location : &p.new_location);
     if (code == CLI_EXIT_OK)
         code = lookup_session_run(w, e, run_diff, &p);
     buf_fini(&text);
-    return code != CLI_EXIT_OK ? code : p.code;
+    return code != CLI_EXIT_OK ? code : p.exit_code;
 }

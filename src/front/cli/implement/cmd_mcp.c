@@ -24,7 +24,7 @@ struct mcp_server {
     struct mcp_call call;
     struct buf response;    /* the response to the current call */
     struct buf diagnostics; /* what a command would print on standard error */
-    enum cli_exit code;
+    enum cli_exit exit_code;
 };
 
 /* Writes pending responses, then reads from the client, blocking if should_wait is set. */
@@ -69,7 +69,7 @@ static void on_progress(void *arg, size_t done, size_t total)
 }
 
 /* Sends --trace and -v output to the user, and all other lines to the assistant. */
-static void on_line(void *arg, enum log_level level, struct slice line)
+static void on_diagnostic_line(void *arg, enum log_level level, struct slice line)
 {
     struct mcp_server *s = arg;
     if (level != LOG_DEBUG) {
@@ -86,7 +86,7 @@ static enum di_err execute_call(struct lookup_session *lookup, void *arg)
     lookup->is_cancelled = is_cancelled;
     lookup->progress = on_progress;
     lookup->cancelled_arg = s;
-    return mcp_run_tool(lookup, &s->call, &s->response, &s->code);
+    return mcp_run_tool(lookup, &s->call, &s->response, &s->exit_code);
 }
 
 /*
@@ -102,14 +102,14 @@ static enum cli_exit run_call(struct mcp_server *s, const struct options *o)
     struct cmd_context w = user_library_choose(&needs, o, NULL, &host, s->events);
     signed_list_refresh(&w);
     const enum cli_exit code = lookup_session_run(&w, s->events, execute_call, s);
-    return code != CLI_EXIT_OK ? code : s->code;
+    return code != CLI_EXIT_OK ? code : s->exit_code;
 }
 
 static void handle_call(struct mcp_server *s, const struct options *o)
 {
     buf_init(&s->response, EVENTS_RESULT_MAX);
     buf_init(&s->diagnostics, MCP_MESSAGE_MAX);
-    events_redirect(s->events, on_line, s);
+    events_redirect(s->events, on_diagnostic_line, s);
     const enum cli_exit code = run_call(s, o);
     events_redirect(s->events, NULL, NULL);
     if (code != CLI_EXIT_OK)

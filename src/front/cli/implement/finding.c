@@ -31,7 +31,7 @@ void finding_append_uri(struct buf *out, const char *path)
     }
 }
 
-static void append_sentence(struct buf *out, const struct finding *f)
+static void append_description(struct buf *out, const struct finding *f)
 {
     const bool is_obsolete = f->notes->current.count > 0;
 
@@ -68,7 +68,7 @@ void finding_append_line(struct buf *out, const struct finding *f)
 {
     event_append_clean(out, slice_of(f->path));
     buf_printf(out, ":%zu: ", f->line);
-    append_sentence(out, f);
+    append_description(out, f);
     buf_append_char(out, '\n');
 }
 
@@ -91,7 +91,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
 
 /* ---- SARIF ----------------------------------------------------------------------------------- */
 
-static void write_message(struct buf *out, const char *key, struct slice text)
+static void write_sarif_message(struct buf *out, const char *key, struct slice text)
 {
     json_object_begin(out, key);
     json_slice(out, "text", text);
@@ -110,9 +110,9 @@ void finding_begin_sarif(struct buf *out)
     for (enum finding_kind k = 0; k < FINDING_NONE; k++) {
         json_object_begin(out, NULL);
         json_text(out, "id", finding_kinds[k].name);
-        write_message(out, "shortDescription", slice_of(finding_kinds[k].meaning));
-        write_message(out, "fullDescription", slice_of(finding_kinds[k].meaning));
-        write_message(out, "help", slice_of(FINDING_HELP));
+        write_sarif_message(out, "shortDescription", slice_of(finding_kinds[k].meaning));
+        write_sarif_message(out, "fullDescription", slice_of(finding_kinds[k].meaning));
+        write_sarif_message(out, "help", slice_of(FINDING_HELP));
         json_object_end(out);
     }
     buf_append_str(out, "]}},\"results\":[\n");
@@ -123,11 +123,11 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
     struct buf sentence;
 
     buf_init(&sentence, SENTENCE_MAX);
-    append_sentence(&sentence, f);
+    append_description(&sentence, f);
     buf_append_char(out, '{');
     json_text(out, "ruleId", finding_kinds[f->kind].name);
     json_text(out, "level", finding_kinds[f->kind].level);
-    write_message(out, "message", buf_slice(&sentence));
+    write_sarif_message(out, "message", buf_slice(&sentence));
     buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
     finding_append_uri(out, f->relative_path);
     buf_printf(out, "\"},\"region\":{\"startLine\":%zu,\"endLine\":%zu}}}]}\n", f->line, f->line);

@@ -31,7 +31,7 @@ struct finding {
     const char
         *relative_path; /* the path relative to the working directory, if the file is below it */
     size_t line;
-    uint32_t hash; /* hash of the source line, for the baseline */
+    uint32_t line_hash; /* hash of the source line, for the baseline */
     uint32_t rfc;
     char section[RFC_SECTION_SIZE];
     enum finding_kind kind;

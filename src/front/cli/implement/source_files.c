@@ -24,17 +24,17 @@ struct tree_walk {
     struct events *events;
     source_file_fn *visit;
     void *arg;
-    struct slice excluded; /* comma-separated patterns of --exclude; p is NULL if unset */
+    struct slice exclude_patterns; /* comma-separated patterns of --exclude; p is NULL if unset */
     bool should_query_git;
-    struct stat libraries[2];
+    struct stat library_stats[2];
     size_t root_len; /* length of the top directory's prefix in each path, including the slash */
-    struct buf bytes, text;
-    struct source_counts counts;
-    enum cli_exit code;
+    struct buf raw_bytes, decoded_text;
+    struct source_file_counts counts;
+    enum cli_exit exit_code;
 };
 
-/* Git's view of a directory. */
-struct checkout {
+/* What git reports about the directory being walked. */
+struct git_checkout {
     struct git_files files;
     bool has_git_failed; /* any hidden directory may then have tracked files */
     size_t root_len;     /* length of the prefix to strip to get a path relative to where git ran */
@@ -42,14 +42,14 @@ struct checkout {
 
 static void report_unreadable(struct tree_walk *w, const char *path, const char *why)
 {
-    w->code = events_fail(w->events, CLI_EXIT_OPEN, "", why, "cannot read %.230s", path);
+    w->exit_code = events_fail(w->events, CLI_EXIT_OPEN, "", why, "cannot read %.230s", path);
 }
 
 static void skip_path(struct tree_walk *w, const char *path, const char *why)
 {
     char clean[PATH_MAX];
 
-    w->counts.skipped++;
+    w->counts.skipped_count++;
     if (w->events->level != EVENTS_VERBOSE)
         return;
     (void)text_sanitise(clean, sizeof(clean), slice_of(path));
@@ -64,8 +64,8 @@ static ssize_t read_chunk(int fd, char *room)
     struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signals_fd(), .events = POLLIN}};
 
     /*
-     * Poll standard input first, since a read would block. Read other files first, since poll never
-     * returns for a named pipe without a writer.
+     * For standard input, poll before reading, since a read would block. For other files, read
+     * before polling, since poll never returns for a named pipe without a writer.
      */
     for (bool should_wait = fd == STDIN_FILENO;; should_wait = true) {
         if (should_wait && system_poll(fds, 2, -1) > 0 && fds[1].revents != 0)
@@ -86,9 +86,9 @@ static void read_open_file(struct tree_walk *w, const char *path, int fd)
 {
     size_t checked_len = 0; /* length at the last binary check, which is repeated when it doubles */
 
-    buf_clear(&w->bytes);
+    buf_clear(&w->raw_bytes);
     for (ssize_t n = 1; n > 0;) {
-        char *room = buf_reserve(&w->bytes, READ_CHUNK_BYTES);
+        char *room = buf_reserve(&w->raw_bytes, READ_CHUNK_BYTES);
 
         n = room != NULL ? read_chunk(fd, room) : 0;
         if (n < 0) {
@@ -96,18 +96,19 @@ static void read_open_file(struct tree_walk *w, const char *path, int fd)
             return;
         }
         if (n > 0)
-            buf_commit(&w->bytes, (size_t)n);
-        if (w->bytes.len == checked_len || (n > 0 && w->bytes.len < 2 * checked_len))
+            buf_commit(&w->raw_bytes, (size_t)n);
+        if (w->raw_bytes.len == checked_len || (n > 0 && w->raw_bytes.len < 2 * checked_len))
             continue;
-        checked_len = w->bytes.len;
-        if (source_is_binary((struct slice){buf_bytes(&w->bytes), checked_len})) {
+        checked_len = w->raw_bytes.len;
+        if (source_is_binary((struct slice){buf_bytes(&w->raw_bytes), checked_len})) {
             skip_path(w, path, "it is binary");
             return;
         }
     }
 
-    const struct buf *text =
-        buf_status(&w->bytes) == DI_OK ? source_text_decode(&w->bytes, &w->text) : &w->bytes;
+    const struct buf *text = buf_status(&w->raw_bytes) == DI_OK
+                                 ? source_text_decode(&w->raw_bytes, &w->decoded_text)
+                                 : &w->raw_bytes;
 
     if (buf_status(text) != DI_OK) {
         report_unreadable(w, path,
@@ -115,7 +116,7 @@ static void read_open_file(struct tree_walk *w, const char *path, int fd)
                                                        : di_err_text(DI_NOMEM));
         return;
     }
-    w->counts.read++;
+    w->counts.read_count++;
     w->visit(w->arg, path, buf_bytes(text));
 }
 
@@ -149,8 +150,8 @@ static void read_stdin(struct tree_walk *w, const char *path)
 
 /*
  * Does a pattern of --exclude match the path? A pattern without a slash matches the file name. One
- * that begins with "./" or "/" matches the whole path, as printed or relative to the named folder.
- * Any other matches the end of the path.
+ * that begins with "./" or "/" matches the whole path, as printed or relative to the directory that
+ * the user named. Any other matches the end of the path.
  */
 static bool matches_exclude(const struct tree_walk *w, struct slice given, const char *path)
 {
@@ -175,7 +176,8 @@ static bool matches_exclude(const struct tree_walk *w, struct slice given, const
 }
 
 /* Should the directory be skipped as hidden? `relative` is its path from where git ran. */
-static bool is_hidden(const struct checkout *git, const char *name, const char *relative)
+static bool is_skipped_as_hidden(const struct git_checkout *git, const char *name,
+                                 const char *relative)
 {
     if (git->has_git_failed)
         return strcmp(name, ".git") == 0;
@@ -183,7 +185,7 @@ static bool is_hidden(const struct checkout *git, const char *name, const char *
 }
 
 /* Returns why a directory entry is skipped, or NULL if it should be read. */
-static const char *skip_reason(const struct tree_walk *w, const struct checkout *git,
+static const char *skip_reason(const struct tree_walk *w, const struct git_checkout *git,
                                const char *path, const struct stat *st)
 {
     const char *name = strrchr(path, '/') + 1;
@@ -191,7 +193,7 @@ static const char *skip_reason(const struct tree_walk *w, const struct checkout 
 
     snprintf(relative, sizeof(relative), "%s%s", path + git->root_len,
              S_ISDIR(st->st_mode) ? "/" : "");
-    for (struct slice rest = w->excluded; rest.p != NULL;)
+    for (struct slice rest = w->exclude_patterns; rest.p != NULL;)
         if (matches_exclude(w, slice_trim(slice_split(rest, ',', &rest)), path))
             return "it matches --exclude";
     if (git_ignores(&git->files, relative))
@@ -200,15 +202,15 @@ static const char *skip_reason(const struct tree_walk *w, const struct checkout 
         return NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
-    if (is_hidden(git, name, relative))
+    if (is_skipped_as_hidden(git, name, relative))
         return "it is hidden";
     for (size_t i = 0; i < 2; i++)
-        if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)
+        if (st->st_dev == w->library_stats[i].st_dev && st->st_ino == w->library_stats[i].st_ino)
             return "it is the RFC library";
     return NULL;
 }
 
-static void query_git(struct tree_walk *w, const char *dir, struct checkout *out)
+static void query_git(struct tree_walk *w, const char *dir, struct git_checkout *out)
 {
     const enum di_err err = git_files_query(dir, &out->files);
     char clean[200], sentence[340];
@@ -229,13 +231,13 @@ static void query_git(struct tree_walk *w, const char *dir, struct checkout *out
  * directory, or NULL if the user named this one.
  */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void read_directory(struct tree_walk *w, const char *dir, const struct checkout *outer)
+static void read_directory(struct tree_walk *w, const char *dir, const struct git_checkout *outer)
 {
     struct dirent **names = NULL;
     const char *slash = dir[strlen(dir) - 1] == '/' ? "" : "/";
-    struct checkout own = {.root_len = strlen(dir) + strlen(slash)};
+    struct git_checkout own = {.root_len = strlen(dir) + strlen(slash)};
     const bool is_checkout = w->should_query_git && git_is_checkout(dir, outer == NULL);
-    const struct checkout *git = is_checkout || outer == NULL ? &own : outer;
+    const struct git_checkout *git = is_checkout || outer == NULL ? &own : outer;
     const int count = scandir(dir, &names, NULL, alphasort);
 
     if (outer == NULL)
@@ -270,7 +272,7 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct ch
 }
 
 enum cli_exit source_files_read(const struct cmd_context *context, struct events *e,
-                                source_file_fn *visit, void *arg, struct source_counts *counts)
+                                source_file_fn *visit, void *arg, struct source_file_counts *counts)
 {
     const struct options *o = context->options;
     struct tree_walk w = {.events = e,
@@ -279,12 +281,12 @@ enum cli_exit source_files_read(const struct cmd_context *context, struct events
                           .should_query_git = !options_flag(o, OPT_NO_IGNORE)};
 
     if (options_text(o, OPT_EXCLUDE) != NULL)
-        w.excluded = slice_of(options_text(o, OPT_EXCLUDE));
-    (void)stat(context->library, &w.libraries[0]);
+        w.exclude_patterns = slice_of(options_text(o, OPT_EXCLUDE));
+    (void)stat(context->library, &w.library_stats[0]);
     if (context->second_library != NULL)
-        (void)stat(context->second_library, &w.libraries[1]);
-    buf_init(&w.bytes, TEXT_MAX);
-    buf_init(&w.text, TEXT_MAX);
+        (void)stat(context->second_library, &w.library_stats[1]);
+    buf_init(&w.raw_bytes, TEXT_MAX);
+    buf_init(&w.decoded_text, TEXT_MAX);
     for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {
         const char *path = o->args[i];
         struct stat st;
@@ -297,8 +299,8 @@ enum cli_exit source_files_read(const struct cmd_context *context, struct events
         else
             read_file(&w, path, 0);
     }
-    buf_fini(&w.text);
-    buf_fini(&w.bytes);
+    buf_fini(&w.decoded_text);
+    buf_fini(&w.raw_bytes);
     *counts = w.counts;
-    return w.code;
+    return w.exit_code;
 }

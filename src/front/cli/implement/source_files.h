@@ -7,9 +7,9 @@
 /* Receives the text of one file. The path of standard input is "-". */
 typedef void source_file_fn(void *arg, const char *path, const char *text);
 
-struct source_counts {
-    size_t read;
-    size_t skipped; /* a skipped directory counts as one */
+struct source_file_counts {
+    size_t read_count;
+    size_t skipped_count; /* a skipped directory counts as one */
 };
 
 /*
@@ -20,7 +20,7 @@ struct source_counts {
  * the walk continues, and the result is CLI_EXIT_OPEN. A signal stops the walk.
  */
 enum cli_exit source_files_read(const struct cmd_context *context, struct events *e,
-                                source_file_fn *visit, void *arg, struct source_counts *counts)
+                                source_file_fn *visit, void *arg, struct source_file_counts *counts)
     DI_MUST_CHECK;
 
 #endif

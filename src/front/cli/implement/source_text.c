@@ -42,7 +42,7 @@ bool source_is_binary(struct slice s)
     return false;
 }
 
-static void decode(struct slice s, struct buf *out)
+static void decode_wide_text(struct slice s, struct buf *out)
 {
     const bool is_big_endian = slice_starts_with(s, UTF32_BE_BOM);
 
@@ -70,7 +70,7 @@ const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
 
         text = scratch;
         buf_clear(text);
-        decode(buf_slice(bytes), text);
+        decode_wide_text(buf_slice(bytes), text);
         for (size_t i = 0; i < text->len; i++)
             if (text->data[i] != '\0')
                 text->data[len++] = text->data[i];
