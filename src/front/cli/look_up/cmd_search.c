@@ -18,7 +18,7 @@
 
 struct search_command {
     struct search_request request;
-    enum cli_exit code;
+    enum cli_exit exit_code;
 };
 
 /* ---- for pipes and files --------------------------------------------------------------------- */
@@ -108,7 +108,7 @@ static size_t rows_needed(size_t bytes)
     return (bytes + output_columns() - 1) / output_columns();
 }
 
-/* Returns the terminal rows available for hits, or SIZE_MAX if the user has set a limit. */
+/* Returns the terminal rows available for hits, or SIZE_MAX if the user has set --limit. */
 static size_t rows_for_hits(struct lookup_session *session, const struct search_results *r,
                             const struct lookup_gaps *gaps)
 {
@@ -118,7 +118,7 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
     const size_t same = strlen(events_same_options(session->events, "p2pdi read").text);
     const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +
                              (r->count > 1 ? strlen(" Use -n 10 to list more.") : 0);
-    if (same > 0) /* the repeated options may wrap the last line */
+    if (same > 0) /* the reminder to repeat options may wrap the last line */
         reserved += rows_needed(last_line + same) - 1;
     if (gaps->is_standing_unknown)
         reserved += rows_needed(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
@@ -159,13 +159,14 @@ static enum di_err run_search(struct lookup_session *session, void *arg)
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
-            s->code = lookup_session_fail_absent(session, results.unsearched_rfc, results.absence);
+            s->exit_code =
+                lookup_session_fail_absent(session, results.unsearched_rfc, results.absence);
         else if (results.count == 0)
-            s->code = lookup_session_fail_not_found(session, &gaps, what);
+            s->exit_code = lookup_session_fail_not_found(session, &gaps, what);
         else if (session->events->json || output_columns() == 0)
-            s->code = print_hits(session->events, &results);
+            s->exit_code = print_hits(session->events, &results);
         else
-            s->code = print_hits_to_terminal(session, &results, &gaps);
+            s->exit_code = print_hits_to_terminal(session, &results, &gaps);
         if (results.remark[0] != '\0' && !is_absent)
             events_notice(session->events, results.remark);
         lookup_session_add_gaps(session, &gaps);
@@ -202,5 +203,5 @@ enum cli_exit cmd_search(struct cmd_context *w, struct events *e)
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searchable",
                            "nothing found");
     enum cli_exit code = lookup_session_run(w, e, run_search, &s);
-    return code != CLI_EXIT_OK ? code : s.code;
+    return code != CLI_EXIT_OK ? code : s.exit_code;
 }

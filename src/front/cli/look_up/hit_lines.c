@@ -27,23 +27,24 @@ struct row_writer {
     struct buf *out;
     const struct search_query *query;
     int cells_left; /* in the current row */
-    size_t rows;
+    size_t row_count;
 };
 
-enum quote { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_SNIPPET };
+enum quote_extent { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_SNIPPET };
 
 /* How much of a hit is shown. */
 struct hit_layout {
     size_t snippet_rows;
-    bool has_further_sections;           /* also list the sections after the best one */
-    enum quote quotes[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
+    bool has_further_sections; /* also list the sections after the best one */
+    enum quote_extent
+        quote_extents[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
 };
 
 static void end_row(struct row_writer *s)
 {
     buf_append_char(s->out, '\n');
     s->cells_left = (int)output_columns();
-    s->rows++;
+    s->row_count++;
 }
 
 /* Appends the text, highlighting the query terms. The text must fit in the row. */
@@ -106,7 +107,7 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
     for (size_t i = 0; hit->is_obsolete && i < hit->current_count; i++)
         n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see RFC " : ", ",
                       hit->current[i]);
-    /* with the gap before the first attribute, this forms the margin */
+    /* This gap and the one before the first attribute add up to the margin. */
     buf_append_str(s->out, GAP);
     s->cells_left -= (int)strlen(GAP);
     append_cell(s, GAP, OUTPUT_ERROR, false, hit->is_unchecked ? "unchecked" : "");
@@ -137,7 +138,7 @@ static void append_snippet(struct row_writer *s, const char *text, size_t rows)
     }
 }
 
-static void append_updates(struct row_writer *s, const struct hit_section *section)
+static void append_update_notes(struct row_writer *s, const struct hit_section *section)
 {
     char text[HIT_UPDATES_SIZE];
 
@@ -162,7 +163,7 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
     append_attributes(s, hit);
     for (size_t i = 0; i < hit->section_count; i++) {
         const struct hit_section *section = &hit->sections[i];
-        const bool is_truncated = layout.quotes[i] == QUOTE_NONE;
+        const bool is_truncated = layout.quote_extents[i] == QUOTE_NONE;
         const struct slice best = {section->text + section->best.offset, section->best.len};
         char sentence[HIT_TEXT_SIZE];
 
@@ -173,14 +174,14 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
             append_cell(s, GAP, OUTPUT_DIM, true, is_truncated ? best.p : "");
             end_row(s);
         }
-        if (layout.quotes[i] == QUOTE_SENTENCE &&
+        if (layout.quote_extents[i] == QUOTE_SENTENCE &&
             text_sanitise(sentence, sizeof(sentence), best) > 0)
             append_snippet(s, sentence, HIT_TEXT_SIZE);
         else if (!is_truncated)
             append_snippet(s, section->text, HIT_TEXT_SIZE);
         else if (i == 0)
             append_snippet(s, best.p, layout.snippet_rows);
-        append_updates(s, section);
+        append_update_notes(s, section);
     }
 }
 
@@ -194,18 +195,18 @@ static size_t count_rows(struct row_writer s, const struct search_hit *hit,
     s = (struct row_writer){&lines, s.query, s.cells_left, 1};
     append_hit(&s, hit, layout);
     buf_fini(&lines);
-    return s.rows;
+    return s.row_count;
 }
 
 /* The sections that plan_quotes has tried to fit, and the one to try next. */
 struct quote_cursor {
     bool is_tried[ANSWER_HITS][HIT_SECTIONS_MAX];
-    size_t hit, section;
+    size_t hit_index, section_index;
 };
 
 /*
  * Moves the cursor to the untried section with the best score. The candidates are all sections of
- * the quoted hits, and the first section of the next hit. Returns false if none is left.
+ * the hits already quoted, and the first section of the next hit. Returns false if none is left.
  */
 static bool choose_next_section(struct quote_cursor *c, const struct search_results *r,
                                 const struct hit_layout layouts[ANSWER_HITS])
@@ -214,7 +215,7 @@ static bool choose_next_section(struct quote_cursor *c, const struct search_resu
 
     for (size_t h = 0; h < ANSWER_HITS && h < r->count; h++) {
         const struct search_hit *hit = &r->hits[h];
-        const bool is_quoted = layouts[h].quotes[0] != QUOTE_NONE;
+        const bool is_quoted = layouts[h].quote_extents[0] != QUOTE_NONE;
         const size_t candidates = is_quoted ? hit->section_count : 1;
 
         for (size_t i = 0; i < candidates; i++) {
@@ -222,14 +223,14 @@ static bool choose_next_section(struct quote_cursor *c, const struct search_resu
 
             if (!c->is_tried[h][i] && score > best) {
                 best = score;
-                c->hit = h;
-                c->section = i;
+                c->hit_index = h;
+                c->section_index = i;
             }
         }
         if (!is_quoted)
             break;
     }
-    return !c->is_tried[c->hit][c->section];
+    return !c->is_tried[c->hit_index][c->section_index];
 }
 
 /*
@@ -237,20 +238,20 @@ static bool choose_next_section(struct quote_cursor *c, const struct search_resu
  * all earlier hits are, and a further section only if the hit's first section is.
  */
 static void plan_quotes(const struct row_writer *s, const struct search_results *r, size_t rows,
-                        enum quote quote, struct hit_layout layouts[ANSWER_HITS])
+                        enum quote_extent quote, struct hit_layout layouts[ANSWER_HITS])
 {
     struct quote_cursor c = {0};
 
     do {
-        const struct hit_layout before = layouts[c.hit];
+        const struct hit_layout before = layouts[c.hit_index];
         size_t taken = 0;
 
-        c.is_tried[c.hit][c.section] = true;
-        layouts[c.hit].quotes[c.section] = quote;
-        for (size_t h = 0; h < ANSWER_HITS && layouts[h].quotes[0] != QUOTE_NONE; h++)
+        c.is_tried[c.hit_index][c.section_index] = true;
+        layouts[c.hit_index].quote_extents[c.section_index] = quote;
+        for (size_t h = 0; h < ANSWER_HITS && layouts[h].quote_extents[0] != QUOTE_NONE; h++)
             taken += count_rows(*s, &r->hits[h], layouts[h]);
         if (taken - 1 > rows) /* no empty row follows the last hit */
-            layouts[c.hit] = before;
+            layouts[c.hit_index] = before;
     } while (choose_next_section(&c, r, layouts));
 }
 
@@ -270,11 +271,11 @@ size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t 
     for (size_t i = 0; i < r->count; i++) {
         struct hit_layout layout = i == 0 ? best : other;
 
-        if (i < ANSWER_HITS && planned[i].quotes[0] != QUOTE_NONE)
+        if (i < ANSWER_HITS && planned[i].quote_extents[0] != QUOTE_NONE)
             layout = planned[i];
-        else if (s.rows + count_rows(s, &r->hits[i], layout) - (i == 0 ? 1 : 0) > rows)
+        else if (s.row_count + count_rows(s, &r->hits[i], layout) - (i == 0 ? 1 : 0) > rows)
             layout = (struct hit_layout){.snippet_rows = 1};
-        if (i > 0 && s.rows + count_rows(s, &r->hits[i], layout) > rows)
+        if (i > 0 && s.row_count + count_rows(s, &r->hits[i], layout) > rows)
             return i;
         if (i > 0)
             end_row(&s);
