@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-static void format_json(struct buf *out, const struct events *e, const struct daemon *d)
+static void format_daemon_json(struct buf *out, const struct events *e, const struct daemon *d)
 {
     char host[ADDR_HOST_SIZE];
 
@@ -29,7 +29,7 @@ static void format_json(struct buf *out, const struct events *e, const struct da
     event_json_end(out);
 }
 
-static void format_text(struct buf *out, const struct daemon *d)
+static void format_daemon_text(struct buf *out, const struct daemon *d)
 {
     if (d->is_compatible)
         buf_printf(out, "%-6u  %-6s  %s\n", (unsigned)d->addr.port, d->is_rs ? "server" : "peer",
@@ -49,9 +49,9 @@ static enum cli_exit list_daemons(struct events *e, const struct daemons *all)
         buf_append_str(&out, "port    what    directory\n");
     for (size_t i = 0; i < all->count; i++)
         if (e->json)
-            format_json(&out, e, &all->list[i]);
+            format_daemon_json(&out, e, &all->list[i]);
         else
-            format_text(&out, &all->list[i]);
+            format_daemon_text(&out, &all->list[i]);
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
     if (code == CLI_EXIT_OK && !e->json)
@@ -106,8 +106,8 @@ static enum cli_exit show_daemon(const struct options *o, struct events *e, cons
 }
 
 /* Shows the only running peer or server. If there are several, or with --json, lists them. */
-static enum cli_exit show_or_list(const struct options *o, struct events *e,
-                                  const struct daemons *all)
+static enum cli_exit show_or_list_daemons(const struct options *o, struct events *e,
+                                          const struct daemons *all)
 {
     if (all->count == 0)
         return fail_no_daemon(o, e, all);
@@ -162,7 +162,7 @@ enum cli_exit cmd_top(struct cmd_context *w, struct events *e)
     if (err != DI_OK)
         code = events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "top");
     else if (o->arg_count == 0)
-        code = show_or_list(o, e, &all);
+        code = show_or_list_daemons(o, e, &all);
     else if (d != NULL)
         code = show_daemon(o, e, d);
     else

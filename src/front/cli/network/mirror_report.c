@@ -20,9 +20,9 @@
 /* Interval between progress messages, and between checks while RFCs remain missing. */
 #define PROGRESS_INTERVAL_US (10 * CLOCK_US_PER_S)
 
-enum phase { PHASE_WORKING, PHASE_INCOMPLETE, PHASE_COMPLETE };
+enum mirror_phase { PHASE_WORKING, PHASE_INCOMPLETE, PHASE_COMPLETE };
 
-static const char *plural(size_t count)
+static const char *plural_suffix(size_t count)
 {
     return count == 1 ? "" : "s";
 }
@@ -31,7 +31,7 @@ static void append_missing(struct buf *out, const struct mirror_status *s)
 {
     const char *gap = " ";
     if (s->missing > 0) {
-        buf_printf(out, " %zu RFC%s (", s->missing, plural(s->missing));
+        buf_printf(out, " %zu RFC%s (", s->missing, plural_suffix(s->missing));
         for (size_t i = 0; i < s->range_count && i < MIRROR_RANGES_MAX; i++) {
             buf_printf(out, "%s%u", i > 0 ? ", " : "", s->ranges[i].first);
             if (s->ranges[i].last != s->ranges[i].first)
@@ -52,15 +52,15 @@ static void append_skipped(struct buf *out, const struct mirror_status *s)
 {
     if (s->skipped > 0)
         buf_printf(out, "; skipped %zu generated sample document%s", s->skipped,
-                   plural(s->skipped));
+                   plural_suffix(s->skipped));
 }
 
 /*
  * Appends the rest of a sentence that begins with "the mirror". With --trust and without
  * --unlisted, only the signed list decides what the mirror should have.
  */
-static enum phase describe_mirror(const struct mirror_status *s, bool accepts_unlisted,
-                                  struct buf *out)
+static enum mirror_phase describe_mirror(const struct mirror_status *s, bool accepts_unlisted,
+                                         struct buf *out)
 {
     const bool needs_peers = !s->uses_signed_list || accepts_unlisted;
     char date[SUMS_DATE_SIZE];
@@ -71,12 +71,13 @@ static enum phase describe_mirror(const struct mirror_status *s, bool accepts_un
     }
     if (s->is_paused && s->pending > 0) {
         buf_printf(out, "still has %zu RFC%s to download, but is paused", s->pending,
-                   plural(s->pending));
+                   plural_suffix(s->pending));
         return PHASE_INCOMPLETE;
     }
     if (s->is_busy || (s->has_unqueried && (needs_peers || s->serial == 0))) {
         if (s->pending > 0)
-            buf_printf(out, "still has %zu RFC%s to download", s->pending, plural(s->pending));
+            buf_printf(out, "still has %zu RFC%s to download", s->pending,
+                       plural_suffix(s->pending));
         else
             buf_append_str(out, "is checking which RFCs are available");
         return PHASE_WORKING;
@@ -91,17 +92,17 @@ static enum phase describe_mirror(const struct mirror_status *s, bool accepts_un
             buf_printf(out, " from the signed list dated %s", date);
     } else if (needs_peers && s->silent_peers > 0) {
         buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent_peers,
-                   plural(s->silent_peers), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+                   plural_suffix(s->silent_peers), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
     } else if (needs_peers && (!s->has_response || s->held == 0)) {
         buf_printf(out, "has %zu RFC%s and is waiting for a peer that offers RFCs as text files",
-                   s->held, plural(s->held));
+                   s->held, plural_suffix(s->held));
         append_skipped(out, s);
     } else {
         if (needs_peers)
             buf_append_str(out, "has everything that the peers offer");
         else
             buf_printf(out, "has everything in the signed list dated %s", date);
-        buf_printf(out, ": %zu RFC%s", s->held, plural(s->held));
+        buf_printf(out, ": %zu RFC%s", s->held, plural_suffix(s->held));
         append_skipped(out, s);
         return PHASE_COMPLETE;
     }
@@ -109,7 +110,7 @@ static enum phase describe_mirror(const struct mirror_status *s, bool accepts_un
 }
 
 static void print_status(const struct mirror_report *r, const struct mirror_status *s,
-                         enum phase phase, const char *sentence)
+                         enum mirror_phase phase, const char *sentence)
 {
     struct buf line;
 
@@ -142,19 +143,19 @@ static void save_status(const struct mirror_report *r, const char *sentence,
 }
 
 /*
- * Sleeps for POLL_INTERVAL_US, then until an event or until_us. Returns false if the thread must
- * exit.
+ * Sleeps for POLL_INTERVAL_US, then waits for an event or for the deadline `until_us`. Returns
+ * false if the thread must exit.
  */
 static bool wait_for_event(struct mirror_report *r, int64_t until_us)
 {
     const int64_t soonest_us = clock_mono_us() + POLL_INTERVAL_US;
 
     lock_acquire(&r->lock);
-    while (!r->should_stop && cond_wait_until(&r->wake, &r->lock, soonest_us))
+    while (!r->should_stop && cond_wait_until(&r->wake_cond, &r->lock, soonest_us))
         continue;
     while (!r->should_stop && !r->has_event && until_us == INT64_MAX)
-        cond_wait(&r->wake, &r->lock);
-    while (!r->should_stop && !r->has_event && cond_wait_until(&r->wake, &r->lock, until_us))
+        cond_wait(&r->wake_cond, &r->lock);
+    while (!r->should_stop && !r->has_event && cond_wait_until(&r->wake_cond, &r->lock, until_us))
         continue;
     r->has_event = false;
     const bool should_continue = !r->should_stop;
@@ -177,7 +178,8 @@ static void queue_report_main(void *arg)
                            "waiting for the library to become available");
         else if (s.pending > 0)
             (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s", s.pending,
-                           plural(s.pending), s.load.paused != 0 ? "; downloads are paused" : "");
+                           plural_suffix(s.pending),
+                           s.load.paused != 0 ? "; downloads are paused" : "");
         save_status(r, sentence, saved);
     }
 }
@@ -196,7 +198,7 @@ static void mirror_report_main(void *arg)
         const int64_t now_us = clock_mono_us();
         peer_mirror_status(r->own_peer->peer, &s);
         buf_clear(&text);
-        const enum phase phase =
+        const enum mirror_phase phase =
             describe_mirror(&s, options_flag(r->context->options, OPT_UNLISTED), &text);
         const struct slice sentence = buf_slice(&text);
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
@@ -226,7 +228,7 @@ void mirror_report_init(struct mirror_report *r, const struct cmd_context *w, st
 {
     *r = (struct mirror_report){.context = w, .events = e};
     lock_init(&r->lock);
-    cond_init(&r->wake);
+    cond_init(&r->wake_cond);
 }
 
 void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool is_mirror)
@@ -242,7 +244,7 @@ void mirror_report_notify(struct mirror_report *r)
 {
     lock_acquire(&r->lock);
     if (!r->has_event)
-        cond_signal(&r->wake);
+        cond_signal(&r->wake_cond);
     r->has_event = true;
     lock_release(&r->lock);
 }
@@ -251,7 +253,7 @@ void mirror_report_stop(struct mirror_report *r)
 {
     lock_acquire(&r->lock);
     r->should_stop = true;
-    cond_signal(&r->wake);
+    cond_signal(&r->wake_cond);
     lock_release(&r->lock);
     thread_join(&r->thread);
     if (r->is_mirror)
@@ -260,6 +262,6 @@ void mirror_report_stop(struct mirror_report *r)
 
 void mirror_report_fini(struct mirror_report *r)
 {
-    cond_fini(&r->wake);
+    cond_fini(&r->wake_cond);
     lock_fini(&r->lock);
 }

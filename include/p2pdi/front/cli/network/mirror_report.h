@@ -17,7 +17,7 @@ struct mirror_report {
     struct thread thread;
 
     struct lock lock; /* guards the fields below */
-    struct cond wake;
+    struct cond wake_cond;
     bool has_event, should_stop;
 };
 
