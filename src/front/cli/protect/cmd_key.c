@@ -25,8 +25,8 @@
 struct key_command {
     struct events *events;
     const char *path;
-    char resolved_path[PATH_MAX]; /* `path` resolved, so that writing preserves a symlink */
-    const char *name;             /* the name of the key to drop */
+    char resolved_path[PATH_MAX]; /* the real path, so that writing preserves a symlink */
+    const char *name_to_drop;
     struct key_list list;
 };
 
@@ -161,7 +161,7 @@ static enum cli_exit fail_no_key(const struct key_command *k)
         "there is no key in %.200s", k->path);
 }
 
-static enum cli_exit run_names(struct key_command *k)
+static enum cli_exit run_list_names(struct key_command *k)
 {
     print_keys(k->events, &k->list, KEY_OUTPUT_NAMES);
     return k->list.count > 0 ? CLI_EXIT_OK : fail_no_key(k);
@@ -278,7 +278,7 @@ static enum cli_exit run_add(struct key_command *k)
  * Warns about files next to the key file that still contain the dropped key. They are not deleted:
  * an editor or an earlier release may have left them, but so may the user.
  */
-static void warn_about_copies(const struct key_command *k)
+static void warn_about_key_copies(const struct key_command *k)
 {
     char pattern[2 * PATH_MAX], why[KEY_WHY_SIZE];
     size_t len = 0;
@@ -295,7 +295,7 @@ static void warn_about_copies(const struct key_command *k)
         return;
     for (size_t i = 0; i < found.gl_pathc; i++)
         if (key_list_load(found.gl_pathv[i], &copy, why) == DI_OK &&
-            key_list_find(&copy, slice_of(k->name)) != NULL)
+            key_list_find(&copy, slice_of(k->name_to_drop)) != NULL)
             log_write(LOG_WARN,
                       "%.200s still contains the removed key; delete the file unless you need it",
                       found.gl_pathv[i]);
@@ -304,7 +304,7 @@ static void warn_about_copies(const struct key_command *k)
 
 static enum cli_exit run_drop(struct key_command *k)
 {
-    const struct key *found = key_list_find(&k->list, slice_of(k->name));
+    const struct key *found = key_list_find(&k->list, slice_of(k->name_to_drop));
 
     if (found == NULL)
         return events_fail(k->events, CLI_EXIT_USAGE, "run `p2pdi key` to list the key names", "",
@@ -318,12 +318,12 @@ static enum cli_exit run_drop(struct key_command *k)
     enum cli_exit code = save_keys(k);
 
     if (code == CLI_EXIT_OK)
-        events_info(k->events, "removed key %s: %s", k->name,
+        events_info(k->events, "removed key %s: %s", k->name_to_drop,
                     k->list.count > 0 ? "running p2pdi processes will close connections that use it"
                                       : "no keys remain, so p2pdi will accept connections from "
                                         "anyone the next time it starts");
     if (code == CLI_EXIT_OK)
-        warn_about_copies(k);
+        warn_about_key_copies(k);
     return code;
 }
 
@@ -335,7 +335,7 @@ static const struct subcommand {
     enum cli_exit (*run)(struct key_command *k);
     const char *usage_error; /* the message for a wrong number of arguments */
 } subcommands[] = {
-    {"", 0, run_names, "the subcommand is empty"},
+    {"", 0, run_list_names, "the subcommand is empty"},
     {"new", 1, run_new, "`key new` takes no arguments; keys are always generated randomly"},
     {"add", 1, run_add,
      "enter the key at the prompt, not on the command line, where other users could see it"},
@@ -366,7 +366,7 @@ enum cli_exit cmd_key(struct cmd_context *w, struct events *e)
                            "no key file is configured");
     if (realpath(k.path, k.resolved_path) == NULL)
         snprintf(k.resolved_path, sizeof(k.resolved_path), "%s", k.path);
-    k.name = o->arg_count > 1 ? o->args[1] : NULL;
+    k.name_to_drop = o->arg_count > 1 ? o->args[1] : NULL;
 
     enum di_err err = key_list_load(k.path, &k.list, why);
 

@@ -32,8 +32,8 @@ static void set_key_problem(const struct sign_key *key, const char *why, const c
 }
 
 /* Describes a failure, and advises running `command` on the key file. */
-static void fail_with_fix(const struct sign_key *key, const char *why, const char *command,
-                          struct problem *p)
+static void fail_with_fix_command(const struct sign_key *key, const char *why, const char *command,
+                                  struct problem *p)
 {
     set_key_problem(key, why, "", p);
     problem_hint(p, "%s %s", command, shell_quote_path(key->path, "FILE").text);
@@ -64,7 +64,7 @@ bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
     if (errno == ENOENT)
         fail_needs_other_key(key, strerror(errno), p);
     else
-        fail_with_fix(key, strerror(errno), "ls -l", p);
+        fail_with_fix_command(key, strerror(errno), "ls -l", p);
     return false;
 }
 
@@ -92,9 +92,10 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
     const struct slice head = {seen.head, seen.head_len}; /* readable even if the file is UTF-16 */
 
     if (S_ISDIR(st.st_mode))
-        fail_with_fix(key, "it is a directory, but --with requires a key file", "ls", p);
+        fail_with_fix_command(key, "it is a directory, but --with requires a key file", "ls", p);
     else if (contains(head, "PuTTY-User-Key-File"))
-        fail_with_fix(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
+        fail_with_fix_command(key, "it is in PuTTY's format",
+                              "puttygen -O private-openssh-new -o FILE", p);
     else if (contains(head, "ssh-ed25519 "))
         set_key_problem(
             key, "it is a public key, and no SSH agent could sign with it",
@@ -106,13 +107,13 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
                                  : "it is not a private key in OpenSSH format",
                              p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-        fail_with_fix(key, "other users can read or modify it", "chmod 600", p);
+        fail_with_fix_command(key, "other users can read or modify it", "chmod 600", p);
     else if (memchr(raw.p, '\0', raw.n) != NULL)
-        fail_with_fix(key, "it was saved as UTF-16", "dos2unix", p);
+        fail_with_fix_command(key, "it was saved as UTF-16", "dos2unix", p);
     else if (contains(raw, "\r"))
-        fail_with_fix(key, "it has CRLF line endings", "dos2unix", p);
+        fail_with_fix_command(key, "it has CRLF line endings", "dos2unix", p);
     else if (contains(raw, "\xef\xbb\xbf"))
-        fail_with_fix(key, "it has a byte order mark", "dos2unix", p);
+        fail_with_fix_command(key, "it has a byte order mark", "dos2unix", p);
     else if (contains(head, UNENCRYPTED_KEY_PREFIX))
         set_key_problem(
             key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
@@ -125,7 +126,7 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
 
 /* ---- ssh-keygen ------------------------------------------------------------------------------ */
 
-/* Runs ssh-keygen, leaving it the terminal to prompt for a passphrase. Returns true on success. */
+/* Runs ssh-keygen, which may prompt for a passphrase on the terminal. Returns true on success. */
 static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct problem *p)
 {
     const char *const words[] = {"ssh-keygen", "-q",      "-Y", "sign", "-n", SUMS_NAMESPACE,
