@@ -27,7 +27,7 @@ static size_t count_with_name(const struct experiment_computer *list, size_t cou
 }
 
 /* Is guest i of list `a` missing from list `b`? Several guests may have the same name. */
-static bool is_missing(const struct guest_list *a, size_t i, const struct guest_list *b)
+static bool is_guest_missing(const struct guest_list *a, size_t i, const struct guest_list *b)
 {
     const char *name = a->computers[i].name;
 
@@ -41,12 +41,12 @@ static void report_guest_changes(struct events *e, const struct guest_list *befo
     size_t present = 1 + before->count;
 
     for (size_t i = 0; i < before->count; i++) {
-        if (is_missing(before, i, now))
+        if (is_guest_missing(before, i, now))
             events_info(e, "%s has left (%zu of %zu computers present)", before->computers[i].name,
                         --present, machines);
     }
     for (size_t i = 0; i < now->count; i++) {
-        if (is_missing(now, i, before))
+        if (is_guest_missing(now, i, before))
             events_info(e, "%s has joined (%zu of %zu computers present)", now->computers[i].name,
                         ++present, machines);
     }
@@ -88,8 +88,8 @@ static void print_invitation(struct experiment_runner *runner, size_t machines, 
                 machines);
 }
 
-bool classroom_wait(struct experiment_runner *runner, size_t machines, struct events *e,
-                    struct input *in)
+bool classroom_wait_for_guests(struct experiment_runner *runner, size_t machines, struct events *e,
+                               struct input *in)
 {
     struct guest_list guests = {0};
     enum input_event ev = INPUT_TIMEOUT;

@@ -14,14 +14,14 @@
  * Prints the command to run on the other computers, and reports each one that joins or leaves.
  * Waits until `machines` computers have joined, or for Enter. Returns false after a signal.
  */
-bool classroom_wait(struct experiment_runner *runner, size_t machines, struct events *e,
-                    struct input *in);
+bool classroom_wait_for_guests(struct experiment_runner *runner, size_t machines, struct events *e,
+                               struct input *in);
 /* Reports each computer that the others can reach only through tunnels. */
 void classroom_report_tunnelled(const struct experiment_progress *p, struct events *e);
 /*
  * A "fair" repeat uses an upload rate so low that neither tunnels nor Wi-Fi limit the peers. If it
- * needs a different document size, this writes its command line to x->fair.command. `o` holds the
- * leader's options.
+ * needs a different document size, this writes its command line to x->fair_repeat.command. `o`
+ * holds the leader's options.
  */
 void classroom_format_fair_command(const struct options *o, struct experiment *x);
 /*

@@ -28,15 +28,15 @@ struct experiment_session {
     struct experiment_runner *runner;
     char why[DI_LONG_WHY_SIZE];
     char last_step[REPORT_STEP_SIZE]; /* the last progress step printed */
-    char fair_up[32];                 /* the --up rate of a repeat, such as "500k", or "" */
+    char fair_up_rate_text[32];       /* the --up rate of a repeat, such as "500k", or "" */
     bool has_printed_estimate;        /* for the current attempt */
     bool has_joined;
-    bool tmpdir_failed;  /* the temporary directory could not be created */
-    bool wants_own_peer; /* the user wants to try their own peer after the demo */
+    bool has_tmpdir_failed; /* the temporary directory could not be created */
+    bool wants_own_peer;    /* the user wants to try their own peer after the demo */
 };
 
 /* Draws a progress bar for each peer, as many as fit in the terminal. */
-static void draw_bars(struct events *e, const struct experiment_progress *progress)
+static void draw_progress_bars(struct events *e, const struct experiment_progress *progress)
 {
     struct buf text;
     size_t columns = 0, rows = 0;
@@ -67,7 +67,7 @@ static void show_progress(void *arg, const struct experiment_progress *progress)
         strcmp(step, s->last_step) != 0)
         classroom_report_tunnelled(progress, s->events);
     if (progress_is_supported())
-        draw_bars(s->events, progress);
+        draw_progress_bars(s->events, progress);
     else if (strcmp(step, s->last_step) != 0)
         events_info(s->events, "%s", step);
     memcpy(s->last_step, step, sizeof(step));
@@ -95,7 +95,10 @@ static enum cli_exit exit_code_for(enum di_err err)
     }
 }
 
-/* Sets a hint about the temporary directory (experiment/workspace.c) if that is full, missing or read-only. */
+/*
+ * Sets a hint about the temporary directory (experiment/workspace.c) if it is full, missing or
+ * read-only.
+ */
 static void set_temp_directory_hint(const struct experiment_session *s, enum di_err err,
                                     struct problem *p)
 {
@@ -108,7 +111,7 @@ static void set_temp_directory_hint(const struct experiment_session *s, enum di_
     if (err == DI_NO_SPACE || strstr(s->why, EXPERIMENT_STORE_FAILED) != NULL)
         problem_hint(p, "check the free space with `df -h %s`, or run `TMPDIR=OTHER-DIR p2pdi %s`",
                      shell_quote_path(dir, "DIR").text, command);
-    else if (err == DI_READ_ONLY || s->tmpdir_failed)
+    else if (err == DI_READ_ONLY || s->has_tmpdir_failed)
         problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
     else
         problem_hint(p, "p2pdi %s --help", command);
@@ -145,7 +148,7 @@ static enum cli_exit open_runner(struct experiment_session *s, struct experiment
     cfg->size_bytes = options_number(o, OPT_SIZE);
     cfg->up_bps = options_number(o, OPT_UP);
 
-    enum di_err err = experiment_open(cfg, &s->runner, &s->tmpdir_failed, s->why);
+    enum di_err err = experiment_open(cfg, &s->runner, &s->has_tmpdir_failed, s->why);
 
     if (err == DI_NOT_FOUND && options_text(o, OPT_RFCS) != NULL)
         unusable_report(s->events, cfg->rfc_dir);
@@ -226,36 +229,36 @@ static void print_partial_report(struct events *e, const struct experiment *x, b
         print_report(e, x, is_demo);
 }
 
-static enum cli_exit fail_report(struct events *e, const char *why)
+static enum cli_exit fail_report_write(struct events *e, const char *why)
 {
     return events_fail(e, CLI_EXIT_OPEN, "p2pdi experiment --out DIR", why,
                        "cannot write the report");
 }
 
 /*
- * Writes the report into --out. An incomplete attempt (attempt > 0) and a repeat at a lower upload
- * rate each get a subdirectory.
+ * Writes the report into the --out directory. An incomplete attempt (`attempt` > 0) and a repeat at
+ * a lower upload rate each get a subdirectory.
  */
 static enum cli_exit write_report(struct experiment_session *s, const struct experiment *x,
-                                  unsigned run_attempt)
+                                  unsigned attempt)
 {
     const char *out = options_text(s->options, OPT_OUT);
     char dir[PATH_MAX], kept[PATH_MAX], why[DI_LONG_WHY_SIZE];
 
     if (out == NULL)
         return CLI_EXIT_OK;
-    if (run_attempt > 0)
-        snprintf(dir, sizeof(dir), "%s/incomplete-%u", out, run_attempt);
-    else if (s->fair_up[0] != '\0')
-        snprintf(dir, sizeof(dir), "%s/up-%s", out, s->fair_up);
+    if (attempt > 0)
+        snprintf(dir, sizeof(dir), "%s/incomplete-%u", out, attempt);
+    else if (s->fair_up_rate_text[0] != '\0')
+        snprintf(dir, sizeof(dir), "%s/up-%s", out, s->fair_up_rate_text);
     else
         snprintf(dir, sizeof(dir), "%s", out);
     if (report_archive_previous(dir, kept, why) != DI_OK)
-        return fail_report(s->events, why);
+        return fail_report_write(s->events, why);
     if (kept[0] != '\0')
         events_info(s->events, "the previous report was moved to %s", kept);
     if (report_write(x, dir, why) != DI_OK)
-        return fail_report(s->events, why);
+        return fail_report_write(s->events, why);
     events_info(s->events,
                 "saved the report, tables and plots in %s; open report.html to view them", dir);
     return CLI_EXIT_OK;
@@ -263,7 +266,7 @@ static enum cli_exit write_report(struct experiment_session *s, const struct exp
 
 static bool offers_fair_repeat(const struct experiment_session *s, const struct experiment *x)
 {
-    return experiment_fair_up_bps(x) != 0 && s->fair_up[0] == '\0' && !s->events->json &&
+    return experiment_fair_up_bps(x) != 0 && s->fair_up_rate_text[0] == '\0' && !s->events->json &&
            s->events->level != EVENTS_QUIET && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
@@ -315,7 +318,8 @@ static enum cli_exit prepare_fair_repeat(struct experiment_session *s, const str
 
     if (err != DI_OK)
         return fail_experiment(s, err);
-    snprintf(s->fair_up, sizeof(s->fair_up), "%juk", (uintmax_t)experiment_fair_up_bps(x) / 1000);
+    snprintf(s->fair_up_rate_text, sizeof(s->fair_up_rate_text), "%juk",
+             (uintmax_t)experiment_fair_up_bps(x) / 1000);
     return CLI_EXIT_OK;
 }
 
@@ -328,7 +332,8 @@ static enum cli_exit lead_experiment(struct experiment_session *s, size_t machin
     input_init(&in, true);
     in.decoder.encoding = TEXT_ENCODING_BYTES; /* a lone Enter is too short to detect an encoding */
 
-    bool should_continue = machines <= 1 || classroom_wait(s->runner, machines, s->events, &in);
+    bool should_continue =
+        machines <= 1 || classroom_wait_for_guests(s->runner, machines, s->events, &in);
 
     if (!should_continue)
         snprintf(s->why, sizeof(s->why), "the leader cancelled the experiment");
@@ -400,7 +405,7 @@ static enum di_err join_once(struct experiment_session *s, bool *was_dropped)
     if (err != DI_OK)
         return err;
     signals_notify(on_signal, cfg.cancel);
-    err = experiment_join(&cfg, was_dropped, &s->tmpdir_failed, s->why);
+    err = experiment_join(&cfg, was_dropped, &s->has_tmpdir_failed, s->why);
     signals_notify(NULL, NULL);
     net_waker_free(cfg.cancel);
     return err;
@@ -442,7 +447,7 @@ static enum cli_exit join_experiment(struct experiment_session *s)
     if (!s->has_joined && joins_again)
         return events_fail(s->events, CLI_EXIT_INCOMPLETE, "", s->why,
                            "cannot rejoin the experiment");
-    if (!s->has_joined && !s->tmpdir_failed)
+    if (!s->has_joined && !s->has_tmpdir_failed)
         return events_fail(s->events, err == DI_ACCESS ? CLI_EXIT_USAGE : CLI_EXIT_INCOMPLETE,
                            join_hint(err, s->why), s->why, "cannot join %.*s", quote_len(host),
                            host.p);
@@ -477,7 +482,7 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
         return code;
     }
     if (dir != NULL && report_prepare_dir(dir, &made, s.why) != DI_OK)
-        return fail_report(e, s.why);
+        return fail_report_write(e, s.why);
     code = open_runner(&s, &cfg);
     if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
         events_info(
