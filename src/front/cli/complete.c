@@ -61,7 +61,7 @@ static enum di_err suggest_locations(struct lookup_session *q, void *arg)
         err = lookup_open(q->lookup, LOOKUP_TEXT, &doc);
     if (err == DI_OK && doc.text != NULL)
         suggest_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
-    events_result(q->events, &o.lines);
+    events_print_result(q->events, &o.lines);
     lookup_close(&doc);
     buf_fini(&o.lines);
     return err;

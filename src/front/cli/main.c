@@ -134,7 +134,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);
-        events_problem(e, &p);
+        events_report_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else if (options_flag(&o, OPT_HELP)) {
         help_command(text, c);
@@ -147,7 +147,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
     } else if (!xdg_fallback_check_protection(&o, &p)) {
-        events_problem(e, &p);
+        events_report_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {
         events_configure(e, options_flag(&o, OPT_JSON), verbosity_level(&o));
@@ -210,7 +210,7 @@ static enum cli_exit fail_unknown_command(struct events *e, char *const *words)
         command_info(find_command(nearest))->max_args == 0)
         nearest = NULL;
     option_hint_command(words, nearest, batch_is_script, &p);
-    events_problem(e, &p);
+    events_report_problem(e, &p);
     return CLI_EXIT_USAGE;
 }
 
@@ -292,7 +292,7 @@ int main(int argc, char **argv)
     else
         code = events_fail(&e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
     if (text.len > 0)
-        events_result(&e, &text);
+        events_print_result(&e, &text);
     buf_fini(&text);
     if (!events_fini(&e)) {
         (void)!write(STDERR_FILENO, "p2pdi: cannot write to standard output\n", 39);

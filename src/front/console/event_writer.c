@@ -48,12 +48,12 @@ static void record_error_locked(struct event_writer *w, int fd, int errnum)
 static void write_locked(struct event_writer *w)
 {
     struct buf text = w->text;
-    struct event_run *runs = w->runs;
-    size_t count = w->run_count, at = 0;
+    struct event_segment *runs = w->segments;
+    size_t count = w->segment_count, at = 0;
 
     buf_init(&w->text, SIZE_MAX);
-    w->runs = NULL;
-    w->run_count = w->run_cap = 0;
+    w->segments = NULL;
+    w->segment_count = w->segment_cap = 0;
     w->is_urgent = false;
     for (size_t i = 0; i < count;) {
         size_t len = DI_MIN(runs[i].len, CHUNK_BYTES);
@@ -85,8 +85,8 @@ static void writer_main(void *arg)
     (void)pthread_sigmask(SIG_UNBLOCK, &kick, NULL);
     int64_t due_us = 0;
     lock_acquire(&w->lock);
-    while (!w->is_aborted && (w->run_count > 0 || !w->is_closing)) {
-        if (w->run_count == 0) {
+    while (!w->is_aborted && (w->segment_count > 0 || !w->is_closing)) {
+        if (w->segment_count == 0) {
             cond_wait(&w->text_queued, &w->lock);
         } else if (!w->is_urgent && !w->is_closing && clock_mono_us() < due_us) {
             (void)cond_wait_until(&w->text_queued, &w->lock, due_us);
@@ -104,7 +104,7 @@ static void writer_main(void *arg)
  * Waits briefly for the thread to write. *until_us starts as 0, and becomes a deadline once a
  * terminating signal has arrived. Returns false after that deadline.
  */
-static bool wait_locked(struct event_writer *w, int64_t *until_us)
+static bool wait_for_write_locked(struct event_writer *w, int64_t *until_us)
 {
     int64_t now_us = clock_mono_us();
 
@@ -123,21 +123,21 @@ static bool wait_locked(struct event_writer *w, int64_t *until_us)
 static void append_locked(struct event_writer *w, int fd, const char *text, size_t len,
                           bool is_urgent)
 {
-    bool is_first = w->run_count == 0;
+    bool is_first = w->segment_count == 0;
 
-    if (is_first || w->runs[w->run_count - 1].fd != fd) {
-        if (!ARRAY_ROOM(w->runs, w->run_count, w->run_cap)) {
+    if (is_first || w->segments[w->segment_count - 1].fd != fd) {
+        if (!ARRAY_ROOM(w->segments, w->segment_count, w->segment_cap)) {
             record_error_locked(w, fd, ENOMEM);
             return;
         }
-        w->runs[w->run_count++] = (struct event_run){.fd = fd};
+        w->segments[w->segment_count++] = (struct event_segment){.fd = fd};
     }
     buf_append(&w->text, text, len);
     if (buf_status(&w->text) != DI_OK) {
         record_error_locked(w, fd, ENOMEM);
         return;
     }
-    w->runs[w->run_count - 1].len += len;
+    w->segments[w->segment_count - 1].len += len;
     w->queued_bytes += len;
     if (is_first || (is_urgent && !w->is_urgent))
         cond_signal(&w->text_queued);
@@ -151,7 +151,7 @@ void event_writer_enqueue(struct event_writer *w, int fd, const char *text, size
 
     lock_acquire(&w->lock);
     while (w->queued_bytes > 0 && w->queued_bytes + len > EVENT_WRITER_MAX &&
-           wait_locked(w, &until_us))
+           wait_for_write_locked(w, &until_us))
         ;
     bool is_wanted = len > 0 && !w->is_aborted && !(fd == STDOUT_FILENO && w->has_stdout_failed);
     if (is_wanted && w->thread.is_started)
@@ -173,14 +173,14 @@ void event_writer_flush(struct event_writer *w)
     int64_t until_us = 0;
 
     lock_acquire(&w->lock);
-    while (w->queued_bytes > 0 && wait_locked(w, &until_us))
+    while (w->queued_bytes > 0 && wait_for_write_locked(w, &until_us))
         ;
     lock_release(&w->lock);
 }
 
 void event_writer_init(struct event_writer *w)
 {
-    *w = (struct event_writer){.runs = NULL};
+    *w = (struct event_writer){.segments = NULL};
     buf_init(&w->text, SIZE_MAX);
     lock_init(&w->lock);
     cond_init(&w->text_queued);
@@ -189,7 +189,7 @@ void event_writer_init(struct event_writer *w)
         w->thread.is_started = false;
 }
 
-static void on_kick_signal(int sig)
+static void on_interrupt_signal(int sig)
 {
     (void)sig;
 }
@@ -198,9 +198,9 @@ static void on_kick_signal(int sig)
  * Interrupts a write that is blocked because nobody is reading. The signal is sent repeatedly,
  * since the first one may arrive just before the write begins.
  */
-static void kick_locked(struct event_writer *w)
+static void interrupt_write_locked(struct event_writer *w)
 {
-    struct sigaction a = {.sa_handler = on_kick_signal};
+    struct sigaction a = {.sa_handler = on_interrupt_signal};
 
     sigemptyset(&a.sa_mask);
     (void)sigaction(KICK_SIGNAL, &a, NULL);
@@ -217,14 +217,14 @@ bool event_writer_fini(struct event_writer *w)
     lock_acquire(&w->lock);
     w->is_closing = true;
     cond_signal(&w->text_queued);
-    while (w->thread.is_started && !w->has_exited && wait_locked(w, &until_us))
+    while (w->thread.is_started && !w->has_exited && wait_for_write_locked(w, &until_us))
         ;
     if (w->thread.is_started && !w->has_exited)
-        kick_locked(w);
+        interrupt_write_locked(w);
     lock_release(&w->lock);
     thread_join(&w->thread);
     buf_fini(&w->text);
-    free(w->runs);
+    free(w->segments);
     cond_fini(&w->text_written);
     cond_fini(&w->text_queued);
     lock_fini(&w->lock);

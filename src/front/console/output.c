@@ -68,7 +68,7 @@ void output_styled(struct buf *out, enum output_style style, struct slice text)
         buf_printf(out, "\033[%sm%.*s\033[m", codes[style], (int)text.n, text.p);
 }
 
-size_t output_fit(struct slice text, size_t cells)
+size_t output_fitting_len(struct slice text, size_t cells)
 {
     char line[LINE_SIZE];
 
@@ -85,11 +85,11 @@ void output_truncate(struct buf *out, size_t used, struct slice text)
 {
     const size_t columns = output_columns();
 
-    if (columns < used + FREE_COLUMNS_MIN || output_fit(text, columns - used) == text.n) {
+    if (columns < used + FREE_COLUMNS_MIN || output_fitting_len(text, columns - used) == text.n) {
         buf_append(out, text.p, text.n);
         return;
     }
-    buf_append(out, text.p, output_fit(text, columns - used - strlen(ELLIPSIS)));
+    buf_append(out, text.p, output_fitting_len(text, columns - used - strlen(ELLIPSIS)));
     buf_append_str(out, ELLIPSIS);
 }
 
@@ -99,7 +99,7 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
 
     while (text.n > 0) {
         const size_t n =
-            columns < used + FREE_COLUMNS_MIN ? text.n : output_fit(text, columns - used);
+            columns < used + FREE_COLUMNS_MIN ? text.n : output_fitting_len(text, columns - used);
 
         buf_append(out, text.p, n);
         text = slice_trim((struct slice){text.p + n, text.n - n});
@@ -154,7 +154,7 @@ static void fold_line(struct buf *out, size_t columns, struct slice line)
     }
 }
 
-void output_fold(struct buf *out, int fd, struct slice text)
+void output_soft_wrap(struct buf *out, int fd, struct slice text)
 {
     const size_t columns = get_winsize(fd).ws_col;
 

@@ -51,16 +51,17 @@ static uint64_t average_rate(const struct progress_state *s)
  * Formats the line while the total is unknown: the documents found so far, and the progress of
  * receiving the peers' indexes and other lists.
  */
-static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
-                           const struct progress_state *s)
+static void format_unknown_total(char out[PROGRESS_LINE_SIZE], size_t columns,
+                                 const struct progress_state *s)
 {
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], line[PROGRESS_LINE_SIZE];
     int used = 0;
-    if (s->total > 0) {
+    if (s->total_count > 0) {
         text_format_bytes(s->received.bytes, size);
         text_format_bytes(average_rate(s), rate);
-        used = snprintf(line, sizeof(line), "%zu of at least %zu file%s  %s  %s/s  ", s->finished,
-                        s->total, s->total == 1 ? "" : "s", size, rate);
+        used =
+            snprintf(line, sizeof(line), "%zu of at least %zu file%s  %s  %s/s  ",
+                     s->finished_count, s->total_count, s->total_count == 1 ? "" : "s", size, rate);
     }
     size_t at = used > 0 ? (size_t)used : 0;
     if (s->growth.list_bytes > 0) {
@@ -90,22 +91,22 @@ static void format_stalled(char out[PROGRESS_LINE_SIZE], size_t columns,
     text_format_bytes(s->received.bytes, size);
     format_eta(silent, s->stalled_us);
     snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: no data for %s",
-             s->finished, s->total, size, s->stalled_holder, silent);
+             s->finished_count, s->total_count, size, s->stalled_holder, silent);
     out[line_limit(columns)] = '\0';
 }
 
 static void format_bar(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s)
 {
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], eta[TEXT_HUMAN_SIZE] = "-";
-    double total = (double)s->total;
+    double total = (double)s->total_count;
     double received = DI_MIN(s->received.documents, total);
     double new_documents = received - s->resumed.documents;
     text_format_bytes(s->received.bytes, size);
     text_format_bytes(average_rate(s), rate);
     if (new_documents > 0)
         format_eta(eta, (int64_t)((double)s->elapsed_us * (total - received) / new_documents));
-    int used = snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  %s/s  eta %s  ", s->finished,
-                        s->total, size, rate, eta);
+    int used = snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  %s/s  eta %s  ",
+                        s->finished_count, s->total_count, size, rate, eta);
     size_t end = used < 0 ? 0 : (size_t)used;
     size_t max_len = line_limit(columns);
     if (end + 12 <= max_len) {
@@ -124,26 +125,26 @@ void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct 
 {
     if (s->stalled_holder[0] != '\0')
         format_stalled(out, columns, s);
-    else if (s->total == 0 || s->growth.is_growing)
-        format_growing(out, columns, s);
+    else if (s->total_count == 0 || s->growth.is_growing)
+        format_unknown_total(out, columns, s);
     else
         format_bar(out, columns, s);
 }
 
-/* Sums over the downloads in progress. */
+/* Totals of the downloads in progress. */
 struct running_totals {
-    struct progress_sum received, resumed;
+    struct progress_amount received, resumed;
     struct addr holder; /* the source of one of the downloads in progress */
 };
 
-static void add_to_sum(struct progress_sum *sum, uint64_t bytes, uint64_t size_bytes)
+static void add_to_sum(struct progress_amount *sum, uint64_t bytes, uint64_t size_bytes)
 {
     sum->bytes += bytes;
     if (size_bytes > 0)
         sum->documents += (double)bytes / (double)size_bytes;
 }
 
-static bool add_running(void *arg, const struct peer_transfer *t)
+static bool add_running_transfer(void *arg, const struct peer_transfer *t)
 {
     struct running_totals *running = arg;
     if (t->is_done)
@@ -154,10 +155,10 @@ static bool add_running(void *arg, const struct peer_transfer *t)
     return true;
 }
 
-uint64_t progress_bytes(struct progress *p, uint64_t running)
+uint64_t progress_update_shown_bytes(struct progress *p, uint64_t running)
 {
     lock_acquire(&p->lock);
-    uint64_t bytes = p->bytes + running;
+    uint64_t bytes = p->finished_bytes + running;
     lock_release(&p->lock);
     if (bytes > p->shown_bytes)
         p->shown_bytes = bytes;
@@ -172,7 +173,7 @@ static void detect_stall(struct progress *p, const struct running_totals *runnin
                          struct progress_state *s)
 {
     struct sched_attempt silent = {.holder = running->holder};
-    uint64_t activity_count = s->received.bytes + s->growth.list_received_bytes + s->finished;
+    uint64_t activity_count = s->received.bytes + s->growth.list_received_bytes + s->finished_count;
     int64_t now_us = clock_mono_us();
     if (activity_count != p->activity_count || p->last_data_us == 0) {
         p->activity_count = activity_count;
@@ -199,21 +200,21 @@ static void draw(struct progress *p)
     size_t columns = 0, rows = 0;
 
     peer_status(p->peer, &status);
-    peer_walk_transfers(p->peer, add_running, &running);
+    peer_walk_transfers(p->peer, add_running_transfer, &running);
     uint64_t shown = p->shown_bytes;
-    running.received.bytes = progress_bytes(p, running.received.bytes);
+    running.received.bytes = progress_update_shown_bytes(p, running.received.bytes);
     lock_acquire(&p->lock);
-    size_t finished = p->finished;
+    size_t finished = p->finished_count;
     lock_release(&p->lock);
     running.received.documents += (double)finished;
-    /* After a broken connection, bytes from this same run must not count as resumed. */
+    /* Data that this process received before a broken connection must not count as resumed. */
     if (running.resumed.bytes > p->resumed.bytes && running.resumed.bytes > shown)
         p->resumed = running.resumed;
     /* A document that is being stored is neither finished nor pending, so keep the largest sum. */
-    if (finished + status.pending > p->total)
-        p->total = finished + status.pending;
-    struct progress_state state = {.finished = finished,
-                                   .total = p->total,
+    if (finished + status.pending > p->total_count)
+        p->total_count = finished + status.pending;
+    struct progress_state state = {.finished_count = finished,
+                                   .total_count = p->total_count,
                                    .received = running.received,
                                    .resumed = p->resumed,
                                    .elapsed_us = clock_mono_us() - p->start_us,
@@ -254,10 +255,10 @@ enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar)
 {
     lock_acquire(&p->lock); /* p may have been used for an earlier download */
     p->should_stop = p->is_stall_reported = false;
-    p->finished = p->total = 0;
-    p->bytes = p->shown_bytes = p->activity_count = 0;
+    p->finished_count = p->total_count = 0;
+    p->finished_bytes = p->shown_bytes = p->activity_count = 0;
     lock_release(&p->lock);
-    p->resumed = (struct progress_sum){0};
+    p->resumed = (struct progress_amount){0};
     p->last_data_us = 0;
     p->peer = peer;
     p->has_bar = has_bar;
@@ -287,8 +288,8 @@ void progress_on_event(struct progress *p, const struct peer_event *ev)
     if (ev->kind != PEER_EV_DONE && ev->kind != PEER_EV_FAILED)
         return;
     lock_acquire(&p->lock);
-    p->finished++;
+    p->finished_count++;
     if (ev->kind == PEER_EV_DONE)
-        p->bytes += ev->bytes;
+        p->finished_bytes += ev->bytes;
     lock_release(&p->lock);
 }

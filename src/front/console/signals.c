@@ -113,7 +113,8 @@ enum di_err signals_start(void)
     if (pthread_sigmask(SIG_BLOCK, &handled_signals, NULL) != 0)
         return DI_INVALID;
     /*
-     * The system may discard an ignored signal before sigwait sees it. These are already blocked.
+     * Stop ignoring these signals, or the system may discard them before sigwait sees them. This is
+     * safe, since they are already blocked.
      */
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
@@ -162,14 +163,14 @@ int signals_fd(void)
     return signal_wake.fd;
 }
 
-void signals_notify(void (*fn)(void *arg), void *arg)
+void signals_set_exit_callback(void (*fn)(void *arg), void *arg)
 {
     set_callback(&first_signal_callback, fn, arg);
     if (signals_exit_code() != 0)
         run_callback(&first_signal_callback, true);
 }
 
-void signals_on_ready(void (*fn)(void *arg), void *arg)
+void signals_set_sigio_callback(void (*fn)(void *arg), void *arg)
 {
     set_callback(&sigio_callback, fn, arg);
 }

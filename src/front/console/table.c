@@ -31,10 +31,10 @@ bool peer_table_add(void *arg, const struct wire_peer_row *row)
 {
     struct peer_table *t = arg;
 
-    t->failed = t->failed || !ARRAY_ROOM(t->rows, t->count, t->cap);
-    if (!t->failed)
+    t->is_out_of_memory = t->is_out_of_memory || !ARRAY_ROOM(t->rows, t->count, t->cap);
+    if (!t->is_out_of_memory)
         t->rows[t->count++] = *row;
-    return !t->failed;
+    return !t->is_out_of_memory;
 }
 
 void peer_table_fini(struct peer_table *t)
@@ -67,14 +67,14 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 #define LAST_COLUMNS_SIZE (WIRE_VERSION_SIZE + sizeof("  Tunnel"))
 
 /* Layout of the Version and Tunnel columns. */
-struct last_columns {
+struct version_tunnel_layout {
     int version_width;
     bool has_tunnels; /* some peer allows tunnels */
 };
 
-static struct last_columns measure_last_columns(const struct peer_table *t)
+static struct version_tunnel_layout measure_version_tunnel(const struct peer_table *t)
 {
-    struct last_columns columns = {.version_width = (int)strlen("Version")};
+    struct version_tunnel_layout columns = {.version_width = (int)strlen("Version")};
 
     for (size_t i = 0; i < t->count; i++) {
         columns.version_width = DI_MAX(columns.version_width, (int)strlen(t->rows[i].version));
@@ -85,8 +85,8 @@ static struct last_columns measure_last_columns(const struct peer_table *t)
 }
 
 /* Formats a row's Version column and, if shown, its Tunnel column. Pass NULL for the heading. */
-static void format_last_columns(const struct wire_peer_row *r, struct last_columns columns,
-                                char out[LAST_COLUMNS_SIZE])
+static void format_version_tunnel(const struct wire_peer_row *r,
+                                  struct version_tunnel_layout columns, char out[LAST_COLUMNS_SIZE])
 {
     const char *version = "Version", *tunnel = "Tunnel";
 
@@ -101,12 +101,12 @@ static void format_last_columns(const struct wire_peer_row *r, struct last_colum
 }
 
 /* Formats a compact table of peers, since the full one is too wide for most terminals. */
-static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
+static void format_narrow_peers(const struct peer_table *t, int widest, struct buf *out)
 {
-    const struct last_columns columns = measure_last_columns(t);
+    const struct version_tunnel_layout columns = measure_version_tunnel(t);
     char when[32], last[LAST_COLUMNS_SIZE], text[sizeof(when) + 2 + sizeof(last)];
 
-    format_last_columns(NULL, columns, last);
+    format_version_tunnel(NULL, columns, last);
     snprintf(text, sizeof(text), "Registered    %s", last);
     buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
     output_truncate(out, (size_t)widest + 28, slice_of(text));
@@ -121,7 +121,7 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
             snprintf(ttl, sizeof(ttl), "%" PRIu32, r->ttl_s);
         buf_printf(out, "%-*s  %5u  %4" PRIu32 "  %5s  %4" PRIu32 "  ", widest, host,
                    (unsigned)r->addr.port, r->peer_id, ttl, r->registration_count);
-        format_last_columns(r, columns, last);
+        format_version_tunnel(r, columns, last);
         snprintf(text, sizeof(text), "%s  %s", when, last);
         output_truncate(out, out->len - start, slice_of(text));
         buf_append_char(out, '\n');
@@ -131,7 +131,7 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out)
 {
     size_t widest = strlen("Hostname");
-    const struct last_columns columns = measure_last_columns(t);
+    const struct version_tunnel_layout columns = measure_version_tunnel(t);
     bool has_versions = columns.has_tunnels; /* an RS of version 0.1 reports no versions */
     char last[LAST_COLUMNS_SIZE];
 
@@ -151,12 +151,12 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         has_versions = has_versions || t->rows[i].version[0] != '\0';
     }
     if (is_narrow(widest + PEERS_WIDTH + sizeof(t->rows[0].version))) {
-        format_narrow(t, (int)widest, out);
+        format_narrow_peers(t, (int)widest, out);
         return;
     }
     buf_printf(out, "%-*s  %6s  Active Flag  %5s  Listening Port  Registrations  %s", (int)widest,
                "Hostname", "Peer", "TTL", "Most Recent Registration");
-    format_last_columns(NULL, columns, last);
+    format_version_tunnel(NULL, columns, last);
     if (has_versions)
         buf_printf(out, "  %s", last);
     buf_append_char(out, '\n');
@@ -168,7 +168,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         buf_printf(out, "%-*s  %6" PRIu32 "  %-11s  %5" PRIu32 "  %14u  %13" PRIu32 "  %s",
                    (int)widest, host, r->peer_id, r->is_active ? "Active" : "Inactive", r->ttl_s,
                    (unsigned)r->addr.port, r->registration_count, when);
-        format_last_columns(r, columns, last);
+        format_version_tunnel(r, columns, last);
         if (has_versions)
             buf_printf(out, "  %s", last);
         buf_append_char(out, '\n');
@@ -197,7 +197,7 @@ bool index_table_set_holders(void *arg, const struct addr *holders, size_t count
     struct index_holders *h = malloc(sizeof(*h) + count * sizeof(h->addrs[0]));
 
     if (h == NULL) {
-        t->failed = true;
+        t->is_out_of_memory = true;
         return false;
     }
     h->next = t->holder_sets;
@@ -218,12 +218,13 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
     row.entry.title = row.title;
     if (t->holder_sets != NULL && t->holder_sets->count > 1)
         row.holders = t->holder_sets;
-    t->failed = t->failed || row.title == NULL || !ARRAY_ROOM(t->rows, t->count, t->cap);
-    if (!t->failed)
+    t->is_out_of_memory =
+        t->is_out_of_memory || row.title == NULL || !ARRAY_ROOM(t->rows, t->count, t->cap);
+    if (!t->is_out_of_memory)
         t->rows[t->count++] = row;
     else
         free(row.title);
-    return !t->failed;
+    return !t->is_out_of_memory;
 }
 
 static int compare_documents(const void *a, const void *b)
@@ -231,8 +232,8 @@ static int compare_documents(const void *a, const void *b)
     const struct index_row *row_a = a, *row_b = b;
     const struct rfc_entry *x = &row_a->entry, *y = &row_b->entry;
 
-    if (row_a->grade != row_b->grade)
-        return row_a->grade < row_b->grade ? -1 : 1;
+    if (row_a->match_grade != row_b->match_grade)
+        return row_a->match_grade < row_b->match_grade ? -1 : 1;
     if (x->rfc != y->rfc)
         return x->rfc < y->rfc ? -1 : 1;
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
@@ -243,16 +244,16 @@ static int compare_documents(const void *a, const void *b)
     return addr_compare(&x->holder, &y->holder);
 }
 
-size_t index_table_grade(struct index_table *t, struct slice words)
+size_t index_table_rank_matches(struct index_table *t, struct slice words)
 {
     size_t dropped = 0;
 
     for (size_t i = 0; i < t->count; i++)
-        t->rows[i].grade = pattern_grade(words, t->rows[i].entry.rfc, t->rows[i].title);
+        t->rows[i].match_grade = pattern_grade(words, t->rows[i].entry.rfc, t->rows[i].title);
     if (output_columns() == 0 || t->count == 0)
         return 0;
     qsort(t->rows, t->count, sizeof(t->rows[0]), compare_documents);
-    for (; t->rows[t->count - 1].grade != t->rows[0].grade; t->count--) {
+    for (; t->rows[t->count - 1].match_grade != t->rows[0].match_grade; t->count--) {
         struct index_row *last = &t->rows[t->count - 1];
 
         if (last->entry.rfc != last[-1].entry.rfc)
@@ -268,9 +269,9 @@ static bool is_same_edition(const struct rfc_entry *a, const struct rfc_entry *b
 }
 
 /* The holders of one edition of a document. */
-struct edition {
+struct edition_holders {
     size_t row_count, holder_count;
-    struct copy {
+    struct holder_ref {
         const struct index_row *row;
         const struct addr *holder;
     } * copies; /* owned; the first holders, in compare_documents order */
@@ -279,10 +280,10 @@ struct edition {
 
 static int compare_holders(const void *a, const void *b)
 {
-    const struct copy *x = a, *y = b;
+    const struct holder_ref *x = a, *y = b;
 
-    if (x->row->grade != y->row->grade)
-        return x->row->grade < y->row->grade ? -1 : 1;
+    if (x->row->match_grade != y->row->match_grade)
+        return x->row->match_grade < y->row->match_grade ? -1 : 1;
     if (x->row->entry.is_own != y->row->entry.is_own)
         return x->row->entry.is_own ? -1 : 1;
     const int order = addr_compare(x->holder, y->holder);
@@ -294,7 +295,8 @@ static int compare_holders(const void *a, const void *b)
 /*
  * Counts the rows and holders of the edition that starts at row i, and lists up to `limit` holders.
  */
-static void read_edition(struct index_table *t, size_t i, size_t limit, struct edition *out)
+static void collect_edition_holders(struct index_table *t, size_t i, size_t limit,
+                                    struct edition_holders *out)
 {
     const struct index_row *first = &t->rows[i], *end = t->rows + t->count;
 
@@ -305,12 +307,14 @@ static void read_edition(struct index_table *t, size_t i, size_t limit, struct e
         const size_t count = r->holders != NULL ? r->holders->count : 1;
 
         /*
-         * Rows are sorted by first holder, so later rows cannot contain any of the first `limit`.
+         * Rows are sorted by their first holder, so the first `limit` holders are all in the first
+         * `limit` rows.
          */
-        for (size_t k = 0; out->row_count < limit && k < DI_MIN(count, limit) && !t->failed; k++) {
-            t->failed = !ARRAY_ROOM(out->copies, out->count, out->cap);
-            if (!t->failed)
-                out->copies[out->count++] = (struct copy){r, &holders[k]};
+        for (size_t k = 0;
+             out->row_count < limit && k < DI_MIN(count, limit) && !t->is_out_of_memory; k++) {
+            t->is_out_of_memory = !ARRAY_ROOM(out->copies, out->count, out->cap);
+            if (!t->is_out_of_memory)
+                out->copies[out->count++] = (struct holder_ref){r, &holders[k]};
         }
         out->row_count++;
         out->holder_count += count;
@@ -321,7 +325,8 @@ static void read_edition(struct index_table *t, size_t i, size_t limit, struct e
 }
 
 /* Appends the id of a holder, or its address if it is not in the list of peers. */
-static void append_holder(struct buf *out, const struct copy *c, const struct peer_table *peers)
+static void append_holder(struct buf *out, const struct holder_ref *c,
+                          const struct peer_table *peers)
 {
     char name[ADDR_TEXT_SIZE];
 
@@ -362,7 +367,8 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
 }
 
 /* Appends the listed holders of the edition, and the number of its other holders. */
-static void append_holders(struct buf *out, const struct edition *e, const struct peer_table *peers)
+static void append_holders(struct buf *out, const struct edition_holders *e,
+                           const struct peer_table *peers)
 {
     for (size_t i = 0; i < e->count; i++) {
         buf_append_str(out, i == 0 ? "" : ",");
@@ -380,12 +386,13 @@ static const struct index_layout {
 } wide_layout = {8, 14, 6, "Held by peers"}, narrow_layout = {5, 7, 2, "Held by"};
 
 /* Appends the heading, and one line for each edition of a document. */
-static void format_lines(struct index_table *t, const struct peer_table *peers, struct buf *out)
+static void format_index_text(struct index_table *t, const struct peer_table *peers,
+                              struct buf *out)
 {
     const struct index_layout *layout = is_narrow(INDEX_WIDTH) ? &narrow_layout : &wide_layout;
     const bool has_metadata =
         t->briefs != NULL && t->briefs->count > 0 && !is_narrow(METADATA_WIDTH);
-    struct edition edition = {0};
+    struct edition_holders edition = {0};
     struct buf title;
 
     buf_init(&title, EVENTS_RESULT_MAX);
@@ -399,7 +406,7 @@ static void format_lines(struct index_table *t, const struct peer_table *peers, 
         text_format_bytes_short(first->size_bytes, size);
         buf_printf(out, "%*" PRIu32 "  %5s  ", layout->number_width, first->rfc, size);
         size_t start = out->len;
-        read_edition(t, i, layout->holders_shown, &edition);
+        collect_edition_holders(t, i, layout->holders_shown, &edition);
         append_holders(out, &edition, peers);
         int used = (int)(out->len - start);
         buf_printf(out, "%*s  ", DI_MAX(layout->holders_width - used, 0), "");
@@ -417,13 +424,13 @@ static void format_lines(struct index_table *t, const struct peer_table *peers, 
 }
 
 /* Appends an event for each holder of each document. Returns the number of these events. */
-static size_t format_entries(struct index_table *t, const struct events *e, struct buf *out)
+static size_t format_index_events(struct index_table *t, const struct events *e, struct buf *out)
 {
-    struct edition edition = {0};
+    struct edition_holders edition = {0};
     size_t entries = 0;
 
     for (size_t i = 0; i < t->count; i += edition.row_count) {
-        read_edition(t, i, SIZE_MAX, &edition);
+        collect_edition_holders(t, i, SIZE_MAX, &edition);
         for (size_t k = 0; k < edition.count; k++) {
             struct rfc_entry entry = edition.copies[k].row->entry;
 
@@ -432,7 +439,7 @@ static size_t format_entries(struct index_table *t, const struct events *e, stru
         }
         entries += edition.count;
         if (t->printer != NULL && out->len > FLUSH_BYTES && buf_status(out) == DI_OK) {
-            events_result(t->printer, out);
+            events_print_result(t->printer, out);
             buf_clear(out);
         }
     }
@@ -451,10 +458,10 @@ size_t index_table_format(struct index_table *t, const struct peer_table *peers,
         if (i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc)
             ev.documents++;
     if (e->json) {
-        ev.entries = format_entries(t, e, out);
+        ev.entries = format_index_events(t, e, out);
         event_format_json(out, &ev, e->start_us);
     } else if (t->count > 0) {
-        format_lines(t, peers, out);
+        format_index_text(t, peers, out);
     }
     return ev.documents;
 }

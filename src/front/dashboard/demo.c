@@ -206,9 +206,9 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
         err = thread_start(&d->thread, "experiment", experiment_main, d);
     if (err == DI_OK) {
         top_screen_configure(&d->screen, &tui);
-        signals_notify(on_signal, d);
+        signals_set_exit_callback(on_signal, d);
         err = tui_run(&tui, tui_why);
-        signals_notify(NULL, NULL);
+        signals_set_exit_callback(NULL, NULL);
         wake_fd_signal(d->interrupt); /* the user has quit */
         thread_join(&d->thread);
         if (err == DI_INVALID)

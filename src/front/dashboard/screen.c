@@ -333,7 +333,7 @@ static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *ca
                                                        .wake = s->wake};
     struct search_worker *search_worker =
         s->peer != NULL ? search_worker_new(&worker_config, &cfg) : NULL;
-    signals_notify(on_signal, s);
+    signals_set_exit_callback(on_signal, s);
     enum cli_exit code = screen_run(s->events, &cfg, s->state_root);
     search_worker_free(search_worker);
     return code;
@@ -343,7 +343,7 @@ enum cli_exit screen_run_rs(struct screen *s, const char *state)
 {
     redirect_output(s, state);
     enum cli_exit code = run_dashboard(s, &rs_config);
-    signals_notify(NULL, NULL);
+    signals_set_exit_callback(NULL, NULL);
     return code;
 }
 
@@ -476,9 +476,9 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
     if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return CLI_EXIT_OK;
     problem_set(&p, "", why, "%s", cannot_show_message);
-    problem_hint(&p, "run without the dashboard: p2pdi %s </dev/null",
-                 command_info(o->command)->name);
-    events_problem(e, &p);
+    problem_set_hint(&p, "run without the dashboard: p2pdi %s </dev/null",
+                     command_info(o->command)->name);
+    events_report_problem(e, &p);
     return CLI_EXIT_USAGE;
 }
 

@@ -89,7 +89,7 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
     cfg->is_attached = true;
     cfg->is_nested = getenv(SCREEN_NESTED_ENV) != NULL;
     screen_set_completions(cfg);
-    signals_notify(on_signal, s);
+    signals_set_exit_callback(on_signal, s);
     lock_acquire(&s->lock);
     while (is_in_time && !s->has_data && !s->is_finished && signals_exit_code() == 0)
         is_in_time = cond_wait_until(&s->changed, &s->lock, until_us);
@@ -105,6 +105,6 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
             events_redirect(e, s->on_line, s);
         code = screen_run(e, cfg, has_root ? root : NULL);
     }
-    signals_notify(NULL, NULL);
+    signals_set_exit_callback(NULL, NULL);
     return code;
 }

@@ -341,7 +341,7 @@ enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out
         return DI_NOMEM;
     v->cfg = *cfg;
     lock_init(&v->lock);
-    signals_on_ready(on_ready, v);
+    signals_set_sigio_callback(on_ready, v);
     lock_acquire(&v->lock); /* on_ready waits until the socket is known */
     enum di_err err = net_local_listen(cfg->state_dir, VIEWERS_SOCKET, &v->listener);
     lock_release(&v->lock);
@@ -349,7 +349,7 @@ enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out
         *out = v;
         return err;
     }
-    signals_on_ready(NULL, NULL);
+    signals_set_sigio_callback(NULL, NULL);
     lock_fini(&v->lock);
     free(v);
     return err;
@@ -359,7 +359,7 @@ void viewers_stop(struct viewers *v)
 {
     if (v == NULL)
         return;
-    signals_on_ready(NULL, NULL);
+    signals_set_sigio_callback(NULL, NULL);
     lock_acquire(&v->lock);
     v->should_stop = true;
     lock_release(&v->lock);

@@ -144,7 +144,7 @@ static const char *option_default_text(enum option_id id, enum command c)
 static size_t wrap_explanation(struct buf *out, struct slice text)
 {
     for (;;) {
-        const size_t n = output_fit(text, LINE_WIDTH_MAX - DESCRIPTION_COLUMN);
+        const size_t n = output_fitting_len(text, LINE_WIDTH_MAX - DESCRIPTION_COLUMN);
 
         buf_append(out, text.p, n);
         text = slice_trim((struct slice){text.p + n, text.n - n});

@@ -67,8 +67,8 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     if (done == total || now_us < q->draw_us || q->events->level == EVENTS_QUIET ||
         !progress_is_supported())
         return;
-    const struct progress_state state = {.finished = done,
-                                         .total = total,
+    const struct progress_state state = {.finished_count = done,
+                                         .total_count = total,
                                          .received = {bytes, (double)done},
                                          .elapsed_us = now_us - q->index_start_us};
     char line[PROGRESS_LINE_SIZE];
@@ -174,13 +174,13 @@ static enum cli_exit report_lookup_error(const struct lookup_session *q, enum di
     } else if (state == NULL) {
         problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set",
                     "no directory is available for the search index");
-        problem_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
+        problem_set_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
     } else {
         problem_set(&p, "", state_db_error_text(err), "cannot store the search index in %.150s",
                     state);
         setup_hint_directory(o, OPT_STATE, err, state, &p);
     }
-    events_problem(q->events, &p);
+    events_report_problem(q->events, &p);
     return CLI_EXIT_OPEN;
 }
 
@@ -229,7 +229,7 @@ enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_seri
     } else if (parts.count == 0 && q->server_problem.what[0] != '\0') {
         events_info(q->events, "p2pdi: cannot find %s %u in any local copy of rfc-index.txt",
                     rfc_series_text(series), number);
-        events_problem(q->events, &q->server_problem);
+        events_report_problem(q->events, &q->server_problem);
         *code = q->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
     } else if (parts.count == 0) {
         *code =
@@ -345,7 +345,7 @@ enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
     if (has_no_source(q, gaps)) {
         events_info(q->events, "p2pdi: %s contains no RFCs; use --share to choose another library",
                     library);
-        events_problem(q->events, &q->server_problem);
+        events_report_problem(q->events, &q->server_problem);
         return CLI_EXIT_RS;
     }
     if (q->has_server)
@@ -369,8 +369,9 @@ enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
                                                 const struct lookup_rfc *doc, const char *what)
 {
     if (q->is_standalone)
-        problem_hint(&q->server_problem, "%s",
-                     update_hint_for_rfc(q->context, doc->rfc, UPDATE_HINT_SPECIFY_SERVER).text);
+        problem_set_hint(
+            &q->server_problem, "%s",
+            update_hint_for_rfc(q->context, doc->rfc, UPDATE_HINT_SPECIFY_SERVER).text);
     return lookup_session_fail_not_found(q, &doc->gaps, what);
 }
 

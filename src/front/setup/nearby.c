@@ -30,9 +30,9 @@ static void run_discovery(struct discovered_servers *out)
 
     if (net_waker_new(&waker) != DI_OK)
         return;
-    signals_notify(cancel_discovery, waker);
+    signals_set_exit_callback(cancel_discovery, waker);
     out->count = find_servers(waker, out->addrs, DISCOVERED_MAX);
-    signals_notify(NULL, NULL);
+    signals_set_exit_callback(NULL, NULL);
     net_waker_free(waker);
 }
 

@@ -286,13 +286,13 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);
-        (void)!events_table(e, &out, true); /* a lost hint does not fail the download */
+        (void)!events_print_table(e, &out, true); /* a lost hint does not fail the download */
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->numbers[i]);
         events_info(e, "RFC %u is obsolete%s; run `p2pdi get%.*s`%s to download its replacement",
                     rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
-                    events_same_options(e, "p2pdi get").text);
+                    events_options_reminder(e, "p2pdi get").text);
     }
     buf_fini(&out);
 }

@@ -68,7 +68,7 @@ enum cli_exit signed_list_open_library(const struct cmd_context *w, struct event
     if (*out_fd >= 0)
         return CLI_EXIT_OK;
     setup_describe_library_error(w, "open", di_err_from_errno(errno), &p);
-    events_problem(e, &p);
+    events_report_problem(e, &p);
     return CLI_EXIT_OPEN;
 }
 
@@ -91,7 +91,7 @@ void signed_list_print_file(struct events *e, const char *state, uint32_t file, 
     } else {
         buf_printf(&out, "%-9s %s\n", state, name);
     }
-    events_result(e, &out);
+    events_print_result(e, &out);
     buf_fini(&out);
 }
 

@@ -42,7 +42,7 @@ void unusable_report(struct events *e, const char *dir)
         events_info(e,
                     "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
                     "such as rfc8609.txt; run `p2pdi update`%s to download them",
-                    dir, events_same_options(e, "p2pdi update").text);
+                    dir, events_options_reminder(e, "p2pdi update").text);
     if (r.count == 1)
         events_info(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
     else if (r.count > 1)

@@ -147,8 +147,8 @@ enum cli_exit user_library_claim_slot(const struct cmd_needs *n, const struct op
     problem_set(&p, "", "", "cannot use state directory %.150s", state);
     (void)snprintf(p.why, sizeof p.why, "it is in use by p2pdi on %.100s",
                    holder[0] != '\0' ? holder : "another computer");
-    problem_hint(&p, "p2pdi %s --state OTHER-DIR", command_info(o->command)->name);
-    events_problem(e, &p);
+    problem_set_hint(&p, "p2pdi %s --state OTHER-DIR", command_info(o->command)->name);
+    events_report_problem(e, &p);
     return CLI_EXIT_OPEN;
 }
 
@@ -265,7 +265,7 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
             (void)input_sleep(CLOCK_US_PER_S);
         return signals_exit_or(CLI_EXIT_OK);
     }
-    events_problem(e, &p);
+    events_report_problem(e, &p);
     return signals_exit_or(CLI_EXIT_INCOMPLETE);
 }
 

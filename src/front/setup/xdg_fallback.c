@@ -242,10 +242,10 @@ bool xdg_fallback_check_protection(const struct options *o, struct problem *p)
         snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
     else
         snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would be ignored", dropped, dir);
-    problem_hint(p,
-                 "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" RECORD_FILE
-                 "` to stop using that directory",
-                 variable, shell_quote_path(dir, "DIR").text);
+    problem_set_hint(p,
+                     "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" RECORD_FILE
+                     "` to stop using that directory",
+                     variable, shell_quote_path(dir, "DIR").text);
     return false;
 }
 

@@ -493,9 +493,9 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     if (err == DI_OK)
         err = oneshot_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->client);
     if (err == DI_OK) {
-        signals_notify(cancel_client, f->client);
+        signals_set_exit_callback(cancel_client, f->client);
         err = detect_service(f, host, port);
-        signals_notify(NULL, NULL);
+        signals_set_exit_callback(NULL, NULL);
     }
     cfg.kind = f->is_rs ? TUI_RS : TUI_PEER;
     if (err == DI_OK)

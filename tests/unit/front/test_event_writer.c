@@ -61,7 +61,7 @@ static void say(size_t first, size_t count)
     for (size_t i = 0; i < count; i++)
         buf_printf(&text, "%08zu %*s\n", first + i, (int)LINE_BYTES - 10, "");
     assert_int_equal(buf_status(&text), DI_OK);
-    events_result(&e, &text);
+    events_print_result(&e, &text);
     buf_fini(&text);
 }
 

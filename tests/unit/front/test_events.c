@@ -381,14 +381,16 @@ TEST(the_progress_line_fits)
 {
     char line[PROGRESS_LINE_SIZE];
     struct progress_state s = {
-        .finished = 15, .total = 60, .received = {1000000, 15}, .elapsed_us = 500000};
+        .finished_count = 15, .total_count = 60, .received = {1000000, 15}, .elapsed_us = 500000};
 
     progress_format(line, 80, &s);
     assert_non_null(strstr(line, "15/60 files"));
     assert_non_null(strstr(line, "/s  eta 2s  [#"));
     /* Three quarters of a document are here, half since two seconds ago: the rest is no speed. */
-    s = (struct progress_state){
-        .total = 1, .received = {300000, 0.75}, .resumed = {100000, 0.25}, .elapsed_us = 2000000};
+    s = (struct progress_state){.total_count = 1,
+                                .received = {300000, 0.75},
+                                .resumed = {100000, 0.25},
+                                .elapsed_us = 2000000};
     progress_format(line, 80, &s);
     assert_non_null(strstr(line, "0/1 files  300 kB  100 kB/s  eta 1s  [##"));
     progress_format(line, 80, &(struct progress_state){0});
@@ -397,14 +399,14 @@ TEST(the_progress_line_fits)
     s = (struct progress_state){.growth = {true, 640000, 320000}, .elapsed_us = 1000000};
     progress_format(line, 80, &s);
     assert_string_equal(line, "receiving metadata: 320 kB of 640 kB");
-    s.total = 60;
-    s.finished = 2;
-    s.received = (struct progress_sum){1000, 2};
+    s.total_count = 60;
+    s.finished_count = 2;
+    s.received = (struct progress_amount){1000, 2};
     progress_format(line, 100, &s);
     assert_string_equal(
         line, "2 of at least 60 files  1.0 kB  1.0 kB/s  receiving metadata: 320 kB of 640 kB");
     s = (struct progress_state){
-        .finished = 7, .total = 9, .received = {UINT64_MAX, 7}, .elapsed_us = 1};
+        .finished_count = 7, .total_count = 9, .received = {UINT64_MAX, 7}, .elapsed_us = 1};
     for (size_t columns = 2; columns < 400; columns++) {
         progress_format(line, columns, &s);
         assert_true(strlen(line) < (columns < 256 ? columns : 256));
@@ -417,11 +419,11 @@ TEST(the_bytes_of_progress_never_fall)
     struct progress p;
 
     progress_init(&p, NULL);
-    assert_int_equal(progress_bytes(&p, 403), 403);
+    assert_int_equal(progress_update_shown_bytes(&p, 403), 403);
     progress_on_event(&p, &(struct peer_event){.kind = PEER_EV_FAILED});
-    assert_int_equal(progress_bytes(&p, 361), 403);
+    assert_int_equal(progress_update_shown_bytes(&p, 361), 403);
     progress_on_event(&p, &(struct peer_event){.kind = PEER_EV_DONE, .bytes = 500});
-    assert_int_equal(progress_bytes(&p, 0), 500);
+    assert_int_equal(progress_update_shown_bytes(&p, 0), 500);
     progress_fini(&p);
 }
 

@@ -15,7 +15,7 @@
 #define EVENT_WRITER_MAX ((size_t)4 << 20)
 
 /* Consecutive bytes of the queued text that go to the same stream. */
-struct event_run {
+struct event_segment {
     int fd;
     size_t len;
 };
@@ -26,8 +26,8 @@ struct event_writer {
     struct cond text_queued;  /* signalled when text is queued, or the writer is closing */
     struct cond text_written; /* signalled when the thread has written some text */
     struct buf text;          /* not yet written */
-    struct event_run *runs;   /* the stream of each part of `text`, in order */
-    size_t run_count, run_cap;
+    struct event_segment *segments; /* the stream of each part of `text`, in order */
+    size_t segment_count, segment_cap;
     size_t queued_bytes; /* queued bytes, including those being written */
     bool is_urgent;      /* some queued text is urgent, or a caller is waiting */
     bool is_closing, has_exited;

@@ -19,7 +19,7 @@ void output_styled(struct buf *out, enum output_style style, struct slice text);
  * Returns how many bytes of the text fit into `cells` terminal cells, breaking at a word boundary.
  * The text has no control characters.
  */
-size_t output_fit(struct slice text, size_t cells);
+size_t output_fitting_len(struct slice text, size_t cells);
 /*
  * Appends text without control characters to a line on which `used` cells are taken. Truncates it
  * with "..." if it does not fit.
@@ -31,6 +31,6 @@ void output_wrap(struct buf *out, size_t used, struct slice text);
  * Appends lines so that the terminal on fd, if any, wraps them only between words. Wrapped rows are
  * padded with spaces, because a newline would stop the user from copying a command in one piece.
  */
-void output_fold(struct buf *out, int fd, struct slice text);
+void output_soft_wrap(struct buf *out, int fd, struct slice text);
 
 #endif

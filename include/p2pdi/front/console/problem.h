@@ -45,7 +45,7 @@ struct problem {
 /* Fills in `p`. `fmt` and its arguments describe what failed. */
 void problem_set(struct problem *p, const char *hint, const char *why, const char *fmt, ...)
     DI_PRINTF(4, 5);
-void problem_hint(struct problem *p, const char *fmt, ...) DI_PRINTF(2, 3);
+void problem_set_hint(struct problem *p, const char *fmt, ...) DI_PRINTF(2, 3);
 
 /* Returns how many bytes of a word to quote in a message, as the precision for "%.*s". */
 static inline int quote_len(struct slice word)

@@ -19,7 +19,7 @@ bool progress_is_supported(void);
 /* Gets the size of the terminal on standard error, or 80 x 24 if it is unknown. */
 void progress_terminal_size(size_t *columns, size_t *rows);
 
-struct progress_sum {
+struct progress_amount {
     uint64_t bytes;
     double documents; /* a partly downloaded document counts as a fraction */
 };
@@ -29,15 +29,15 @@ struct progress {
     struct lock lock; /* guards the fields below */
     struct cond wake;
     bool should_stop;
-    size_t finished; /* downloads that have succeeded or failed */
-    uint64_t bytes;
+    size_t finished_count; /* downloads that have succeeded or failed */
+    uint64_t finished_bytes;
     /* Only the drawing thread uses the fields from here to has_bar. */
-    size_t total;
-    uint64_t shown_bytes;        /* the highest byte count shown so far */
-    struct progress_sum resumed; /* the largest amount that was resumed from earlier attempts */
-    uint64_t activity_count;     /* a counter that changes whenever data arrives */
-    int64_t last_data_us;        /* when data last arrived */
-    bool is_stall_reported;      /* the current stall has been reported */
+    size_t total_count;
+    uint64_t shown_bytes;           /* the highest byte count shown so far */
+    struct progress_amount resumed; /* the largest amount that was resumed from earlier attempts */
+    uint64_t activity_count;        /* a counter that changes whenever data arrives */
+    int64_t last_data_us;           /* when data last arrived */
+    bool is_stall_reported;         /* the current stall has been reported */
     bool has_bar;
     struct events *events; /* this field and those below are constant */
     struct peer *peer;
@@ -56,12 +56,12 @@ void progress_on_event(struct progress *p, const struct peer_event *ev);
  * Returns the byte count to show; `running` is the number of bytes received for unfinished
  * documents. The result never decreases, even if a partial download fails. Drawing thread only.
  */
-uint64_t progress_bytes(struct progress *p, uint64_t running);
+uint64_t progress_update_shown_bytes(struct progress *p, uint64_t running);
 
 struct progress_state {
-    size_t finished, total;
+    size_t finished_count, total_count;
     /* `received` includes `resumed`, the part from earlier attempts. */
-    struct progress_sum received, resumed;
+    struct progress_amount received, resumed;
     int64_t elapsed_us;
     struct queue_growth growth;
     char stalled_holder

@@ -32,13 +32,13 @@ int signals_fd(void);
  * arrived, fn is called immediately. fn must be quick. NULL removes the callback, and waits for a
  * running call to finish. Main thread.
  */
-void signals_notify(void (*fn)(void *arg), void *arg);
+void signals_set_exit_callback(void (*fn)(void *arg), void *arg);
 
 /*
  * Registers fn(arg), which the signal thread calls on each SIGIO, so that no other thread has to
  * wait for an O_ASYNC descriptor. fn must be quick. NULL removes the callback, and waits for a
  * running call to finish.
  */
-void signals_on_ready(void (*fn)(void *arg), void *arg);
+void signals_set_sigio_callback(void (*fn)(void *arg), void *arg);
 
 #endif

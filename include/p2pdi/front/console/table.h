@@ -21,7 +21,7 @@
 struct peer_table {
     struct wire_peer_row *rows; /* owned */
     size_t count, cap;
-    bool failed; /* out of memory: rows are missing */
+    bool is_out_of_memory; /* out of memory: rows are missing */
 };
 /* Adds a row. A visitor for peer_walk_peers and the like; arg is the table. */
 bool peer_table_add(void *arg, const struct wire_peer_row *row);
@@ -46,7 +46,7 @@ struct index_row {
     char *title; /* owned; entry.title points to it */
     /* the first is entry.holder; NULL if there are no others */
     const struct index_holders *holders;
-    enum pattern_grade grade;
+    enum pattern_grade match_grade;
 };
 
 /* A table of documents and their holders. Initialise it with zeros, except for `pattern`. */
@@ -58,7 +58,7 @@ struct index_table {
     struct index_row *rows; /* owned */
     size_t count, cap;
     struct index_holders *holder_sets; /* owned list; the head applies to rows added next */
-    bool failed;
+    bool is_out_of_memory;
 };
 void index_table_fini(struct index_table *t);
 /*
@@ -72,7 +72,7 @@ bool index_table_add(void *arg, const struct rfc_entry *e);
  * Grades each title by how well it matches the words, so that the best sort first. On a terminal it
  * drops all rows of a worse grade, and returns the number of dropped documents.
  */
-size_t index_table_grade(struct index_table *t, struct slice words);
+size_t index_table_rank_matches(struct index_table *t, struct slice words);
 /*
  * Sorts and appends the table, and returns the number of distinct documents. The text has a line
  * for each edition of a document, with its holders' IDs, or their addresses if they are not in

@@ -47,7 +47,7 @@ enum peers_source {
 /*
  * Fills the empty table `out` with the active peers. If no server listed them, p describes why.
  * Notifies the user if it falls back on remembered peers. A signal interrupts the wait. Clears the
- * signals_notify callback.
+ * signals_set_exit_callback callback.
  */
 enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
                                      const struct peers_request *q, struct peer_table *out,

@@ -71,12 +71,12 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
                                 .at_us = clock_mono_us(),
                                 .documents = offer.documents,
                                 .files = l.count};
-        events_result(e, &out);
+        events_print_result(e, &out);
         events_on_peer_event(e, &ev);
     } else {
         struct problem p;
         setup_describe_library_error(w, "read", err, &p);
-        events_problem(e, &p);
+        events_report_problem(e, &p);
     }
     buf_fini(&out);
     return err == DI_OK ? CLI_EXIT_OK : CLI_EXIT_OPEN;

@@ -58,7 +58,7 @@ enum cli_exit damage_report_summary(const struct damage_report *d)
     if (d->damaged_count == 1) {
         problem_set(&p, "", "the disk may be failing", "the file for RFC %" PRIu32 " is damaged",
                     d->last_damaged_rfc);
-        problem_hint(
+        problem_set_hint(
             &p,
             "to accept the file as it is, run `touch %s`; to replace it, move it out of the "
             "library and run `p2pdi get %" PRIu32 "` or `p2pdi update`",
@@ -70,6 +70,6 @@ enum cli_exit damage_report_summary(const struct damage_report *d)
             "library and run `p2pdi get NUMBER` or `p2pdi update`",
             "the disk may be failing", "%zu files are damaged", d->damaged_count);
     }
-    events_problem(d->events, &p);
+    events_report_problem(d->events, &p);
     return CLI_EXIT_MISMATCH;
 }

@@ -55,7 +55,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
         event_append_clean(&out, slice_of(full_hint.text));
         buf_append_char(&out, '\n');
     }
-    events_result(d->events, &out);
+    events_print_result(d->events, &out);
     buf_fini(&out);
 }
 

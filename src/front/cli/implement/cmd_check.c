@@ -395,8 +395,8 @@ static enum cli_exit print_findings(const struct check_state *c, bool is_complet
     if (c->format == FORMAT_SARIF)
         finding_end_sarif(&out, is_complete);
 
-    const enum cli_exit code =
-        events_table(c->events, &out, !c->is_out_of_memory && buf_status(&c->findings) == DI_OK);
+    const enum cli_exit code = events_print_table(
+        c->events, &out, !c->is_out_of_memory && buf_status(&c->findings) == DI_OK);
 
     buf_fini(&out);
     return code;

@@ -50,7 +50,7 @@ static enum cli_exit print_diff(struct events *e, const struct lookup_rfc *doc)
         event_json_end(&out);
     }
 
-    const enum cli_exit code = events_table(e, &out, true);
+    const enum cli_exit code = events_print_table(e, &out, true);
 
     buf_fini(&out);
     return code;

@@ -48,7 +48,7 @@ enum cli_exit checklist_print(struct lookup_session *session, const struct looku
     buf_init(&c.out, EVENTS_RESULT_MAX);
 
     const enum di_err err = rfc_requirements_find(t, s, notes, add_requirement, &c);
-    const enum cli_exit code = events_table(session->events, &c.out, err == DI_OK);
+    const enum cli_exit code = events_print_table(session->events, &c.out, err == DI_OK);
 
     snprintf(none, sizeof(none),
              "%s%s contains no uppercase BCP 14 keywords (such as MUST); it may word its "

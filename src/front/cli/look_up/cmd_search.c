@@ -91,7 +91,7 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
             append_hit(&out, &r->hits[i]);
         }
     }
-    enum cli_exit code = events_table(e, &out, true);
+    enum cli_exit code = events_print_table(e, &out, true);
     struct number_set updated = {0};
     for (size_t i = 0; i < r->count; i++)
         if (r->hits[i].standing == RFC_STANDING_UPDATED)
@@ -115,7 +115,7 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
     size_t reserved = RESERVED_ROWS + rows_needed(strlen(r->remark));
     if (session->context->options->settings[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
-    const size_t same = strlen(events_same_options(session->events, "p2pdi read").text);
+    const size_t same = strlen(events_options_reminder(session->events, "p2pdi read").text);
     const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +
                              (r->count > 1 ? strlen(" Use -n 10 to list more.") : 0);
     if (same > 0) /* the reminder to repeat options may wrap the last line */
@@ -136,11 +136,11 @@ static enum cli_exit print_hits_to_terminal(struct lookup_session *session,
     struct buf out;
     buf_init(&out, EVENTS_RESULT_MAX);
     const size_t shown = hit_lines_format(&out, r, rows_for_hits(session, r, gaps));
-    const enum cli_exit code = events_table(session->events, &out, true);
+    const enum cli_exit code = events_print_table(session->events, &out, true);
     buf_fini(&out);
     if (shown < r->count)
         (void)snprintf(more, sizeof more, " Use -n %zu to list more.", r->count);
-    const struct same_options same = events_same_options(session->events, "p2pdi read");
+    const struct options_reminder same = events_options_reminder(session->events, "p2pdi read");
     events_info(session->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
                 section[0] != '\0' ? "#" : "", section, same.text, more);
     return code;

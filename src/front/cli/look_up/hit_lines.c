@@ -76,7 +76,7 @@ static void append_cell(struct row_writer *s, const char *gap, enum output_style
     if (cells > room && room < 3 * (int)strlen(ELLIPSIS))
         return;
     if (cells > room)
-        part.n = output_fit(part, (size_t)room - strlen(ELLIPSIS));
+        part.n = output_fitting_len(part, (size_t)room - strlen(ELLIPSIS));
     buf_append_str(s->out, gap);
     if (is_highlighted)
         append_highlighted(s, style, part);
@@ -129,7 +129,7 @@ static void append_snippet(struct row_writer *s, const char *text, size_t rows)
     for (; *text != '\0' && rows > 0; rows--) {
         const int room = s->cells_left - (int)strlen(MARGIN);
         const size_t n =
-            rows > 1 && room > 0 ? output_fit(slice_of(text), (size_t)room) : strlen(text);
+            rows > 1 && room > 0 ? output_fitting_len(slice_of(text), (size_t)room) : strlen(text);
 
         snprintf(line, sizeof(line), "%.*s", (int)n, text);
         append_cell(s, MARGIN, OUTPUT_PLAIN, true, line);

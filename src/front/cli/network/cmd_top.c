@@ -52,11 +52,11 @@ static enum cli_exit list_daemons(struct events *e, const struct daemons *all)
             format_daemon_json(&out, e, &all->list[i]);
         else
             format_daemon_text(&out, &all->list[i]);
-    enum cli_exit code = events_table(e, &out, true);
+    enum cli_exit code = events_print_table(e, &out, true);
     buf_fini(&out);
     if (code == CLI_EXIT_OK && !e->json)
         events_info(e, "run `p2pdi top PORT`%s to monitor one of them",
-                    events_same_options(e, "p2pdi top").text);
+                    events_options_reminder(e, "p2pdi top").text);
     return code;
 }
 

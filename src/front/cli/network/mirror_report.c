@@ -126,7 +126,7 @@ static void print_status(const struct mirror_report *r, const struct mirror_stat
     json_u64(&line, "lacking", s->pending + s->missing);
     json_text(&line, "what", sentence);
     event_json_end(&line);
-    events_result(r->events, &line);
+    events_print_result(r->events, &line);
     buf_fini(&line);
 }
 

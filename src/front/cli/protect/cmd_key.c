@@ -149,7 +149,7 @@ static void print_keys(struct events *e, const struct key_list *list, enum key_o
             buf_printf(&out, "%s\n", list->key[i].name);
         }
     }
-    events_result(e, &out);
+    events_print_result(e, &out);
     buf_fini(&out);
 }
 
@@ -204,7 +204,7 @@ static enum cli_exit add_keys(struct key_command *k, const struct key_list *more
         events_info(
             k->events,
             "once all members have the new key, run this on each machine%s: p2pdi key drop %s",
-            events_same_options(k->events, "p2pdi key").text, list->key[list->count - 1].name);
+            events_options_reminder(k->events, "p2pdi key").text, list->key[list->count - 1].name);
     return CLI_EXIT_OK;
 }
 

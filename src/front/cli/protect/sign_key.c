@@ -36,7 +36,7 @@ static void fail_with_fix_command(const struct sign_key *key, const char *why, c
                                   struct problem *p)
 {
     set_key_problem(key, why, "", p);
-    problem_hint(p, "%s %s", command, shell_quote_path(key->path, "FILE").text);
+    problem_set_hint(p, "%s %s", command, shell_quote_path(key->path, "FILE").text);
 }
 
 /*
@@ -51,10 +51,10 @@ static void fail_needs_other_key(const struct sign_key *key, const char *why, st
     if (key->previous_signer == NULL)
         return;
     sshsig_format_signer(key->previous_signer, signer);
-    problem_hint(p,
-                 "pass the key that signed the previous list to --with; `ssh-keygen -lf FILE` "
-                 "should print %s",
-                 signer);
+    problem_set_hint(p,
+                     "pass the key that signed the previous list to --with; `ssh-keygen -lf FILE` "
+                     "should print %s",
+                     signer);
 }
 
 bool sign_key_is_readable(const struct sign_key *key, struct problem *p)

@@ -82,7 +82,7 @@ static void print_invitation(struct experiment_runner *runner, size_t machines, 
                    "    p2pdi experiment --join %s\n\n",
                    shell_word(experiment_invitation(runner), "INVITATION").text);
     }
-    events_result(e, &out);
+    events_print_result(e, &out);
     buf_fini(&out);
     events_info(e, "Waiting for %zu computers, including this one. Press Enter to start early.",
                 machines);

@@ -109,12 +109,13 @@ static void set_temp_directory_hint(const struct experiment_session *s, enum di_
         dir = "/tmp";
     /* A peer that runs out of space reports it only as text, in `why`. */
     if (err == DI_NO_SPACE || strstr(s->why, EXPERIMENT_STORE_FAILED) != NULL)
-        problem_hint(p, "check the free space with `df -h %s`, or run `TMPDIR=OTHER-DIR p2pdi %s`",
-                     shell_quote_path(dir, "DIR").text, command);
+        problem_set_hint(p,
+                         "check the free space with `df -h %s`, or run `TMPDIR=OTHER-DIR p2pdi %s`",
+                         shell_quote_path(dir, "DIR").text, command);
     else if (err == DI_READ_ONLY || s->has_tmpdir_failed)
-        problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
+        problem_set_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
     else
-        problem_hint(p, "p2pdi %s --help", command);
+        problem_set_hint(p, "p2pdi %s --help", command);
 }
 
 static enum cli_exit fail_experiment(struct experiment_session *s, enum di_err err)
@@ -125,7 +126,7 @@ static enum cli_exit fail_experiment(struct experiment_session *s, enum di_err e
                 command_info(s->options->command)->name);
     if (err != DI_REMOTE)
         set_temp_directory_hint(s, err, &p);
-    events_problem(s->events, &p);
+    events_report_problem(s->events, &p);
     return signals_exit_or(exit_code_for(err));
 }
 
@@ -210,7 +211,7 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
     } else {
         report_text(&out, x, e->level == EVENTS_VERBOSE);
     }
-    events_result(e, &out);
+    events_print_result(e, &out);
     buf_fini(&out);
 }
 
@@ -383,7 +384,7 @@ static void on_result(void *arg, const char *line)
     buf_init(&out, EVENTS_RESULT_MAX);
     buf_printf(&out, "%s\n", line);
     if (!s->events->json)
-        events_result(s->events, &out);
+        events_print_result(s->events, &out);
     buf_fini(&out);
 }
 
@@ -404,9 +405,9 @@ static enum di_err join_once(struct experiment_session *s, bool *was_dropped)
     s->has_joined = *was_dropped = false;
     if (err != DI_OK)
         return err;
-    signals_notify(on_signal, cfg.cancel);
+    signals_set_exit_callback(on_signal, cfg.cancel);
     err = experiment_join(&cfg, was_dropped, &s->has_tmpdir_failed, s->why);
-    signals_notify(NULL, NULL);
+    signals_set_exit_callback(NULL, NULL);
     net_waker_free(cfg.cancel);
     return err;
 }
@@ -478,7 +479,7 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
         return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
     enum cli_exit code = setup_resolve_listen(w, &cfg.listen, &p);
     if (code != CLI_EXIT_OK) {
-        events_problem(e, &p);
+        events_report_problem(e, &p);
         return code;
     }
     if (dir != NULL && report_prepare_dir(dir, &made, s.why) != DI_OK)
