@@ -24,9 +24,9 @@
 #define SAMPLE_US (500 * CLOCK_US_PER_MS)
 
 /* The bytes that each peer had received and sent at the time at_us. */
-struct sample {
+struct traffic_sample {
     int64_t at_us;
-    uint64_t down[EXPERIMENT_PEERS_MAX], up[EXPERIMENT_PEERS_MAX];
+    uint64_t down_bytes[EXPERIMENT_PEERS_MAX], up_bytes[EXPERIMENT_PEERS_MAX];
 };
 
 struct demo_run {
@@ -39,8 +39,8 @@ struct demo_run {
     struct wake_fd interrupt; /* signalled to interrupt the experiment */
     struct thread thread;
     /* Guarded by the screen's lock. */
-    struct sample sample[RATE_SAMPLES]; /* a ring buffer of the latest samples */
-    size_t sample_count;                /* the number of samples taken in this run */
+    struct traffic_sample samples[RATE_SAMPLES]; /* a ring buffer of the latest samples */
+    size_t sample_count;                         /* the number of samples taken in this run */
 };
 
 /* ---- experiment thread ----------------------------------------------------------------------- */
@@ -88,23 +88,23 @@ static void add_documents_locked(struct demo_run *d, size_t peer, size_t count, 
 static void update_rates_locked(struct demo_run *d, const struct experiment_progress *p,
                                 int64_t now_us)
 {
-    const struct sample *old =
-        &d->sample[d->sample_count < RATE_SAMPLES ? 0 : d->sample_count % RATE_SAMPLES];
-    struct sample now = {.at_us = now_us};
+    const struct traffic_sample *old =
+        &d->samples[d->sample_count < RATE_SAMPLES ? 0 : d->sample_count % RATE_SAMPLES];
+    struct traffic_sample now = {.at_us = now_us};
     uint64_t us = (uint64_t)(now_us - old->at_us);
 
     lock_assert_held(&d->screen.lock);
-    if (now_us - d->sample[(d->sample_count - 1) % RATE_SAMPLES].at_us < SAMPLE_US)
+    if (now_us - d->samples[(d->sample_count - 1) % RATE_SAMPLES].at_us < SAMPLE_US)
         return;
     for (size_t i = 0; i < p->peer_count; i++) {
         struct snap_demo_peer *to = &d->screen.board.content.demo.peer[i];
 
-        now.down[i] = p->peer[i].bytes;
-        now.up[i] = p->peer[i].sent_bytes;
-        to->down_bps = (now.down[i] - old->down[i]) * CLOCK_US_PER_S / us;
-        to->up_bps = (now.up[i] - old->up[i]) * CLOCK_US_PER_S / us;
+        now.down_bytes[i] = p->peer[i].bytes;
+        now.up_bytes[i] = p->peer[i].sent_bytes;
+        to->down_bps = (now.down_bytes[i] - old->down_bytes[i]) * CLOCK_US_PER_S / us;
+        to->up_bps = (now.up_bytes[i] - old->up_bytes[i]) * CLOCK_US_PER_S / us;
     }
-    d->sample[d->sample_count++ % RATE_SAMPLES] = now;
+    d->samples[d->sample_count++ % RATE_SAMPLES] = now;
 }
 
 static void on_progress(void *arg, const struct experiment_progress *p)
@@ -122,7 +122,7 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     if (s->is_running && s->start_us == 0) {
         s->start_us = now_us - p->elapsed_us;
         d->screen.board.content.peer.job_start_us = s->start_us;
-        d->sample[0] = (struct sample){.at_us = s->start_us};
+        d->samples[0] = (struct traffic_sample){.at_us = s->start_us};
         d->sample_count = 1;
     }
     for (size_t i = 0; i < p->peer_count; i++) {

@@ -30,7 +30,7 @@ struct fetch_slot {
      */
     struct tui_fetch status;
     bool is_planned;
-    char local_why[128]; /* why the RFC could not be saved locally, or "" */
+    char save_error[128]; /* why the RFC could not be saved locally, or "" */
 };
 
 struct reader_fetch {
@@ -58,7 +58,7 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
     lock_acquire(&f->lock);
     struct fetch_slot *t = find_slot(f, ev->rfc);
     if (t != NULL) {
-        snprintf(t->local_why, sizeof(t->local_why), "%s", ev->why != NULL ? ev->why : "");
+        snprintf(t->save_error, sizeof(t->save_error), "%s", ev->why != NULL ? ev->why : "");
         t->status.tried_count = DI_MIN(ev->count, (size_t)TUI_TRIED_MAX);
         for (size_t i = 0; i < t->status.tried_count; i++) {
             struct tui_tried_peer *to = &t->status.tried[i];
@@ -77,7 +77,7 @@ struct other_formats {
     char list[1024]; /* one line per copy */
 };
 
-static void add_copy(struct other_formats *c, const char *format, const struct addr *holder)
+static void add_other_format(struct other_formats *c, const char *format, const struct addr *holder)
 {
     char name[ADDR_TEXT_SIZE];
     char *to = c->list + c->len;
@@ -98,7 +98,7 @@ static bool visit_local_entry(void *arg, const struct rfc_entry *e)
     struct other_formats *c = arg;
 
     if (e->rfc == c->rfc && e->format != LIBRARY_TXT)
-        add_copy(c, library_format_suffix((enum library_format)e->format), NULL);
+        add_other_format(c, library_format_suffix((enum library_format)e->format), NULL);
     return e->rfc < c->rfc;
 }
 
@@ -108,7 +108,7 @@ static bool visit_remote_row(void *arg, const struct wire_index_row *row)
     const enum library_format f = library_format_of_title(row->title);
 
     if (row->rfc == c->rfc && f != LIBRARY_TXT)
-        add_copy(c, library_format_suffix(f), &row->holder);
+        add_other_format(c, library_format_suffix(f), &row->holder);
     return row->rfc < c->rfc;
 }
 
@@ -131,8 +131,8 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
                                 visit_remote_row, c);
 }
 
-static void explain_locked(struct fetch_slot *t, const struct peer_result *r,
-                           const struct other_formats *c)
+static void explain_result_locked(struct fetch_slot *t, const struct peer_result *r,
+                                  const struct other_formats *c)
 {
     char *why = t->status.why;
     size_t size = sizeof(t->status.why);
@@ -141,8 +141,8 @@ static void explain_locked(struct fetch_slot *t, const struct peer_result *r,
     if (r->failed == 0) {
         snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
     } else if (r->local_error_count > 0) {
-        snprintf(why, size, "This RFC could not be saved%s%s.", t->local_why[0] != '\0' ? ": " : "",
-                 t->local_why);
+        snprintf(why, size, "This RFC could not be saved%s%s.",
+                 t->save_error[0] != '\0' ? ": " : "", t->save_error);
         t->status.tried_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->no_holder_count == 0) {
         snprintf(why, size, "This RFC could not be downloaded.");
@@ -198,7 +198,7 @@ static void fetch_main(void *arg)
         find_other_formats(t, &copies);
     lock_acquire(&t->owner->lock);
     if (err == DI_OK)
-        explain_locked(t, &result, &copies);
+        explain_result_locked(t, &result, &copies);
     else
         explain_no_server_locked(t, &status.rs, err);
     t->status.is_done = true;
@@ -208,7 +208,7 @@ static void fetch_main(void *arg)
 /* ---- called by the dashboard ----------------------------------------------------------------- */
 
 /* Returns a free slot, or else one whose download has finished, or NULL if all are in use. */
-static struct fetch_slot *find_free_locked(struct reader_fetch *f)
+static struct fetch_slot *find_free_slot_locked(struct reader_fetch *f)
 {
     struct fetch_slot *t = find_slot(f, 0);
 
@@ -231,7 +231,7 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
     }
     bool is_running = t != NULL && !t->status.is_done;
     if (t == NULL)
-        t = find_free_locked(f);
+        t = find_free_slot_locked(f);
     lock_release(&f->lock);
     if (is_running || t == NULL)
         return;

@@ -21,17 +21,18 @@ static void load_setting(void *ctx, const char *name, char value[TUI_SETTING_SIZ
 static void save_setting(void *ctx, const char *name, const char *value)
 {
     struct saved_settings *k = ctx;
-    enum di_err err = k->root == NULL ? DI_OK : dashboard_file_set(k->root, name, value);
+    enum di_err err = k->state_dir == NULL ? DI_OK : dashboard_file_set(k->state_dir, name, value);
 
     if (err == DI_OK)
         return;
-    log_write(LOG_WARN, "cannot save the dashboard settings in %s: %s", k->root, di_err_text(err));
-    k->root = NULL; /* stop saving, so that the warning appears only once */
+    log_write(LOG_WARN, "cannot save the dashboard settings in %s: %s", k->state_dir,
+              di_err_text(err));
+    k->state_dir = NULL; /* stop saving, so that the warning appears only once */
 }
 
 void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg)
 {
-    *k = (struct saved_settings){.root = root};
+    *k = (struct saved_settings){.state_dir = root};
 
     enum di_err err = root == NULL ? DI_NOT_FOUND : dashboard_file_read(root, &k->text);
 

@@ -5,8 +5,8 @@
 #include "p2pdi/ui/tui/tui.h"
 
 struct saved_settings {
-    const char *root; /* the state directory; NULL: settings are not saved */
-    char *text;       /* the file's contents at start-up; NULL if there was none */
+    const char *state_dir; /* the state directory; NULL: settings are not saved */
+    char *text;            /* the file's contents at start-up; NULL if there was none */
 };
 
 /*

@@ -32,20 +32,21 @@
 static const char cannot_show_message[] = "cannot show the dashboard";
 
 struct screen {
-    const char *key; /* the --key of the command line, passed on to `p2pdi top`; may be NULL */
+    const char
+        *key_option; /* the --key of the command line, passed on to `p2pdi top`; may be NULL */
     struct events *events;
     struct peer_view *view; /* builds the snapshots of a peer */
     struct peer *peer;      /* NULL for a server's dashboard */
     struct rs *rs;
     struct screen_commands *commands; /* NULL unless the dashboard shows a peer */
-    _Atomic(struct reader_fetch *) fetches;
+    _Atomic(struct reader_fetch *) reader_fetch;
     const char *state_root; /* the state directory (--state) */
     const char *library;
-    bool has_index;        /* the texts are indexed for full-text search */
+    bool has_search_index; /* the texts are indexed for full-text search */
     bool should_ring_bell; /* ring the bell when a long download ends */
     bool is_manual;        /* --manual: the peer sends requests only on the user's command */
     struct wake_fd wake;
-    struct wake_fd wake_viewers; /* wakes the viewers if a terminal uses `wake` */
+    struct wake_fd wake_viewers; /* wakes the viewers when the local dashboard uses `wake` */
     _Atomic(bool) should_quit;   /* a `quit` command has run */
     struct log_file log;         /* guarded by the lock of events */
     bool is_hidden;              /* not on a terminal; only `p2pdi top` shows it */
@@ -71,7 +72,7 @@ void screen_on_event(void *arg, const struct peer_event *ev)
 {
     struct screen *s = arg;
 
-    struct reader_fetch *fetches = atomic_load(&s->fetches);
+    struct reader_fetch *fetches = atomic_load(&s->reader_fetch);
     struct peer_event shown = *ev;
 
     peer_view_on_event(s->view, ev);
@@ -91,7 +92,7 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     events_on_peer_event(s->is_hidden ? &s->viewer_events : s->events, &shown);
 }
 
-void screen_on_queue(struct screen *s)
+void screen_on_queue_change(struct screen *s)
 {
     peer_view_on_queue(s->view);
 }
@@ -105,7 +106,7 @@ void screen_on_trace(void *arg, bool received, const struct addr *remote, const 
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
     struct screen *s = arg;
-    enum snap_level shown = screen_commands_level(level);
+    enum snap_level shown = screen_commands_snap_level(level);
 
     if (s->rs != NULL)
         rs_view_log(s->rs, (int)shown, line);
@@ -168,38 +169,34 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
     return c;
 }
 
-static void on_choose(void *ctx, uint32_t peer)
+static void on_select_peer(void *ctx, uint32_t peer)
 {
     peer_view_select_peer(((struct screen *)ctx)->view, peer);
 }
 
-static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     return peer_read(((struct screen *)ctx)->peer, rfc, bytes, len);
 }
 
 static void on_fetch(void *ctx, uint32_t rfc)
 {
-    reader_fetch_begin(((struct screen *)ctx)->fetches, rfc);
+    reader_fetch_begin(((struct screen *)ctx)->reader_fetch, rfc);
 }
 
 static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
 {
-    reader_fetch_status(((struct screen *)ctx)->fetches, rfc, out);
+    reader_fetch_status(((struct screen *)ctx)->reader_fetch, rfc, out);
 }
 
 /* Runs `p2pdi top` for this address. Returns true on success. */
 static bool run_top(struct screen *s, const char *rs)
 {
     pid_t pid = 0;
-    const char *argv[] = {host_program_path(),
-                          "top",
-                          rs,
-                          "--state",
-                          s->state_root,
-                          s->key != NULL ? "--key" : NULL,
-                          s->key,
-                          NULL};
+    const char *argv[] = {
+        host_program_path(), "top",         rs,
+        "--state",           s->state_root, s->key_option != NULL ? "--key" : NULL,
+        s->key_option,       NULL};
     return program_start(argv, &(struct program_options){0}, &pid) == 0 &&
            program_wait(pid, is_stopping, s) == 0;
 }
@@ -240,8 +237,8 @@ static const struct tui_config peer_config = {.kind = TUI_PEER,
                                               .command = on_command,
                                               .cancel = on_cancel,
                                               .show_server = on_show_server,
-                                              .select_peer = on_choose,
-                                              .open = on_open,
+                                              .select_peer = on_select_peer,
+                                              .open = on_read_rfc,
                                               .fetch = on_fetch,
                                               .fetch_status = on_fetch_status,
                                               .commands = peer_commands,
@@ -326,9 +323,9 @@ static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *ca
     cfg.ctx = s;
     cfg.should_stop = is_stopping;
     cfg.should_ring_bell = s->should_ring_bell;
-    const struct search_worker_config worker_config = {.state = s->state_root,
+    const struct search_worker_config worker_config = {.state_dir = s->state_root,
                                                        .library = s->library,
-                                                       .has_index = s->has_index,
+                                                       .has_search_index = s->has_search_index,
                                                        .peer = s->peer,
                                                        .wake = s->wake};
     struct search_worker *search_worker =
@@ -353,7 +350,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     s->peer = peer;
     struct reader_fetch *fetches = NULL;
     enum di_err err = reader_fetch_new(peer, &fetches);
-    s->fetches = fetches;
+    s->reader_fetch = fetches;
     if (err == DI_OK)
         err = screen_commands_start(s->events, peer, on_quit, s, &s->commands);
     if (err != DI_OK)
@@ -361,7 +358,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
                            cannot_show_message);
     redirect_output(s, state);
     peer_view_log_messages(s->view, peer, true);
-    screen_commands_resume(s->commands, startup_commands == NULL);
+    screen_commands_resume_downloads(s->commands, startup_commands == NULL);
     if (startup_commands != NULL) {
         screen_commands_submit(s->commands, startup_commands, false);
         peer_watch(peer); /* the server may start later than this peer */
@@ -378,14 +375,14 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 static bool on_first_viewer(void *ctx)
 {
     struct screen *s = ctx;
-    struct reader_fetch *fetches = s->fetches;
+    struct reader_fetch *fetches = s->reader_fetch;
     enum di_err err = DI_OK;
 
     if (s->peer == NULL)
         return true;
     if (fetches == NULL)
         err = reader_fetch_new(s->peer, &fetches);
-    s->fetches = fetches;
+    s->reader_fetch = fetches;
     if (err == DI_OK)
         err = screen_commands_start(&s->viewer_events, s->peer, screen_on_change, s, &s->commands);
     if (err == DI_OK && !s->is_manual)
@@ -452,16 +449,16 @@ void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, c
     serve_viewers(s, &peer_config, peer_addr(peer), state, library);
 }
 
-void screen_serve_end(struct screen *s)
+void screen_stop_serving(struct screen *s)
 {
     log_set_listener(NULL, NULL);
     viewers_stop(s->viewers);
     s->viewers = NULL;
     screen_commands_stop(s->commands);
     s->commands = NULL;
-    if (s->fetches != NULL) {
+    if (s->reader_fetch != NULL) {
         peer_cancel(s->peer);
-        reader_fetch_stop(s->fetches);
+        reader_fetch_stop(s->reader_fetch);
     }
 }
 
@@ -508,9 +505,9 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         lock_init(&s->viewer_events.lock);
         s->state_root = options_text(o, OPT_STATE);
         s->library = library;
-        s->key =
+        s->key_option =
             o->settings[OPT_KEY].source == SOURCE_COMMAND_LINE ? options_text(o, OPT_KEY) : NULL;
-        s->has_index = options_flag(o, OPT_SEARCH);
+        s->has_search_index = options_flag(o, OPT_SEARCH);
         s->should_ring_bell = options_flag(o, OPT_BELL);
         s->is_manual = options_flag(o, OPT_MANUAL);
         s->wake_viewers = (struct wake_fd){-1, -1};
@@ -538,7 +535,7 @@ void screen_free(struct screen *s)
     if (s == NULL)
         return;
     log_file_close(&s->log);
-    reader_fetch_free(s->fetches);
+    reader_fetch_free(s->reader_fetch);
     peer_view_free(s->view);
     free(s->socket_dir);
     wake_fd_close(s->wake);

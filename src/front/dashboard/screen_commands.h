@@ -25,12 +25,12 @@ void screen_commands_submit(struct screen_commands *runner, const char *text, bo
 /*
  * Resumes the download queue of the last run (peer_resume_queue), ahead of lines submitted later.
  */
-void screen_commands_resume(struct screen_commands *runner, bool awaits_user);
+void screen_commands_resume_downloads(struct screen_commands *runner, bool should_start_paused);
 /*
  * Maps a log level to the dashboard's. LOG_INFO becomes SNAP_RESULT while this thread runs a typed
  * line.
  */
-enum snap_level screen_commands_level(enum log_level level);
+enum snap_level screen_commands_snap_level(enum log_level level);
 /*
  * Stops the threads and frees `runner`. Returns false, and does nothing, if a line is running or
  * queued.

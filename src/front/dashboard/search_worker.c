@@ -19,8 +19,8 @@
 struct search_worker {
     struct search_worker_config config;
     /* Only the worker thread uses these two. */
-    struct briefs remote_briefs; /* years and statuses received from other peers */
-    struct number_set queried;   /* RFCs that peers were already asked about */
+    struct briefs remote_briefs;    /* years and statuses received from other peers */
+    struct number_set queried_rfcs; /* RFCs that peers were already asked about */
 
     struct lock lock; /* guards the fields below */
     struct cond changed;
@@ -29,10 +29,11 @@ struct search_worker {
     bool has_query; /* `query` is pending */
     struct search_query query;
     bool should_query_peers;
-    bool has_found; /* `found` has not been collected yet */
-    struct tui_search_status found;
-    size_t documents, documents_at_lookup; /* document count: current, and at the last lookup */
-    bool has_briefs;                       /* `briefs` has not been collected yet */
+    bool has_new_status; /* `status` has not been collected yet */
+    struct tui_search_status status;
+    size_t document_count,
+        document_count_at_lookup; /* document count: current, and at the last lookup */
+    bool has_new_briefs;          /* `briefs` has not been collected yet */
     struct briefs briefs;
 };
 
@@ -64,20 +65,20 @@ static struct lookup_config make_lookup_config(struct search_worker *l)
 {
     return (struct lookup_config){.library = l->config.library,
                                   .second_library = l->config.fallback_library,
-                                  .state = l->config.state,
+                                  .state = l->config.state_dir,
                                   .arg = l,
                                   .walk_peers = l->config.peer != NULL ? walk_peers : NULL};
 }
 
 struct unqueried_rfcs {
-    const struct number_set *queried;
+    const struct number_set *queried_rfcs;
     struct number_set rfcs;
 };
 
 static bool collect_unqueried(void *arg, const struct rfc_entry *e)
 {
     struct unqueried_rfcs *unasked = arg;
-    if (!number_set_has(unasked->queried, e->rfc))
+    if (!number_set_has(unasked->queried_rfcs, e->rfc))
         (void)number_set_add(&unasked->rfcs, e->rfc);
     return true;
 }
@@ -88,16 +89,16 @@ static bool collect_unqueried(void *arg, const struct rfc_entry *e)
  */
 static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 {
-    struct unqueried_rfcs unasked = {.queried = &l->queried};
+    struct unqueried_rfcs unasked = {.queried_rfcs = &l->queried_rfcs};
     const struct briefs_query q = {.rfcs = &unasked.rfcs};
     struct lookup_gaps gaps;
     if (l->remote_briefs.is_unchecked) {
         briefs_fini(&l->remote_briefs);
-        number_set_fini(&l->queried);
+        number_set_fini(&l->queried_rfcs);
     }
     peer_walk_index(l->config.peer, collect_unqueried, &unasked);
     if (unasked.rfcs.count > 0 && lookup_briefs(c, &q, &l->remote_briefs, &gaps) == DI_OK)
-        number_set_add_all(&l->queried, &unasked.rfcs);
+        number_set_add_all(&l->queried_rfcs, &unasked.rfcs);
     number_set_fini(&unasked.rfcs);
 }
 
@@ -115,21 +116,21 @@ static void refresh_briefs(struct search_worker *l)
     lookup_free(c);
     briefs_add_all(&b, &l->remote_briefs);
     lock_acquire(&l->lock);
-    l->has_briefs = !l->has_query;
+    l->has_new_briefs = !l->has_query;
     if (l->has_query) /* a search interrupted the lookup, so repeat it later */
-        l->documents_at_lookup = 0;
+        l->document_count_at_lookup = 0;
     briefs_fini(&l->briefs);
     l->briefs = b;
     lock_release(&l->lock);
 }
 
 /* Publishes the search status to the dashboard. Takes ownership of the hits in `f`. */
-static void publish(struct search_worker *l, const struct tui_search_status *f)
+static void publish_status(struct search_worker *l, const struct tui_search_status *f)
 {
     lock_acquire(&l->lock);
-    free(l->found.results.hits);
-    l->found = *f;
-    l->has_found = !l->has_query;
+    free(l->status.results.hits);
+    l->status = *f;
+    l->has_new_status = !l->has_query;
     lock_release(&l->lock);
     wake_fd_signal(l->config.wake);
 }
@@ -140,14 +141,14 @@ static void on_index_progress(void *arg, size_t done, size_t total, uint64_t byt
     (void)bytes;
     (void)snprintf(f.note, sizeof f.note, "building the search index: %zu of %zu", done, total);
     if (done % 64 == 63)
-        publish(arg, &f);
+        publish_status(arg, &f);
 }
 
 static void on_waiting(void *arg, const char *sentence)
 {
     struct tui_search_status f = {0};
     (void)snprintf(f.note, sizeof f.note, "%s", sentence);
-    publish(arg, &f);
+    publish_status(arg, &f);
 }
 
 static void format_search_note(const struct lookup_gaps *gaps, struct tui_search_status *f)
@@ -185,7 +186,7 @@ static void search_texts(struct search_worker *l, const struct search_query *q,
     struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
-    cfg.may_index = l->config.has_index;
+    cfg.may_index = l->config.has_search_index;
     if (!should_query_peers)
         cfg.walk_peers = NULL;
     cfg.walk_search_peers = cfg.walk_peers != NULL ? walk_search_peers : NULL;
@@ -205,7 +206,7 @@ static void search_texts(struct search_worker *l, const struct search_query *q,
     else
         (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
     lookup_free(c);
-    publish(l, &f);
+    publish_status(l, &f);
 }
 
 static void worker_main(void *arg)
@@ -221,12 +222,12 @@ static void worker_main(void *arg)
             lock_release(&l->lock);
             search_texts(l, &q, should_query_peers);
             lock_acquire(&l->lock);
-        } else if (l->documents == l->documents_at_lookup) {
+        } else if (l->document_count == l->document_count_at_lookup) {
             cond_wait(&l->changed, &l->lock);
         } else if (clock_mono_us() < next_refresh_us) {
             (void)cond_wait_until(&l->changed, &l->lock, next_refresh_us);
         } else {
-            l->documents_at_lookup = l->documents;
+            l->document_count_at_lookup = l->document_count;
             lock_release(&l->lock);
             refresh_briefs(l);
             wake_fd_signal(l->config.wake);
@@ -246,49 +247,49 @@ static bool wake_locked(struct search_worker *l)
            thread_start(&l->thread, "search", worker_main, l) == DI_OK;
 }
 
-static void on_find(void *arg, const struct search_query *q, bool should_query_peers)
+static void on_start_search(void *arg, const struct search_query *q, bool should_query_peers)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
     l->query = *q;
     l->should_query_peers = should_query_peers;
     l->has_query = true;
-    l->has_found = !wake_locked(l);
-    if (l->has_found)
-        l->found = (struct tui_search_status){.is_done = true, .note = "cannot start a thread"};
+    l->has_new_status = !wake_locked(l);
+    if (l->has_new_status)
+        l->status = (struct tui_search_status){.is_done = true, .note = "cannot start a thread"};
     lock_release(&l->lock);
 }
 
-static bool on_found(void *arg, struct tui_search_status *out)
+static bool on_poll_search(void *arg, struct tui_search_status *out)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
-    bool is_new = l->has_found;
+    bool is_new = l->has_new_status;
     if (is_new) {
         free(out->results.hits);
-        *out = l->found;
-        l->found.results.hits = NULL;
+        *out = l->status;
+        l->status.results.hits = NULL;
     }
-    l->has_found = false;
+    l->has_new_status = false;
     lock_release(&l->lock);
     return is_new;
 }
 
-static bool on_briefs(void *arg, size_t documents, struct briefs *out)
+static bool on_poll_briefs(void *arg, size_t documents, struct briefs *out)
 {
     struct search_worker *l = arg;
     lock_acquire(&l->lock);
-    if (documents != l->documents) {
-        l->documents = documents;
+    if (documents != l->document_count) {
+        l->document_count = documents;
         (void)wake_locked(l); /* without a thread the columns stay empty */
     }
-    bool is_new = l->has_briefs;
+    bool is_new = l->has_new_briefs;
     if (is_new) {
         briefs_fini(out);
         *out = l->briefs;
         l->briefs = (struct briefs){0};
     }
-    l->has_briefs = false;
+    l->has_new_briefs = false;
     lock_release(&l->lock);
     return is_new;
 }
@@ -297,7 +298,7 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
  * Looks up the notes of an RFC. This blocks the dashboard, so it uses the old errata while new ones
  * load.
  */
-static void on_look_up(void *arg, unsigned parts, struct lookup_rfc *doc)
+static void on_look_up_notes(void *arg, unsigned parts, struct lookup_rfc *doc)
 {
     struct lookup_config cfg = make_lookup_config(arg);
     struct lookup *c = NULL;
@@ -320,10 +321,10 @@ struct search_worker *search_worker_new(const struct search_worker_config *confi
     lock_init(&l->lock);
     cond_init(&l->changed);
     cfg->library = l;
-    cfg->look_up = on_look_up;
-    cfg->poll_briefs = on_briefs;
-    cfg->start_search = on_find;
-    cfg->poll_search = on_found;
+    cfg->look_up = on_look_up_notes;
+    cfg->poll_briefs = on_poll_briefs;
+    cfg->start_search = on_start_search;
+    cfg->poll_search = on_poll_search;
     return l;
 }
 
@@ -336,10 +337,10 @@ void search_worker_free(struct search_worker *l)
     (void)wake_locked(l);
     lock_release(&l->lock);
     thread_join(&l->thread);
-    free(l->found.results.hits);
+    free(l->status.results.hits);
     briefs_fini(&l->briefs);
     briefs_fini(&l->remote_briefs);
-    number_set_fini(&l->queried);
+    number_set_fini(&l->queried_rfcs);
     cond_fini(&l->changed);
     lock_fini(&l->lock);
     free(l);

@@ -19,7 +19,7 @@
 #define TEXT_MAX 4096            /* longer strings are truncated */
 #define NULL_TEXT_LEN UINT32_MAX /* the length that encodes a NULL string */
 
-/* As large as the largest status. */
+/* A buffer large enough for any status struct. */
 union any_row {
 #define X(member, type) char member[sizeof(((struct snap_content *)NULL)->member)];
     SNAP_STATUS_MAP(X)
@@ -97,7 +97,7 @@ static void hash_row_type(uint32_t *hash, const struct rows_type *t)
         hash_mix(hash, t->text_offsets[i]);
 }
 
-uint32_t snapshot_codec_layout(void)
+uint32_t snapshot_codec_layout_hash(void)
 {
     uint32_t hash = UINT32_C(2166136261);
 
@@ -120,7 +120,7 @@ static void write_number(struct buf *out, uint64_t n)
 }
 
 /* Replaces the pointer snap_rfc.format, which is invalid in another process, by a number. */
-static void encode_format(char *raw, const struct snap_rfc *row)
+static void encode_rfc_format(char *raw, const struct snap_rfc *row)
 {
     uintptr_t number = LIBRARY_TXT;
 
@@ -141,7 +141,7 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
     for (size_t i = 0; i < t->text_count; i++)
         row_set_text(t, to, i, NULL); /* do not leak this process's pointers */
     if (t == &snap_rfc_type)
-        encode_format(to, row);
+        encode_rfc_format(to, row);
     buf_commit(out, t->row_size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
@@ -167,7 +167,7 @@ static void write_status(struct buf *out, const struct rows_type *t, const void 
  * Returns how many rows of chunk i the receiver already has. Chunks are copy-on-write, so if both
  * snapshots share a chunk, only the appended rows are new.
  */
-static size_t known_rows(const struct rows *before, const struct rows *now, size_t i)
+static size_t count_unchanged_rows(const struct rows *before, const struct rows *now, size_t i)
 {
     if (before == NULL || now->first_row_number < before->first_row_number ||
         (now->first_row_number - before->first_row_number) % ROWS_PER_CHUNK != 0)
@@ -185,7 +185,7 @@ static void write_table(struct buf *out, const struct rows *before, const struct
     write_number(out, now->first_row_number);
     write_number(out, now->count);
     for (size_t i = 0; i < now->chunk_count; i++) {
-        const size_t begin = i * ROWS_PER_CHUNK + known_rows(before, now, i);
+        const size_t begin = i * ROWS_PER_CHUNK + count_unchanged_rows(before, now, i);
         const size_t end = DI_MIN((i + 1) * ROWS_PER_CHUNK, now->count);
 
         if (begin >= end)
@@ -259,7 +259,7 @@ static enum di_err read_text(struct slice *in, struct shared_text **out)
 }
 
 /* Turns the number in snap_rfc.format back into a pointer. An unknown number counts as text. */
-static void decode_format(char *raw)
+static void decode_rfc_format(char *raw)
 {
     char *member = raw + offsetof(struct snap_rfc, format);
     const char *format = NULL;
@@ -288,7 +288,7 @@ static enum di_err read_row(struct slice *in, const struct rows_type *t, void *r
         shared_text_unref(row_text(t, row, i));
     }
     if (t == &snap_rfc_type)
-        decode_format(raw);
+        decode_rfc_format(raw);
     memcpy(row, raw, t->row_size);
     return err;
 }

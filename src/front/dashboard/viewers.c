@@ -35,7 +35,7 @@ struct viewer {
 
 struct viewers {
     struct viewers_config cfg;
-    int listener;
+    int listen_fd;
 
     struct lock lock; /* guards the fields below */
     struct thread thread;
@@ -58,7 +58,7 @@ static void send_greeting(const struct viewers *v, struct viewer *w)
 
     addr_format(&v->cfg.addr, address);
     buf_printf(&w->out, "%s %s %08" PRIx32 " %s %s %s\n", VIEWERS_GREETING, p2pdi_version(),
-               snapshot_codec_layout(), v->cfg.tui.kind == TUI_RS ? "rs" : "peer", address,
+               snapshot_codec_layout_hash(), v->cfg.tui.kind == TUI_RS ? "rs" : "peer", address,
                v->cfg.display_dir);
 }
 
@@ -102,7 +102,10 @@ static void handle_cancel(const struct tui_config *screen, struct viewer *w,
     memcpy(ranges, body, len); /* `body` may be misaligned */
     const struct tui_cancelled c =
         screen->cancel(screen->ctx, ranges, len / sizeof(struct rfc_range));
-    /* `top` in 1.6.0 reads any response that is longer than the count as 0. */
+    /*
+     * `top` in 1.6.0 reads any response longer than the count as 0, so add the extra byte only if
+     * the count is 0.
+     */
     respond(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
     free(ranges);
 }
@@ -164,7 +167,7 @@ static void drop_viewer(struct viewers *v, size_t i)
 }
 
 /* Reads from a viewer, and handles its complete requests. Returns false if it has disconnected. */
-static bool receive(struct viewers *v, struct viewer *w)
+static bool receive_requests(struct viewers *v, struct viewer *w)
 {
     struct viewer_message m;
     char *to = buf_reserve(&w->in, READ_BYTES);
@@ -210,7 +213,7 @@ static bool accept_viewers(struct viewers *v)
     int fd = -1;
 
     lock_acquire(&v->lock);
-    while (!v->should_stop && (fd = net_local_accept(v->listener)) >= 0) {
+    while (!v->should_stop && (fd = net_local_accept(v->listen_fd)) >= 0) {
         if (v->count == VIEWERS_MAX) {
             close(fd);
             continue;
@@ -284,7 +287,7 @@ static int poll_timeout_ms(const struct viewers *v)
 /* Waits for the sockets, a wake-up, or the time of the next snapshot. Then reads and writes. */
 static void poll_viewers(struct viewers *v)
 {
-    struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listener, .events = POLLIN},
+    struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listen_fd, .events = POLLIN},
                                           {.fd = v->cfg.wake.fd, .events = POLLIN}};
     const int timeout_ms = poll_timeout_ms(v);
 
@@ -300,7 +303,7 @@ static void poll_viewers(struct viewers *v)
     for (size_t i = v->count; i-- > 0;) {
         bool readable = (fds[i + 2].revents & ~POLLOUT) != 0;
 
-        if ((readable && !receive(v, &v->viewer[i])) || !flush_viewer(&v->viewer[i]))
+        if ((readable && !receive_requests(v, &v->viewer[i])) || !flush_viewer(&v->viewer[i]))
             drop_viewer(v, i);
     }
 }
@@ -319,7 +322,7 @@ static void viewers_main(void *arg)
 }
 
 /* Called when a viewer connects. Starts the thread, unless it is running already. */
-static void on_ready(void *arg)
+static void on_viewer_connect(void *arg)
 {
     struct viewers *v = arg;
 
@@ -341,9 +344,9 @@ enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out
         return DI_NOMEM;
     v->cfg = *cfg;
     lock_init(&v->lock);
-    signals_set_sigio_callback(on_ready, v);
-    lock_acquire(&v->lock); /* on_ready waits until the socket is known */
-    enum di_err err = net_local_listen(cfg->state_dir, VIEWERS_SOCKET, &v->listener);
+    signals_set_sigio_callback(on_viewer_connect, v);
+    lock_acquire(&v->lock); /* blocks on_viewer_connect until the socket is set */
+    enum di_err err = net_local_listen(cfg->state_dir, VIEWERS_SOCKET, &v->listen_fd);
     lock_release(&v->lock);
     if (err == DI_OK) {
         *out = v;
@@ -365,7 +368,7 @@ void viewers_stop(struct viewers *v)
     lock_release(&v->lock);
     wake_fd_signal(v->cfg.wake);
     thread_join(&v->thread);
-    net_local_close(v->listener, v->cfg.state_dir, VIEWERS_SOCKET);
+    net_local_close(v->listen_fd, v->cfg.state_dir, VIEWERS_SOCKET);
     lock_fini(&v->lock);
     free(v);
 }

@@ -63,7 +63,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
     struct slice rest, word = slice_split(slice_of(line), ' ', &rest);
     char own[VIEWERS_GREETING_MAX];
     int len = snprintf(own, sizeof(own), "%s %s %08" PRIx32 " ", VIEWERS_GREETING, p2pdi_version(),
-                       snapshot_codec_layout());
+                       snapshot_codec_layout_hash());
 
     if (!slice_equal(word, SLICE(VIEWERS_GREETING)) || rest.p == NULL)
         return false;

@@ -282,9 +282,9 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
     if (err == DI_OK)
         err = thread_start(&d->thread, "top-local", receiver_main, d);
     if (err == DI_OK) {
-        const struct search_worker_config worker_config = {.state = state,
+        const struct search_worker_config worker_config = {.state_dir = state,
                                                            .library = daemon->directory,
-                                                           .has_index = true,
+                                                           .has_search_index = true,
                                                            .wake = d->screen.wake};
         struct search_worker *search_worker =
             daemon->is_rs ? NULL : search_worker_new(&worker_config, &cfg);

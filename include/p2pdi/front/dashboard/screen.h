@@ -15,7 +15,7 @@
 
 #include <stdbool.h>
 
-/* A dashboard sets this environment variable, so that a `p2pdi top` that it starts labels q "back". */
+/* Set for a `p2pdi top` that is started from a dashboard, so that it labels the q key "back". */
 #define SCREEN_NESTED_ENV "P2PDI_IN_DASHBOARD"
 
 struct screen;
@@ -53,7 +53,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 void screen_serve_rs(struct screen *s, struct rs *rs, const char *state);
 void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, const char *library);
 /* Disconnects the viewers. Call this before the peer or RS is stopped. */
-void screen_serve_end(struct screen *s);
+void screen_stop_serving(struct screen *s);
 
 /*
  * Shows a dashboard on the terminal until it ends, and then stops redirecting the output of e.
@@ -62,10 +62,12 @@ void screen_serve_end(struct screen *s);
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
 /* Sets the words that a dashboard of cfg->kind completes. */
 void screen_set_completions(struct tui_config *cfg);
-/* Classifies a line that was typed after `:`. screen_run sets this as tui_config.read_line. */
+/*
+ * Classifies a line that was typed after `:`. screen_run installs this as tui_config.classify_line.
+ */
 struct tui_line screen_classify_line(const char *line);
 
 /* Notifies the dashboard that the download queue has changed. Any thread. */
-void screen_on_queue(struct screen *s);
+void screen_on_queue_change(struct screen *s);
 
 #endif

@@ -13,9 +13,9 @@ struct search_worker;
 struct peer;
 
 struct search_worker_config {
-    const char *state; /* the state directory (--state); may be NULL */
+    const char *state_dir; /* the state directory (--state); may be NULL */
     const char *library;
-    bool has_index;               /* false: local texts are neither indexed nor searched */
+    bool has_search_index;        /* false: local texts are neither indexed nor searched */
     struct peer *peer;            /* source of the peer list; NULL: no peers are queried */
     struct wake_fd wake;          /* wakes the dashboard when there are new results */
     const char *fallback_library; /* searched for RFCs that are not in `library`; may be NULL */

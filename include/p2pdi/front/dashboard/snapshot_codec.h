@@ -1,7 +1,7 @@
 /*
- * Replicates a board to another p2pdi process on the same machine: `p2pdi top`. A message holds the
- * changes between two snapshots in their in-memory representation, so both programs must have the
- * same memory layout. They share the machine's clock.
+ * Replicates a board (the data that a dashboard shows) to `p2pdi top` on the same machine. A
+ * message holds the changes between two snapshots in their in-memory representation, so both
+ * programs must have the same memory layout. They share the machine's clock.
  */
 #ifndef P2PDI_DASHBOARD_SNAPSHOT_CODEC_H
 #define P2PDI_DASHBOARD_SNAPSHOT_CODEC_H
@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 /* Returns a hash of the messages' memory layout. Both processes must have the same hash and version. */
-uint32_t snapshot_codec_layout(void);
+uint32_t snapshot_codec_layout_hash(void);
 /*
  * Appends a message with the changes from `before` to `s`. `before` is the snapshot of the previous
  * message, or NULL for the first. Unchanged rows cost one comparison per 256 rows.

@@ -1,6 +1,6 @@
 /*
- * A dashboard for work that runs in other processes: `p2pdi top` and the demo. Another thread fills
- * the board; the main thread draws.
+ * A dashboard for work that runs in other processes: `p2pdi top` and the demo. Another thread
+ * updates the displayed data (`board`); the main thread draws.
  */
 #ifndef P2PDI_DASHBOARD_TOP_SCREEN_H
 #define P2PDI_DASHBOARD_TOP_SCREEN_H
