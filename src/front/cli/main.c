@@ -235,16 +235,16 @@ static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct bu
     else if (strcasecmp(name, "version") == 0 || strcmp(word, "-V") == 0)
         print_version(text);
     else if (strcasecmp(word, "man") == 0)
-        help_man(text, next);
+        help_man_page(text, next);
     else if (strcasecmp(word, "batch") == 0 && strcmp(next, "--help") == 0)
         help_batch(text); /* from `p2pdi help batch` */
     else if (strcasecmp(word, "options") == 0 && strcmp(next, "--help") == 0)
         help_shared_options(text);
-    else if (strcmp(next, "--help") == 0 && help_option(text, name))
+    else if (strcmp(next, "--help") == 0 && help_explain_word(text, name))
         return CLI_EXIT_OK;
     else if (strcasecmp(word, "completion") != 0)
         return fail_unknown_command(e, argv + 1);
-    else if (argc != 3 || !help_completion(text, next))
+    else if (argc != 3 || !help_completion_script(text, next))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi completion bash",
                            "specify a shell: bash, zsh or fish", "completion");
     return CLI_EXIT_OK;

@@ -32,8 +32,8 @@ static bool has_file_value(enum option_kind k)
 }
 
 /*
- * The fixed words that a command takes as arguments. For RFC numbers and sections, the scripts call
- * the program (cli/complete.h).
+ * The fixed words that a command takes as arguments. To complete RFC numbers and sections, the
+ * scripts run p2pdi itself (cli/complete.h).
  */
 static const char *const argument_words[COMMAND_COUNT] = {
     [COMMAND_GET] = "all missing from serial", [COMMAND_KEY] = "new add show drop"};
@@ -232,7 +232,7 @@ static void write_fish_script(struct buf *out)
     }
 }
 
-bool help_completion(struct buf *out, const char *shell)
+bool help_completion_script(struct buf *out, const char *shell)
 {
     const char *slash = strrchr(shell, '/'); /* "$SHELL" is a path */
     const char *name = slash == NULL ? shell : slash + 1;

@@ -17,7 +17,7 @@
 
 /* The command groups, most important first. Each ends where the next begins in COMMAND_MAP. */
 static const struct command_group {
-    enum command first;
+    enum command first_command;
     const char *name;
 } command_groups[] = {
     {COMMAND_DEMO, "Share"},      {COMMAND_SEARCH, "Read"},  {COMMAND_CHECK, "Develop"},
@@ -28,11 +28,11 @@ static const struct command_group {
 static void list_command_group(struct buf *out, const struct command_group *t)
 {
     const enum command end =
-        t + 1 < command_groups + COMMAND_GROUP_COUNT ? t[1].first : COMMAND_COUNT;
+        t + 1 < command_groups + COMMAND_GROUP_COUNT ? t[1].first_command : COMMAND_COUNT;
 
-    for (enum command c = t->first; c < end; c++)
-        buf_printf(out, "%-10s%-12s%s\n", c == t->first ? t->name : "", command_info(c)->name,
-                   command_info(c)->summary);
+    for (enum command c = t->first_command; c < end; c++)
+        buf_printf(out, "%-10s%-12s%s\n", c == t->first_command ? t->name : "",
+                   command_info(c)->name, command_info(c)->summary);
 }
 
 void help_program(struct buf *out)
@@ -65,7 +65,7 @@ void help_batch(struct buf *out)
 /* An option text that applies only to certain commands. The first matching row of a table wins. */
 struct option_text {
     enum option_id id;
-    unsigned commands;
+    unsigned command_mask;
     const char *text; /* NULL ends the table */
 };
 
@@ -118,7 +118,7 @@ static const struct option_text default_texts[] = {
 
 static const char *find_option_text(const struct option_text *v, enum option_id id, enum command c)
 {
-    while (v->text != NULL && (v->id != id || (v->commands >> c & 1U) == 0))
+    while (v->text != NULL && (v->id != id || (v->command_mask >> c & 1U) == 0))
         v++;
     return v->text;
 }
@@ -154,7 +154,7 @@ static size_t wrap_explanation(struct buf *out, struct slice text)
     }
 }
 
-/* Writes an option's help: "-q, --quiet", its effect, and its default unless deflt is NULL. */
+/* Writes an option's help: "-q, --quiet", its effect, and its default unless `deflt` is NULL. */
 static void explain_option(struct buf *out, const struct option_info *o, const char *effect,
                            const char *deflt)
 {
@@ -181,7 +181,8 @@ static void explain_option(struct buf *out, const struct option_info *o, const c
 
 /* The groups of options, in the order in which a command's help lists them. */
 enum option_group { GROUP_OWN, GROUP_LOCATION, GROUP_RELATED, GROUP_SHARED };
-#define SHARED_MIN_COMMANDS 10 /* options of at least this many commands are GROUP_SHARED */
+/* An option that at least this many commands accept belongs to GROUP_SHARED. */
+#define SHARED_MIN_COMMANDS 10
 
 static enum option_group classify_option(enum option_id id)
 {
@@ -260,7 +261,7 @@ static bool explain_batch_command(struct buf *out, const char *word)
     return false;
 }
 
-bool help_option(struct buf *out, const char *word)
+bool help_explain_word(struct buf *out, const char *word)
 {
     bool is_known = false;
 

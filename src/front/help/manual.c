@@ -65,7 +65,7 @@ static void append_example(struct buf *out, struct slice line)
 }
 
 /* Should the mdoc line break at this space? Each sentence and each literal starts a new line. */
-static bool is_line_break(const char *space, size_t column)
+static bool should_break_line(const char *space, size_t column)
 {
     if (column == 0 || space[-1] == '.' || space[1] == '`')
         return true;
@@ -91,7 +91,7 @@ static void append_prose(struct buf *out, const char *c)
             end_line(out, &column);
             buf_append_str(out, ".Pp\n");
             c++;
-        } else if (*c == ' ' && is_line_break(c, column)) {
+        } else if (*c == ' ' && should_break_line(c, column)) {
             end_line(out, &column);
             c++;
         } else {
@@ -107,7 +107,7 @@ static void append_prose(struct buf *out, const char *c)
 }
 
 /* Appends a help text from a table, capitalising its first letter and adding a full stop. */
-static void append_sentences(struct buf *out, const char *help)
+static void append_help_as_sentence(struct buf *out, const char *help)
 {
     char text[HELP_SENTENCES_MAX];
 
@@ -137,7 +137,7 @@ static void append_commands(struct buf *out, bool for_experiment)
         if (is_experiment != for_experiment)
             continue;
         begin_item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments);
-        append_sentences(out, command_info(i)->summary);
+        append_help_as_sentence(out, command_info(i)->summary);
         buf_append_str(out, ".Pp\n");
         for (size_t j = 0; j < 2; j++) {
             append_prose(out, manual_examples[i][j]);
@@ -217,7 +217,7 @@ static void list_batch_commands(struct buf *out)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         begin_item(out, "Ic", batch_verb_info(i)->word, batch_verb_info(i)->arguments);
-        append_sentences(out, batch_verb_info(i)->help);
+        append_help_as_sentence(out, batch_verb_info(i)->help);
     }
 }
 
@@ -230,7 +230,7 @@ static void list_key_bindings(struct buf *out)
         buf_append_str(out, ".It Sy ");
         append_quoted(out, slice_of(keys[i].label));
         buf_append_char(out, '\n');
-        append_sentences(out, keys[i].description);
+        append_help_as_sentence(out, keys[i].description);
     }
     buf_append_str(out, ".El\n");
 }
@@ -288,16 +288,16 @@ static void append_section(struct buf *out, const struct manual_section *s)
 
     buf_printf(out, ".Sh %s\n", s->name);
     append_prose(out, s->text);
-    if (s->list == MANUAL_KEYS) {
+    if (s->generated_list == MANUAL_KEYS) {
         list_key_bindings(out);
-    } else if (s->list != MANUAL_NO_LIST) {
+    } else if (s->generated_list != MANUAL_NO_LIST) {
         buf_append_str(out, ".Bl -tag -width Ds\n");
-        items[s->list](out);
+        items[s->generated_list](out);
         buf_append_str(out, ".El\n");
     }
 }
 
-void help_man(struct buf *out, const char *topic)
+void help_man_page(struct buf *out, const char *topic)
 {
     buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI");
     for (size_t i = 0; i < manual_topic_count; i++) {

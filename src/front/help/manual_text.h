@@ -28,7 +28,7 @@ enum manual_list {
 
 struct manual_section {
     const char *name, *text;
-    enum manual_list list;
+    enum manual_list generated_list;
 };
 /* The sections of p2pdi(1) (manual_pages.c). */
 extern const struct manual_section manual_sections[];

@@ -20,14 +20,14 @@ void help_shared_options(struct buf *out);
  * Writes the manual's entry for an option or batch command, as in `p2pdi help tunnels`. Returns
  * false if the word is neither.
  */
-bool help_option(struct buf *out, const char *word);
+bool help_explain_word(struct buf *out, const char *word);
 /* Writes `p2pdi help batch`, which lists the batch commands and explains how to run them. */
 void help_batch(struct buf *out);
 /* Writes each setting and its source, in the format of a configuration file. */
 void help_settings(struct buf *out, const struct options *o);
 /* Writes the completion script for bash, zsh or fish (completion.c). Returns false for other shells. */
-bool help_completion(struct buf *out, const char *shell);
+bool help_completion_script(struct buf *out, const char *shell);
 /* Writes the page p2pdi-TOPIC(7) in mdoc, or p2pdi(1) if there is no such page (manual.c). */
-void help_man(struct buf *out, const char *topic);
+void help_man_page(struct buf *out, const char *topic);
 
 #endif
