@@ -33,11 +33,11 @@ static void serve(struct mcp_session *s, struct slice input, size_t piece)
 
     buf_init(&text, MCP_MESSAGE_MAX);
     buf_append(&text, input.p, input.n < 100 ? input.n : 100);
-    while (mcp_session_next(s, &call)) {
+    while (mcp_session_next_call(s, &call)) {
         check(call.page > 0 && call.search.limit > 0 && call.search.limit <= SEARCH_LIMIT_MAX);
         check(call.tool == MCP_SEARCH || (call.rfc > 0 && call.rfc <= RFC_NUMBER_MAX));
-        mcp_session_progress(s, 1, 2);
-        mcp_session_finish(s, &text, false);
+        mcp_session_report_progress(s, 1, 2);
+        mcp_session_finish_call(s, &text, false);
     }
     buf_fini(&text);
 }

@@ -49,17 +49,17 @@ static bool string_equals(const json_t *value, const char *text)
     return slice_equal(string_slice(value), slice_of(text));
 }
 
-static json_t *param(const json_t *request, const char *name)
+static json_t *request_param(const json_t *request, const char *name)
 {
     return json_object_get(json_object_get(request, "params"), name);
 }
 
 static const json_t *request_revision(const json_t *request)
 {
-    return json_object_get(param(request, "_meta"), META "protocolVersion");
+    return json_object_get(request_param(request, "_meta"), META "protocolVersion");
 }
 
-static bool is_supported(const json_t *revision)
+static bool is_supported_revision(const json_t *revision)
 {
     for (const char *const *r = revisions; *r != NULL; r++)
         if (string_equals(revision, *r))
@@ -143,8 +143,8 @@ static void end_result(struct buf *out, const json_t *request, bool may_be_cache
 /* Does the call name a known tool, with an object as its arguments? If not, writes an error response. */
 static bool check_call(struct buf *out, const json_t *request)
 {
-    const json_t *arguments = param(request, "arguments");
-    if (mcp_tool_find(string_slice(param(request, "name"))) == MCP_TOOL_COUNT)
+    const json_t *arguments = request_param(request, "arguments");
+    if (mcp_tool_find(string_slice(request_param(request, "name"))) == MCP_TOOL_COUNT)
         write_error(out, request, INVALID_PARAMS,
                     "Unknown tool; use tools/list to see the available tools");
     else if (arguments != NULL && !json_is_null(arguments) && !json_is_object(arguments))
@@ -176,10 +176,10 @@ static void respond(struct buf *out, const json_t *request, const json_t *method
         write_revisions(out, "supportedVersions");
         write_capabilities(out);
     } else if (!is_modern && string_equals(method, "initialize")) {
-        const json_t *requested = param(request, "protocolVersion");
+        const json_t *requested = request_param(request, "protocolVersion");
         begin_response(out, request, "result");
         json_slice(out, "protocolVersion",
-                   is_supported(requested) && !string_equals(requested, MODERN)
+                   is_supported_revision(requested) && !string_equals(requested, MODERN)
                        ? string_slice(requested)
                        : SLICE(LEGACY));
         write_server_info(out, "serverInfo");
@@ -197,10 +197,10 @@ static bool handle_request(struct buf *out, const json_t *request, const json_t 
 {
     const json_t *revision = request_revision(request);
     const json_t *capabilities =
-        json_object_get(param(request, "_meta"), META "clientCapabilities");
+        json_object_get(request_param(request, "_meta"), META "clientCapabilities");
     const bool needs_meta =
         revision != NULL || capabilities != NULL || string_equals(method, "server/discover");
-    if (json_is_string(revision) && !is_supported(revision))
+    if (json_is_string(revision) && !is_supported_revision(revision))
         write_error(out, request, UNSUPPORTED_VERSION, "Unsupported protocol version");
     else if (needs_meta && !(json_is_string(revision) && json_is_object(capabilities)))
         write_error(out, request, INVALID_PARAMS,
@@ -228,7 +228,7 @@ static bool handle_message(struct mcp_session *s, struct buf *out, const json_t 
     else if (id != NULL)
         return handle_request(out, message, method);
     else if (string_equals(method, "notifications/cancelled"))
-        cancel_call(s, param(message, "requestId"));
+        cancel_call(s, request_param(message, "requestId"));
     return false;
 }
 
@@ -250,8 +250,8 @@ static void queue_batch(struct mcp_session *s, json_t *batch)
 /* Sends the responses to a batch as one array. A batch of only notifications gets no response. */
 static void end_batch(struct mcp_session *s)
 {
-    struct slice rest = {buf_bytes(&s->batch), s->batch.len};
-    if (buf_status(&s->batch) != DI_OK) {
+    struct slice rest = {buf_bytes(&s->batch_responses), s->batch_responses.len};
+    if (buf_status(&s->batch_responses) != DI_OK) {
         write_error(&s->out, NULL, INTERNAL_ERROR, di_err_text(DI_NOMEM));
     } else if (rest.n > 0) {
         buf_append_char(&s->out, '[');
@@ -261,14 +261,14 @@ static void end_batch(struct mcp_session *s)
             buf_append_str(&s->out, rest.n > 0 ? "," : "]\n");
         }
     }
-    buf_clear(&s->batch);
+    buf_clear(&s->batch_responses);
 }
 
 static void handle_line(struct mcp_session *s)
 {
     json_error_t error;
-    json_t *message =
-        json_loadb(buf_bytes(&s->line), s->line.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
+    json_t *message = json_loadb(buf_bytes(&s->partial_line), s->partial_line.len,
+                                 JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (message == NULL)
         write_error(&s->out, NULL, PARSE_ERROR, error.text);
     else if (json_is_array(message))
@@ -285,8 +285,8 @@ void mcp_session_init(struct mcp_session *s)
     /* If the queue cannot be allocated, each call is refused. */
     *s = (struct mcp_session){.queue = json_array()};
     buf_init(&s->out, SIZE_MAX / 2);
-    buf_init(&s->line, MCP_MESSAGE_MAX);
-    buf_init(&s->batch, SIZE_MAX / 2);
+    buf_init(&s->partial_line, MCP_MESSAGE_MAX);
+    buf_init(&s->batch_responses, SIZE_MAX / 2);
     buf_init(&s->warnings, MCP_MESSAGE_MAX);
 }
 
@@ -295,8 +295,8 @@ void mcp_session_fini(struct mcp_session *s)
     json_decref(s->current_call);
     json_decref(s->queue);
     buf_fini(&s->warnings);
-    buf_fini(&s->batch);
-    buf_fini(&s->line);
+    buf_fini(&s->batch_responses);
+    buf_fini(&s->partial_line);
     buf_fini(&s->out);
 }
 
@@ -304,15 +304,16 @@ void mcp_session_feed(struct mcp_session *s, struct slice bytes)
 {
     for (;;) {
         const struct slice part = slice_split(bytes, '\n', &bytes);
-        buf_append(&s->line, part.p, part.n);
+        buf_append(&s->partial_line, part.p, part.n);
         if (bytes.p == NULL)
             return;
-        if (buf_status(&s->line) != DI_OK)
+        if (buf_status(&s->partial_line) != DI_OK)
             write_error(&s->out, NULL, INVALID_REQUEST,
                         "The message is too large; the limit is 1 MiB");
-        else if (s->line.len > 1 || (s->line.len == 1 && buf_bytes(&s->line)[0] != '\r'))
+        else if (s->partial_line.len > 1 ||
+                 (s->partial_line.len == 1 && buf_bytes(&s->partial_line)[0] != '\r'))
             handle_line(s);
-        buf_clear(&s->line);
+        buf_clear(&s->partial_line);
     }
 }
 
@@ -327,19 +328,19 @@ static void start_call(struct mcp_session *s, json_t *request, struct mcp_call *
     buf_init(&why, MCP_MESSAGE_MAX);
     buf_clear(&s->warnings);
     s->current_call = json_incref(request);
-    s->progress = 0;
-    mcp_call_parse(mcp_tool_find(string_slice(param(request, "name"))), param(request, "arguments"),
-                   out, &why, &s->warnings);
+    s->last_progress = 0;
+    mcp_call_parse(mcp_tool_find(string_slice(request_param(request, "name"))),
+                   request_param(request, "arguments"), out, &why, &s->warnings);
     /*
      * Report invalid arguments as a tool error, so that the assistant can fix its call. A JSON-RPC
      * error might never reach the assistant.
      */
     if (why.len > 0 || buf_status(&why) != DI_OK)
-        mcp_session_finish(s, &why, true);
+        mcp_session_finish_call(s, &why, true);
     buf_fini(&why);
 }
 
-bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
+bool mcp_session_next_call(struct mcp_session *s, struct mcp_call *out)
 {
     while (s->current_call == NULL && json_array_size(s->queue) > 0) {
         json_t *next = json_incref(json_array_get(s->queue, 0));
@@ -347,7 +348,7 @@ bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
         if (json_is_boolean(next)) {
             s->is_in_batch = json_is_true(next);
             end_batch(s);
-        } else if (!s->is_in_batch || handle_message(s, &s->batch, next)) {
+        } else if (!s->is_in_batch || handle_message(s, &s->batch_responses, next)) {
             start_call(s, next, out);
         }
         json_decref(next);
@@ -355,15 +356,15 @@ bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
     return s->current_call != NULL;
 }
 
-void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
+void mcp_session_report_progress(struct mcp_session *s, size_t done, size_t total)
 {
-    const json_t *token = json_object_get(param(s->current_call, "_meta"), "progressToken");
+    const json_t *token = json_object_get(request_param(s->current_call, "_meta"), "progressToken");
     const bool is_wanted = json_is_string(token) || json_is_integer(token);
 
     /* MCP requires the progress value to increase with each notification. */
-    if (!is_wanted || done <= s->progress + total / 100)
+    if (!is_wanted || done <= s->last_progress + total / 100)
         return;
-    s->progress = done;
+    s->last_progress = done;
     buf_append_str(&s->out,
                    "{\"jsonrpc\":\"2.0\",\"method\":\"notifications/progress\",\"params\":{");
     write_id(&s->out, "progressToken", token);
@@ -373,9 +374,9 @@ void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
     buf_append_str(&s->out, "}}\n");
 }
 
-void mcp_session_finish(struct mcp_session *s, struct buf *text, bool is_error)
+void mcp_session_finish_call(struct mcp_session *s, struct buf *text, bool is_error)
 {
-    struct buf *out = s->is_in_batch ? &s->batch : &s->out;
+    struct buf *out = s->is_in_batch ? &s->batch_responses : &s->out;
     if (s->warnings.len > 0)
         buf_printf(text, "\nNotes on this call:\n%.*s", (int)s->warnings.len,
                    buf_bytes(&s->warnings));

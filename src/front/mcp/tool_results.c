@@ -16,12 +16,13 @@ struct tool_result {
     struct lookup_session *session;
     const struct mcp_call *call;
     struct buf *out;
-    enum cli_exit code;
+    enum cli_exit exit_code;
 
     /* The RFC being described. A search reuses this field for each hit. */
     struct lookup_rfc doc;
 
-    uint32_t page; /* the page that the next line falls on; only the requested page is written */
+    uint32_t
+        current_page; /* the page that the next line falls on; only the requested page is written */
     size_t page_bytes;
     const struct rfc_section *last_section; /* avoids repeating a heading */
 };
@@ -32,7 +33,7 @@ static void close_rfc(struct tool_result *a)
 {
     lookup_session_close(a->session, &a->doc);
     *a = (struct tool_result){
-        .session = a->session, .call = a->call, .out = a->out, .code = a->code};
+        .session = a->session, .call = a->call, .out = a->out, .exit_code = a->exit_code};
 }
 
 static enum di_err open_rfc(struct tool_result *a, unsigned parts)
@@ -40,7 +41,7 @@ static enum di_err open_rfc(struct tool_result *a, unsigned parts)
     return lookup_open(a->session->lookup, parts, &a->doc);
 }
 
-static size_t count_verified(const struct tool_result *a)
+static size_t count_verified_errata(const struct tool_result *a)
 {
     return a->doc.notes.errata_count - rfc_notes_count_unverified(&a->doc.notes);
 }
@@ -56,7 +57,8 @@ static const struct rfc_section *erratum_section(const struct tool_result *a,
     return NULL;
 }
 
-static void write_rfcs(struct tool_result *a, const char *label, const uint32_t *rfcs, size_t count)
+static void write_rfc_list(struct tool_result *a, const char *label, const uint32_t *rfcs,
+                           size_t count)
 {
     for (size_t i = 0; i < count; i++)
         buf_printf(a->out, "%s%u", i == 0 ? label : ", ", rfcs[i]);
@@ -65,7 +67,7 @@ static void write_rfcs(struct tool_result *a, const char *label, const uint32_t 
 }
 
 /* Is `inner` the section `outer` or one of its subsections? NULL matches only NULL. */
-static bool is_within(const struct rfc_section *inner, const struct rfc_section *outer)
+static bool is_within_section(const struct rfc_section *inner, const struct rfc_section *outer)
 {
     if (inner == NULL || outer == NULL)
         return inner == outer;
@@ -79,7 +81,7 @@ static void write_errata(struct tool_result *a, const char *label, const struct 
     for (size_t i = 0; i < a->doc.notes.errata_count; i++) {
         const struct rfc_erratum *e = &a->doc.notes.errata[i];
         const struct rfc_section *home = erratum_section(a, e);
-        if (e->state != RFC_ERRATUM_VERIFIED || !is_within(home, s))
+        if (e->state != RFC_ERRATUM_VERIFIED || !is_within_section(home, s))
             continue;
         buf_append_str(a->out, count == 0 ? label : ", ");
         count++;
@@ -99,19 +101,20 @@ static void write_rfc_header(struct tool_result *a, const char *title)
     if (n->year != 0)
         buf_printf(a->out, ", %u", n->year);
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
-        write_rfcs(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs, n->current.count);
+        write_rfc_list(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs,
+                       n->current.count);
     else if (!n->has_index) /* a trailing note explains why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index_date[0] != '\0')
         buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index_date);
     else
         buf_append_str(a->out, ". Not obsolete.\n");
-    write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
+    write_rfc_list(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
     if (a->doc.gaps.is_unchecked || a->doc.info.is_unchecked)
         buf_append_str(a->out,
                        "UNCHECKED: some of this information is not covered by the signed list.\n");
-    if (count_verified(a) > 0 || n->has_errata)
-        buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", count_verified(a));
+    if (count_verified_errata(a) > 0 || n->has_errata)
+        buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", count_verified_errata(a));
     else
         buf_append_str(a->out,
                        "Verified errata: unknown, because errata.json is missing or damaged.\n");
@@ -127,7 +130,7 @@ static void write_heading(struct tool_result *a, const char *number, const char 
 }
 
 /* Writes a section's heading, its successor and its errata, unless they were just written. */
-static void write_section(struct tool_result *a, const struct rfc_section *s)
+static void write_section_header(struct tool_result *a, const struct rfc_section *s)
 {
     if (s == NULL || s == a->last_section)
         return;
@@ -144,28 +147,29 @@ static void write_section(struct tool_result *a, const struct rfc_section *s)
 /* ---- pages ----------------------------------------------------------------------------------- */
 
 /*
- * Accounts for one line, and returns whether it is on the requested page. Pages break between
- * paragraphs where possible.
+ * Counts a line towards the current page, and returns whether it is on the requested page. Pages
+ * break between paragraphs where possible.
  */
-static bool is_on_page(struct tool_result *a, size_t bytes, bool begins_paragraph)
+static bool paginate_line(struct tool_result *a, size_t bytes, bool begins_paragraph)
 {
     if (a->page_bytes >= (begins_paragraph ? PAGE_BYTES : 2 * PAGE_BYTES)) {
-        a->page++;
+        a->current_page++;
         a->page_bytes = 0;
     }
     a->page_bytes += bytes + 1;
-    return a->page == a->call->page;
+    return a->current_page == a->call->page;
 }
 
 static void write_page_footer(struct tool_result *a)
 {
     const uint32_t page = a->call->page;
-    if (page > a->page)
-        a->code = events_fail(a->session->events, CLI_EXIT_USAGE, "", "",
-                              "there is no page %u; the last page is %u", page, a->page);
-    else if (page < a->page)
+    if (page > a->current_page)
+        a->exit_code =
+            events_fail(a->session->events, CLI_EXIT_USAGE, "", "",
+                        "there is no page %u; the last page is %u", page, a->current_page);
+    else if (page < a->current_page)
         buf_printf(a->out, "\n[Page %u of %u. To continue, repeat the call with page=%u.]\n", page,
-                   a->page, page + 1);
+                   a->current_page, page + 1);
     else if (page > 1)
         buf_printf(a->out, "\n[Page %u of %u. This is the last page.]\n", page, page);
 }
@@ -174,7 +178,7 @@ static void write_paged(struct tool_result *a, const struct buf *text)
 {
     for (struct slice rest = {buf_bytes(text), text->len}; rest.n > 0;) {
         const struct slice line = slice_split(rest, '\n', &rest);
-        if (is_on_page(a, line.n, line.n == 0 || *line.p != ' '))
+        if (paginate_line(a, line.n, line.n == 0 || *line.p != ' '))
             buf_printf(a->out, "%.*s\n", (int)line.n, line.p);
     }
 }
@@ -193,9 +197,9 @@ static enum di_err write_lines(struct tool_result *a, const struct rfc_section *
         /* An erratum stays with the paragraph that it corrects. */
         const bool begins_paragraph = i > 0 && line[-1].len == 0 && line->note == RFC_NOTE_NONE;
 
-        if (!is_on_page(a, line->len, begins_paragraph))
+        if (!paginate_line(a, line->len, begins_paragraph))
             continue;
-        write_section(a, rfc_text_section_at(t, i));
+        write_section_header(a, rfc_text_section_at(t, i));
         buf_printf(a->out, "%s\n", line->text);
     }
     return err;
@@ -204,15 +208,15 @@ static enum di_err write_lines(struct tool_result *a, const struct rfc_section *
 static void write_requirement(void *arg, const struct rfc_requirement *r)
 {
     struct tool_result *a = arg;
-    if (!is_on_page(a, strlen(r->text), true))
+    if (!paginate_line(a, strlen(r->text), true))
         return;
-    write_section(a, r->section);
+    write_section_header(a, r->section);
     rfc_requirement_markdown(a->out, r);
 }
 
 static enum di_err write_requirements(struct tool_result *a, const struct rfc_section *within)
 {
-    write_section(a, within);
+    write_section_header(a, within);
     const enum di_err err =
         rfc_requirements_find(a->doc.text, within, &a->doc.notes, write_requirement, a);
     if (a->page_bytes == 0)
@@ -226,7 +230,7 @@ static void write_grammar(struct tool_result *a)
 {
     const char *rule = a->call->rule;
     if (a->doc.grammar.abnf.len == 0)
-        a->code =
+        a->exit_code =
             events_fail(a->session->events, CLI_EXIT_NOBODY, "call the search tool",
                         buf_bytes(&a->doc.grammar.left_out), "RFC %u has no %s%s", a->doc.rfc,
                         rule[0] != '\0' ? "rule named " : "ABNF rules in the requested text", rule);
@@ -239,8 +243,9 @@ static void write_info(struct tool_result *a, const struct rfc_info *info)
     const struct number_set *lists = info->lists;
     if (card->series != RFC_SERIES_NONE)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
-    write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].numbers, lists[INFO_OBSOLETES].count);
-    write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].numbers, lists[INFO_UPDATES].count);
+    write_rfc_list(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].numbers,
+                   lists[INFO_OBSOLETES].count);
+    write_rfc_list(a, "Updates: RFC ", lists[INFO_UPDATES].numbers, lists[INFO_UPDATES].count);
     for (const struct rfc_finding *f = info->changes.items;
          f < info->changes.items + info->changes.count; f++)
         buf_printf(a->out, "Changes are listed in: %u#%s %s\n", f->rfc, f->section, f->title);
@@ -257,7 +262,7 @@ static void write_info(struct tool_result *a, const struct rfc_info *info)
                                "determined " RFC_COMPARISON_DISCLAIMER ")\n");
     for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
         const struct rfc_section *s = &a->doc.text->sections[i];
-        if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
+        if (!paginate_line(a, strlen(s->number) + strlen(s->title), true))
             continue;
         buf_printf(a->out, "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
         if (rfc_notes_successor(&a->doc.notes, i) != NULL)
@@ -275,7 +280,7 @@ static enum di_err run_info(struct tool_result *a)
         return err;
     /* The metadata is useful even without the text; only the table of contents is then missing. */
     if (a->doc.info_err != DI_OK && a->doc.text == NULL) {
-        a->code = lookup_session_fail_no_text(a->session, &a->doc);
+        a->exit_code = lookup_session_fail_no_text(a->session, &a->doc);
         return DI_OK;
     }
     write_rfc_header(a, a->doc.info.card.title);
@@ -291,14 +296,14 @@ static enum di_err run_section_tool(struct tool_result *a)
     char title[RFC_TITLE_SIZE];
     enum di_err err = open_rfc(a, LOOKUP_TEXT);
     if (err == DI_OK && a->doc.text == NULL)
-        a->code = lookup_session_fail_no_text(a->session, &a->doc);
+        a->exit_code = lookup_session_fail_no_text(a->session, &a->doc);
     if (a->doc.text == NULL)
         return err;
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
     if (s == NULL && anchor[0] != '\0') {
-        a->code = events_fail(a->session->events, CLI_EXIT_USAGE,
-                              "call the info tool to list the sections", "",
-                              "RFC %u has no section %s", a->doc.rfc, anchor);
+        a->exit_code = events_fail(a->session->events, CLI_EXIT_USAGE,
+                                   "call the info tool to list the sections", "",
+                                   "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
     (void)lookup_title(a->session->lookup, a->doc.rfc, true, title);
@@ -341,10 +346,10 @@ static enum di_err run_diff(struct tool_result *a)
     const struct rfc_diff *diff = &a->doc.diff;
     struct rfc_location against = {0};
     char title[RFC_TITLE_SIZE];
-    if (a->call->against[0] != '\0' &&
-        (rfc_location_parse(slice_of(a->call->against), &against) == RFC_LOCATION_NONE ||
+    if (a->call->compare_with[0] != '\0' &&
+        (rfc_location_parse(slice_of(a->call->compare_with), &against) == RFC_LOCATION_NONE ||
          against.rfc == 0)) {
-        a->code = events_fail(
+        a->exit_code = events_fail(
             a->session->events, CLI_EXIT_USAGE, "", "",
             "the 'against' argument must be an RFC or section, such as 9110 or 9110#8.3");
         return DI_OK;
@@ -354,12 +359,13 @@ static enum di_err run_diff(struct tool_result *a)
     if (err != DI_OK)
         return err;
     if (a->doc.text == NULL)
-        a->code = lookup_session_fail_no_text(a->session, &a->doc);
+        a->exit_code = lookup_session_fail_no_text(a->session, &a->doc);
     else if (diff->is_text_missing)
-        a->code = lookup_session_fail_not_found(a->session, &a->doc.gaps, diff->failure);
+        a->exit_code = lookup_session_fail_not_found(a->session, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
-        a->code = events_fail(a->session->events, CLI_EXIT_USAGE,
-                              "call the info tool to list the sections", "", "%s", diff->failure);
+        a->exit_code =
+            events_fail(a->session->events, CLI_EXIT_USAGE,
+                        "call the info tool to list the sections", "", "%s", diff->failure);
     if (diff->count == 0)
         return DI_OK;
     (void)lookup_title(a->session->lookup, a->doc.rfc, true, title);
@@ -379,13 +385,13 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
     enum di_err err = open_rfc(a, LOOKUP_NOTES);
     if (hit->is_unchecked)
         a->doc.info.is_unchecked = true;
-    /* Fall back on the hit's list of current RFCs, in case its peer is slow to send the notes. */
+    /* If the notes have not arrived from a slow peer, use the hit's list of current RFCs. */
     if (a->doc.notes.current.count == 0) {
         a->doc.notes.current.count = hit->current_count;
         memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
     }
-    /* The text may have to be downloaded. Without it, errata and successors have no section. */
-    if (err == DI_OK && (count_verified(a) > 0 || a->doc.notes.current.count > 0))
+    /* Download the text if necessary: it is needed to assign errata and successors to sections. */
+    if (err == DI_OK && (count_verified_errata(a) > 0 || a->doc.notes.current.count > 0))
         err = open_rfc(a, LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;
@@ -395,7 +401,7 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
         const struct rfc_section *s =
             a->doc.text != NULL ? rfc_anchor_find(a->doc.text, anchor) : NULL;
         if (s != NULL)
-            write_section(a, s);
+            write_section_header(a, s);
         else
             write_heading(a, h->number, h->title);
         if (is_best || h == hit->sections)
@@ -416,9 +422,9 @@ static enum di_err run_search(struct tool_result *a)
     lookup_session_add_gaps(a->session, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
-        a->code = lookup_session_fail_not_found(a->session, &gaps, "nothing found");
+        a->exit_code = lookup_session_fail_not_found(a->session, &gaps, "nothing found");
     if (results.has_searched)
-        a->code = CLI_EXIT_OK;
+        a->exit_code = CLI_EXIT_OK;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
         if (i > 0)
             buf_append_char(a->out, '\n');
@@ -439,10 +445,10 @@ enum di_err mcp_run_tool(struct lookup_session *session, const struct mcp_call *
         [MCP_INFO] = run_info,     [MCP_REQUIREMENTS] = run_section_tool,
         [MCP_DIFF] = run_diff,     [MCP_GRAMMAR] = run_section_tool};
     struct tool_result a = {
-        .session = session, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
+        .session = session, .call = call, .out = out, .doc.rfc = call->rfc, .current_page = 1};
     const enum di_err err = handlers[call->tool](&a);
     close_rfc(&a);
     lookup_session_report_gaps(session);
-    *code = a.code;
+    *code = a.exit_code;
     return err;
 }

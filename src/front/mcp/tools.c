@@ -197,7 +197,7 @@ static bool store_argument(enum argument a, struct slice text, struct mcp_call *
         (void)text_sanitise(call->anchor, sizeof call->anchor, slice_trim(text));
         return true;
     case AGAINST:
-        (void)text_sanitise(call->against, sizeof call->against, slice_trim(text));
+        (void)text_sanitise(call->compare_with, sizeof call->compare_with, slice_trim(text));
         return true;
     case RULE:
         (void)text_sanitise(call->rule, sizeof call->rule, slice_trim(text));
@@ -228,7 +228,7 @@ static void parse_argument(enum argument a, const json_t *value, struct mcp_call
     }
 }
 
-static bool accepts_name(enum mcp_tool tool, const char *name)
+static bool accepts_argument_name(enum mcp_tool tool, const char *name)
 {
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (accepts_argument(tool, a) && strcmp(name, arguments[a].name) == 0)
@@ -236,14 +236,14 @@ static bool accepts_name(enum mcp_tool tool, const char *name)
     return false;
 }
 
-static void warn_about_unknown(enum mcp_tool tool, json_t *given, struct buf *warnings)
+static void warn_about_unknown_arguments(enum mcp_tool tool, json_t *given, struct buf *warnings)
 {
     size_t unknown = 0;
     for (void *at = json_object_iter(given); at != NULL; at = json_object_iter_next(given, at)) {
         const char *key = json_object_iter_key(at);
         char name[48];
 
-        if (accepts_name(tool, key))
+        if (accepts_argument_name(tool, key))
             continue;
         unknown++;
         if (unknown > UNKNOWN_REPORTED_MAX)
@@ -267,5 +267,5 @@ void mcp_call_parse(enum mcp_tool tool, json_t *given, struct mcp_call *out, str
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (accepts_argument(tool, a))
             parse_argument(a, json_object_get(given, arguments[a].name), out, why, warnings);
-    warn_about_unknown(tool, given, warnings);
+    warn_about_unknown_arguments(tool, given, warnings);
 }

@@ -11,14 +11,14 @@
 #define MCP_MESSAGE_MAX ((size_t)1 << 20)
 
 struct mcp_session {
-    struct buf out;       /* complete lines for the client; the caller sends and clears them */
-    struct buf line;      /* the partially received message */
-    struct json_t *queue; /* the queue of requests, as a JSON array */
+    struct buf out;          /* complete lines for the client; the caller sends and clears them */
+    struct buf partial_line; /* the partially received message */
+    struct json_t *queue;    /* the queue of requests, as a JSON array */
     struct json_t
-        *current_call;   /* the current call; NULL if there is none or the client cancelled it */
-    struct buf warnings; /* warnings about ignored arguments of the current call */
-    size_t progress;     /* the last progress value that was sent for the current call */
-    struct buf batch;    /* responses to the current batch, one per line */
+        *current_call;    /* the current call; NULL if there is none or the client cancelled it */
+    struct buf warnings;  /* warnings about ignored arguments of the current call */
+    size_t last_progress; /* the last progress value that was sent for the current call */
+    struct buf batch_responses; /* responses to the current batch, one per line */
     bool is_in_batch;
 };
 
@@ -29,16 +29,16 @@ void mcp_session_feed(struct mcp_session *s, struct slice bytes);
 /* Is the call queue full? If so, the caller should stop calling mcp_session_feed. */
 bool mcp_session_is_full(const struct mcp_session *s);
 /* Starts the next call that has valid arguments. Returns false if none is queued. */
-bool mcp_session_next(struct mcp_session *s, struct mcp_call *out);
+bool mcp_session_next_call(struct mcp_session *s, struct mcp_call *out);
 /*
  * Reports how many texts the current call has indexed, if the client requested progress. Sends at
  * most 100 notifications per call.
  */
-void mcp_session_progress(struct mcp_session *s, size_t done, size_t total);
+void mcp_session_report_progress(struct mcp_session *s, size_t done, size_t total);
 /*
  * Appends s->warnings to `text`, and sends it as the result of the current call, unless the client
  * cancelled the call.
  */
-void mcp_session_finish(struct mcp_session *s, struct buf *text, bool is_error);
+void mcp_session_finish_call(struct mcp_session *s, struct buf *text, bool is_error);
 
 #endif

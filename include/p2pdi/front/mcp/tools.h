@@ -22,7 +22,7 @@ struct mcp_call {
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE]; /* the section, after text_sanitise; "": the whole RFC */
     /* The location to compare with, after text_sanitise; "" means the current replacement. */
-    char against[RFC_ANCHOR_SIZE];
+    char compare_with[RFC_ANCHOR_SIZE];
     char rule[RFC_ANCHOR_SIZE]; /* name of an ABNF rule, after text_sanitise; "": all rules */
     uint32_t page;              /* requested page of a long result, starting at 1 */
 };

@@ -64,7 +64,7 @@ static bool is_cancelled(void *arg)
 static void on_progress(void *arg, size_t done, size_t total)
 {
     struct mcp_server *s = arg;
-    mcp_session_progress(&s->session, done, total);
+    mcp_session_report_progress(&s->session, done, total);
     pump_io(s, false);
 }
 
@@ -119,7 +119,7 @@ static void handle_call(struct mcp_server *s, const struct options *o)
     buf_append(&s->response, buf_bytes(&s->diagnostics), s->diagnostics.len);
     pump_io(s, false); /* picks up a cancellation sent at the end of the call */
     if (!s->should_exit)
-        mcp_session_finish(&s->session, &s->response, code != CLI_EXIT_OK);
+        mcp_session_finish_call(&s->session, &s->response, code != CLI_EXIT_OK);
     pump_io(s, false);
     buf_fini(&s->diagnostics);
     buf_fini(&s->response);
@@ -134,7 +134,7 @@ enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
     events_configure(e, false, e->level); /* standard output is reserved for JSON-RPC */
     mcp_session_init(&s.session);
     while (!s.should_exit) {
-        if (mcp_session_next(&s.session, &s.call))
+        if (mcp_session_next_call(&s.session, &s.call))
             handle_call(&s, w->options);
         else if (s.is_input_closed && s.session.out.len == 0)
             break;
