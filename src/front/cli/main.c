@@ -115,7 +115,7 @@ static enum events_level verbosity_level(const struct options *o)
 
 static void append_options_to_repeat(const void *options, const char *advice, struct buf *out)
 {
-    options_append_same(options, advice, out);
+    options_append_reminder(options, advice, out);
 }
 
 static enum cli_exit run_command(struct events *e, enum command c, command_fn *run, int argc,
@@ -209,7 +209,7 @@ static enum cli_exit fail_unknown_command(struct events *e, char *const *words)
     if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
         command_info(find_command(nearest))->max_args == 0)
         nearest = NULL;
-    option_hint_command(words, nearest, batch_is_script, &p);
+    option_hint_unknown_command(words, nearest, batch_is_script, &p);
     events_report_problem(e, &p);
     return CLI_EXIT_USAGE;
 }

@@ -79,7 +79,7 @@ static const char fish_location_code[] =
 static const char *command_pattern(const struct option_info *o)
 {
     for (enum command c = 0; c < COMMAND_COUNT; c++)
-        if (o->commands == 1U << c)
+        if (o->command_mask == 1U << c)
             return command_info(c)->name;
     return "*";
 }
@@ -218,8 +218,8 @@ static void write_fish_script(struct buf *out)
             if (option_applies(i, c))
                 buf_printf(out, " %s", command_info(c)->name);
         buf_printf(out, "' -l %s", o->name);
-        if (o->letter != 0)
-            buf_printf(out, " -s %c", o->letter);
+        if (o->short_letter != 0)
+            buf_printf(out, " -s %c", o->short_letter);
         if (o->kind == KIND_DIR)
             buf_append_str(out, " -x -a '(__fish_complete_directories)'");
         else if (has_file_value(o->kind))

@@ -162,8 +162,8 @@ static void explain_option(struct buf *out, const struct option_info *o, const c
     const char *value = o->value_name != NULL ? o->value_name : "";
     const bool needs_space = o->value_name != NULL && strncmp(o->value_name, "[=", 2) != 0;
 
-    if (o->letter != 0)
-        snprintf(letter, sizeof(letter), "-%c, ", o->letter);
+    if (o->short_letter != 0)
+        snprintf(letter, sizeof(letter), "-%c, ", o->short_letter);
     snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name, needs_space ? " " : "", value);
     buf_printf(out, "  %-*s", DESCRIPTION_COLUMN - 2, left);
     const size_t used = wrap_explanation(out, slice_of(effect));
@@ -208,14 +208,14 @@ static void list_shared_options(struct buf *out, enum command c)
 
         if (!option_applies(i, c) || classify_option(i) != GROUP_SHARED)
             continue;
-        const size_t width = o->letter != 0 ? strlen(" -q") : strlen(" --") + strlen(o->name);
+        const size_t width = o->short_letter != 0 ? strlen(" -q") : strlen(" --") + strlen(o->name);
 
         if (out->len - line + width > LINE_WIDTH_MAX) {
             line = out->len + 1;
             buf_append_str(out, "\n ");
         }
-        if (o->letter != 0)
-            buf_printf(out, " -%c", o->letter);
+        if (o->short_letter != 0)
+            buf_printf(out, " -%c", o->short_letter);
         else
             buf_printf(out, " --%s", o->name);
     }
@@ -284,7 +284,8 @@ void help_command(struct buf *out, enum command c)
     const struct command_info *info = command_info(c);
 
     buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s.\n", info->name,
-               *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
+               *info->arguments_synopsis == '\0' ? "" : " ", info->arguments_synopsis,
+               info->summary);
     if (c == COMMAND_CHECK)
         buf_append_str(
             out,

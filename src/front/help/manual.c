@@ -136,7 +136,7 @@ static void append_commands(struct buf *out, bool for_experiment)
 
         if (is_experiment != for_experiment)
             continue;
-        begin_item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments);
+        begin_item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments_synopsis);
         append_help_as_sentence(out, command_info(i)->summary);
         buf_append_str(out, ".Pp\n");
         for (size_t j = 0; j < 2; j++) {
@@ -151,7 +151,7 @@ static void append_accepting_commands(struct buf *text, enum option_id id)
 {
     size_t count = 0, named = 0;
 
-    if (option_info(id)->commands == ON_ALL) {
+    if (option_info(id)->command_mask == ON_ALL) {
         buf_append_str(text, "All commands accept this option.");
         return;
     }
@@ -177,14 +177,14 @@ static void append_options(struct buf *out, bool for_experiment)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
-        const bool is_experiment = (o->commands & ~ON_EXPERIMENTS) == 0;
+        const bool is_experiment = (o->command_mask & ~ON_EXPERIMENTS) == 0;
         char macro[16] = "Fl", name[32];
         struct buf text;
 
         if (is_experiment != for_experiment)
             continue;
-        if (o->letter != 0)
-            snprintf(macro, sizeof(macro), "Fl %c , Fl", o->letter);
+        if (o->short_letter != 0)
+            snprintf(macro, sizeof(macro), "Fl %c , Fl", o->short_letter);
         snprintf(name, sizeof(name), "-%s", o->name);
         begin_item(out, macro, name, o->value_name == NULL ? "" : o->value_name);
         append_prose(out, manual_options[i]);

@@ -60,7 +60,7 @@ static char *terminate_part(char *line, struct slice part)
 }
 
 /* Parses the text after a line's "=". Modifies the text in place, so that *value points into it. */
-static enum config_line parse_value(char *text, char **value)
+static enum config_line_kind parse_value(char *text, char **value)
 {
     const struct slice trimmed = user_text_trim(slice_of(text));
     struct slice quoted = trimmed, trailing = {0};
@@ -80,7 +80,7 @@ static enum config_line parse_value(char *text, char **value)
     return CONFIG_HALF_QUOTED;
 }
 
-enum config_line config_line_next(char **text, char **key, char **value)
+enum config_line_kind config_line_next(char **text, char **key, char **value)
 {
     char *line = strsep(text, "\n");
     struct slice all = user_text_trim(slice_of(line));

@@ -46,8 +46,8 @@ static enum di_err expand_home(const char *path, char **out)
 }
 
 /*
- * Converts typed or pasted Unicode spaces, dashes and full-width letters to ASCII. With is_word,
- * also removes spaces and converts to lower case.
+ * Converts typed or pasted Unicode spaces, dashes and full-width letters to ASCII. If `is_word` is
+ * set, also removes spaces and converts to lower case.
  */
 static void normalise_text(char *text, bool is_word)
 {
@@ -153,7 +153,7 @@ static const char *const choices[][5] = {
                      [FORMAT_BASELINE] = "baseline"},
 };
 
-unsigned options_choice(enum option_kind kind, const char *text)
+unsigned options_choice_index(enum option_kind kind, const char *text)
 {
     size_t at = 0;
 
@@ -161,7 +161,7 @@ unsigned options_choice(enum option_kind kind, const char *text)
     return (unsigned)at;
 }
 
-bool options_parse_references(const char *text, enum references *out)
+bool options_parse_references(const char *text, enum reference_scope *out)
 {
     bool is_all = user_text_equals(slice_of(text), "all"), yes = true;
 
@@ -286,7 +286,7 @@ bool option_value_is_valid(enum option_kind kind, const char *text, const char *
     case KIND_LISTEN:
         return *text != '\0' && addr_split(slice_of(text), &(struct slice){0}, &(uint16_t){0});
     case KIND_REFERENCES:
-        return options_parse_references(text, &(enum references){0});
+        return options_parse_references(text, &(enum reference_scope){0});
     case KIND_SIGNERS:
         return sshsig_parse_signers(text, &(struct sshsig_signers){0});
     case KIND_TASK:

@@ -52,7 +52,7 @@ void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE]
 
 bool option_applies(enum option_id id, enum command c)
 {
-    return (option_table[id].commands >> c & 1U) != 0;
+    return (option_table[id].command_mask >> c & 1U) != 0;
 }
 
 struct slice options_join_args(const struct options *o, struct buf *out)

@@ -143,7 +143,7 @@ static bool collect_citing_rfc(void *arg, const struct rfc_entry *e)
  * Adds the RFC's references to `cited`. Sets *has_unclassified if it skips one that is marked neither
  * normative nor informative.
  */
-static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum references which,
+static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum reference_scope which,
                              struct number_set *cited, bool *has_unclassified)
 {
     struct lookup_rfc doc = {.rfc = rfc};
@@ -163,7 +163,7 @@ static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum references whi
     return err;
 }
 
-static void report_cited(struct events *e, size_t count, enum references which,
+static void report_cited(struct events *e, size_t count, enum reference_scope which,
                          bool has_unclassified)
 {
     const char *kind = which == REFERENCES_ALL ? "" : " as normative";
@@ -176,7 +176,7 @@ static void report_cited(struct events *e, size_t count, enum references which,
 }
 
 enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
-                               enum references which, const struct batch_command *requested,
+                               enum reference_scope which, const struct batch_command *requested,
                                struct batch_command *out)
 {
     struct citing_rfcs citing = {.request = requested};

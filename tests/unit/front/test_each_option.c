@@ -179,13 +179,13 @@ static bool selects_library_or_network(enum option_id id)
     return false;
 }
 
-/* Does options_append_same add that text to the advice? */
+/* Does options_append_reminder add that text to the advice? */
 static bool appends(const char *advice, const char *text)
 {
     struct buf out;
 
     buf_init(&out, SIZE_MAX);
-    options_append_same(&o, advice, &out);
+    options_append_reminder(&o, advice, &out);
     const bool is_same = slice_equal(buf_slice(&out), slice_of(text));
 
     buf_fini(&out);

@@ -136,7 +136,7 @@ TEST(each_command_takes_the_libraries_that_the_manual_names)
     static const char *const remarks[] = {"", " gone", " checks", " second", " offer"};
     char got[128];
 
-    assert_int_equal(ALL, option_info(OPT_SHARE)->commands);
+    assert_int_equal(ALL, option_info(OPT_SHARE)->command_mask);
     for (size_t i = 0; i < sizeof(libraries) / sizeof(libraries[0]); i++)
         for (enum command c = 0; c < COMMAND_COUNT; c++) {
             if ((libraries[i].commands >> c & 1U) == 0)

@@ -6,7 +6,7 @@
 
 #define CONFIG_FILE_MAX 65536
 
-enum config_line { CONFIG_EMPTY, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED };
+enum config_line_kind { CONFIG_EMPTY, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED };
 
 /*
  * Parses the line at *text, and advances *text to the next line, or to NULL after the last. The
@@ -18,7 +18,7 @@ enum config_line { CONFIG_EMPTY, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED 
  * NULL). CONFIG_HALF_QUOTED: text follows the closing quote; value is both parts without the
  * quotes.
  */
-enum config_line config_line_next(char **text, char **key, char **value);
+enum config_line_kind config_line_next(char **text, char **key, char **value);
 /* Appends a value for a configuration file, in quotes if it would otherwise be misread. */
 void config_append_value(struct buf *out, const char *value);
 

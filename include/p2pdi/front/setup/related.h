@@ -29,7 +29,7 @@ void related_report_absent(struct cmd_context *w, struct peer *peer, struct even
  * library. Prints how many there are. `out` has no ranges if there is nothing to download.
  */
 enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
-                               enum references which, const struct batch_command *requested,
+                               enum reference_scope which, const struct batch_command *requested,
                                struct batch_command *out) DI_MUST_CHECK;
 
 /*

@@ -482,7 +482,7 @@ enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
     struct check_state c = {.events = e};
     enum cli_exit code = CLI_EXIT_OK;
 
-    c.format = (enum check_format)options_choice(KIND_FORMAT, options_text(o, OPT_FORMAT));
+    c.format = (enum check_format)options_choice_index(KIND_FORMAT, options_text(o, OPT_FORMAT));
     if (e->json && o->settings[OPT_FORMAT].source != SOURCE_COMMAND_LINE)
         c.format = FORMAT_JSON;
     events_configure(e, c.format == FORMAT_JSON, e->level);
