@@ -245,7 +245,7 @@ static enum peers_source find_peers(int purpose)
                                       .options = &options,
                                       .host = &(struct host_state){0},
                                       .servers = "10.0.0.1",
-                                      .source = SERVERS_CONFIGURED,
+                                      .servers_source = SERVERS_CONFIGURED,
                                       .may_use_remembered_peers = true};
     const struct peers_request question = {.purpose = (enum peers_purpose)purpose};
     struct peer_table peers = {0};

@@ -94,13 +94,14 @@ static enum cli_exit run_with_options(command_fn *run, const struct options *o,
         struct cmd_context w = user_library_choose(needs, o, user_file, &host, e);
 
         /* Record this before running the command, since a peer may never exit. */
-        xdg_fallback_record(o->command);
+        xdg_fallback_record_locations(o->command);
         code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        xdg_fallback_record(o->command); /* the command may have created a library or key */
+        xdg_fallback_record_locations(
+            o->command); /* the command may have created a library or key */
     }
     net_keys_close();
     return code;
@@ -146,7 +147,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
                            TIMEOUT_FACTOR_VARIABLE, getenv(TIMEOUT_FACTOR_VARIABLE));
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
-    } else if (!xdg_fallback_check_protection(&o, &p)) {
+    } else if (!xdg_fallback_check_key_and_trust(&o, &p)) {
         events_report_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {

@@ -31,7 +31,7 @@ struct tool_result {
 
 static void close_rfc(struct tool_result *a)
 {
-    lookup_session_close(a->session, &a->doc);
+    lookup_session_close_rfc(a->session, &a->doc);
     *a = (struct tool_result){
         .session = a->session, .call = a->call, .out = a->out, .exit_code = a->exit_code};
 }

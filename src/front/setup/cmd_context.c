@@ -29,23 +29,25 @@ static const struct cmd_needs needs_table[COMMAND_COUNT] = {
                                  .should_rehash = true}},
 
     [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN},
-    [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered = true},
+    [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered_library = true},
     [COMMAND_GET] = {.library = LIBRARY_FILLED,
                      .skips_texts = true,
                      .peer = {.retries_servers = true}},
     [COMMAND_PEER] = {.library = LIBRARY_FILLED,
                       .sends_search_terms = true,
                       .needs_server = true,
-                      .peer = {.is_long_lived = true, .is_main = true, .allows_read_only = true}},
+                      .peer = {.is_long_lived = true,
+                               .is_main_peer = true,
+                               .allows_read_only = true}},
     [COMMAND_MIRROR] = {.library = LIBRARY_FILLED,
-                        .offers_remembered = true,
+                        .offers_remembered_library = true,
                         .sends_search_terms = true,
                         .needs_server = true,
-                        .peer = {.is_long_lived = true, .is_main = true, .is_mirror = true}},
+                        .peer = {.is_long_lived = true, .is_main_peer = true, .is_mirror = true}},
 
     [COMMAND_PEERS] = {.needs_server = true},
     [COMMAND_RS] = {.is_server = true},
-    [COMMAND_KEY] = {.edits_key = true},
+    [COMMAND_KEY] = {.edits_key_file = true},
 };
 
 const struct cmd_needs *cmd_needs_get(enum command c)
@@ -68,7 +70,7 @@ static bool uses_running_peer_library(const struct cmd_context *w)
 {
     const enum setting_source source = w->options->settings[OPT_SHARE].source;
 
-    return effective_library_use(w) == LIBRARY_READ && w->host->peer.library[0] != '\0' &&
+    return effective_library_use(w) == LIBRARY_READ && w->host->running_peer.library[0] != '\0' &&
            source != SOURCE_COMMAND_LINE && source != SOURCE_ENVIRONMENT;
 }
 
@@ -76,18 +78,18 @@ static void choose_for_writing(struct cmd_context *w, const struct candidate_lib
 {
     const struct host_state *f = w->host;
 
-    if (f->should_use_remembered)
+    if (f->should_use_remembered_library)
         w->library = f->remembered_library;
     else if (effective_library_use(w) == LIBRARY_FILLED && !local->has_rfcs &&
              f->remembered_has_rfcs)
-        w->remark = w->needs->offers_remembered && f->can_prompt
+        w->remark = w->needs->offers_remembered_library && f->can_prompt
                         ? CMD_CONTEXT_OFFER_REMEMBERED
                         : CMD_CONTEXT_CREATES_SECOND_LIBRARY;
 }
 
 /*
- * Orders the home library and `local`, which is ./rfcs or the running peer's library. `local` takes
- * precedence if it has RFCs.
+ * Decides the search order of the remembered library and `local`, which is ./rfcs or the running
+ * peer's library. `local` comes first if it has RFCs.
  */
 static void choose_for_reading(struct cmd_context *w, const struct candidate_library *local)
 {
@@ -112,11 +114,12 @@ static void choose_libraries(struct cmd_context *w)
 {
     const struct host_state *f = w->host;
     const enum setting_source source = w->options->settings[OPT_SHARE].source;
-    const struct candidate_library *local = uses_running_peer_library(w) ? &f->running : &f->share;
+    const struct candidate_library *local =
+        uses_running_peer_library(w) ? &f->running_peer_library : &f->share_library;
 
-    w->library =
-        uses_running_peer_library(w) ? f->peer.library : options_text(w->options, OPT_SHARE);
-    w->must_exist = uses_running_peer_library(w) || source == SOURCE_COMMAND_LINE;
+    w->library = uses_running_peer_library(w) ? f->running_peer.library
+                                              : options_text(w->options, OPT_SHARE);
+    w->library_must_exist = uses_running_peer_library(w) || source == SOURCE_COMMAND_LINE;
     if (source != SOURCE_DEFAULT || f->remembered_library[0] == '\0' || local->is_remembered)
         return;
     if (effective_library_use(w) >= LIBRARY_WRITTEN)
@@ -133,28 +136,28 @@ static void choose_servers(struct cmd_context *w, bool has_agreed)
     const struct cmd_needs *n = w->needs;
 
     w->servers = options_text(w->options, OPT_RS);
-    w->source = w->options->settings[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT
-                                                                      : SERVERS_CONFIGURED;
+    w->servers_source = w->options->settings[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT
+                                                                              : SERVERS_CONFIGURED;
     /*
      * If the user's key or `trust` setting cannot be found, a lookup contacts no server. Other
      * commands only warn, since the user may have deleted those files on purpose.
      */
     if (w->servers == NULL || (f->missing_variable != NULL && n->library == LIBRARY_READ)) {
         w->servers = NULL;
-        w->source = SERVERS_NONE;
-    } else if (w->source == SERVERS_CONFIGURED) {
+        w->servers_source = SERVERS_NONE;
+    } else if (w->servers_source == SERVERS_CONFIGURED) {
         return;
-    } else if (uses_running_peer_library(w) && f->peer.rs_list[0] != '\0' &&
-               strcmp(f->peer.rs_list, w->servers) != 0) {
-        w->servers = f->peer.rs_list;
-        w->source = SERVERS_CONFIGURED;
+    } else if (uses_running_peer_library(w) && f->running_peer.rs_list[0] != '\0' &&
+               strcmp(f->running_peer.rs_list, w->servers) != 0) {
+        w->servers = f->running_peer.rs_list;
+        w->servers_source = SERVERS_CONFIGURED;
     } else if (f->discovered_server[0] != '\0' &&
                (has_agreed || !n->sends_search_terms || n->peer.is_long_lived)) {
         /*
          * A search uses a discovered server only if its terms may be sent to that server's peers.
          */
         w->servers = f->discovered_server;
-        w->source = SERVERS_DISCOVERED;
+        w->servers_source = SERVERS_DISCOVERED;
     }
 }
 
@@ -167,26 +170,27 @@ struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct o
 
     if (n->library != LIBRARY_UNUSED)
         choose_libraries(&w);
-    w.accepts_discovered = is_discover_set ? options_flag(o, OPT_DISCOVER) : f->has_key;
-    const bool accepts_found = w.accepts_discovered || f->has_agreed;
+    w.accepts_discovered_server = is_discover_set ? options_flag(o, OPT_DISCOVER) : f->has_key;
+    const bool accepts_found = w.accepts_discovered_server || f->has_approved_server;
     choose_servers(&w, accepts_found);
     const bool is_chosen =
-        w.source == SERVERS_DISCOVERED ? accepts_found : w.source != SERVERS_NONE;
+        w.servers_source == SERVERS_DISCOVERED ? accepts_found : w.servers_source != SERVERS_NONE;
 
-    w.may_discover = w.source == SERVERS_DEFAULT && !is_classic && !f->has_run_discovery &&
-                     (w.accepts_discovered || !is_discover_set);
+    w.may_discover_server = w.servers_source == SERVERS_DEFAULT && !is_classic &&
+                            !f->has_run_discovery &&
+                            (w.accepts_discovered_server || !is_discover_set);
     /*
-     * With --classic a short-lived command does not register: the original RS never removes a
+     * With --classic, a short-lived command does not register: the original server never removes a
      * record, and the original peers crash on a long list.
      */
-    w.may_offer = is_chosen && effective_library_use(&w) != LIBRARY_READ && !n->peer.is_private &&
-                  (n->peer.is_long_lived || !is_classic);
+    w.may_share_documents = is_chosen && effective_library_use(&w) != LIBRARY_READ &&
+                            !n->peer.is_private && (n->peer.is_long_lived || !is_classic);
     /*
      * Without a key, anybody on the network can pose as a server, so tunnels through a discovered
      * server need a key or the user's consent.
      */
-    w.may_tunnel = w.may_offer && !is_classic && option_applies(OPT_TUNNEL, o->command) &&
-                   (w.source != SERVERS_DISCOVERED || f->has_agreed || f->has_key);
+    w.may_tunnel = w.may_share_documents && !is_classic && option_applies(OPT_TUNNEL, o->command) &&
+                   (w.servers_source != SERVERS_DISCOVERED || f->has_approved_server || f->has_key);
     w.wants_tunnels =
         options_text(o, OPT_TUNNEL) != NULL ? options_flag(o, OPT_TUNNEL) : f->has_key;
     w.may_send_search_terms = is_chosen && n->sends_search_terms;

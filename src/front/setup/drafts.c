@@ -31,7 +31,7 @@ static bool looks_like_file(struct slice path)
 }
 
 /* A path may contain "#", so the longest candidate is tried first. */
-size_t drafts_find_path(const char *argument)
+size_t drafts_path_length(const char *argument)
 {
     char path[PATH_MAX];
 
@@ -49,7 +49,7 @@ size_t drafts_find_path(const char *argument)
 
 bool drafts_is_file(const char *argument)
 {
-    return drafts_find_path(argument) > 0 &&
+    return drafts_path_length(argument) > 0 &&
            (argument == differing_args[0] || argument == differing_args[1] ||
             rfc_location_parse(slice_of(argument), &(struct rfc_location){0}) != RFC_LOCATION_SURE);
 }
@@ -94,7 +94,7 @@ static enum di_err compare_file(struct lookup_session *session, void *argument)
     struct rfc_location location;
     struct buf b;
 
-    memcpy(path, argument, drafts_find_path(argument));
+    memcpy(path, argument, drafts_path_length(argument));
     const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
     const bool may_be_text =
         rfc_location_parse(slice_of(argument), &location) == RFC_LOCATION_SURE &&
@@ -126,16 +126,16 @@ static enum di_err compare_file(struct lookup_session *session, void *argument)
     return DI_OK;
 }
 
-void drafts_compare(struct cmd_context *w, struct events *e)
+void drafts_compare_with_rfcs(struct cmd_context *w, struct events *e)
 {
     for (int i = 0; i < w->options->arg_count && signals_exit_code() == 0; i++)
-        if (drafts_find_path(w->options->args[i]) > 0 && !drafts_is_file(w->options->args[i]))
+        if (drafts_path_length(w->options->args[i]) > 0 && !drafts_is_file(w->options->args[i]))
             (void)!lookup_session_run(w, e, compare_file, w->options->args[i]);
 }
 
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)
 {
-    const size_t n = drafts_find_path(argument);
+    const size_t n = drafts_path_length(argument);
     char *path = strndup(argument, n), *text = NULL;
     const enum di_err err = path != NULL ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_NOMEM;
 

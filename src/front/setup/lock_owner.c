@@ -52,7 +52,7 @@ static void find_terminal_name(dev_t device, char out[TERMINAL_SIZE])
 }
 
 /* Does /proc belong to this process's PID namespace? A sandbox may show the /proc of its host. */
-static bool has_own_proc(void)
+static bool is_proc_in_own_namespace(void)
 {
     char self[16] = "";
     uint32_t id = 0;
@@ -84,7 +84,8 @@ static struct process_info read_process_info(pid_t id)
     char path[32], *text = NULL;
 
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)id);
-    if (id == 0 || !has_own_proc() || text_file_read(path, STAT_BYTES_MAX, &text) != DI_OK)
+    if (id == 0 || !is_proc_in_own_namespace() ||
+        text_file_read(path, STAT_BYTES_MAX, &text) != DI_OK)
         return info;
     const char *name_end = strrchr(text, ')');
 
@@ -95,10 +96,10 @@ static struct process_info read_process_info(pid_t id)
 }
 
 /*
- * Can `p2pdi top` attach to the process that has locked dir? It cannot attach to a peer that has a
- * terminal.
+ * Can `p2pdi top` attach to the process that has locked `dir`? It cannot attach to a peer that has
+ * a terminal.
  */
-static bool can_attach(const char *dir)
+static bool can_top_attach(const char *dir)
 {
     int fd = -1;
 
@@ -127,7 +128,7 @@ struct lock_owner lock_owner_describe(const char *dir)
 
     if (info.is_background_job)
         append_advice(&owner, "fg in terminal %s; or ", info.terminal);
-    if (!info.is_suspended && can_attach(dir))
+    if (!info.is_suspended && can_top_attach(dir))
         append_advice(&owner, "p2pdi top to monitor the other process; or ");
     if (id == 0)
         return owner;
@@ -137,7 +138,7 @@ struct lock_owner lock_owner_describe(const char *dir)
     if (info.is_suspended) /* a stopped process handles SIGTERM only after SIGCONT */
         append_advice(&owner, " && %skill -CONT %d", sudo, (int)id);
     append_advice(&owner, " to stop the process; or ");
-    (void)snprintf(owner.name, sizeof owner.name, " (process %d%s%s%s)", (int)id,
+    (void)snprintf(owner.description, sizeof owner.description, " (process %d%s%s%s)", (int)id,
                    info.terminal[0] != '\0' ? " on " : "", info.terminal,
                    info.is_suspended ? ", suspended" : "");
     return owner;

@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #define REDRAW_INTERVAL_US (100 * CLOCK_US_PER_MS)
-#define PROGRESS_MIN_TEXTS 300 /* indexing this many takes about a second */
+#define PROGRESS_MIN_TEXTS 300 /* indexing fewer takes under about a second */
 #define ABSENT_CHECKS_MAX 8    /* limit for lookup_session_report_absent */
 
 static bool is_interrupted(void)
@@ -52,8 +52,8 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct lookup_session *q = arg;
     const int64_t now_us = clock_mono_us();
-    if (q->progress != NULL)
-        q->progress(q->cancelled_arg, done, total);
+    if (q->on_index_progress != NULL)
+        q->on_index_progress(q->cancelled_arg, done, total);
     if (total < PROGRESS_MIN_TEXTS || q->is_cancelled != NULL)
         return;
     if (q->index_start_us == 0) {
@@ -64,7 +64,7 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     }
     if (done == total)
         events_set_bar(q->events, SLICE(""));
-    if (done == total || now_us < q->draw_us || q->events->level == EVENTS_QUIET ||
+    if (done == total || now_us < q->next_draw_us || q->events->level == EVENTS_QUIET ||
         !progress_is_supported())
         return;
     const struct progress_state state = {.finished_count = done,
@@ -76,7 +76,7 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     progress_terminal_size(&columns, &rows);
     progress_format(line, columns, &state);
     events_set_bar(q->events, slice_of(line));
-    q->draw_us = now_us + REDRAW_INTERVAL_US;
+    q->next_draw_us = now_us + REDRAW_INTERVAL_US;
 }
 
 /* ---- other peers ----------------------------------------------------------------------------- */
@@ -88,9 +88,12 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
     if (q->has_fetched_peers || options_flag(o, OPT_CLASSIC))
         return;
     q->has_fetched_peers = true;
-    /* Server discovery would delay every lookup in a standalone library. */
-    if (!q->has_texts || options_flag(o, OPT_DISCOVER))
-        nearby_discover_server(q->context, q->events);
+    /*
+     * Skip server discovery if there are local texts, unless --discover asks for it: it would delay
+     * every lookup in a standalone library.
+     */
+    if (!q->has_local_texts || options_flag(o, OPT_DISCOVER))
+        nearby_server_discover(q->context, q->events);
     const struct peers_request question = {
         .purpose = need == LOOKUP_PEERS_REQUIRED ? PEERS_FOR_LOOKUP : PEERS_FOR_EXTRAS,
         .is_cancelled = q->is_cancelled,
@@ -99,12 +102,12 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
     };
     const enum peers_source source =
         active_peers_fetch(w, q->events, &question, &q->peers, &q->server_problem);
-    q->has_server = source == PEERS_FROM_SERVER || source == PEERS_REMEMBERED;
+    q->has_server_peer_list = source == PEERS_FROM_SERVER || source == PEERS_REMEMBERED;
     q->has_failed_server = source == PEERS_UNKNOWN;
-    q->is_standalone = source == PEERS_STANDALONE && w->source != SERVERS_NONE;
-    if (q->has_server)
+    q->is_standalone = source == PEERS_STANDALONE && w->servers_source != SERVERS_NONE;
+    if (q->has_server_peer_list)
         q->server_problem.what[0] = '\0';
-    else if (q->has_texts && w->source >= SERVERS_CONFIGURED && !is_interrupted())
+    else if (q->has_local_texts && w->servers_source >= SERVERS_CONFIGURED && !is_interrupted())
         events_info(q->events, "p2pdi: not querying peers: %s: %s", q->server_problem.what,
                     q->server_problem.why);
 }
@@ -112,8 +115,8 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     struct lookup_session *q = arg;
-    q->has_texts |= walk->has_texts;
-    lookup_session_find_peers(q, q->context->needs->needs_complete_data && !q->has_texts
+    q->has_local_texts |= walk->has_texts;
+    lookup_session_find_peers(q, q->context->needs->needs_complete_data && !q->has_local_texts
                                      ? LOOKUP_PEERS_REQUIRED
                                      : walk->need);
     for (size_t i = 0; i < q->peers.count; i++)
@@ -145,7 +148,7 @@ static enum di_err create_lookup(struct lookup_session *q)
         .is_cancelled = is_cancelled,
         .on_waiting = on_waiting,
         .progress = on_progress};
-    if (!w->needs->skips_texts && w->must_exist && access(cfg.library, F_OK) != 0)
+    if (!w->needs->skips_texts && w->library_must_exist && access(cfg.library, F_OK) != 0)
         return di_err_from_errno(errno);
     return lookup_new(&cfg, &q->lookup);
 }
@@ -188,7 +191,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
                                  enum di_err (*run)(struct lookup_session *q, void *arg), void *arg)
 {
     struct lookup_session q = {.context = w, .events = e};
-    buf_init(&q.gaps, EVENTS_RESULT_MAX);
+    buf_init(&q.pending_warnings, EVENTS_RESULT_MAX);
     enum di_err err = create_lookup(&q);
     if (err == DI_OK)
         err = run(&q, arg);
@@ -199,7 +202,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
         no_response_print_event(e, "peer", name);
     lookup_free(q.lookup);
     peer_table_fini(&q.peers);
-    buf_fini(&q.gaps);
+    buf_fini(&q.pending_warnings);
     if (err != DI_OK && !is_interrupted())
         return signals_exit_or(report_lookup_error(&q, err));
     return signals_exit_or(CLI_EXIT_OK);
@@ -230,7 +233,7 @@ enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_seri
         events_info(q->events, "p2pdi: cannot find %s %u in any local copy of rfc-index.txt",
                     rfc_series_text(series), number);
         events_report_problem(q->events, &q->server_problem);
-        *code = q->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
+        *code = q->has_local_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
     } else if (parts.count == 0) {
         *code =
             events_fail(q->events, CLI_EXIT_NOBODY, "search for the same name with `p2pdi search`",
@@ -241,30 +244,33 @@ enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_seri
     return DI_OK;
 }
 
-static const char *next_gap(const struct lookup_session *q, const char *gap)
+static const char *next_pending_warning(const struct lookup_session *q, const char *gap)
 {
-    const char *next = gap == NULL ? buf_bytes(&q->gaps) : gap + strlen(gap) + 1;
-    return q->gaps.len > 0 && next < buf_bytes(&q->gaps) + q->gaps.len ? next : NULL;
+    const char *next = gap == NULL ? buf_bytes(&q->pending_warnings) : gap + strlen(gap) + 1;
+    return q->pending_warnings.len > 0 &&
+                   next < buf_bytes(&q->pending_warnings) + q->pending_warnings.len
+               ? next
+               : NULL;
 }
 
 void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps *gaps)
 {
-    q->has_texts |= gaps->has_texts;
+    q->has_local_texts |= gaps->has_texts;
     q->is_status_unknown |= gaps->is_standing_unknown;
     if (gaps->old_index_date[0] != '\0')
         memcpy(q->old_index_date, gaps->old_index_date, sizeof q->old_index_date);
     for (size_t i = 0; i < gaps->count; i++) {
         if (gaps->old_index_date[0] != '\0' && i == gaps->old_index_at)
-            continue; /* lookup_session_report_gaps has a shorter sentence for an old index */
-        const char *same = next_gap(q, NULL);
+            continue; /* lookup_session_report_gaps words this warning more briefly */
+        const char *same = next_pending_warning(q, NULL);
         while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
-            same = next_gap(q, same);
+            same = next_pending_warning(q, same);
         if (same == NULL)
-            buf_append(&q->gaps, gaps->sentences[i], strlen(gaps->sentences[i]) + 1);
+            buf_append(&q->pending_warnings, gaps->sentences[i], strlen(gaps->sentences[i]) + 1);
     }
 }
 
-void lookup_session_close(struct lookup_session *q, struct lookup_rfc *doc)
+void lookup_session_close_rfc(struct lookup_session *q, struct lookup_rfc *doc)
 {
     lookup_session_add_gaps(q, &doc->gaps);
     lookup_close(doc);
@@ -282,9 +288,9 @@ static void print_caveat(struct lookup_session *q, const char *caveat)
 
 void lookup_session_report_gaps(struct lookup_session *q)
 {
-    for (const char *gap = NULL; !is_interrupted() && (gap = next_gap(q, gap)) != NULL;)
+    for (const char *gap = NULL; !is_interrupted() && (gap = next_pending_warning(q, gap)) != NULL;)
         events_notice(q->events, gap);
-    buf_clear(&q->gaps);
+    buf_clear(&q->pending_warnings);
     if (is_interrupted())
         return;
     char as_of[64];
@@ -299,7 +305,7 @@ void lookup_session_report_gaps(struct lookup_session *q)
     q->old_index_date[0] = '\0';
 }
 
-void lookup_session_report_updated(struct events *e, struct number_set *rfcs)
+void lookup_session_report_updated_rfcs(struct events *e, struct number_set *rfcs)
 {
     struct buf names;
     buf_init(&names, EVENTS_RESULT_MAX);
@@ -318,7 +324,7 @@ void lookup_session_report_updated(struct events *e, struct number_set *rfcs)
 }
 
 /* Are there no local texts, and no responsive server either? */
-static bool has_no_source(const struct lookup_session *q, const struct lookup_gaps *gaps)
+static bool has_no_texts_or_server(const struct lookup_session *q, const struct lookup_gaps *gaps)
 {
     return q->server_problem.what[0] != '\0' && !gaps->has_texts;
 }
@@ -341,14 +347,14 @@ enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
     const char *peers = "", *hint = "";
     char why[sizeof q->server_problem.why];
     if (!gaps->has_texts)
-        unusable_report(q->events, library);
-    if (has_no_source(q, gaps)) {
+        unusable_files_report(q->events, library);
+    if (has_no_texts_or_server(q, gaps)) {
         events_info(q->events, "p2pdi: %s contains no RFCs; use --share to choose another library",
                     library);
         events_report_problem(q->events, &q->server_problem);
         return CLI_EXIT_RS;
     }
-    if (q->has_server)
+    if (q->has_server_peer_list)
         peers = gaps->has_incapable_peers ? ", and some active peers do not support searching"
                                           : ", and the active peers returned no results";
     if (gaps->may_improve)
@@ -376,7 +382,8 @@ enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
 }
 
 /* Reports why no text of the RFC was found while --trust is in effect. */
-static enum cli_exit fail_with_trust(struct events *e, uint32_t rfc, enum lookup_listing listing)
+static enum cli_exit fail_no_trusted_text(struct events *e, uint32_t rfc,
+                                          enum lookup_listing listing)
 {
     const char *hint = "run the same command with --unlisted";
     const char *why = "it is not in the signed list";
@@ -398,7 +405,8 @@ static bool report_unusable_file(const struct lookup_session *q, uint32_t rfc)
     char path[STATE_PATH_SIZE], why[UNUSABLE_WHY_SIZE];
 
     snprintf(path, sizeof(path), "%s/rfc%u.txt", q->context->library, rfc);
-    if (access(path, F_OK) != 0 || !unusable_find(q->context->library, strrchr(path, '/') + 1, why))
+    if (access(path, F_OK) != 0 ||
+        !unusable_files_find(q->context->library, strrchr(path, '/') + 1, why))
         return false;
     (void)!events_fail(q->events, CLI_EXIT_NOBODY,
                        HINT_VERBATIM "run `p2pdi library` with the same --share option", why,
@@ -448,7 +456,7 @@ enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct looku
     snprintf(why, sizeof(why),
              "it is larger than %u MiB, the limit for reading directly from other peers",
              (unsigned)(LOOKUP_BORROW_MAX >> 20));
-    if (err == DI_LIMIT && q->has_server)
+    if (err == DI_LIMIT && q->has_server_peer_list)
         return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", rfc);
     if (err != DI_NOT_FOUND && err != DI_IO && q->peers.count > 0)
         return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
@@ -461,7 +469,7 @@ enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct looku
         return CLI_EXIT_NOBODY;
     if (lookup_open(q->lookup, LOOKUP_ABSENCE, doc) == DI_OK && doc->info.absence != RFC_NOT_ABSENT)
         return lookup_session_fail_absent(q, rfc, doc->info.absence);
-    if (has_no_source(q, &doc->gaps))
+    if (has_no_texts_or_server(q, &doc->gaps))
         return lookup_session_fail_rfc_not_found(q, doc, "nothing to read");
     if (q->has_failed_server) { /* `get` would fail in the same way */
         snprintf(why, sizeof(why), "it is not in %.100s, and the server query failed: %.100s",
@@ -470,12 +478,15 @@ enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct looku
                            rfc);
     }
     if (is_trusting)
-        return fail_with_trust(e, rfc, doc->listing);
+        return fail_no_trusted_text(e, rfc, doc->listing);
     snprintf(hint, sizeof(hint),
-             q->has_server ? "p2pdi ls %u" : "if your team has a server, run p2pdi get %u", rfc);
-    const struct update_hint advice = q->has_server ? update_hint_unless_running(q->context, hint)
-                                                    : update_hint_for_rfc(q->context, rfc, hint);
+             q->has_server_peer_list ? "p2pdi ls %u"
+                                     : "if your team has a server, run p2pdi get %u",
+             rfc);
+    const struct update_hint advice = q->has_server_peer_list
+                                          ? update_hint_unless_running(q->context, hint)
+                                          : update_hint_for_rfc(q->context, rfc, hint);
     snprintf(why, sizeof(why), "its text file is not in %.180s%s", q->context->library,
-             q->has_server ? ", and no reachable peer has it" : "");
+             q->has_server_peer_list ? ", and no reachable peer has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, advice.text, why, "cannot read RFC %u", rfc);
 }

@@ -37,7 +37,8 @@ static void run_discovery(struct discovered_servers *out)
 }
 
 /* Asks whether search terms may be sent to a discovered server's peers, which may be strangers. */
-static bool confirm_sending_terms(const struct cmd_context *w, struct events *e, const char *rs)
+static bool confirm_sending_search_terms(const struct cmd_context *w, struct events *e,
+                                         const char *rs)
 {
     if (!w->host->can_prompt) {
         events_info(
@@ -81,8 +82,8 @@ static bool is_local_server_running(const struct cmd_context *w)
 
 bool nearby_is_standalone(const struct cmd_context *w)
 {
-    return w->source == SERVERS_NONE ||
-           (w->source == SERVERS_DEFAULT && !options_flag(w->options, OPT_CLASSIC) &&
+    return w->servers_source == SERVERS_NONE ||
+           (w->servers_source == SERVERS_DEFAULT && !options_flag(w->options, OPT_CLASSIC) &&
             !is_local_server_running(w));
 }
 
@@ -107,23 +108,23 @@ static void confirm_or_announce_server(const struct cmd_context *w, struct event
 {
     struct host_state *f = w->host;
 
-    if (!w->accepts_discovered && w->needs->peer.is_main)
-        f->has_agreed = confirm_sharing(w, e, f->discovered_server);
-    else if (!w->accepts_discovered && w->needs->sends_search_terms)
-        f->has_agreed = confirm_sending_terms(w, e, f->discovered_server);
+    if (!w->accepts_discovered_server && w->needs->peer.is_main_peer)
+        f->has_approved_server = confirm_sharing(w, e, f->discovered_server);
+    else if (!w->accepts_discovered_server && w->needs->sends_search_terms)
+        f->has_approved_server = confirm_sending_search_terms(w, e, f->discovered_server);
     else
         events_info(e, "using the registration server %s, found on the local network",
                     f->discovered_server);
 }
 
-void nearby_discover_server(struct cmd_context *w, struct events *e)
+void nearby_server_discover(struct cmd_context *w, struct events *e)
 {
     struct host_state *f = w->host;
     struct discovered_servers found = {0};
 
-    if (!w->may_discover || is_local_server_running(w))
+    if (!w->may_discover_server || is_local_server_running(w))
         return;
-    if (w->needs->peer.is_main && !w->accepts_discovered && !f->can_prompt) {
+    if (w->needs->peer.is_main_peer && !w->accepts_discovered_server && !f->can_prompt) {
         events_info(e,
                     "no registration server is running at %s; specify one with --rs HOST:PORT, or "
                     "use --discover to find one on the local network",
@@ -145,9 +146,9 @@ void nearby_discover_server(struct cmd_context *w, struct events *e)
                     w->servers);
     }
     /* The peer keeps searching, since a server may start later or change its address. */
-    if (w->needs->peer.is_main && w->accepts_discovered)
+    if (w->needs->peer.is_main_peer && w->accepts_discovered_server)
         snprintf(f->discovered_server, sizeof(f->discovered_server), "%s", FIND_ANY);
     cmd_context_update(w);
-    if (w->source == SERVERS_DISCOVERED)
+    if (w->servers_source == SERVERS_DISCOVERED)
         list_other_servers(e, &found);
 }

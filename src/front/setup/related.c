@@ -58,7 +58,7 @@ bool related_has_series(struct slice line)
 struct series_expansion {
     struct slice line;
     struct buf *out;
-    enum cli_exit code;
+    enum cli_exit exit_code;
 };
 
 static enum di_err expand_series(struct lookup_session *session, void *arg)
@@ -66,10 +66,10 @@ static enum di_err expand_series(struct lookup_session *session, void *arg)
     struct series_expansion *x = arg;
     struct briefs_query q = {0};
     struct slice rest = x->line, before;
-    while (x->code == CLI_EXIT_OK && next_series(&rest, &before, &q)) {
+    while (x->exit_code == CLI_EXIT_OK && next_series(&rest, &before, &q)) {
         struct number_set parts = {0};
         enum di_err err =
-            lookup_session_expand_series(session, q.series, q.series_number, &parts, &x->code);
+            lookup_session_expand_series(session, q.series, q.series_number, &parts, &x->exit_code);
         if (err != DI_OK)
             return err;
         buf_printf(x->out, "%.*s ", (int)before.n, before.p);
@@ -91,19 +91,19 @@ enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, str
 {
     struct series_expansion x = {line, out, CLI_EXIT_OK};
     enum cli_exit code = lookup_session_run(w, e, expand_series, &x);
-    return code != CLI_EXIT_OK ? code : x.code;
+    return code != CLI_EXIT_OK ? code : x.exit_code;
 }
 
 /* ---- RFCs without a text --------------------------------------------------------------------- */
 
-struct absent_query {
+struct absent_rfcs_query {
     struct slice numbers;
     struct peer *peer;
 };
 
 static enum di_err report_absent(struct lookup_session *session, void *arg)
 {
-    const struct absent_query *q = arg;
+    const struct absent_rfcs_query *q = arg;
     session->has_fetched_peers = true;
     peer_walk_peers(q->peer, peer_table_add, &session->peers);
     (void)lookup_session_report_absent(session, q->numbers);
@@ -113,7 +113,7 @@ static enum di_err report_absent(struct lookup_session *session, void *arg)
 void related_report_absent(struct cmd_context *w, struct peer *peer, struct events *e,
                            struct slice numbers)
 {
-    (void)!lookup_session_run(w, e, report_absent, &(struct absent_query){numbers, peer});
+    (void)!lookup_session_run(w, e, report_absent, &(struct absent_rfcs_query){numbers, peer});
 }
 
 /* ---- references ------------------------------------------------------------------------------ */
@@ -143,8 +143,8 @@ static bool collect_citing_rfc(void *arg, const struct rfc_entry *e)
  * Adds the RFC's references to `cited`. Sets *has_unclassified if it skips one that is marked neither
  * normative nor informative.
  */
-static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum reference_scope which,
-                             struct number_set *cited, bool *has_unclassified)
+static enum di_err add_cited_rfcs(struct lookup *c, uint32_t rfc, enum reference_scope which,
+                                  struct number_set *cited, bool *has_unclassified)
 {
     struct lookup_rfc doc = {.rfc = rfc};
     enum di_err err = lookup_open(c, LOOKUP_TEXT, &doc);
@@ -163,8 +163,8 @@ static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum reference_scop
     return err;
 }
 
-static void report_cited(struct events *e, size_t count, enum reference_scope which,
-                         bool has_unclassified)
+static void report_cited_count(struct events *e, size_t count, enum reference_scope which,
+                               bool has_unclassified)
 {
     const char *kind = which == REFERENCES_ALL ? "" : " as normative";
     const char *hint = "";
@@ -175,9 +175,10 @@ static void report_cited(struct events *e, size_t count, enum reference_scope wh
     events_info(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
 }
 
-enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
-                               enum reference_scope which, const struct batch_command *requested,
-                               struct batch_command *out)
+enum di_err related_collect_references(const struct cmd_context *w, struct peer *peer,
+                                       struct events *e, enum reference_scope which,
+                                       const struct batch_command *requested,
+                                       struct batch_command *out)
 {
     struct citing_rfcs citing = {.request = requested};
     struct number_set cited = {0};
@@ -191,7 +192,7 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
         .verb = BATCH_GET, .is_serial = requested->is_serial, .peer_name = requested->peer_name};
     peer_walk_index(peer, collect_citing_rfc, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
-        err = add_cited(c, citing.rfcs.numbers[i], which, &cited, &has_unclassified);
+        err = add_cited_rfcs(c, citing.rfcs.numbers[i], which, &cited, &has_unclassified);
     for (size_t i = 0; i < cited.count && err == DI_OK; i++) {
         if (!ARRAY_ROOM(out->ranges, out->count, out->cap))
             err = DI_NOMEM;
@@ -199,7 +200,7 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
             out->ranges[out->count++] = (struct rfc_range){cited.numbers[i], cited.numbers[i]};
     }
     if (err == DI_OK && citing.rfcs.count > 0)
-        report_cited(e, out->count, which, has_unclassified);
+        report_cited_count(e, out->count, which, has_unclassified);
     if (cited.has_failed || citing.rfcs.has_failed)
         err = DI_NOMEM;
     lookup_free(c);
@@ -212,17 +213,18 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
 
 static bool is_stopped(void *arg)
 {
-    struct successors *s = arg;
+    struct successor_lookup *s = arg;
     lock_acquire(&s->lock);
     bool stop = s->should_stop;
     lock_release(&s->lock);
     return stop;
 }
 
-void successors_init(struct successors *s, const struct cmd_context *w,
-                     const struct batch_command *c)
+void successor_lookup_init(struct successor_lookup *s, const struct cmd_context *w,
+                           const struct batch_command *c)
 {
-    *s = (struct successors){.state = options_text(w->options, OPT_STATE), .library = w->library};
+    *s = (struct successor_lookup){.state_dir = options_text(w->options, OPT_STATE),
+                                   .library = w->library};
     lock_init(&s->lock);
     cond_init(&s->changed);
     for (size_t i = 0; i < c->count && c->count <= SUCCESSOR_RANGES_MAX; i++)
@@ -233,7 +235,7 @@ void successors_init(struct successors *s, const struct cmd_context *w,
 
 static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
-    const struct successors *s = arg;
+    const struct successor_lookup *s = arg;
     struct peer_table peers = {0};
     peer_walk_peers(s->peer, peer_table_add, &peers);
     for (size_t i = 0; i < peers.count && i < QUERIED_PEERS_MAX; i++)
@@ -245,9 +247,9 @@ static bool walk_peers(void *arg, const struct lookup_walk *walk)
 
 static void find_successors(void *arg)
 {
-    struct successors *s = arg;
+    struct successor_lookup *s = arg;
     const struct lookup_config cfg = {.library = s->library,
-                                      .state = s->state,
+                                      .state = s->state_dir,
                                       .arg = s,
                                       .skips_listing = true,
                                       .walk_peers = walk_peers,
@@ -264,7 +266,7 @@ static void find_successors(void *arg)
     lock_release(&s->lock);
 }
 
-void successors_start(struct successors *s, struct peer *peer)
+void successor_lookup_start(struct successor_lookup *s, struct peer *peer)
 {
     lock_acquire(&s->lock);
     if (!s->should_stop && !s->thread.is_started) {
@@ -286,7 +288,8 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);
-        (void)!events_print_table(e, &out, true); /* a lost hint does not fail the download */
+        /* failing to print this hint does not fail the download */
+        (void)!events_print_table(e, &out, true);
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->numbers[i]);
@@ -297,11 +300,11 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
     buf_fini(&out);
 }
 
-void successors_report(struct successors *s, struct peer *peer, struct events *e)
+void successor_lookup_report(struct successor_lookup *s, struct peer *peer, struct events *e)
 {
     int64_t until_us = clock_mono_us() + timeout_for_urgency(peer_modules(peer).rtt, URGENCY_HINT);
     if (signals_exit_code() == 0)
-        successors_start(s, peer);
+        successor_lookup_start(s, peer);
     lock_acquire(&s->lock);
     while (!s->should_stop && !s->is_done && signals_exit_code() == 0)
         s->should_stop = !cond_wait_until(&s->changed, &s->lock, until_us);
@@ -317,7 +320,7 @@ void successors_report(struct successors *s, struct peer *peer, struct events *e
     }
 }
 
-void successors_fini(struct successors *s)
+void successor_lookup_fini(struct successor_lookup *s)
 {
     briefs_fini(&s->briefs);
     number_set_fini(&s->rfcs);

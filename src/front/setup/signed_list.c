@@ -54,7 +54,7 @@ enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
         (void)sshsig_parse_signers(options_text(o, OPT_TRUST), &cfg.signers);
     trust_init(&cfg);
     signed_list_refresh(w);
-    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_main)
+    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_main_peer)
         events_info(e, "there is no local signed list yet; nothing will be downloaded until a peer "
                        "provides one");
     return CLI_EXIT_OK;
@@ -72,7 +72,8 @@ enum cli_exit signed_list_open_library(const struct cmd_context *w, struct event
     return CLI_EXIT_OPEN;
 }
 
-void signed_list_print_file(struct events *e, const char *state, uint32_t file, const char *why)
+void signed_list_print_file_state(struct events *e, const char *state, uint32_t file,
+                                  const char *why)
 {
     char name[SUMS_NAME_SIZE];
     struct buf out;
@@ -123,7 +124,7 @@ static bool record_if_unsigned(void *arg, const struct survey_entry *f)
     return signals_exit_code() == 0;
 }
 
-bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
+bool signed_list_has_unsigned_files(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
 {
     struct unsigned_files u = {0};
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -150,7 +151,7 @@ void signed_list_remind_to_sign(const struct cmd_context *w)
     char what[SIGNED_LIST_WHAT_SIZE];
 
     if ((!trust_is_on() || options_flag(w->options, OPT_UNLISTED)) &&
-        signed_list_has_unsigned(w->library, what))
+        signed_list_has_unsigned_files(w->library, what))
         log_write(LOG_WARN, "%s; run " SIGNED_LIST_SIGN_HINT, what);
 }
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 struct unusable_files {
-    const char *wanted; /* the file name to look for, or NULL for any */
+    const char *wanted_name; /* NULL matches any file */
     size_t count;
-    char name[200], why[UNUSABLE_WHY_SIZE]; /* one unusable file, as an example */
+    char example_name[200], example_why[UNUSABLE_WHY_SIZE];
 };
 
 /* Counts an unusable file, and keeps one as an example, preferably one with "rfc" in its name. */
@@ -17,15 +17,15 @@ static void record_unusable(void *arg, const char *name, const char *why)
 {
     struct unusable_files *r = arg;
 
-    if (r->wanted != NULL && strcmp(name, r->wanted) != 0)
+    if (r->wanted_name != NULL && strcmp(name, r->wanted_name) != 0)
         return;
-    if (r->count++ > 0 && strcasestr(r->name, "rfc") != NULL)
+    if (r->count++ > 0 && strcasestr(r->example_name, "rfc") != NULL)
         return;
-    (void)text_sanitise(r->name, sizeof r->name, slice_of(name));
-    (void)text_sanitise(r->why, sizeof r->why, slice_of(why));
+    (void)text_sanitise(r->example_name, sizeof r->example_name, slice_of(name));
+    (void)text_sanitise(r->example_why, sizeof r->example_why, slice_of(why));
 }
 
-void unusable_report(struct events *e, const char *dir)
+void unusable_files_report(struct events *e, const char *dir)
 {
     struct unusable_files r = {0};
     struct library_offer_counts offer;
@@ -44,20 +44,21 @@ void unusable_report(struct events *e, const char *dir)
                     "such as rfc8609.txt; run `p2pdi update`%s to download them",
                     dir, events_options_reminder(e, "p2pdi update").text);
     if (r.count == 1)
-        events_info(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
+        events_info(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.example_name,
+                    r.example_why);
     else if (r.count > 1)
         events_info(e,
                     "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
                     "  try: p2pdi library --share %s to list them",
-                    dir, r.count, r.name, r.why, shell_quote_path(dir, "DIR").text);
+                    dir, r.count, r.example_name, r.example_why, shell_quote_path(dir, "DIR").text);
 }
 
-bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
+bool unusable_files_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
 {
-    struct unusable_files r = {.wanted = name};
+    struct unusable_files r = {.wanted_name = name};
     struct library_offer_counts offer;
     const enum di_err err = library_review(library, name, record_unusable, &r, &offer);
 
-    memcpy(why, r.why, sizeof r.why);
+    memcpy(why, r.example_why, sizeof r.example_why);
     return err == DI_OK && r.count > 0;
 }

@@ -25,7 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A state file that repeats the remembered library's path if it contains only selected RFCs. */
+/* This state file holds the remembered library's path while it has only selected RFCs. */
 #define PARTIAL_STATE_FILE "home-partial"
 
 /* ---- finding libraries ----------------------------------------------------------------------- */
@@ -132,7 +132,10 @@ enum cli_exit user_library_claim_slot(const struct cmd_needs *n, const struct op
 {
     const char *state = options_text(o, OPT_STATE);
     const enum setting_source source = o->settings[OPT_STATE].source;
-    /* Computers that share a home read the same configuration, so `state` in it counts as a default. */
+    /*
+     * Computers that share a home directory read the same configuration, so a `state` setting there
+     * counts as a default, not as an explicit choice.
+     */
     const bool is_named = source == SOURCE_COMMAND_LINE || source == SOURCE_ENVIRONMENT;
     const enum slot_group group = n->is_server ? SLOT_GROUP_SERVERS : SLOT_GROUP_PEERS;
     char holder[STATE_HOST_NAME_SIZE];
@@ -168,13 +171,13 @@ static void find_libraries(const struct options *o, const char *state, struct ho
     /* The systemd user units set this variable, because their working directory is arbitrary. */
     const char *value = getenv("P2PDI_REMEMBERED");
     const bool is_named = o->settings[OPT_SHARE].source != SOURCE_DEFAULT;
-    f->should_use_remembered = value != NULL && strcmp(value, "yes") == 0;
-    (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->peer);
+    f->should_use_remembered_library = value != NULL && strcmp(value, "yes") == 0;
+    (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->running_peer);
     if (is_named || !user_library_find_remembered(state, f->remembered_library))
         return;
     f->remembered_has_rfcs = check_for_rfcs(f->remembered_library) != DI_NOT_FOUND;
-    f->share = inspect_library(options_text(o, OPT_SHARE), f->remembered_library);
-    f->running = inspect_library(f->peer.library, f->remembered_library);
+    f->share_library = inspect_library(options_text(o, OPT_SHARE), f->remembered_library);
+    f->running_peer_library = inspect_library(f->running_peer.library, f->remembered_library);
 }
 
 static void warn_second_library(const struct cmd_context *w, const char *user_file,
@@ -193,21 +196,21 @@ static void warn_second_library(const struct cmd_context *w, const char *user_fi
     buf_fini(&value);
 }
 
-static void offer_remembered(struct cmd_context *w, struct events *e)
+static void offer_remembered_library(struct cmd_context *w, struct events *e)
 {
     events_info(e,
                 "Your library is %s.\n"
                 "Use it instead of creating a second library in %s? [Y/n]",
                 w->host->remembered_library, w->library);
-    w->host->should_use_remembered = input_confirm(true);
+    w->host->should_use_remembered_library = input_confirm(true);
     cmd_context_update(w);
 }
 
-static void handle_remark(struct cmd_context *w, const char *user_file, struct events *e)
+static void handle_context_remark(struct cmd_context *w, const char *user_file, struct events *e)
 {
     const struct host_state *f = w->host;
     if (w->remark == CMD_CONTEXT_OFFER_REMEMBERED)
-        offer_remembered(w, e);
+        offer_remembered_library(w, e);
     else if (w->remark == CMD_CONTEXT_CREATES_SECOND_LIBRARY)
         warn_second_library(w, user_file, e);
     else if (w->remark == CMD_CONTEXT_REMEMBERED_IS_GONE)
@@ -236,7 +239,7 @@ struct cmd_context user_library_choose(const struct cmd_needs *n, const struct o
     if (state != NULL)
         find_libraries(o, state, f);
     struct cmd_context w = cmd_context_resolve(n, o, f);
-    handle_remark(&w, user_file, e);
+    handle_context_remark(&w, user_file, e);
     if (state != NULL)
         state_remove_orphans(state, w.library);
     return w;

@@ -88,12 +88,12 @@ static bool has_file(const char *dir, const char *name)
     return join_path(path, dir, name) && lstat(path, &st) == 0;
 }
 
-static bool is_in_use(enum xdg_dir p, const char *dir)
+static bool is_dir_in_use(enum xdg_dir p, const char *dir)
 {
     return has_file(dir, xdg_dirs[p].files[0]) || has_file(dir, xdg_dirs[p].files[1]);
 }
 
-static bool find_default(enum xdg_dir p, char out[STATE_PATH_SIZE])
+static bool find_default_dir(enum xdg_dir p, char out[STATE_PATH_SIZE])
 {
     return join_path(out, getenv("HOME"), xdg_dirs[p].default_subdir);
 }
@@ -113,22 +113,22 @@ static void load_record(struct xdg_record *n)
         n->lines[i] = rest != NULL ? strsep(&rest, "\n") : "";
 }
 
-struct protection {
+struct security_settings {
     bool has_key, has_trust;
-    bool is_trust_specific; /* this command's `trust` may differ from that of other commands */
-    bool is_unreadable;     /* the configuration may then have a key and `trust` */
+    bool is_trust_per_command; /* this command's `trust` may differ from that of other commands */
+    bool is_config_unreadable; /* if so, assume that it has a key and `trust` */
 };
 
-static struct protection options_protection(const struct options *o)
+static struct security_settings security_from_options(const struct options *o)
 {
     const char *key = options_text(o, OPT_KEY), *trust = options_text(o, OPT_TRUST);
     struct stat st;
 
-    return (struct protection){
+    return (struct security_settings){
         .has_key = key != NULL && strcmp(key, OPTION_NO_KEY) != 0 &&
                    (o->settings[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
         .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0,
-        .is_trust_specific =
+        .is_trust_per_command =
             !option_applies(OPT_TRUST, o->command) || o->settings[OPT_TRUST].is_command_specific};
 }
 
@@ -136,16 +136,18 @@ static struct protection options_protection(const struct options *o)
  * Determines whether the configuration under dir gives the command a key or `trust`. If it is
  * unreadable, p describes why.
  */
-static struct protection read_protection(const char *dir, enum command c, struct problem *p)
+static struct security_settings read_security_settings(const char *dir, enum command c,
+                                                       struct problem *p)
 {
-    struct protection found = {.has_key = true, .has_trust = true, .is_unreadable = true};
+    struct security_settings found = {
+        .has_key = true, .has_trust = true, .is_config_unreadable = true};
     char path[STATE_PATH_SIZE];
     struct options o;
 
     if (!join_path(path, dir, "p2pdi/config"))
-        return (struct protection){0};
+        return (struct security_settings){0};
     if (options_load_file(&o, c, path, p) == DI_OK)
-        found = options_protection(&o);
+        found = security_from_options(&o);
     options_fini(&o);
     return found;
 }
@@ -171,14 +173,14 @@ static bool has_default_state(void)
  * Should the command use the directory recorded by an earlier command? Not if the default directory
  * is in use.
  */
-static bool should_use_recorded(enum command c, enum xdg_dir p, const char *recorded)
+static bool should_use_recorded_dir(enum command c, enum xdg_dir p, const char *recorded)
 {
     char usual[STATE_PATH_SIZE];
 
-    if (!has_file(recorded, "p2pdi") || !find_default(p, usual) || is_in_use(p, usual))
+    if (!has_file(recorded, "p2pdi") || !find_default_dir(p, usual) || is_dir_in_use(p, usual))
         return false;
     if (p == XDG_DIR_CONFIG)
-        return !read_protection(recorded, c, &(struct problem){0}).is_unreadable;
+        return !read_security_settings(recorded, c, &(struct problem){0}).is_config_unreadable;
     return cmd_needs_get(c)->library == LIBRARY_READ ||
            (access(recorded, W_OK) == 0 && !has_default_state());
 }
@@ -190,7 +192,7 @@ const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE])
     load_record(&note);
     for (enum xdg_dir p = 0; p < XDG_DIR_COUNT; p++) {
         was_set_at_start[p] = xdg_value(p) != NULL;
-        if (!was_set_at_start[p] && should_use_recorded(c, p, note.lines[p]))
+        if (!was_set_at_start[p] && should_use_recorded_dir(c, p, note.lines[p]))
             (void)setenv(xdg_dirs[p].variable, note.lines[p], 1);
     }
     if (xdg_value(XDG_DIR_CONFIG) != NULL)
@@ -206,23 +208,25 @@ static bool is_unspecified(const struct options *o, enum option_id id)
 }
 
 /*
- * Returns the name of a protection (the key or `trust`) that is in `recorded` but missing from the
- * options, or NULL.
+ * Returns the name of a security setting (the key or `trust`) that is in `recorded` but missing
+ * from the options, or NULL.
  */
-static const char *find_lost_protection(const struct options *o, struct protection recorded)
+static const char *find_lost_security_setting(const struct options *o,
+                                              struct security_settings recorded)
 {
-    const struct protection none = {0},
-                            kept = recorded.is_unreadable ? none : options_protection(o);
+    const struct security_settings none = {0}, kept = recorded.is_config_unreadable
+                                                          ? none
+                                                          : security_from_options(o);
 
     if (recorded.has_key && !kept.has_key && is_unspecified(o, OPT_KEY) &&
-        !cmd_needs_get(o->command)->edits_key)
+        !cmd_needs_get(o->command)->edits_key_file)
         return "the network key";
     if (recorded.has_trust && !kept.has_trust && is_unspecified(o, OPT_TRUST))
         return "the `trust` setting";
     return NULL;
 }
 
-bool xdg_fallback_check_protection(const struct options *o, struct problem *p)
+bool xdg_fallback_check_key_and_trust(const struct options *o, struct problem *p)
 {
     struct problem cause = {0};
     struct xdg_record note;
@@ -232,13 +236,13 @@ bool xdg_fallback_check_protection(const struct options *o, struct problem *p)
     load_record(&note);
 
     const char *variable = xdg_dirs[XDG_DIR_CONFIG].variable, *dir = note.lines[XDG_DIR_CONFIG];
-    const struct protection recorded = read_protection(dir, o->command, &cause);
-    const char *dropped = find_lost_protection(o, recorded);
+    const struct security_settings recorded = read_security_settings(dir, o->command, &cause);
+    const char *dropped = find_lost_security_setting(o, recorded);
 
     if (dropped == NULL)
         return true;
     problem_set(p, "", "", "%s is not set", variable);
-    if (recorded.is_unreadable)
+    if (recorded.is_config_unreadable)
         snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
     else
         snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would be ignored", dropped, dir);
@@ -255,13 +259,15 @@ const char *xdg_fallback_missing_variable(const struct options *o)
 
     load_record(&note);
 
-    const struct protection recorded = {
+    const struct security_settings recorded = {
         .has_key = strstr(note.lines[PROTECTION_LINE], KEY_MARK) != NULL,
         .has_trust = strstr(note.lines[PROTECTION_LINE], TRUST_MARK) != NULL};
 
-    if (was_set_at_start[XDG_DIR_CONFIG] || is_in_use(XDG_DIR_CONFIG, note.lines[XDG_DIR_CONFIG]))
+    if (was_set_at_start[XDG_DIR_CONFIG] ||
+        is_dir_in_use(XDG_DIR_CONFIG, note.lines[XDG_DIR_CONFIG]))
         return NULL;
-    return find_lost_protection(o, recorded) != NULL ? xdg_dirs[XDG_DIR_CONFIG].variable : NULL;
+    return find_lost_security_setting(o, recorded) != NULL ? xdg_dirs[XDG_DIR_CONFIG].variable
+                                                           : NULL;
 }
 
 /* Returns the value of the XDG variable, or "" if that names the default directory. */
@@ -270,30 +276,30 @@ static const char *non_default_value(enum xdg_dir p)
     char usual[STATE_PATH_SIZE];
     const char *value = xdg_value(p);
 
-    if (!find_default(p, usual) || strcmp(value, usual) == 0 || strchr(value, '\n') != NULL)
+    if (!find_default_dir(p, usual) || strcmp(value, usual) == 0 || strchr(value, '\n') != NULL)
         return "";
     return value;
 }
 
 /* Returns the line that records whether the configuration under dir has a key and `trust`. */
-static const char *protection_line(enum command c, const char *dir, const char *old_line)
+static const char *format_security_line(enum command c, const char *dir, const char *old_line)
 {
     const bool is_current =
         was_set_at_start[XDG_DIR_CONFIG] && strcmp(dir, non_default_value(XDG_DIR_CONFIG)) == 0;
 
     if (!is_current)
         return old_line;
-    const struct protection p = read_protection(dir, c, &(struct problem){0});
+    const struct security_settings p = read_security_settings(dir, c, &(struct problem){0});
     const bool has_key = p.has_key || has_file(dir, "p2pdi/key");
     const bool has_trust =
-        p.has_trust || (p.is_trust_specific && strstr(old_line, TRUST_MARK) != NULL);
+        p.has_trust || (p.is_trust_per_command && strstr(old_line, TRUST_MARK) != NULL);
 
     if (has_key)
         return has_trust ? KEY_MARK TRUST_MARK : KEY_MARK;
     return has_trust ? TRUST_MARK : "";
 }
 
-void xdg_fallback_record(enum command c)
+void xdg_fallback_record_locations(enum command c)
 {
     char dir[STATE_PATH_SIZE], text[RECORD_SIZE], old[RECORD_SIZE];
     struct xdg_record before;
@@ -302,17 +308,17 @@ void xdg_fallback_record(enum command c)
     load_record(&before);
     for (enum xdg_dir p = 0; p < XDG_DIR_COUNT; p++) {
         now[p] = was_set_at_start[p] ? non_default_value(p) : before.lines[p];
-        /* A trial run with an empty directory does not replace the previously recorded one. */
-        if (*now[p] != '\0' && *before.lines[p] != '\0' && !is_in_use(p, now[p]))
+        /* Do not replace the recorded directory with an unused one, such as that of a trial run. */
+        if (*now[p] != '\0' && *before.lines[p] != '\0' && !is_dir_in_use(p, now[p]))
             now[p] = before.lines[p];
     }
 
     snprintf(text, sizeof(text), "%s\n%s\n%s", now[XDG_DIR_STATE], now[XDG_DIR_CONFIG],
-             protection_line(c, now[XDG_DIR_CONFIG], before.lines[PROTECTION_LINE]));
+             format_security_line(c, now[XDG_DIR_CONFIG], before.lines[PROTECTION_LINE]));
     if (!find_record_directory(dir))
         return;
-    if (access(dir, F_OK) != 0 && !is_in_use(XDG_DIR_STATE, now[XDG_DIR_STATE]) &&
-        !is_in_use(XDG_DIR_CONFIG, now[XDG_DIR_CONFIG]))
+    if (access(dir, F_OK) != 0 && !is_dir_in_use(XDG_DIR_STATE, now[XDG_DIR_STATE]) &&
+        !is_dir_in_use(XDG_DIR_CONFIG, now[XDG_DIR_CONFIG]))
         return; /* there is nothing for a later command to find */
     if (strcmp(text, "\n\n") == 0)
         state_file_delete(dir, RECORD_FILE);

@@ -74,20 +74,21 @@ static void fill_options(enum command c, unsigned given)
 static struct cmd_context decide(enum command c, unsigned given)
 {
     fill_options(c, given);
-    facts = (struct host_state){
-        .has_key = given & KEY,
-        .can_prompt = given & TERMINAL,
-        .missing_variable = given & VARIABLE_MISSING ? "XDG_CONFIG_HOME" : NULL,
-        .share = {given & (NEAR_EMPTY | NEAR_FILLED), given & NEAR_FILLED, given & HOME_IS_NEAR},
-        .running = {true, true, false},
-        .remembered_has_rfcs = given & HOME_FILLED,
-        .should_use_remembered = given & TAKES_HOME,
-        .has_run_discovery = given & FOUND,
-        .has_agreed = given & AGREED};
+    facts =
+        (struct host_state){.has_key = given & KEY,
+                            .can_prompt = given & TERMINAL,
+                            .missing_variable = given & VARIABLE_MISSING ? "XDG_CONFIG_HOME" : NULL,
+                            .share_library = {given & (NEAR_EMPTY | NEAR_FILLED),
+                                              given & NEAR_FILLED, given & HOME_IS_NEAR},
+                            .running_peer_library = {true, true, false},
+                            .remembered_has_rfcs = given & HOME_FILLED,
+                            .should_use_remembered_library = given & TAKES_HOME,
+                            .has_run_discovery = given & FOUND,
+                            .has_approved_server = given & AGREED};
     if (given & (HOME_GONE | HOME_FILLED))
         (void)snprintf(facts.remembered_library, sizeof(facts.remembered_library), "/home");
     if (given & RUNNING)
-        facts.peer = (struct state_running_peer){.library = "/served", .rs_list = "joined"};
+        facts.running_peer = (struct state_running_peer){.library = "/served", .rs_list = "joined"};
     if (given & FOUND)
         (void)snprintf(facts.discovered_server, sizeof(facts.discovered_server), "nearby");
     return cmd_context_resolve(cmd_needs_get(c), &options, &facts);
@@ -144,8 +145,8 @@ TEST(each_command_takes_the_libraries_that_the_manual_names)
 
             const struct cmd_context w = decide(c, libraries[i].given);
 
-            (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.library, w.must_exist ? "!" : "",
-                           w.second_library != NULL ? " " : "",
+            (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.library,
+                           w.library_must_exist ? "!" : "", w.second_library != NULL ? " " : "",
                            w.second_library != NULL ? w.second_library : "", remarks[w.remark]);
             if (strcmp(got, libraries[i].wanted) != 0)
                 fail_msg("row %zu, %s: %s", i, command_info(c)->name, got);
@@ -197,7 +198,7 @@ TEST(documents_and_words_go_only_to_a_server_that_the_user_has_chosen)
         const struct cmd_context w = decide(servers[i].command, servers[i].given);
 
         (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.servers != NULL ? w.servers : "none",
-                       w.may_discover ? " look" : "", w.may_offer ? " offer" : "",
+                       w.may_discover_server ? " look" : "", w.may_share_documents ? " offer" : "",
                        w.may_send_search_terms ? " words" : "",
                        w.may_use_remembered_peers ? " recall" : "");
         if (strcmp(got, servers[i].wanted) != 0)

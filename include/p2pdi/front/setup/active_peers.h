@@ -34,7 +34,7 @@ struct peers_request {
     struct lookup *lookup; /* to check whether the local library is complete; may be NULL */
     /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
     struct client **connections;
-    struct responsive_servers *responsive; /* output, initially empty; may be NULL */
+    struct responsive_servers *responsive_servers; /* output, initially empty; may be NULL */
 };
 
 enum peers_source {

@@ -1,7 +1,8 @@
 /*
  * Determines a command's context: its libraries, its servers, whether it shares documents, and
  * whether search terms may be sent to other peers. The inputs are a table of each command's needs,
- * the options, and the state of this machine. Pure; user_library.h and nearby.h gather that state.
+ * the options, and the state of this machine. Pure; user_library.h and nearby_server.h gather that
+ * state.
  */
 #ifndef P2PDI_SETUP_CMD_CONTEXT_H
 #define P2PDI_SETUP_CMD_CONTEXT_H
@@ -14,14 +15,14 @@ enum library_use {
     LIBRARY_UNUSED,
     LIBRARY_READ,    /* the command performs lookups, in all of the user's libraries */
     LIBRARY_CHECKED, /* the command diagnoses a directory, so even an empty ./rfcs is used */
-    LIBRARY_WRITTEN, /* commands that write keep ./rfcs as the default: scripts rely on it */
+    LIBRARY_WRITTEN, /* the command writes, so it defaults to ./rfcs: scripts rely on that */
     LIBRARY_FILLED
 };
 
 /* The role of the peer that a command starts. */
 struct peer_role {
     bool is_long_lived; /* runs until stopped; keeps its port and a search index */
-    bool is_main;       /* the library's main peer; it registers, and other commands can find it */
+    bool is_main_peer;  /* the library's main peer; it registers, and other commands can find it */
     bool is_private;    /* listens on loopback and offers nothing */
     bool has_separate_state; /* so that it does not lock out another peer */
     bool allows_read_only;   /* a read-only library is accepted */
@@ -34,14 +35,15 @@ struct peer_role {
 /* What a command needs: its library, its servers and its peer. */
 struct cmd_needs {
     enum library_use library;
-    bool offers_remembered;       /* on a terminal, ask the user before creating a second library */
-    bool reports_missing_library; /* the command itself reports a missing library */
-    bool skips_texts;             /* only rfc-index.txt is needed, and the library need not exist */
-    bool needs_complete_data;     /* the result is pass or fail, so data from peers is essential */
+    bool
+        offers_remembered_library; /* on a terminal, ask the user before creating a second library */
+    bool reports_missing_library;  /* the command itself reports a missing library */
+    bool skips_texts;         /* only rfc-index.txt is needed, and the library need not exist */
+    bool needs_complete_data; /* the result is pass or fail, so data from peers is essential */
     bool sends_search_terms;
     bool needs_server; /* if false, a missing server is reported only when a lookup fails */
     bool is_server;
-    bool edits_key; /* the command must start even if the key file is invalid */
+    bool edits_key_file; /* the command must start even if the key file is invalid */
     struct peer_role peer;
 };
 const struct cmd_needs *cmd_needs_get(enum command c);
@@ -49,7 +51,7 @@ const struct cmd_needs *cmd_needs_get(enum command c);
 /* A directory that may be a library. */
 struct candidate_library {
     bool exists, has_rfcs;
-    bool is_remembered; /* this directory is the remembered home library */
+    bool is_remembered; /* this is the library that `update` or `mirror` set up */
 };
 
 /* What is known about this machine and its network. Zero means absent, or not yet checked. */
@@ -62,17 +64,21 @@ struct host_state {
      */
     const char *missing_variable;
 
-    struct candidate_library share, running; /* the libraries of --share and of the running peer */
-    struct state_running_peer peer; /* the user's running peer; peer.library is "" if none */
+    struct candidate_library share_library,
+        running_peer_library; /* the libraries of --share and of the running peer */
+    struct state_running_peer
+        running_peer; /* the user's peer; its `library` is "" if none is running */
     char remembered_library
-        [STATE_PATH_SIZE]; /* path of the home library; "" if none is remembered */
+        /* Path of the library that `update` or `mirror` set up; "" if none is remembered. */
+        [STATE_PATH_SIZE];
     bool remembered_has_rfcs;
     bool
-        should_use_remembered; /* write to the home library, not ./rfcs (set by the user or systemd) */
+        /* Write to the remembered library instead of ./rfcs. Set by the user or by systemd. */
+        should_use_remembered_library;
 
     bool has_run_discovery;                 /* the local network was searched for a server */
     char discovered_server[ADDR_TEXT_SIZE]; /* the discovered server, or "" */
-    bool has_agreed;                        /* the user has agreed to use the discovered server */
+    bool has_approved_server;               /* the user has agreed to use the discovered server */
 };
 
 enum servers_source {
@@ -99,14 +105,14 @@ struct cmd_context {
 
     const char *library;        /* NULL if the command uses no library */
     const char *second_library; /* fallback for lookups that `library` cannot satisfy, or NULL */
-    bool must_exist;            /* the library is named on the command line, or a peer runs on it */
+    bool library_must_exist;    /* the library is named on the command line, or a peer runs on it */
     enum cmd_context_remark remark;
 
     const char *servers; /* in the format of --rs; NULL with SERVERS_NONE */
-    enum servers_source source;
-    bool may_discover;       /* may search the local network for a server, if none runs locally */
-    bool accepts_discovered; /* the user has approved any discovered server in advance */
-    bool may_offer;
+    enum servers_source servers_source;
+    bool may_discover_server; /* may search the local network for a server, if none runs locally */
+    bool accepts_discovered_server; /* the user has approved any discovered server in advance */
+    bool may_share_documents;
     /* Values for the corresponding fields of struct peer_config. */
     bool may_tunnel, wants_tunnels;
     bool may_send_search_terms;

@@ -27,23 +27,26 @@ struct lookup_session {
      * waits are then not announced.
      */
     bool (*is_cancelled)(void *arg);
-    void (*progress)(void *arg, size_t done, size_t total); /* progress of indexing; may be NULL */
-    void *cancelled_arg;    /* the argument of is_cancelled and progress */
-    bool has_fetched_peers; /* `peers` is valid, so skip the server; a command may set both */
+    void (*on_index_progress)(void *arg, size_t done, size_t total); /* may be NULL */
+    void *cancelled_arg; /* the argument of both callbacks */
+    /*
+     * `peers` is valid, so do not ask the server. A command may set this flag and `peers` itself.
+     */
+    bool has_fetched_peers;
     struct peer_table peers;
-    bool has_server;               /* `peers` came from a server, in this run or an earlier one */
+    bool has_server_peer_list;     /* `peers` came from a server, in this run or an earlier one */
     struct problem server_problem; /* why no server listed peers; .what is "" if none was queried */
 
     /* The fields below are private to lookup_session.c. */
-    bool has_failed_server; /* the server refused or did not respond */
-    bool is_standalone;     /* no server is configured or running locally */
-    bool has_texts;         /* a local library contains RFC texts */
-    struct buf gaps;        /* pending warnings, each NUL-terminated */
+    bool has_failed_server;      /* the server refused or did not respond */
+    bool is_standalone;          /* no server is configured or running locally */
+    bool has_local_texts;        /* a local library contains RFC texts */
+    struct buf pending_warnings; /* pending warnings, each NUL-terminated */
     /* date of an outdated rfc-index.txt to warn about, or "" */
     char old_index_date[RFC_INDEX_DATE_SIZE];
     bool is_status_unknown;             /* warn that an RFC's status is unknown */
     bool is_waiting, is_wait_cancelled; /* the view shows a wait; the user has cancelled it */
-    int64_t draw_us;
+    int64_t next_draw_us;
     int64_t index_start_us; /* when indexing began; 0 until it has been announced */
 };
 
@@ -71,14 +74,14 @@ enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_seri
 /* Queues the warnings about an incomplete result, for lookup_session_report_gaps. */
 void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps *gaps);
 /* Queues the document's warnings like lookup_session_add_gaps, and closes the document. */
-void lookup_session_close(struct lookup_session *q, struct lookup_rfc *doc);
+void lookup_session_close_rfc(struct lookup_session *q, struct lookup_rfc *doc);
 /* Prints the warnings queued by lookup_session_add_gaps, without duplicates. */
 void lookup_session_report_gaps(struct lookup_session *q);
 /*
  * Reports on standard error which RFCs in a piped list were updated by later ones, since the list
  * itself does not show that. Takes ownership of the set.
  */
-void lookup_session_report_updated(struct events *e, struct number_set *rfcs);
+void lookup_session_report_updated_rfcs(struct events *e, struct number_set *rfcs);
 
 /* The following functions report why a lookup has no result, and return the exit code. */
 

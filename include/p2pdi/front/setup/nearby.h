@@ -10,7 +10,7 @@
  * machine. Asks whether documents or search terms may be sent there, unless the user has agreed in
  * advance. Then updates w.
  */
-void nearby_discover_server(struct cmd_context *w, struct events *e);
+void nearby_server_discover(struct cmd_context *w, struct events *e);
 /* Is there no server at all: none configured, none discovered, and none running on this machine? */
 bool nearby_is_standalone(const struct cmd_context *w);
 

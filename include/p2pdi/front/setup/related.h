@@ -25,18 +25,20 @@ void related_report_absent(struct cmd_context *w, struct peer *peer, struct even
                            struct slice numbers);
 
 /*
- * Fills the empty command `out` with the RFCs cited by those RFCs in `requested` that are in the
- * library. Prints how many there are. `out` has no ranges if there is nothing to download.
+ * Collects into the empty command `out` the RFCs that the requested ones cite. Only requested RFCs
+ * that are in the library are read. Prints how many were found. `out` has no ranges if there is
+ * nothing to download.
  */
-enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
-                               enum reference_scope which, const struct batch_command *requested,
-                               struct batch_command *out) DI_MUST_CHECK;
+enum di_err related_collect_references(const struct cmd_context *w, struct peer *peer,
+                                       struct events *e, enum reference_scope which,
+                                       const struct batch_command *requested,
+                                       struct batch_command *out) DI_MUST_CHECK;
 
 /*
  * Determines which RFCs are obsolete while they are being downloaded, on the "successors" thread.
  */
-struct successors {
-    const char *state, *library;
+struct successor_lookup {
+    const char *state_dir, *library;
     struct peer *peer;
     struct number_set rfcs;
     struct briefs briefs; /* owned by the thread until it exits */
@@ -48,18 +50,18 @@ struct successors {
 };
 
 /*
- * Selects the RFCs to look up: only the individual numbers in a short command, so that a large
- * download incurs no extra work.
+ * Selects the RFCs to look up. Only individual numbers in a short command are selected, so that a
+ * large download incurs no extra work.
  */
-void successors_init(struct successors *s, const struct cmd_context *w,
-                     const struct batch_command *c);
+void successor_lookup_init(struct successor_lookup *s, const struct cmd_context *w,
+                           const struct batch_command *c);
 /*
  * Starts the thread, unless it has already been started. Call this once the peer knows other peers.
  * Any thread; does not block.
  */
-void successors_start(struct successors *s, struct peer *peer);
+void successor_lookup_start(struct successor_lookup *s, struct peer *peer);
 /* Waits briefly for the thread, and prints the successors of each obsolete RFC. */
-void successors_report(struct successors *s, struct peer *peer, struct events *e);
-void successors_fini(struct successors *s);
+void successor_lookup_report(struct successor_lookup *s, struct peer *peer, struct events *e);
+void successor_lookup_fini(struct successor_lookup *s);
 
 #endif

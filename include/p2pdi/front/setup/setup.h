@@ -40,15 +40,15 @@ void setup_existing_prefix(const char *path, char out[STATE_PATH_SIZE]);
 /* Sets the hint for an error with the directory given by `option`. */
 void setup_hint_directory(const struct options *o, enum option_id option, enum di_err err,
                           const char *path, struct problem *p);
-/* Describes an error with the library's directory. verb is what failed, such as "read". */
+/* Describes an error with the library's directory. `verb` is what failed, such as "read". */
 void setup_describe_library_error(const struct cmd_context *w, const char *verb, enum di_err err,
                                   struct problem *p);
 /* Is the library's disk unmounted? If so, fills p with the message and a hint. */
 bool setup_disk_is_unmounted(const struct cmd_context *w, struct absent_mount *disk,
                              struct problem *p);
 /*
- * Describes why a peer or server could not start, and returns the exit code. why may be empty.
- * listen_failed: its port could not be opened.
+ * Describes why a peer or server could not start, and returns the exit code. `why` may be empty.
+ * `listen_failed` means that its port could not be opened.
  */
 enum cli_exit setup_describe_failure(const struct cmd_context *w, enum di_err err, const char *why,
                                      bool listen_failed, struct problem *p) DI_MUST_CHECK;
@@ -57,12 +57,13 @@ enum cli_exit setup_describe_failure(const struct cmd_context *w, enum di_err er
 struct setup_peer {
     struct state_dir state;
     struct peer *peer;
-    int running_fd;    /* lets other commands find this peer; or -1 */
-    bool is_temporary; /* the state directory is temporary, as the usual one is not writable */
+    int running_marker_fd; /* lets other commands find this peer; or -1 */
+    bool
+        is_state_temporary; /* the state directory is temporary, as the usual one is not writable */
     const char *created_library; /* the library's path if it was created for this peer, or NULL */
 };
 /*
- * Starts a peer, or reports the failure. trace is used only with --trace. A signal cancels the
+ * Starts a peer, or reports the failure. `trace` is used only with --trace. A signal cancels the
  * peer's waits.
  */
 enum cli_exit setup_peer_open(const struct cmd_context *w, peer_event_fn *on_event,
@@ -72,7 +73,7 @@ enum cli_exit setup_peer_open(const struct cmd_context *w, peer_event_fn *on_eve
 enum cli_exit setup_peer_open_private(const struct cmd_context *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct events *e) DI_MUST_CHECK;
-/* Like setup_peer_open, for a caller that has more to prepare before it calls peer_announce. */
+/* Like setup_peer_open, but the caller calls peer_announce itself after further preparation. */
 enum cli_exit setup_peer_open_unannounced(const struct cmd_context *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                           struct events *e) DI_MUST_CHECK;

@@ -18,10 +18,11 @@ void signed_list_refresh(const struct cmd_context *w);
 enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd)
     DI_MUST_CHECK;
 /*
- * Prints a file's state, such as "missing". file is an RFC number or a SUMS_COMPANION value. why
- * may be NULL.
+ * Prints a file's state, such as "missing". `file` is an RFC number or a SUMS_COMPANION value.
+ * `why` may be NULL.
  */
-void signed_list_print_file(struct events *e, const char *state, uint32_t file, const char *why);
+void signed_list_print_file_state(struct events *e, const char *state, uint32_t file,
+                                  const char *why);
 
 /*
  * Does the library have files that are missing from its signed list, or listed with a different
@@ -30,7 +31,7 @@ void signed_list_print_file(struct events *e, const char *state, uint32_t file, 
  */
 #define SIGNED_LIST_WHAT_SIZE 256
 #define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
-bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
+bool signed_list_has_unsigned_files(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
 /*
  * Warns about unsigned files after an update. Does nothing with --trust but without --unlisted,
  * since such an update fetches only signed files.

@@ -7,8 +7,8 @@
 #define UNUSABLE_WHY_SIZE 200
 
 /* If the directory has no RFC texts, reports what it contains instead and what to do about it. */
-void unusable_report(struct events *e, const char *dir);
+void unusable_files_report(struct events *e, const char *dir);
 /* Does the library have an unusable file with this name? If so, `why` receives the reason. */
-bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE]);
+bool unusable_files_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE]);
 
 #endif

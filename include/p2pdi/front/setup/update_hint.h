@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/state/state.h"
 
-/* The usual `otherwise` of update_hint_for_rfc, for a command that has found no server. */
+/* The usual `otherwise` argument of update_hint_for_rfc, for a command that found no server. */
 #define UPDATE_HINT_SPECIFY_SERVER "if your team has a server, specify it with --rs"
 
 struct update_hint {

@@ -25,9 +25,9 @@ bool user_library_has_rfcs(const char *library);
 /* Do both paths lead to the same directory? */
 bool user_library_is_same(const char *one, const char *other);
 /*
- * Gets the real path of the remembered library, which may no longer exist. Records the user's home
- * directory while the library is inside it, and follows that directory if it is renamed. Returns
- * false if no library is remembered. Any thread.
+ * Gets the real path of the remembered library, which may no longer exist. If the library is inside
+ * the user's home directory, that is recorded, so that the library is still found after the home
+ * directory is renamed. Returns false if no library is remembered. Any thread.
  */
 bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
 /*

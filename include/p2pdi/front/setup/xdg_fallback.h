@@ -19,16 +19,16 @@ void xdg_fallback_fix_home(void);
  */
 const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE]);
 /*
- * Returns false, and fills p, if the options would lose the key or `trust` setting of the
- * configuration that an earlier command found through XDG_CONFIG_HOME.
+ * Returns false, and fills `p`, if the command would run without the key or `trust` setting that an
+ * earlier command found through XDG_CONFIG_HOME.
  */
-bool xdg_fallback_check_protection(const struct options *o, struct problem *p);
+bool xdg_fallback_check_key_and_trust(const struct options *o, struct problem *p);
 /*
  * Returns "XDG_CONFIG_HOME" if the configuration previously found through that variable is gone,
  * and o does not have its key or `trust` setting. Otherwise returns NULL.
  */
 const char *xdg_fallback_missing_variable(const struct options *o);
 /* Records the locations that the XDG variables point to. Failures are not reported. */
-void xdg_fallback_record(enum command c);
+void xdg_fallback_record_locations(enum command c);
 
 #endif

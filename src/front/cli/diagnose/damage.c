@@ -45,8 +45,8 @@ void damage_check_file(struct damage_report *d, const struct survey_entry *f, bo
     d->last_damaged_rfc = f->file;
     (void)snprintf(d->last_damaged_path, sizeof(d->last_damaged_path), "%s/%s", d->library,
                    f->path);
-    signed_list_print_file(d->events, "damaged", f->file,
-                           "its SHA-256 has changed, but its size and times have not");
+    signed_list_print_file_state(d->events, "damaged", f->file,
+                                 "its SHA-256 has changed, but its size and times have not");
 }
 
 enum cli_exit damage_report_summary(const struct damage_report *d)

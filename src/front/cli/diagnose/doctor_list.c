@@ -42,7 +42,7 @@ static void check_local_list(struct doctor *d, const char *dir, int dir_fd)
             "a process was interrupted while writing " SUMS_FILE
             ": the list is still valid, but ssh-keygen and older versions of p2pdi will reject it");
     sums_unref(list);
-    if (signed_list_has_unsigned(dir, what))
+    if (signed_list_has_unsigned_files(dir, what))
         doctor_report(d, NOTE, "signed",
                       SIGNED_LIST_SIGN_HINT "; otherwise, run `p2pdi verify --trust SIGNER`", "%s",
                       what);

@@ -297,7 +297,7 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
         number_set_fini(&f.errata);
     }
     free(k.anchors.at);
-    lookup_session_close(session, doc);
+    lookup_session_close_rfc(session, doc);
     return err;
 }
 

@@ -73,7 +73,7 @@ static enum di_err run_diff(struct lookup_session *session, void *arg)
                                    doc.diff.failure);
     else if (err == DI_OK)
         p->exit_code = print_diff(session->events, &doc);
-    lookup_session_close(session, &doc);
+    lookup_session_close_rfc(session, &doc);
     if (err == DI_OK)
         lookup_session_report_gaps(session);
     return err;
@@ -144,7 +144,7 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
     struct diff_request p = {0};
     struct buf text;
 
-    drafts_compare(w, e);
+    drafts_compare_with_rfcs(w, e);
     buf_init(&text, EVENTS_RESULT_MAX);
 
     const struct slice words = options_join_args(w->options, &text);
@@ -161,7 +161,7 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
      */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
         if (p.old_location.rfc == p.new_location.rfc && p.new_location.anchor[0] == '\0' &&
-            drafts_find_path(w->options->args[i]) > 0)
+            drafts_path_length(w->options->args[i]) > 0)
             code = drafts_read(e, w->options->args[i], i == 0 ? &p.old_location : &p.new_location);
     if (code == CLI_EXIT_OK)
         code = lookup_session_run(w, e, run_diff, &p);

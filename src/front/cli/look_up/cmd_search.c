@@ -96,7 +96,7 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
     for (size_t i = 0; i < r->count; i++)
         if (r->hits[i].standing == RFC_STANDING_UPDATED)
             (void)number_set_add(&updated, r->hits[i].rfc);
-    lookup_session_report_updated(e, &updated);
+    lookup_session_report_updated_rfcs(e, &updated);
     buf_fini(&out);
     return code;
 }

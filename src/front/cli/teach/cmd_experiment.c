@@ -152,7 +152,7 @@ static enum cli_exit open_runner(struct experiment_session *s, struct experiment
     enum di_err err = experiment_open(cfg, &s->runner, &s->has_tmpdir_failed, s->why);
 
     if (err == DI_NOT_FOUND && options_text(o, OPT_RFCS) != NULL)
-        unusable_report(s->events, cfg->rfc_dir);
+        unusable_files_report(s->events, cfg->rfc_dir);
     return err == DI_OK ? CLI_EXIT_OK : fail_experiment(s, err);
 }
 
