@@ -82,21 +82,21 @@ static bool parse_greeting(const char *line, struct daemon *out)
 /* ---- discovery ------------------------------------------------------------------------------- */
 
 /* Adds the daemon of that directory, if there is one. */
-static enum di_err try_directory(struct daemons *s, const char *dir)
+static enum di_err probe_state_dir(struct daemons *s, const char *dir)
 {
     char line[VIEWERS_GREETING_MAX];
     struct daemon one = {.fd = -1};
 
     enum di_err err = net_local_connect(dir, VIEWERS_SOCKET, &one.fd);
     if (err == DI_ACCESS)
-        s->foreign_count++;
+        s->inaccessible_count++;
     else if (err == DI_BUSY)
-        s->silent_count++;
+        s->unresponsive_count++;
     if (err != DI_OK)
         return DI_OK;
     if (!read_greeting(one.fd, line) || !parse_greeting(line, &one)) {
         close(one.fd);
-        s->silent_count++;
+        s->unresponsive_count++;
         return DI_OK;
     }
     if (!ARRAY_ROOM(s->list, s->count, s->cap)) {
@@ -116,7 +116,7 @@ static enum di_err visit_entries(struct daemons *s, const char *root, const char
     const struct dirent *entry = NULL;
 
     if (d == NULL && errno == EACCES)
-        s->foreign_count++;
+        s->inaccessible_count++;
     while (d != NULL && err == DI_OK && (entry = readdir(d)) != NULL) {
         char dir[STATE_PATH_SIZE];
         int n = snprintf(dir, sizeof(dir), "%s/%s", root, entry->d_name);
@@ -131,21 +131,21 @@ static enum di_err visit_entries(struct daemons *s, const char *root, const char
     return err;
 }
 
-static enum di_err find_in_slot(struct daemons *s, const char *slot)
+static enum di_err find_in_host_dir(struct daemons *s, const char *slot)
 {
-    return visit_entries(s, slot, "", try_directory);
+    return visit_entries(s, slot, "", probe_state_dir);
 }
 
 /*
  * Searches each host's subdirectory (host_slots.h). The sockets of other hosts refuse connections.
  */
-static enum di_err find_below(struct daemons *s, const char *root)
+static enum di_err find_under_root(struct daemons *s, const char *root)
 {
-    const enum di_err err = find_in_slot(s, root);
+    const enum di_err err = find_in_host_dir(s, root);
 
     if (err != DI_OK)
         return err;
-    return visit_entries(s, root, STATE_SLOT_PREFIX, find_in_slot);
+    return visit_entries(s, root, STATE_SLOT_PREFIX, find_in_host_dir);
 }
 
 /* Opens the system's list of all local sockets (proc(5)), which every user may read. */
@@ -154,7 +154,7 @@ static FILE *open_socket_list(void)
     return fopen(text_file_system_path("/proc/net/unix", (char[PATH_MAX]){0}), "re");
 }
 
-static bool is_below(const char *dir, const char *root)
+static bool is_under_directory(const char *dir, const char *root)
 {
     return strncmp(dir, root, strlen(root)) == 0 && dir[strlen(root)] == '/';
 }
@@ -174,7 +174,7 @@ static char *listening_directory(char *line)
 }
 
 /* Finds the daemons whose state directory is not under `root`. */
-static enum di_err find_anywhere(struct daemons *s, const char *root)
+static enum di_err find_outside_root(struct daemons *s, const char *root)
 {
     FILE *f = open_socket_list();
     enum di_err err = DI_OK;
@@ -183,8 +183,8 @@ static enum di_err find_anywhere(struct daemons *s, const char *root)
 
     while (f != NULL && err == DI_OK && getline(&line, &size, f) > 0) {
         const char *dir = listening_directory(line);
-        if (dir != NULL && !is_below(dir, root))
-            err = try_directory(s, dir);
+        if (dir != NULL && !is_under_directory(dir, root))
+            err = probe_state_dir(s, dir);
     }
     free(line);
     if (f != NULL)
@@ -200,11 +200,11 @@ static enum di_err find_daemons(struct daemons *s, const struct options *o)
     enum di_err err = DI_OK;
 
     if (root != NULL)
-        err = find_below(s, root);
+        err = find_under_root(s, root);
     else if (state->value != NULL && errno == EACCES)
-        s->foreign_count++;
+        s->inaccessible_count++;
     if (err == DI_OK && (o->arg_count > 0 || is_default))
-        err = find_anywhere(s, root != NULL ? root : "/");
+        err = find_outside_root(s, root != NULL ? root : "/");
     free(root);
     return err;
 }
@@ -214,10 +214,10 @@ enum di_err daemons_find(const struct options *o, struct daemons *out)
     *out = (struct daemons){0};
     enum di_err err = find_daemons(out, o);
     /* A daemon that has just started may not have created its socket yet. */
-    for (int i = 0; i < STARTUP_RETRIES && err == DI_OK && out->count + out->silent_count == 0;
-         i++) {
+    for (int i = 0;
+         i < STARTUP_RETRIES && err == DI_OK && out->count + out->unresponsive_count == 0; i++) {
         clock_retry_sleep();
-        out->foreign_count = 0;
+        out->inaccessible_count = 0;
         err = find_daemons(out, o);
     }
     return err;
@@ -234,8 +234,8 @@ bool daemons_is_service_running(void)
         return false;
     while (!is_running && getline(&line, &size, f) > 0) {
         const char *dir = listening_directory(line);
-        is_running =
-            dir != NULL && (is_below(dir, SERVICE_STATE) || is_below(dir, SERVICE_REAL_STATE));
+        is_running = dir != NULL && (is_under_directory(dir, SERVICE_STATE) ||
+                                     is_under_directory(dir, SERVICE_REAL_STATE));
     }
     free(line);
     fclose(f);

@@ -28,8 +28,8 @@ struct top_daemon {
     struct top_screen screen; /* must be first: it is the context of all callbacks */
     int fd;
     struct thread thread;
-    struct buf in;   /* received bytes; "top-local" thread only */
-    uint32_t serial; /* number of the last request; main thread only */
+    struct buf in;                /* received bytes; "top-local" thread only */
+    uint32_t last_request_serial; /* number of the last request; main thread only */
     /* Guarded by the screen's lock. */
     enum di_err close_reason;       /* why the connection ended; DI_OK while it is open */
     struct viewer_message response; /* header of the last response */
@@ -114,7 +114,7 @@ static enum di_err send_request(struct top_daemon *d, enum viewer_request type, 
                                 const void *bytes, size_t len)
 {
     struct viewer_message head = {
-        .request = type, .number = number, .serial = ++d->serial, .len = len};
+        .request = type, .number = number, .serial = ++d->last_request_serial, .len = len};
     int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON);
     struct pollfd p = {.fd = d->fd, .events = POLLOUT};
     struct buf out;
@@ -150,7 +150,7 @@ static enum di_err round_trip(struct top_daemon *d, enum viewer_request type, ui
     *response = NULL;
     *response_len = 0;
     lock_acquire(&d->screen.lock);
-    while (err == DI_OK && d->response.serial != d->serial)
+    while (err == DI_OK && d->response.serial != d->last_request_serial)
         if (d->screen.is_finished)
             err = DI_CLOSED;
         else if (!cond_wait_until(&d->screen.changed, &d->screen.lock, until_us))
@@ -199,7 +199,7 @@ static void on_command(void *ctx, const char *line)
     lock_release(&d->screen.lock);
 }
 
-static void on_choose(void *ctx, uint32_t peer)
+static void on_select_peer(void *ctx, uint32_t peer)
 {
     (void)send_request(ctx, VIEWER_CHOOSE, peer, NULL, 0);
 }
@@ -219,7 +219,7 @@ static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges,
     return c;
 }
 
-static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     return round_trip(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
 }
@@ -266,8 +266,8 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
     struct tui_config cfg = {.kind = daemon->is_rs ? TUI_RS : TUI_PEER,
                              .command = on_command,
                              .cancel = on_cancel,
-                             .select_peer = on_choose,
-                             .open = on_open,
+                             .select_peer = on_select_peer,
+                             .open = on_read_rfc,
                              .fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;

@@ -35,7 +35,7 @@ struct remote_document {
     struct thread thread;
     /* Guarded by the screen's lock. */
     bool is_done;
-    bool has_signed_list; /* the signed list may be why the text was not found */
+    bool has_signed_list; /* a signed list is in use, and may have excluded the text */
     enum di_err err;
     char *bytes;
     size_t len;
@@ -44,7 +44,7 @@ struct remote_document {
 struct top_remote {
     struct top_screen screen; /* must be first: it is the context of all callbacks */
     struct remote_document document;
-    struct events *trace; /* NULL: messages are not traced */
+    struct events *trace_events; /* NULL: messages are not traced */
     struct oneshot *client;
     struct thread thread;
     struct addr addr;
@@ -52,19 +52,19 @@ struct top_remote {
     bool should_stop; /* guarded by the screen's lock */
     /* Once the "top-remote" thread is running, only it uses the fields below. */
     struct oneshot_poll_state poll_state;
-    int64_t full_list_us;   /* when the full list was last requested */
-    struct snap_board next; /* collects the list that is being received */
-    bool failed;            /* out of memory: rows are missing */
+    int64_t last_full_list_us;        /* when the full list was last requested */
+    struct snap_board incoming_board; /* collects the list that is being received */
+    bool is_out_of_memory;            /* out of memory: rows are missing */
 };
 
 /* ---- received lists -------------------------------------------------------------------------- */
 
-static bool add_record(void *arg, const struct wire_peer_row *from)
+static bool add_peer_record(void *arg, const struct wire_peer_row *from)
 {
     struct top_remote *f = arg;
-    struct snap_record *row = rows_append(&f->next.content.records);
+    struct snap_record *row = rows_append(&f->incoming_board.content.records);
 
-    f->failed = row == NULL;
+    f->is_out_of_memory = row == NULL;
     if (row != NULL)
         *row = (struct snap_record){.peer_id = from->peer_id,
                                     .registration_count = from->registration_count,
@@ -82,7 +82,7 @@ static bool add_record(void *arg, const struct wire_peer_row *from)
  * Finds or adds the holder's row. An index has no peer IDs, so holders are numbered in order of
  * appearance. Returns NULL if out of memory.
  */
-static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
+static struct snap_peer *find_or_add_holder(struct rows *peers, const struct addr *a)
 {
     for (size_t i = 0; i < peers->count; i++)
         if (addr_equal(&((const struct snap_peer *)rows_at(peers, i))->addr, a))
@@ -96,7 +96,7 @@ static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
 }
 
 /* Returns the last row if it is for this RFC, or else appends a row. NULL if out of memory. */
-static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index_row *from)
+static struct snap_rfc *find_or_add_document(struct rows *rfcs, const struct wire_index_row *from)
 {
     struct snap_rfc *row = rfcs->count == 0 ? NULL : rows_edit(rfcs, rfcs->count - 1);
 
@@ -111,13 +111,13 @@ static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index
 }
 
 /* Adds a row of the received index, which has one row per RFC and holder, grouped by RFC. */
-static bool add_document(void *arg, const struct wire_index_row *from)
+static bool add_index_row(void *arg, const struct wire_index_row *from)
 {
     struct top_remote *f = arg;
-    struct snap_content *c = &f->next.content;
-    struct snap_rfc *row = find_document(&c->rfcs, from);
+    struct snap_content *c = &f->incoming_board.content;
+    struct snap_rfc *row = find_or_add_document(&c->rfcs, from);
 
-    f->failed = row == NULL;
+    f->is_out_of_memory = row == NULL;
     if (row == NULL)
         return false;
     if (addr_equal(&from->holder, &f->addr)) {
@@ -127,9 +127,9 @@ static bool add_document(void *arg, const struct wire_index_row *from)
         return true;
     }
 
-    struct snap_peer *holder = find_holder(&c->peers, &from->holder);
+    struct snap_peer *holder = find_or_add_holder(&c->peers, &from->holder);
 
-    f->failed = holder == NULL;
+    f->is_out_of_memory = holder == NULL;
     if (holder == NULL)
         return false;
     holder->document_count++;
@@ -152,7 +152,7 @@ static void move_rows(struct rows *from, struct rows *to)
 
 static void publish_list(struct top_remote *f)
 {
-    struct snap_content *c = &f->screen.board.content, *next = &f->next.content;
+    struct snap_content *c = &f->screen.board.content, *next = &f->incoming_board.content;
 
     lock_acquire(&f->screen.lock);
     move_rows(&next->records, &c->records);
@@ -176,21 +176,22 @@ static enum di_err poll_remote(struct top_remote *f)
     int64_t until_us =
         now_us + timeout_scaled(WAIT_CALL) + f->poll_state.long_poll_s * CLOCK_US_PER_S;
 
-    if (now_us - f->full_list_us >= (f->is_rs ? FULL_LIST_INTERVAL_US : FULL_INDEX_INTERVAL_US)) {
+    if (now_us - f->last_full_list_us >=
+        (f->is_rs ? FULL_LIST_INTERVAL_US : FULL_INDEX_INTERVAL_US)) {
         f->poll_state.version[0] = '\0';
-        f->full_list_us = now_us;
+        f->last_full_list_us = now_us;
     }
-    snap_board_fini(&f->next);
-    snap_board_init(&f->next);
-    f->failed = false;
+    snap_board_fini(&f->incoming_board);
+    snap_board_init(&f->incoming_board);
+    f->is_out_of_memory = false;
 
     enum di_err err;
 
     if (f->is_rs)
-        err = oneshot_poll_peers(f->client, &f->addr, &f->poll_state, until_us, add_record, f);
+        err = oneshot_poll_peers(f->client, &f->addr, &f->poll_state, until_us, add_peer_record, f);
     else
-        err = oneshot_poll_index(f->client, &f->addr, &f->poll_state, until_us, add_document, f);
-    if (f->failed)
+        err = oneshot_poll_index(f->client, &f->addr, &f->poll_state, until_us, add_index_row, f);
+    if (f->is_out_of_memory)
         return DI_NOMEM;
     if (err != DI_OK)
         return err;
@@ -279,7 +280,7 @@ static void on_command(void *ctx, const char *line)
         SLICE("this view is read-only; to download RFCs, run p2pdi get with the same options"));
 }
 
-static void on_choose(void *ctx, uint32_t peer)
+static void on_select_peer(void *ctx, uint32_t peer)
 {
     (void)ctx;
     (void)peer;
@@ -300,7 +301,7 @@ static bool walk_peer(void *arg, const struct lookup_walk *walk)
     return true;
 }
 
-static bool is_text_cancelled(void *arg)
+static bool is_download_cancelled(void *arg)
 {
     return ((struct top_remote *)arg)->document.is_cancelled;
 }
@@ -311,9 +312,9 @@ static void download_main(void *arg)
     const struct lookup_config cfg = {.arg = f,
                                       .walk_peers = walk_peer,
                                       .may_borrow = true,
-                                      .trace = f->trace != NULL ? events_trace : NULL,
-                                      .trace_arg = f->trace,
-                                      .is_cancelled = is_text_cancelled};
+                                      .trace = f->trace_events != NULL ? events_trace : NULL,
+                                      .trace_arg = f->trace_events,
+                                      .is_cancelled = is_download_cancelled};
     struct lookup_rfc doc = {.rfc = f->document.rfc};
     struct lookup *c = NULL;
     enum di_err err = lookup_new(&cfg, &c);
@@ -394,7 +395,7 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
 }
 
 /* Transfers ownership of the document to the caller, if it has arrived. */
-static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     struct top_remote *f = ctx;
 
@@ -408,7 +409,7 @@ static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
 /* ---- setup and teardown ---------------------------------------------------------------------- */
 
-static const char *hint_for(enum di_err err, bool resolved)
+static const char *connection_error_hint(enum di_err err, bool resolved)
 {
     if (net_keys_error_hint(err) != NULL)
         return net_keys_error_hint(err);
@@ -435,7 +436,8 @@ static enum cli_exit report_failure(struct events *e, const char *name, enum di_
         why = "the host name cannot be resolved";
     else if (err == DI_PROTOCOL)
         why = "the service at that address is not a p2pdi peer or server";
-    return events_fail(e, CLI_EXIT_RS, hint_for(err, resolved), why, "cannot monitor %.200s", name);
+    return events_fail(e, CLI_EXIT_RS, connection_error_hint(err, resolved), why,
+                       "cannot monitor %.200s", name);
 }
 
 /* Resolves the address, and determines whether a peer or an RS is listening there. */
@@ -479,19 +481,20 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     struct top_remote *f = calloc(1, sizeof(*f));
     struct tui_config cfg = {.command = on_command,
                              .cancel = on_cancel,
-                             .select_peer = on_choose,
-                             .open = on_open,
+                             .select_peer = on_select_peer,
+                             .open = on_read_rfc,
                              .fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (f == NULL)
         return report_failure(e, o->args[0], DI_NOMEM, true);
-    f->full_list_us = -FULL_LIST_INTERVAL_US;
-    f->trace = options_flag(o, OPT_TRACE) ? e : NULL;
+    f->last_full_list_us = -FULL_LIST_INTERVAL_US;
+    f->trace_events = options_flag(o, OPT_TRACE) ? e : NULL;
     enum di_err err = top_screen_init(&f->screen);
     if (err == DI_OK)
-        err = oneshot_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->client);
+        err =
+            oneshot_new(f->trace_events != NULL ? events_trace : NULL, f->trace_events, &f->client);
     if (err == DI_OK) {
         signals_set_exit_callback(cancel_client, f->client);
         err = detect_service(f, host, port);
@@ -516,7 +519,7 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     oneshot_free(f->client);
     discard_document(f);
     top_screen_fini(&f->screen);
-    snap_board_fini(&f->next);
+    snap_board_fini(&f->incoming_board);
     free(f);
     return code;
 }

@@ -25,8 +25,8 @@ struct daemon {
 struct daemons {
     struct daemon *list; /* daemons_fini frees the list */
     size_t count, cap;
-    size_t foreign_count; /* other users' daemons, which this user may not connect to */
-    size_t silent_count;  /* daemons that do not respond */
+    size_t inaccessible_count; /* other users' daemons, which this user may not connect to */
+    size_t unresponsive_count; /* daemons that do not respond */
 };
 
 /*

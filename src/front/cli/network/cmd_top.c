@@ -67,9 +67,9 @@ static enum cli_exit fail_no_daemon(const struct options *o, struct events *e,
     const char *why = "either none is running or you do not have permission to access it",
                *hint = "p2pdi peer </dev/null &";
 
-    if (all->silent_count > 0)
+    if (all->unresponsive_count > 0)
         why = "one is running but not responding";
-    else if (all->foreign_count > 0) {
+    else if (all->inaccessible_count > 0) {
         why = "cannot access a state directory; it may belong to another user";
         hint = HINT_VERBATIM "sudo p2pdi top";
     } else if (o->settings[OPT_STATE].source < SOURCE_DEFAULT)
