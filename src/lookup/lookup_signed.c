@@ -74,7 +74,7 @@ static void request_signed_list(void *arg, size_t i)
         r->round.client, &p->addr, clock_mono_us() + timeout_scaled(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
         remote_peers_record_result(r->peers, p, err);
-    if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
+    if (err == DI_OK && sums_parse_field(buf_slice(&field), &serial, &signer) &&
         trust_has_signer(&signer) && serial > trust_serial())
         download_signed_list(r->round.client, &p->addr);
     if (err == DI_OK && trust_serial() != 0)

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint64_t serial = 0;
     struct buf text;
 
-    (void)sums_find_item(input, &serial, &signer);
+    (void)sums_parse_field(input, &serial, &signer);
     if (sums_new(input, &whole) == NULL)
         sums_unref(whole);
     buf_init(&text, SUMS_MAX);

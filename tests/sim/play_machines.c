@@ -140,13 +140,13 @@ static void trust(struct host *h, const char *text)
 
     EXPECT(rfcs.count < RFCS_MAX);
     for (; list.count < rfcs.count; list.count++) {
-        entries[list.count].file = rfcs.numbers[list.count];
+        entries[list.count].file_number = rfcs.numbers[list.count];
         sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &entries[list.count].sha256);
     }
     if (scene_has(text, "index")) {
         EXPECT(companion_parse_edition(COMPANION_INDEX, slice_of(rfc_index), WALL_S,
                                        &list.editions[COMPANION_INDEX]) == NULL);
-        entries[list.count].file = SUMS_COMPANION(COMPANION_INDEX);
+        entries[list.count].file_number = SUMS_COMPANION(COMPANION_INDEX);
         sha256_of(rfc_index, strlen(rfc_index), &entries[list.count++].sha256);
     }
     buf_init(&body, SUMS_MAX);

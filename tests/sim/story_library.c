@@ -99,7 +99,7 @@ static void put_signed_list(struct disk *d)
         if (!plot.is_listed[rfc])
             continue;
         write_file(rfc, &text);
-        entries[list.count].file = rfc;
+        entries[list.count].file_number = rfc;
         sha256_of(buf_bytes(&text), text.len, &entries[list.count++].sha256);
         buf_fini(&text);
     }

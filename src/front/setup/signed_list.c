@@ -157,7 +157,7 @@ void signed_list_remind_to_sign(const struct cmd_context *w)
 
 const char *signed_list_get(int dir_fd, struct sums **out, bool *is_trusted)
 {
-    *out = trust_is_on() ? trust_list() : NULL;
+    *out = trust_is_on() ? trust_current_list() : NULL;
 
     const char *why = *out == NULL ? sums_read(dir_fd, out) : NULL;
 

@@ -20,7 +20,7 @@
 #define HEAD "# p2pdi library list 1\n# serial "
 #define EDITIONS "# editions "
 #define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999 */
-#define NEXT_FILE SUMS_FILE ".next"      /* the new list until its signature is in place */
+#define NEXT_FILE SUMS_FILE ".next"      /* holds the new list until its signature is written */
 #define NEXT_PATH HIDDEN_DIR "/" NEXT_FILE
 #define HEX_DIGITS (SHA256_HEX_SIZE - 1)
 
@@ -50,7 +50,7 @@ void sums_format(const struct sums *s, struct buf *out)
         buf_printf(out, EDITIONS "%s\n", editions);
     for (size_t i = 0; i < s->count; i++) {
         sha256_format(&s->entries[i].sha256, hex);
-        sums_format_name(s->entries[i].file, name);
+        sums_format_name(s->entries[i].file_number, name);
         buf_printf(out, "%s  %s\n", hex, name);
     }
 }
@@ -80,9 +80,9 @@ static bool parse_file_name(struct slice name, uint32_t *file)
 static int compare_by_file(const void *a, const void *b)
 {
     const struct sums_entry *x = a, *y = b;
-    if (x->file == y->file)
+    if (x->file_number == y->file_number)
         return 0;
-    return x->file < y->file ? -1 : 1;
+    return x->file_number < y->file_number ? -1 : 1;
 }
 
 const char *sums_parse(struct slice text, struct sums *out)
@@ -101,7 +101,7 @@ const char *sums_parse(struct slice text, struct sums *out)
             !slice_starts_with(slice_after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
             return "it contains a malformed line (expected a SHA-256 hash and a file name)";
-        if (!parse_file_name(slice_after(line, HEX_DIGITS + 2), &e.file))
+        if (!parse_file_name(slice_after(line, HEX_DIGITS + 2), &e.file_number))
             continue; /* a later version may list other kinds of file */
         if (!ARRAY_ROOM(out->entries, out->count, cap))
             return di_err_text(DI_NOMEM);
@@ -111,14 +111,14 @@ const char *sums_parse(struct slice text, struct sums *out)
         return "it lists no files";
     qsort(out->entries, out->count, sizeof *out->entries, compare_by_file);
     for (size_t i = 1; i < out->count; i++)
-        if (out->entries[i].file == out->entries[i - 1].file)
+        if (out->entries[i].file_number == out->entries[i - 1].file_number)
             return "it lists a file twice";
     return NULL;
 }
 
 const struct sha256 *sums_find(const struct sums *s, uint32_t file)
 {
-    const struct sums_entry key = {.file = file};
+    const struct sums_entry key = {.file_number = file};
     const struct sums_entry *e =
         s->count > 0 ? bsearch(&key, s->entries, s->count, sizeof key, compare_by_file) : NULL;
     return e != NULL ? &e->sha256 : NULL;
@@ -162,7 +162,7 @@ void sums_unref(void *list)
 
 /* ---- the Companions field -------------------------------------------------------------------- */
 
-void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE])
+void sums_append_to_field(const struct sums *s, char value[SUMS_FIELD_SIZE])
 {
     char signer[SSHSIG_SIGNER_SIZE];
     const size_t len = strlen(value);
@@ -171,7 +171,7 @@ void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE])
                    len > 0 ? ", " : "", s->serial, s->count, signer);
 }
 
-bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer)
+bool sums_parse_field(struct slice value, uint64_t *serial, struct sha256 *signer)
 {
     while (value.p != NULL) {
         struct slice rest = slice_trim(slice_split(value, ',', &value)), word[4] = {0};
@@ -195,7 +195,7 @@ bool sums_is_file_name(const char *name)
  * Undoes changes that Windows and editors make to a text's encoding and to white space around
  * lines.
  */
-static void append_restored(struct slice bytes, struct buf *out)
+static void append_normalised(struct slice bytes, struct buf *out)
 {
     struct buf text;
     buf_init(&text, SUMS_MAX);
@@ -208,14 +208,14 @@ static void append_restored(struct slice bytes, struct buf *out)
     buf_fini(&text);
 }
 
-static const char *parse_pair(struct slice signature, struct slice text, bool should_restore,
-                              struct sums **out)
+static const char *parse_signed_text(struct slice signature, struct slice text, bool should_restore,
+                                     struct sums **out)
 {
     struct buf body;
     buf_init(&body, SUMS_MAX);
     if (should_restore) {
-        append_restored(signature, &body);
-        append_restored(text, &body);
+        append_normalised(signature, &body);
+        append_normalised(text, &body);
     } else {
         buf_append(&body, signature.p, signature.n);
         buf_append(&body, text.p, text.n);
@@ -236,12 +236,12 @@ static const char *describe_alteration(struct slice s)
     return slice_starts_with(s, TEXT_BOM) ? "with a byte order mark" : NULL;
 }
 
-static const char *check_pair(struct slice signature, struct slice text, struct sums **out)
+static const char *verify_signed_text(struct slice signature, struct slice text, struct sums **out)
 {
     struct sums *restored = NULL;
-    if (parse_pair(signature, text, false, out) == NULL)
+    if (parse_signed_text(signature, text, false, out) == NULL)
         return NULL;
-    const char *why = parse_pair(signature, text, true, &restored);
+    const char *why = parse_signed_text(signature, text, true, &restored);
     if (restored != NULL) {
         const char *how = describe_alteration(text) != NULL ? describe_alteration(text)
                                                             : describe_alteration(signature);
@@ -273,7 +273,7 @@ static const char *signature_error_text(int dir_fd, enum di_err err)
 }
 
 /* Reads the list at path, and verifies it against the library's signature file. */
-static const char *read_pair(int dir_fd, const char *path, struct sums **out)
+static const char *read_signed_list(int dir_fd, const char *path, struct sums **out)
 {
     struct file_id signature_id, text_id;
     char *signature = NULL, *text = NULL;
@@ -287,8 +287,8 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
     else if (signature_err != DI_OK)
         why = signature_error_text(dir_fd, signature_err);
     else
-        why = check_pair((struct slice){signature, (size_t)signature_id.size_bytes},
-                         (struct slice){text, (size_t)text_id.size_bytes}, out);
+        why = verify_signed_text((struct slice){signature, (size_t)signature_id.size_bytes},
+                                 (struct slice){text, (size_t)text_id.size_bytes}, out);
     free(signature);
     free(text);
     return why;
@@ -296,9 +296,10 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
 
 const char *sums_read(int dir_fd, struct sums **out)
 {
-    if (read_pair(dir_fd, SUMS_FILE, out) == NULL || read_pair(dir_fd, NEXT_PATH, out) == NULL)
+    if (read_signed_list(dir_fd, SUMS_FILE, out) == NULL ||
+        read_signed_list(dir_fd, NEXT_PATH, out) == NULL)
         return NULL;
-    return read_pair(dir_fd, SUMS_FILE, out); /* a writer may have finished meanwhile */
+    return read_signed_list(dir_fd, SUMS_FILE, out); /* a writer may have finished meanwhile */
 }
 
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
@@ -313,7 +314,7 @@ enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
     err = file_read(fd, 0, head, sizeof head, &len);
     (void)close(fd);
     buf_init(&text, SUMS_MAX);
-    append_restored((struct slice){head, len}, &text);
+    append_normalised((struct slice){head, len}, &text);
     if (err == DI_OK)
         err = buf_status(&text);
     *serial = 0;
@@ -324,7 +325,7 @@ enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
     return err;
 }
 
-static enum di_err commit_next_file(int hidden_fd, int dir_fd)
+static enum di_err commit_staged_list(int hidden_fd, int dir_fd)
 {
     if (renameat(hidden_fd, NEXT_FILE, dir_fd, SUMS_FILE) != 0)
         return di_err_from_errno(errno);
@@ -339,10 +340,10 @@ static enum di_err finish_interrupted_write(int hidden_fd, int dir_fd)
     uint64_t serial = 0;
     if (beneath_stat(hidden_fd, NEXT_FILE, &id) != DI_OK ||
         sums_read_serial(dir_fd, &serial) == DI_INVALID ||
-        read_pair(dir_fd, NEXT_PATH, &last) != NULL)
+        read_signed_list(dir_fd, NEXT_PATH, &last) != NULL)
         return DI_OK;
     sums_unref(last);
-    return commit_next_file(hidden_fd, dir_fd);
+    return commit_staged_list(hidden_fd, dir_fd);
 }
 
 /*
@@ -366,7 +367,7 @@ enum di_err sums_write(int dir_fd, const struct sums *s)
     if (err == DI_OK)
         err = beneath_store(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
     if (err == DI_OK)
-        err = commit_next_file(hidden_fd, dir_fd);
+        err = commit_staged_list(hidden_fd, dir_fd);
     (void)close(hidden_fd);
     return err;
 }

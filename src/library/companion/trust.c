@@ -61,7 +61,7 @@ static void set_list_locked(struct sums *list)
 }
 
 /* Adopts a newer list from the state directory, if any process has stored one there. */
-static void load_saved_locked(void)
+static void load_saved_lists_locked(void)
 {
     for (size_t i = 0; i < trust.cfg.signers.count && trust.saved_dir_fd >= 0; i++) {
         char name[SHA256_HEX_SIZE], *body = NULL;
@@ -103,7 +103,7 @@ static bool is_current_locked(const struct sums *list)
 }
 
 /* Takes ownership of the list. Returns the reason for rejecting it, or NULL if it is current. */
-static const char *adopt_locked(struct sums *list)
+static const char *adopt_list_locked(struct sums *list)
 {
     const char *why = NULL;
     if (!trust_has_signer(&list->signer)) {
@@ -111,7 +111,7 @@ static const char *adopt_locked(struct sums *list)
         return "its signer is not listed in --trust";
     }
     if (!is_current_locked(list))
-        load_saved_locked();
+        load_saved_lists_locked();
     if (list->serial > trust.serial) {
         save_list(list);
         set_list_locked(list);
@@ -134,12 +134,12 @@ void trust_init(const struct trust_config *cfg)
         return;
     /* Only create the directory, and do not hold on to it: all processes share it. */
     const enum di_err err = state_dir_open(cfg->state_dir, "trust", &saved_dir, why);
-    if (err != DI_LIMIT) /* a read-only directory still has usable lists */
+    if (err != DI_LIMIT) /* lists can still be read from a read-only directory */
         trust.saved_dir_fd = open(saved_dir.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (err == DI_OK)
         state_dir_close(&saved_dir);
     lock_acquire(&trust.update_lock);
-    load_saved_locked();
+    load_saved_lists_locked();
     lock_release(&trust.update_lock);
 }
 
@@ -150,7 +150,7 @@ const char *trust_receive(struct slice body)
     if (why != NULL)
         return why;
     lock_acquire(&trust.update_lock);
-    why = adopt_locked(list);
+    why = adopt_list_locked(list);
     lock_release(&trust.update_lock);
     return why;
 }
@@ -160,7 +160,7 @@ bool trust_is_untrusted_newer(struct slice field, struct sha256 *signer,
 {
     char name[SSHSIG_SIGNER_SIZE], date[SUMS_DATE_SIZE];
     uint64_t serial = 0;
-    if (!trust_is_on() || !sums_find_item(field, &serial, signer) || trust_has_signer(signer) ||
+    if (!trust_is_on() || !sums_parse_field(field, &serial, signer) || trust_has_signer(signer) ||
         serial <= trust.serial)
         return false;
     sshsig_format_signer(signer, name);
@@ -172,7 +172,7 @@ bool trust_is_untrusted_newer(struct slice field, struct sha256 *signer,
 
 /* ---- the library's files --------------------------------------------------------------------- */
 
-static void read_library_locked(int dir_fd)
+static void load_library_list_locked(int dir_fd)
 {
     struct sums *list = NULL;
     uint64_t serial = 0;
@@ -187,7 +187,7 @@ static void read_library_locked(int dir_fd)
     if (!trust_is_on())
         set_list_locked(list);
     else if (list != NULL)
-        why = adopt_locked(list);
+        why = adopt_list_locked(list);
     if (why != NULL)
         log_write(LOG_WARN, "rejected " SUMS_FILE ": %s", why);
 }
@@ -201,13 +201,13 @@ void trust_refresh(int dir_fd)
     lock_acquire(&trust.update_lock);
     if (!file_id_equal(&now[0], &trust.last_file_ids[0]) ||
         !file_id_equal(&now[1], &trust.last_file_ids[1]))
-        read_library_locked(dir_fd);
+        load_library_list_locked(dir_fd);
     trust.last_file_ids[0] = now[0];
     trust.last_file_ids[1] = now[1];
     lock_release(&trust.update_lock);
 }
 
-static bool is_damaged(int dir_fd)
+static bool is_library_list_damaged(int dir_fd)
 {
     struct sums *own = NULL;
     const char *why = sums_read(dir_fd, &own);
@@ -217,14 +217,14 @@ static bool is_damaged(int dir_fd)
 
 bool trust_save_to_library(int dir_fd)
 {
-    struct sums *list = trust_is_on() ? trust_list() : NULL;
+    struct sums *list = trust_is_on() ? trust_current_list() : NULL;
     uint64_t serial = 0;
     if (list == NULL)
         return true;
     enum di_err err = sums_read_serial(dir_fd, &serial);
     const bool is_older = err == DI_OK && serial < list->serial;
     const bool is_same = err == DI_OK && serial == list->serial;
-    if (err == DI_NOT_FOUND || is_older || (is_same && is_damaged(dir_fd)))
+    if (err == DI_NOT_FOUND || is_older || (is_same && is_library_list_damaged(dir_fd)))
         err = sums_write(dir_fd, list);
     if (err != DI_OK && err != DI_INVALID && err != DI_IN_USE)
         log_write(LOG_WARN, SUMS_FILE " cannot be written to the library: %s", di_err_text(err));
@@ -234,7 +234,7 @@ bool trust_save_to_library(int dir_fd)
 
 /* ---- checking files against the list --------------------------------------------------------- */
 
-struct sums *trust_list(void)
+struct sums *trust_current_list(void)
 {
     if (trust.serial == 0)
         return NULL;
@@ -255,7 +255,7 @@ enum trust_result trust_check(uint32_t file, const struct sha256 *sha256)
 {
     if (!trust_is_on())
         return TRUST_OK;
-    struct sums *list = trust_list();
+    struct sums *list = trust_current_list();
     if (list == NULL)
         return TRUST_NO_LIST;
     const struct sha256 *listed = sums_find(list, file);
@@ -278,9 +278,9 @@ bool trust_allows_edition(enum companion c, struct companion_edition edition)
 {
     if (!trust_is_on() || trust_check(SUMS_COMPANION(c), NULL) != TRUST_OK)
         return trust_allows(SUMS_COMPANION(c), NULL);
-    struct sums *list = trust_list();
-    const bool is_listed =
-        list->editions[c].date_s == edition.date_s && list->editions[c].count == edition.count;
+    struct sums *list = trust_current_list();
+    const bool is_listed = list->editions[c].date_s == edition.date_s &&
+                           list->editions[c].entry_count == edition.entry_count;
     sums_unref(list);
     return is_listed;
 }

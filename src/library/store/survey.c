@@ -100,10 +100,10 @@ enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *
         return err;
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         const struct companion_file f = files[c];
-        if (f.edition.count > 0 || f.why != NULL)
+        if (f.edition.entry_count > 0 || f.unusable_reason != NULL)
             visit_file(&v, &(struct survey_entry){.file = SUMS_COMPANION(c),
                                                   .path = f.path,
-                                                  .problem = f.why,
+                                                  .problem = f.unusable_reason,
                                                   .edition = f.edition});
     }
     return v.should_continue ? DI_OK : DI_CANCELLED;

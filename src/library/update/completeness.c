@@ -163,7 +163,7 @@ static bool is_item_missing(const struct update_item *item)
 static void add_listed(struct update *u, const struct sums *list)
 {
     for (size_t i = 0; list != NULL && i < list->count; i++)
-        (void)items_get(u, list->entries[i].file);
+        (void)items_get(u, list->entries[i].file_number);
 }
 
 /* Adds the individually requested RFCs. The library must have them, even if the source does not. */
@@ -213,7 +213,7 @@ static void count_item(const struct update *u, const struct update_item *item)
 
 enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
 {
-    struct sums *trusted = trust_is_on() ? trust_list() : NULL;
+    struct sums *trusted = trust_is_on() ? trust_current_list() : NULL;
     const char *hint = u->unreadable_dirs > 0 ? HINT_UNREADABLE : NULL;
     size_t missing_count = u->unreadable_dirs;
     bool offers_text = false;

@@ -281,11 +281,11 @@ void select_listed(struct catalog *c, const struct get_request *request, struct 
 {
     if (!trust_is_on())
         return;
-    struct sums *list = trust_list();
+    struct sums *list = trust_current_list();
     if (list == NULL)
         return;
     for (size_t i = 0; i < list->count; i++) {
-        const uint32_t file = list->entries[i].file;
+        const uint32_t file = list->entries[i].file_number;
         if (file < SUMS_COMPANION(0) && select_includes(request, file) && !catalog_has(c, file))
             numbers_add(out, file);
     }

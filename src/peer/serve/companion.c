@@ -194,7 +194,7 @@ void serve_companion(struct service_request *q)
         return;
     }
     if (slice_equal(q->parsed->target, SLICE(SUMS_FILE))) {
-        struct sums *list = trust_list();
+        struct sums *list = trust_current_list();
         if (list != NULL) {
             send_signed_list(q, list);
             return;
@@ -219,7 +219,8 @@ bool serve_find_public(struct library *lib, enum companion c, struct companion_f
     if (companions_newest(library_companions(lib), c, out) && out->is_received &&
         !is_signed(c, out))
         companions_user_file(library_companions(lib), c, out);
-    return out->edition.count > 0 && trust_check(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
+    return out->edition.entry_count > 0 &&
+           trust_check(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
 }
 
 void serve_public_companion(struct service_request *q, const char *name)
@@ -276,12 +277,12 @@ void serve_public_companion(struct service_request *q, const char *name)
 void serve_append_companions_field(const struct serve *s, struct buf *head)
 {
     struct library *lib = s->env->library;
-    struct sums *list = trust_list();
+    struct sums *list = trust_current_list();
     char value[SUMS_FIELD_SIZE] = "";
     if (lib != NULL)
         companions_format_field(library_companions(lib), value);
     if (list != NULL)
-        sums_append_item(list, value);
+        sums_append_to_field(list, value);
     sums_unref(list);
     if (value[0] != '\0')
         wire_head_field(head, "Companions", value);

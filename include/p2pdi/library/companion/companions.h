@@ -17,7 +17,8 @@ struct companions;
 struct companion_file {
     char path[32]; /* relative to the library: "errata.json", ".p2pdi/errata.json" */
     bool is_received;
-    const char *why;      /* why the file is unusable, for the user; NULL if usable or missing */
+    const char
+        *unusable_reason; /* why the file is unusable, for the user; NULL if usable or missing */
     bool has_read_failed; /* the next companions_refresh tries again */
     struct companion_edition edition; /* all 0 unless the file is usable */
     struct sha256 sha256;

@@ -22,13 +22,13 @@
 void sums_format_name(uint32_t file, char out[SUMS_NAME_SIZE]); /* "rfc791.txt" */
 
 struct sums_entry {
-    uint32_t file;
+    uint32_t file_number;
     struct sha256 sha256;
 };
 
 struct sums {
-    uint64_t serial;            /* the time of signing in seconds since 1970, or a little more */
-    struct sums_entry *entries; /* sorted by file */
+    uint64_t serial;            /* the time of signing in seconds since 1970, or slightly later */
+    struct sums_entry *entries; /* sorted by file_number */
     size_t count;
     /* Dates and counts of the listed companions. */
     struct companion_edition editions[COMPANION_COUNT];
@@ -63,9 +63,9 @@ void sums_format_date(uint64_t serial, char out[SUMS_DATE_SIZE]); /* "2026-01-02
 
 /* Appends the list's item to a Companions field (PROTOCOL.md, "The signed list"). */
 #define SUMS_FIELD_SIZE (COMPANION_FIELD_SIZE + 128)
-void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE]);
+void sums_append_to_field(const struct sums *s, char value[SUMS_FIELD_SIZE]);
 /* Does this Companions field announce a signed list? If so, sets serial and signer. */
-bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer);
+bool sums_parse_field(struct slice value, uint64_t *serial, struct sha256 *signer);
 
 /* ---- the two files in a library's directory -------------------------------------------------- */
 

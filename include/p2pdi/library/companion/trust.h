@@ -42,7 +42,7 @@ bool trust_is_untrusted_newer(struct slice field, struct sha256 *signer,
 bool trust_save_to_library(int dir_fd);
 
 /* Returns the current list, or NULL if there is none. Release it with sums_unref. */
-struct sums *trust_list(void);
+struct sums *trust_current_list(void);
 /* Returns the serial of the current list, or 0 if there is none. Lock-free. */
 uint64_t trust_serial(void);
 
@@ -53,8 +53,8 @@ enum trust_result {
     TRUST_NO_LIST,
 };
 /*
- * Compares a file with the signed list. file: an RFC number or SUMS_COMPANION. With sha256 NULL it
- * only checks that the file is listed.
+ * Compares a file with the signed list. `file` is an RFC number or SUMS_COMPANION. If sha256 is
+ * NULL, only checks that the file is listed.
  */
 enum trust_result trust_check(uint32_t file, const struct sha256 *sha256);
 /* May a file with this digest be accepted from another peer? Arguments as for trust_check. */
