@@ -20,7 +20,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define UNUSED_US (30 * CLOCK_US_PER_S)
+#define IDLE_EXPIRY_US (30 * CLOCK_US_PER_S)
 #define SWEEP_US (10 * CLOCK_US_PER_S)
 /*
  * Callers do not wait while another thread compresses a larger document, since each megabyte takes
@@ -30,7 +30,7 @@
 /* Compression must save at least a sixteenth to be worth the cost of decoding. */
 #define USEFUL_SIZE_MAX(size_bytes) ((size_bytes) / 16 * 15)
 
-/* Must have no padding, since the table hashes its bytes. */
+/* The key of a cache entry. It must have no padding, since the hash table hashes its bytes. */
 struct compressed_key {
     struct sha256 document;
     struct sha256 dictionary; /* all 0 unless the coding is CODING_DICTIONARY */
@@ -40,7 +40,7 @@ struct compressed_key {
 struct compressed {
     atomic_uint refs; /* includes the cache's reference */
     struct compressed_key key;
-    int64_t used_us;                /* guarded by the cache's lock, like prev and next */
+    int64_t last_used_us;           /* guarded by the cache's lock, like prev and next */
     struct compressed *prev, *next; /* most recently used first */
     UT_hash_handle hh;
     bool is_pending; /* a placeholder on the stack of the thread that compresses the document */
@@ -62,7 +62,7 @@ struct compressed_cache {
     /* guarded by lock */
     struct compressed *table; /* by key */
     struct compressed *lru;   /* all but pending ones, the most recently used first */
-    size_t bytes;             /* memory used by the entries in `lru` */
+    size_t used_bytes;        /* memory used by the entries in `lru` */
     struct compressed *dictionary[DICTIONARY_SOURCES];
     bool should_stop;
 };
@@ -126,22 +126,22 @@ static struct compressed *find_locked(struct compressed_cache *c, const struct c
     return d;
 }
 
-static void drop_locked(struct compressed_cache *c, struct compressed *d)
+static void evict_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
     HASH_DEL(c->table, d);
     DL_DELETE(c->lru, d);
-    c->bytes -= entry_size(d);
+    c->used_bytes -= entry_size(d);
     compressed_unref(d);
 }
 
 /* Marks d as used, and returns a new reference; NULL if the document is not worth compressing. */
-static struct compressed *use_locked(struct compressed_cache *c, struct compressed *d)
+static struct compressed *touch_and_ref_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
     if (d->len == 0)
         return NULL;
-    d->used_us = clock_mono_us();
+    d->last_used_us = clock_mono_us();
     DL_DELETE(c->lru, d);
     DL_PREPEND(c->lru, d);
     (void)atomic_fetch_add_explicit(&d->refs, 1, memory_order_relaxed);
@@ -156,8 +156,8 @@ static void add_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
     size_t need = entry_size(d);
-    while (c->lru != NULL && c->bytes + need > c->max_bytes)
-        drop_locked(c, c->lru->prev);
+    while (c->lru != NULL && c->used_bytes + need > c->max_bytes)
+        evict_locked(c, c->lru->prev);
     if (need <= c->max_bytes && find_locked(c, &d->key) == NULL)
         HASH_ADD(hh, c->table, key, sizeof(d->key), d);
     if (!hash_was_added(d)) {
@@ -166,9 +166,9 @@ static void add_locked(struct compressed_cache *c, struct compressed *d)
     }
     if (c->lru == NULL)
         cond_signal(&c->wake_sweeper);
-    d->used_us = clock_mono_us();
+    d->last_used_us = clock_mono_us();
     DL_PREPEND(c->lru, d);
-    c->bytes += need;
+    c->used_bytes += need;
 }
 
 static struct compressed *get_by_key(struct compressed_cache *c, const struct compressed_key *key)
@@ -176,7 +176,7 @@ static struct compressed *get_by_key(struct compressed_cache *c, const struct co
     lock_acquire(&c->lock);
     struct compressed *d = find_locked(c, key);
     if (d != NULL)
-        d = use_locked(c, d);
+        d = touch_and_ref_locked(c, d);
     lock_release(&c->lock);
     return d;
 }
@@ -187,8 +187,9 @@ struct compressed *compressed_get(struct compressed_cache *c, const struct sha25
     return get_by_key(c, &(struct compressed_key){.document = *document, .coding = coding});
 }
 
-struct compressed *compressed_get_against(struct compressed_cache *c, const struct sha256 *document,
-                                          const struct sha256 *dictionary)
+struct compressed *compressed_get_with_dict(struct compressed_cache *c,
+                                            const struct sha256 *document,
+                                            const struct sha256 *dictionary)
 {
     return get_by_key(c, &(struct compressed_key){*document, *dictionary, CODING_DICTIONARY});
 }
@@ -212,13 +213,13 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document,
 
 /* ---- relayed bodies -------------------------------------------------------------------------- */
 
-struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *digest,
-                                    size_t len, struct slice first)
+struct compressed *compressed_begin_relayed(struct compressed_cache *c, const struct sha256 *digest,
+                                            size_t len, struct slice first)
 {
     struct compressed *d = compressed_new(&(struct compressed_key){.document = *digest}, NULL, len);
     if (d == NULL)
         return NULL;
-    compressed_fill(d, first);
+    compressed_append(d, first);
     d->refs++;
     lock_acquire(&c->lock);
     add_locked(c, d);
@@ -226,23 +227,23 @@ struct compressed *compressed_begin(struct compressed_cache *c, const struct sha
     return d;
 }
 
-void compressed_fill(struct compressed *d, struct slice bytes)
+void compressed_append(struct compressed *d, struct slice bytes)
 {
     assert(bytes.n <= d->len - d->filled_bytes);
     memcpy(d->bytes + d->filled_bytes, bytes.p, bytes.n);
     d->filled_bytes += bytes.n;
 }
 
-size_t compressed_filled(const struct compressed *d)
+size_t compressed_filled_bytes(const struct compressed *d)
 {
     return d->filled_bytes;
 }
 
-void compressed_drop(struct compressed_cache *c, struct compressed *d)
+void compressed_evict(struct compressed_cache *c, struct compressed *d)
 {
     lock_acquire(&c->lock);
     if (find_locked(c, &d->key) == d)
-        drop_locked(c, d);
+        evict_locked(c, d);
     lock_release(&c->lock);
 }
 
@@ -317,7 +318,7 @@ static enum di_err get_or_compress(struct compressed_cache *c, const struct comp
            doc->size_bytes <= WAIT_BYTES_MAX)
         cond_wait(&c->compression_done, &c->lock);
     if (d != NULL) {
-        *out = d->is_pending ? NULL : use_locked(c, d);
+        *out = d->is_pending ? NULL : touch_and_ref_locked(c, d);
         lock_release(&c->lock);
         return *out != NULL ? DI_OK : DI_NOT_FOUND;
     }
@@ -347,17 +348,19 @@ static enum di_err get_or_compress(struct compressed_cache *c, const struct comp
     return err;
 }
 
-enum di_err compressed_make(struct compressed_cache *c, const struct library_doc *doc,
-                            struct library_file *file, enum coding coding, int level,
-                            struct compressed **out)
+enum di_err compressed_get_or_create(struct compressed_cache *c, const struct library_doc *doc,
+                                     struct library_file *file, enum coding coding, int level,
+                                     struct compressed **out)
 {
     const struct compressed_key key = {.document = doc->sha256, .coding = coding};
     return get_or_compress(c, &key, doc, file, level, NULL, out);
 }
 
-enum di_err compressed_make_against(struct compressed_cache *c, const struct library_doc *doc,
-                                    struct library_file *file, const struct compressed *dictionary,
-                                    struct compressed **out)
+enum di_err compressed_get_or_create_with_dict(struct compressed_cache *c,
+                                               const struct library_doc *doc,
+                                               struct library_file *file,
+                                               const struct compressed *dictionary,
+                                               struct compressed **out)
 {
     const struct sha256 *name = dictionary != NULL ? compressed_digest(dictionary) : NULL;
     const struct cpu_budget_turn turn = cpu_budget_begin(
@@ -372,7 +375,7 @@ enum di_err compressed_make_against(struct compressed_cache *c, const struct lib
 
 /* ---- eviction -------------------------------------------------------------------------------- */
 
-static void sweep(void *arg)
+static void sweeper_thread(void *arg)
 {
     struct compressed_cache *c = arg;
     lock_acquire(&c->lock);
@@ -382,13 +385,13 @@ static void sweep(void *arg)
             continue;
         }
         (void)cond_wait_until(&c->wake_sweeper, &c->lock, clock_mono_us() + SWEEP_US);
-        int64_t old_us = clock_mono_us() - UNUSED_US;
-        size_t before = c->bytes;
-        while (c->lru != NULL && c->lru->prev->used_us < old_us)
-            drop_locked(c, c->lru->prev);
+        int64_t old_us = clock_mono_us() - IDLE_EXPIRY_US;
+        size_t before = c->used_bytes;
+        while (c->lru != NULL && c->lru->prev->last_used_us < old_us)
+            evict_locked(c, c->lru->prev);
         if (c->lru == NULL)
             set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
-        if (c->bytes < before) {
+        if (c->used_bytes < before) {
             /* Trim the heap, which would otherwise keep the many small freed blocks. */
             lock_release(&c->lock);
             cpu_budget_trim(&c->budget);
@@ -409,7 +412,7 @@ enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out
     lock_init(&c->lock);
     cond_init(&c->compression_done);
     cond_init(&c->wake_sweeper);
-    enum di_err err = thread_start(&c->sweeper, "compressed", sweep, c);
+    enum di_err err = thread_start(&c->sweeper, "compressed", sweeper_thread, c);
     if (err != DI_OK) {
         compressed_cache_free(c);
         return err;
@@ -429,7 +432,7 @@ void compressed_cache_free(struct compressed_cache *c)
     thread_join(&c->sweeper);
     lock_acquire(&c->lock);
     while (c->lru != NULL)
-        drop_locked(c, c->lru);
+        evict_locked(c, c->lru);
     set_dictionary_locked(c, DICTIONARY_OWN, NULL);
     set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
     lock_release(&c->lock);

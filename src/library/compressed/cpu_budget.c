@@ -1,4 +1,4 @@
-/* The allowance for compressing on request, and an encoder for each step. Any thread. */
+/* Implements the time budget for on-demand compression, and manages its encoders. Any thread. */
 #include "cpu_budget.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -25,7 +25,7 @@
 static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_MEDIUM,
                                                                   ENCODER_STRONG};
 
-unsigned allowance_step(struct allowance *a, int64_t now_us)
+unsigned allowance_step(struct time_allowance *a, int64_t now_us)
 {
     const int64_t since_us = now_us - a->updated_us;
     if (since_us < PAUSE_US)
@@ -38,7 +38,7 @@ unsigned allowance_step(struct allowance *a, int64_t now_us)
     return a->left_us > 0 ? (unsigned)(a->left_us / STEP_US) : 0;
 }
 
-void allowance_spend(struct allowance *a, int64_t elapsed_us, int64_t cpu_us)
+void allowance_spend(struct time_allowance *a, int64_t elapsed_us, int64_t cpu_us)
 {
     const int64_t waited_us = DI_MAX(elapsed_us - cpu_us, 0);
     a->left_us -= DI_MIN(cpu_us + waited_us * WAIT_COST_FACTOR, cpu_us * COST_FACTOR_MAX);
@@ -91,8 +91,8 @@ struct cpu_budget_turn cpu_budget_begin(struct cpu_budget *e, const struct sha25
     return t;
 }
 
-static enum di_err encode_against(const struct cpu_budget_turn *t, struct slice text,
-                                  struct buf *out)
+static enum di_err encode_with_dict(const struct cpu_budget_turn *t, struct slice text,
+                                    struct buf *out)
 {
     struct cpu_budget_step *s = t->step;
     if (s->encoder == NULL || !sha256_equal(&s->dictionary, t->dictionary_digest)) {
@@ -110,7 +110,7 @@ enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct
         level = STRONG_LEVEL;
     int64_t cpu_us = clock_thread_us(), elapsed_us = clock_mono_us();
     const enum di_err err = t->step != NULL
-                                ? encode_against(t, text, out)
+                                ? encode_with_dict(t, text, out)
                                 : coding_encode(CODING_ZSTD, level, text.p, text.n, out);
     elapsed_us = clock_mono_us() - elapsed_us;
     cpu_us = clock_thread_us() - cpu_us;

@@ -15,21 +15,21 @@
 #define CPU_BUDGET_STEPS 3 /* compression strengths with a dictionary; step 0 uses no dictionary */
 
 /* A token bucket of compression time. Zero-initialise it. Its functions are pure. */
-struct allowance {
+struct time_allowance {
     int64_t left_us, updated_us;
 };
 /* Returns how hard to compress the next document, from 0 to CPU_BUDGET_STEPS. */
-unsigned allowance_step(struct allowance *a, int64_t now_us);
+unsigned allowance_step(struct time_allowance *a, int64_t now_us);
 /* Charges the allowance for one compression. */
-void allowance_spend(struct allowance *a, int64_t elapsed_us, int64_t cpu_us);
+void allowance_spend(struct time_allowance *a, int64_t elapsed_us, int64_t cpu_us);
 
 /* The allowance of time, and an encoder for each strength. Any thread. */
 struct cpu_budget {
     struct lock lock;       /* guards what follows */
     struct cond turn_ended; /* signalled by cpu_budget_end */
-    struct allowance allowance;
+    struct time_allowance allowance;
     struct cpu_budget_step {
-        bool is_in_use; /* a cpu_budget_turn is using encoder and dictionary */
+        bool is_in_use; /* a cpu_budget_turn is using `encoder` and `dictionary` */
         struct encoder *encoder;
         struct sha256 dictionary;
     } steps[CPU_BUDGET_STEPS];
@@ -53,7 +53,10 @@ struct cpu_budget_turn {
  */
 struct cpu_budget_turn cpu_budget_begin(struct cpu_budget *e, const struct sha256 *digest,
                                         struct slice dictionary);
-/* As coding_encode with zstd. level applies if t has neither a dictionary encoder nor spare time. */
+/*
+ * Works like coding_encode with zstd. `level` applies only if `t` has neither a dictionary encoder
+ * nor spare time.
+ */
 enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct slice text,
                               struct buf *out) DI_MUST_CHECK;
 void cpu_budget_end(const struct cpu_budget_turn *t);

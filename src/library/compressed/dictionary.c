@@ -8,7 +8,8 @@
 #define SIZE_DIVISOR UINT64_C(128)
 #define TEXT_BYTES_MIN ((uint64_t)16 << 20)
 
-bool dictionary_plan(const struct library_doc **docs, size_t count, struct dictionary_recipe *out)
+bool dictionary_select_texts(const struct library_doc **docs, size_t count,
+                             struct dictionary_recipe *out)
 {
     /* Leave out the newest texts, up to a fifth, so that most new RFCs do not change the dictionary. */
     size_t step = 1;

@@ -41,7 +41,7 @@ static enum di_err request_remaining(const struct relay_download *r, struct clie
     struct buf out;
     sha256_format(&r->body->sha256, name);
     buf_init(&out, (size_t)PIECES_MAX * WIRE_HEAD_MAX);
-    for (size_t at = compressed_filled(r->bytes); at < len; at += piece) {
+    for (size_t at = compressed_filled_bytes(r->bytes); at < len; at += piece) {
         const struct wire_request q = {
             .method = WIRE_GET_COMPANION,
             .target = slice_of(name),
@@ -62,7 +62,7 @@ static int64_t next_deadline_us(const struct relay_download *r)
 {
     if (!r->is_from_previous)
         return DI_MIN(r->pace.deadline_us, r->body->deadline_us);
-    const int64_t sent_us = (int64_t)compressed_filled(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
+    const int64_t sent_us = (int64_t)compressed_filled_bytes(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
     return DI_MIN(r->begun_us + LAG_MAX_S * CLOCK_US_PER_S + sent_us, r->body->deadline_us);
 }
 
@@ -70,7 +70,7 @@ static enum di_err receive_piece(struct relay_download *r, struct client *c)
 {
     struct client_env *env = r->relay->env;
     struct wire_response head;
-    size_t at = compressed_filled(r->bytes);
+    size_t at = compressed_filled_bytes(r->bytes);
     enum di_err err = client_read_head(c, &head, next_deadline_us(r));
     if (err != DI_OK)
         return err;
@@ -89,7 +89,7 @@ static enum di_err receive_piece(struct relay_download *r, struct client *c)
         err = client_read_some(c, head.range_last + 1 - at, &got.p, &got.n, next_deadline_us(r));
         if (err != DI_OK)
             return err;
-        compressed_fill(r->bytes, got);
+        compressed_append(r->bytes, got);
         r->relay->on_bytes(r->relay->arg);
         at += got.n;
         sliding_deadline_on_bytes(&r->pace, got.n);
@@ -103,7 +103,7 @@ static enum di_err receive_rest(struct relay_download *r, const struct addr *fro
                                 int64_t connect_us)
 {
     struct client *c = NULL;
-    if (compressed_filled(r->bytes) == r->body->len)
+    if (compressed_filled_bytes(r->bytes) == r->body->len)
         return DI_OK;
     enum di_err err = client_open(r->relay->env, from, CLIENT_BUFFER, r->body->waker,
                                   DI_MIN(clock_mono_us() + connect_us, r->body->deadline_us), &c);
@@ -113,7 +113,7 @@ static enum di_err receive_rest(struct relay_download *r, const struct addr *fro
     client_set_watch(c, r->body->watch);
     err = request_remaining(r, c, piece);
     r->pace = sliding_deadline_begin(0);
-    while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)
+    while (err == DI_OK && compressed_filled_bytes(r->bytes) < r->body->len)
         err = receive_piece(r, c);
     client_close(c);
     return err;
@@ -135,7 +135,7 @@ static enum di_err download_body(const struct relay *relay, const struct relayed
     struct relay_download r = {
         .relay = relay,
         .body = body,
-        .bytes = compressed_begin(relay->cache, &body->sha256, body->len, SLICE(""))};
+        .bytes = compressed_begin_relayed(relay->cache, &body->sha256, body->len, SLICE(""))};
     struct sha256 digest;
     if (r.bytes == NULL)
         return DI_NOMEM;
@@ -144,7 +144,7 @@ static enum di_err download_body(const struct relay *relay, const struct relayed
         receive_from_previous(&r);
     enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_scaled(WAIT_CALL));
     relay->env->list_total_bytes -= body->len;
-    relay->env->list_received_bytes -= compressed_filled(r.bytes);
+    relay->env->list_received_bytes -= compressed_filled_bytes(r.bytes);
     if (err == DI_OK) {
         sha256_of(compressed_bytes(r.bytes).p, body->len, &digest);
         if (!sha256_equal(&digest, &body->sha256))
@@ -154,7 +154,7 @@ static enum di_err download_body(const struct relay *relay, const struct relayed
         buf_append(out, compressed_bytes(r.bytes).p, body->len);
         err = buf_status(out);
     } else {
-        compressed_drop(relay->cache, r.bytes);
+        compressed_evict(relay->cache, r.bytes);
     }
     compressed_unref(r.bytes);
     return err;

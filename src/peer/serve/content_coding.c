@@ -66,7 +66,7 @@ enum coding content_coding_find_cached(const struct service_request *q,
     if (q->parsed->has_dictionary) {
         *out = precompress_get(s->precompress, doc, &q->parsed->dictionary);
         if (*out == NULL)
-            *out = compressed_get_against(s->compressed, &doc->sha256, &q->parsed->dictionary);
+            *out = compressed_get_with_dict(s->compressed, &doc->sha256, &q->parsed->dictionary);
         if (*out != NULL)
             return CODING_DICTIONARY;
     }
@@ -132,11 +132,11 @@ static enum di_err compress_document(const struct service_request *q, const stru
 {
     struct compressed_cache *cache = serve_of(q)->compressed;
     if (c == CODING_GZIP)
-        return compressed_make(cache, doc, file, c, LEVEL_GZIP, out);
+        return compressed_get_or_create(cache, doc, file, c, LEVEL_GZIP, out);
     struct compressed *dictionary = get_named_dictionary(q);
     if (dictionary == NULL && q->parsed->form == WIRE_HTTP)
-        return compressed_make(cache, doc, file, c, COMPRESSED_LEVEL, out);
-    const enum di_err err = compressed_make_against(cache, doc, file, dictionary, out);
+        return compressed_get_or_create(cache, doc, file, c, COMPRESSED_LEVEL, out);
+    const enum di_err err = compressed_get_or_create_with_dict(cache, doc, file, dictionary, out);
     compressed_unref(dictionary);
     return err;
 }
@@ -168,7 +168,7 @@ enum coding content_coding_compress(const struct service_request *q, const struc
 static bool is_cached_with_dictionary(const struct serve *s, const struct library_doc *doc,
                                       const struct sha256 *dictionary)
 {
-    struct compressed *frame = compressed_get_against(s->compressed, &doc->sha256, dictionary);
+    struct compressed *frame = compressed_get_with_dict(s->compressed, &doc->sha256, dictionary);
     compressed_unref(frame);
     return frame != NULL;
 }

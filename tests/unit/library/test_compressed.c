@@ -129,7 +129,7 @@ static struct compressed *make(uint32_t rfc, enum di_err expected)
     const struct library_doc *doc = library_get(lib.lib, rfc, LIBRARY_TXT);
     assert_non_null(doc);
     assert_int_equal(library_file_open(lib.lib, doc, &file), DI_OK);
-    assert_int_equal(compressed_make(cache, doc, file, CODING_ZSTD, 3, &d), expected);
+    assert_int_equal(compressed_get_or_create(cache, doc, file, CODING_ZSTD, 3, &d), expected);
     library_file_release(file);
     library_doc_unref(doc);
     return d;
@@ -247,7 +247,7 @@ TEST_CACHE(a_file_that_changed_after_it_was_opened_is_not_compressed)
         const struct library_doc *doc = library_get(lib.lib, rfc, LIBRARY_TXT);
         assert_int_equal(library_file_open(lib.lib, doc, &file), DI_OK);
         write_in_place(rfc);
-        assert_int_equal(compressed_make(cache, doc, file, CODING_ZSTD, 3, &d), DI_IN_USE);
+        assert_int_equal(compressed_get_or_create(cache, doc, file, CODING_ZSTD, 3, &d), DI_IN_USE);
         assert_null(compressed_get(cache, &doc->sha256, CODING_ZSTD));
         library_file_release(file);
         library_doc_unref(doc);

@@ -24,7 +24,7 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
         {2500, 3000, 0, 0}, /* a processor that is the limit */
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        struct allowance a = {0};
+        struct time_allowance a = {0};
         int64_t now_us = INT64_C(1000000000), compressing_us = 0;
         const int64_t start_us = now_us;
         for (unsigned n = 0; n < DOCUMENTS; n++) {

@@ -12,7 +12,7 @@ static size_t compressed_size(struct slice text, int64_t spare_us)
 
     cpu_budget_init(&e);
     buf_init(&out, text.n);
-    e.allowance = (struct allowance){.left_us = spare_us, .updated_us = clock_mono_us()};
+    e.allowance = (struct time_allowance){.left_us = spare_us, .updated_us = clock_mono_us()};
     const struct cpu_budget_turn turn = cpu_budget_begin(&e, NULL, (struct slice){0});
 
     assert_int_equal(cpu_budget_encode(&turn, COMPRESSED_LEVEL, text, &out), DI_OK);

@@ -1,5 +1,5 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
-/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get,--wrap=compressed_begin */
+/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get,--wrap=compressed_begin_relayed */
 #include "../../../src/peer/download/pools.h"
 #include "../../../src/peer/peer_impl.h"
 #include "../../support/test.h"
@@ -48,11 +48,13 @@ enum di_err __wrap_relay_get(void *relay, const struct relayed_body *body, struc
     return __real_relay_get(relay, &other, out);
 }
 
-__typeof__(compressed_begin) __real_compressed_begin, __wrap_compressed_begin;
-struct compressed *__wrap_compressed_begin(struct compressed_cache *c, const struct sha256 *name,
-                                           size_t len, struct slice first)
+__typeof__(compressed_begin_relayed) __real_compressed_begin_relayed,
+    __wrap_compressed_begin_relayed;
+struct compressed *__wrap_compressed_begin_relayed(struct compressed_cache *c,
+                                                   const struct sha256 *name, size_t len,
+                                                   struct slice first)
 {
-    struct compressed *body = __real_compressed_begin(c, name, len, first);
+    struct compressed *body = __real_compressed_begin_relayed(c, name, len, first);
     has_cached = true;
     while (stalls_after_caching)
         clock_retry_sleep();
@@ -193,13 +195,13 @@ TEST_WITH(a_holder_does_not_relay_what_another_peer_has_put_under_that_name, wor
     struct compressed_cache *cache = holder.peer->compressed;
     const struct wire_response first = ask_for_index(&holder, 4000);
     struct compressed *body = compressed_get(cache, &first.relayed_sha256, CODING_IDENTITY);
-    compressed_drop(cache, body);
+    compressed_evict(cache, body);
     compressed_unref(body);
 
-    body = compressed_begin(cache, &first.relayed_sha256, first.relayed_len, SLICE(""));
+    body = compressed_begin_relayed(cache, &first.relayed_sha256, first.relayed_len, SLICE(""));
     assert_int_equal(ask_for_index(&holder, 4001).content_length, first.relayed_len);
-    while (compressed_filled(body) < first.relayed_len)
-        compressed_fill(body, SLICE("x"));
+    while (compressed_filled_bytes(body) < first.relayed_len)
+        compressed_append(body, SLICE("x"));
     assert_int_equal(ask_for_index(&holder, 4002).content_length, first.relayed_len);
     compressed_unref(body);
     node_fini(&holder);

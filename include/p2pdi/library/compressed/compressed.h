@@ -23,7 +23,7 @@
 struct compressed_cache;
 struct compressed;
 
-/* max_bytes limits the memory of the whole cache. DI_NOMEM, DI_LIMIT (no thread). */
+/* max_bytes limits the cache's memory. Errors: DI_NOMEM, DI_LIMIT (cannot start a thread). */
 enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out) DI_MUST_CHECK;
 /* Entries that are still referenced stay valid until they are released. Accepts NULL. */
 void compressed_cache_free(struct compressed_cache *c);
@@ -43,17 +43,19 @@ struct compressed *compressed_get(struct compressed_cache *c, const struct sha25
  * or it exceeds 2 MiB and another thread is compressing it. Other errors: DI_IN_USE (the file
  * changed), DI_NOMEM.
  */
-enum di_err compressed_make(struct compressed_cache *c, const struct library_doc *doc,
-                            struct library_file *file, enum coding coding, int level,
-                            struct compressed **out) DI_MUST_CHECK;
+enum di_err compressed_get_or_create(struct compressed_cache *c, const struct library_doc *doc,
+                                     struct library_file *file, enum coding coding, int level,
+                                     struct compressed **out) DI_MUST_CHECK;
 /*
- * Like compressed_make, with zstd and the peer's own dictionary, which may be NULL. Uses the
+ * Like compressed_get_or_create, with zstd and the peer's own dictionary, which may be NULL. Uses the
  * strongest compression that the network speed and CPU load leave time for. Without spare time, the
  * dictionary is not used; check compressed_coding.
  */
-enum di_err compressed_make_against(struct compressed_cache *c, const struct library_doc *doc,
-                                    struct library_file *file, const struct compressed *dictionary,
-                                    struct compressed **out) DI_MUST_CHECK;
+enum di_err compressed_get_or_create_with_dict(struct compressed_cache *c,
+                                               const struct library_doc *doc,
+                                               struct library_file *file,
+                                               const struct compressed *dictionary,
+                                               struct compressed **out) DI_MUST_CHECK;
 /* Returns the coding of a document that was compressed locally or found in the cache. */
 enum coding compressed_coding(const struct compressed *d);
 /* Was d compressed harder than usual, since there was time to spare? */
@@ -67,8 +69,9 @@ bool compressed_used_spare_time(const struct compressed *d);
 void compressed_put(struct compressed_cache *c, const struct sha256 *document,
                     const struct sha256 *dictionary, uint64_t size_bytes, struct slice frame);
 /* As compressed_get, for a document that was compressed against this dictionary. */
-struct compressed *compressed_get_against(struct compressed_cache *c, const struct sha256 *document,
-                                          const struct sha256 *dictionary);
+struct compressed *compressed_get_with_dict(struct compressed_cache *c,
+                                            const struct sha256 *document,
+                                            const struct sha256 *dictionary);
 /* Copies a zstd frame or a dictionary, without caching it. Returns NULL if out of memory. */
 struct compressed *compressed_copy(const struct sha256 *digest, struct slice bytes);
 
@@ -80,14 +83,14 @@ struct compressed *compressed_copy(const struct sha256 *digest, struct slice byt
  * Allocates a body of len bytes that begins with `first`, and caches it unless that digest is
  * already cached. Returns a reference, or NULL if out of memory.
  */
-struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *digest,
-                                    size_t len, struct slice first);
+struct compressed *compressed_begin_relayed(struct compressed_cache *c, const struct sha256 *digest,
+                                            size_t len, struct slice first);
 /* Appends the next bytes, which must fit. */
-void compressed_fill(struct compressed *d, struct slice bytes);
-/* Returns how many bytes compressed_fill has appended so far. */
-size_t compressed_filled(const struct compressed *d);
+void compressed_append(struct compressed *d, struct slice bytes);
+/* Returns how many bytes compressed_append has appended so far. */
+size_t compressed_filled_bytes(const struct compressed *d);
 /* Removes d from the cache, if present. The caller's reference stays valid. */
-void compressed_drop(struct compressed_cache *c, struct compressed *d);
+void compressed_evict(struct compressed_cache *c, struct compressed *d);
 
 /*
  * A dictionary is also a struct compressed, although it is plain text, and is identified by its
