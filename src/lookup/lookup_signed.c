@@ -102,7 +102,7 @@ static bool store_if_signed(const struct signed_request *r, struct slice bytes)
         return false;
     const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd >= 0) { /* if storing fails, peers supply the metadata, marked as unchecked */
-        (void)!beneath_store(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
+        (void)!beneath_write_atomic(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
         (void)close(dir_fd);
     }
     return true;

@@ -3,11 +3,11 @@
 
 #include <stdio.h>
 
-__typeof__(hidden_replace) __wrap_hidden_replace;
+__typeof__(hidden_dir_replace_with_backup) __wrap_hidden_dir_replace_with_backup;
 
 /* Does not keep the old file. */
-enum di_err __wrap_hidden_replace(int dir_fd, const char *from, const char *name,
-                                  char kept[HIDDEN_PATH_SIZE])
+enum di_err __wrap_hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,
+                                                  char kept[HIDDEN_PATH_SIZE])
 {
     kept[0] = '\0';
     return renameat(dir_fd, from, dir_fd, name) == 0 ? DI_OK : DI_IO;

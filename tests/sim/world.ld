@@ -15,7 +15,7 @@
 -Wl,--wrap=syncfs -Wl,--wrap=fstatfs -Wl,--wrap=fstatvfs
 -Wl,--wrap=sync_file_range -Wl,--wrap=ftruncate -Wl,--wrap=flock
 -Wl,--wrap=rename -Wl,--wrap=renameat -Wl,--wrap=unlink -Wl,--wrap=unlinkat
--Wl,--wrap=mkdir -Wl,--wrap=fdopendir -Wl,--wrap=readdir -Wl,--wrap=closedir -Wl,--wrap=hidden_open
+-Wl,--wrap=mkdir -Wl,--wrap=fdopendir -Wl,--wrap=readdir -Wl,--wrap=closedir -Wl,--wrap=hidden_dir_open
 -Wl,--wrap=inotify_init1 -Wl,--wrap=inotify_add_watch
 -Wl,--wrap=clock_gettime -Wl,--wrap=clock_retry_sleep -Wl,--wrap=getentropy -Wl,--wrap=getrlimit -Wl,--wrap=sysconf
 -Wl,--wrap=sched_getaffinity -Wl,--wrap=gethostname -Wl,--wrap=uname

@@ -50,7 +50,7 @@ int __wrap_mkdir(const char *path, mode_t mode);
 DIR *__wrap_fdopendir(int fd);
 struct dirent *__wrap_readdir(DIR *dir);
 int __wrap_closedir(DIR *dir);
-enum di_err __wrap_hidden_open(int dir_fd, int *out_fd);
+enum di_err __wrap_hidden_dir_open(int dir_fd, int *out_fd);
 ssize_t __real_write(int fd, const void *bytes, size_t len);
 int __wrap_inotify_init1(int flags);
 int __wrap_inotify_add_watch(int fd, const char *path, uint32_t mask);
@@ -310,7 +310,7 @@ int __wrap_mkdir(const char *path, mode_t mode)
 }
 
 /* A simulated library has no subdirectories, so a received companion is stored beside the RFCs. */
-enum di_err __wrap_hidden_open(int dir_fd, int *out_fd)
+enum di_err __wrap_hidden_dir_open(int dir_fd, int *out_fd)
 {
     *out_fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return *out_fd >= 0 ? DI_OK : DI_IO;

@@ -30,14 +30,14 @@ static enum di_err replace_when_disk_is_free(int dir_fd, const char *from, const
 {
     while (steering->now_us < steering->disk_busy_us)
         clock_retry_sleep();
-    return hidden_replace(dir_fd, from, name, kept);
+    return hidden_dir_replace_with_backup(dir_fd, from, name, kept);
 }
 
 #define clock_mono_us racing_clock_us
-#define hidden_replace replace_when_disk_is_free
+#define hidden_dir_replace_with_backup replace_when_disk_is_free
 #include "../../src/library/store/publish.c" /* NOLINT(bugprone-suspicious-include) */
 #undef clock_mono_us
-#undef hidden_replace
+#undef hidden_dir_replace_with_backup
 
 #define HOLDS "--manual --compress never --workers 1"
 /* A row has its ratio as soon as the first bytes have arrived. */

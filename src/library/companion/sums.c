@@ -355,7 +355,7 @@ enum di_err sums_write(int dir_fd, const struct sums *s)
     const struct slice signature = {s->body.p, s->body.n - s->text.n};
     struct file_id id;
     int hidden_fd = -1;
-    enum di_err err = hidden_open(dir_fd, &hidden_fd);
+    enum di_err err = hidden_dir_open(dir_fd, &hidden_fd);
     if (err != DI_OK)
         return err;
     if (flock(hidden_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
@@ -363,9 +363,9 @@ enum di_err sums_write(int dir_fd, const struct sums *s)
     if (err == DI_OK)
         err = finish_interrupted_write(hidden_fd, dir_fd);
     if (err == DI_OK)
-        err = beneath_store(hidden_fd, hidden_fd, NEXT_FILE, s->text, &id);
+        err = beneath_write_atomic(hidden_fd, hidden_fd, NEXT_FILE, s->text, &id);
     if (err == DI_OK)
-        err = beneath_store(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
+        err = beneath_write_atomic(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
     if (err == DI_OK)
         err = commit_staged_list(hidden_fd, dir_fd);
     (void)close(hidden_fd);

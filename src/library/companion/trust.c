@@ -89,7 +89,7 @@ static void save_list(const struct sums *list)
     sha256_format(&list->signer, name);
     enum di_err err = DI_ACCESS;
     if (trust.saved_dir_fd >= 0)
-        err = beneath_store(trust.saved_dir_fd, trust.saved_dir_fd, name, list->body, &id);
+        err = beneath_write_atomic(trust.saved_dir_fd, trust.saved_dir_fd, name, list->body, &id);
     if (err != DI_OK && err != DI_IN_USE)
         log_write(LOG_WARN,
                   "cannot save the signed list in the state directory (%s), so the next run will "

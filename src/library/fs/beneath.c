@@ -169,7 +169,7 @@ static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
  * file systems give all files the same owner and mode, so the directory's owner and writers are
  * also accepted: they could replace the file anyway.
  */
-static bool is_only_ours(int dir_fd, const struct stat *st)
+static bool is_exclusively_owned(int dir_fd, const struct stat *st)
 {
     const mode_t others = S_IWGRP | S_IWOTH;
     struct stat dir;
@@ -183,7 +183,7 @@ static bool is_only_ours(int dir_fd, const struct stat *st)
 }
 
 /* Converts the errno of a failed open. DI_INVALID: the path is a link, a link loop or a socket. */
-static enum di_err open_error(void)
+static enum di_err open_errno_to_err(void)
 {
     return errno == ELOOP || errno == ENXIO ? DI_INVALID : di_err_from_errno(errno);
 }
@@ -207,7 +207,7 @@ static enum di_err open_regular(int dir_fd, const char *name, int flags, int *ou
     const bool writes = (flags & O_ACCMODE) == O_RDWR;
     int fd = open_beneath(dir_fd, name, flags | OPEN_FLAGS, (flags & O_CREAT) != 0 ? 0666 : 0);
     if (fd < 0)
-        return open_error();
+        return open_errno_to_err();
     struct stat st;
     enum di_err err = writes ? lock_fd(fd) : DI_OK;
     if (err == DI_OK && fstat(fd, &st) != 0)
@@ -216,7 +216,7 @@ static enum di_err open_regular(int dir_fd, const char *name, int flags, int *ou
         err = DI_INVALID;
     else if (err == DI_OK && writes && st.st_nlink == 0)
         err = DI_NOT_FOUND;
-    else if (err == DI_OK && writes && (flags & O_CREAT) == 0 && !is_only_ours(dir_fd, &st))
+    else if (err == DI_OK && writes && (flags & O_CREAT) == 0 && !is_exclusively_owned(dir_fd, &st))
         err = DI_ACCESS;
     if (err != DI_OK) {
         (void)close(fd);
@@ -271,7 +271,7 @@ static enum di_err lock_file(int dir_fd, const char *name, int *fd)
     return *fd < 0 ? di_err_from_errno(errno) : lock_fd(*fd);
 }
 
-enum di_err beneath_delete_unlocked(int dir_fd, const char *name)
+enum di_err beneath_delete_unless_locked(int dir_fd, const char *name)
 {
     int fd = -1;
     enum di_err err = beneath_open(dir_fd, name, &fd, NULL);
@@ -282,7 +282,7 @@ enum di_err beneath_delete_unlocked(int dir_fd, const char *name)
     }
     if (may_delete)
         err = unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    close_if_open(fd); /* releases the lock that stopped others from resuming the file */
+    close_if_open(fd); /* releases the lock, which kept others from resuming the download */
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
 
@@ -330,7 +330,7 @@ static bool can_read(int dir_fd, const char *path, const struct stat *st)
     return faccessat(dir_fd, path, R_OK, 0) == 0 || errno != EACCES;
 }
 
-enum di_err linked_stat(int dir_fd, const char *path, struct file_id *id, bool *is_link)
+enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link)
 {
     struct stat st;
     *is_link = false;
@@ -339,18 +339,18 @@ enum di_err linked_stat(int dir_fd, const char *path, struct file_id *id, bool *
     if (!S_ISREG(st.st_mode)) {
         *is_link = true;
         if (fstatat(dir_fd, path, &st, 0) != 0)
-            return open_error();
+            return open_errno_to_err();
     }
     enum di_err err = check_file_stat(&st, id);
     return err == DI_OK && !can_read(dir_fd, path, &st) ? DI_ACCESS : err;
 }
 
-static enum di_err open_target(int dir_fd, const char *path, int *out_fd, struct file_id *id)
+static enum di_err open_link_target(int dir_fd, const char *path, int *out_fd, struct file_id *id)
 {
     struct stat st;
     const int fd = system_open_regular(dir_fd, path, OPEN_FLAGS & ~O_NOFOLLOW);
     if (fd < 0)
-        return open_error();
+        return open_errno_to_err();
     enum di_err err = fstat(fd, &st) == 0 ? check_file_stat(&st, id) : di_err_from_errno(errno);
     if (err == DI_OK)
         *out_fd = fd;
@@ -359,10 +359,10 @@ static enum di_err open_target(int dir_fd, const char *path, int *out_fd, struct
     return err;
 }
 
-enum di_err linked_open(int dir_fd, const char *path, int *out_fd, struct file_id *id)
+enum di_err file_open_follow_links(int dir_fd, const char *path, int *out_fd, struct file_id *id)
 {
     enum di_err err = beneath_open(dir_fd, path, out_fd, id);
-    return err == DI_INVALID ? open_target(dir_fd, path, out_fd, id) : err;
+    return err == DI_INVALID ? open_link_target(dir_fd, path, out_fd, id) : err;
 }
 
 /* ---- whole files ----------------------------------------------------------------------------- */
@@ -395,8 +395,8 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
  * The lock on the temporary file excludes other processes. If this process is killed, the next one
  * reuses that file.
  */
-enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
-                          struct file_id *id)
+enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, struct slice bytes,
+                                 struct file_id *id)
 {
     char temp_name[NAME_MAX + 1];
     int fd = -1;

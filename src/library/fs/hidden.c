@@ -31,7 +31,7 @@ static enum di_err open_or_create_dir(int parent_fd, const char *name, int *out_
         (void)!fchown(fd, (uid_t)-1, parent.st_gid); /* fails if we are not in the parent's group */
         (void)fchmod(fd, (parent.st_mode & 07777) | S_IRWXU);
         /*
-         * Set the owner last: without CAP_FOWNER, root can only set the mode of its own directory.
+         * Change the owner last: without CAP_FOWNER, root can only chmod a directory that it owns.
          */
         if (geteuid() == 0)
             (void)!fchown(fd, parent.st_uid, (gid_t)-1);
@@ -44,7 +44,7 @@ static enum di_err open_or_create_dir(int parent_fd, const char *name, int *out_
     return err;
 }
 
-enum di_err hidden_open(int dir_fd, int *out_fd)
+enum di_err hidden_dir_open(int dir_fd, int *out_fd)
 {
     return open_or_create_dir(dir_fd, HIDDEN_DIR, out_fd);
 }
@@ -52,7 +52,7 @@ enum di_err hidden_open(int dir_fd, int *out_fd)
 static enum di_err open_hidden_subdir(int dir_fd, const char *name, int *out_fd)
 {
     int hidden_fd = -1;
-    enum di_err err = hidden_open(dir_fd, &hidden_fd);
+    enum di_err err = hidden_dir_open(dir_fd, &hidden_fd);
     if (err != DI_OK)
         return err;
     err = open_or_create_dir(hidden_fd, name, out_fd);
@@ -60,12 +60,12 @@ static enum di_err open_hidden_subdir(int dir_fd, const char *name, int *out_fd)
     return err;
 }
 
-enum di_err hidden_open_incoming(int dir_fd, int *out_fd)
+enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd)
 {
     return open_hidden_subdir(dir_fd, "incoming", out_fd);
 }
 
-void hidden_mark_compared(int dir_fd, const char *name)
+void hidden_dir_mark_compared(int dir_fd, const char *name)
 {
     int subdir_fd = -1;
     if (open_hidden_subdir(dir_fd, "compared", &subdir_fd) != DI_OK)
@@ -75,7 +75,7 @@ void hidden_mark_compared(int dir_fd, const char *name)
     (void)close(subdir_fd);
 }
 
-bool hidden_was_compared(int dir_fd, const char *name)
+bool hidden_dir_was_compared(int dir_fd, const char *name)
 {
     char path[2 * HIDDEN_PATH_SIZE];
     (void)snprintf(path, sizeof path, HIDDEN_DIR "/compared/%s", name);
@@ -170,7 +170,7 @@ static bool have_same_bytes(int a_fd, int b_fd)
     return true;
 }
 
-static bool is_copy(int dir_fd, const char *a, const char *b)
+static bool are_files_identical(int dir_fd, const char *a, const char *b)
 {
     int a_fd = -1, b_fd = -1;
     const bool is_same = beneath_open(dir_fd, a, &a_fd, NULL) == DI_OK &&
@@ -190,7 +190,7 @@ static enum di_err replace_file(int dir_fd, const char *from, const char *name, 
     if (!exists && errno != ENOENT)
         return di_err_from_errno(errno);
     /* Two users may download the same document at the same time. */
-    const bool is_same = exists && is_copy(dir_fd, from, name);
+    const bool is_same = exists && are_files_identical(dir_fd, from, name);
     if (exists && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
         struct file_id old;
         file_id_from_stat(&st, &old);
@@ -202,25 +202,26 @@ static enum di_err replace_file(int dir_fd, const char *from, const char *name, 
     if (renameat(dir_fd, from, dir_fd, name) == 0)
         return DI_OK;
     const int errnum = errno;
-    /* The sticky bit protects the other user's file. */
-    if (errnum == EPERM && is_copy(dir_fd, from, name) && unlinkat(dir_fd, from, 0) == 0)
+    /* A sticky directory forbids replacing another user's file; succeed if it is identical. */
+    if (errnum == EPERM && are_files_identical(dir_fd, from, name) &&
+        unlinkat(dir_fd, from, 0) == 0)
         return DI_OK;
     return di_err_from_errno(errnum);
 }
 
-enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
-                           char backup[HIDDEN_PATH_SIZE])
+enum di_err hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,
+                                           char backup[HIDDEN_PATH_SIZE])
 {
     return replace_file(dir_fd, from, name, false, backup);
 }
 
-enum di_err hidden_replace_edition(int dir_fd, const char *from, const char *name,
-                                   char backup[HIDDEN_PATH_SIZE])
+enum di_err hidden_dir_replace_edition(int dir_fd, const char *from, const char *name,
+                                       char backup[HIDDEN_PATH_SIZE])
 {
     return replace_file(dir_fd, from, name, true, backup);
 }
 
-enum di_err hidden_retire_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
+enum di_err hidden_dir_archive_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
 {
     char path[HIDDEN_PATH_SIZE];
     (void)snprintf(path, sizeof path, HIDDEN_DIR "/%s", name);

@@ -225,7 +225,7 @@ static void cache_bytes(struct doc_table *t, struct library_file *f)
 static enum di_err open_file(struct library *lib, const struct doc *d, int *fd, struct file_id *id)
 {
     char name[NAME_PLAIN_SIZE];
-    enum di_err err = linked_open(lib->dir_fd, d->name, fd, id);
+    enum di_err err = file_open_follow_links(lib->dir_fd, d->name, fd, id);
     if (err == DI_NOT_FOUND && d->has_hidden_name) {
         name_format_plain(d->pub.rfc, d->pub.format, name);
         err = beneath_open(lib->dir_fd, name, fd, id);

@@ -118,7 +118,7 @@ enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_f
                       enum arrival arrival, struct hash_result *out)
 {
     int fd = -1;
-    enum di_err err = is_link ? linked_open(dir_fd, name, &fd, &out->id)
+    enum di_err err = is_link ? file_open_follow_links(dir_fd, name, &fd, &out->id)
                               : beneath_open(dir_fd, name, &fd, &out->id);
     if (err != DI_OK)
         return err;
@@ -136,7 +136,7 @@ const char *hash_why_not_text(int dir_fd, const char *name)
     int fd = -1;
     struct file_id id;
     size_t len = 0;
-    enum di_err err = linked_open(dir_fd, name, &fd, &id);
+    enum di_err err = file_open_follow_links(dir_fd, name, &fd, &id);
     if (err != DI_OK)
         return NULL;
     do {
@@ -154,7 +154,7 @@ bool hash_looks_like_text(int dir_fd, const char *name)
     int fd = -1;
     struct file_id id;
     size_t len = 0;
-    if (linked_open(dir_fd, name, &fd, &id) != DI_OK)
+    if (file_open_follow_links(dir_fd, name, &fd, &id) != DI_OK)
         return false;
     enum di_err err = file_read(fd, 0, block, sizeof block, &len);
     content_check_add(&seen, (struct slice){block, len});

@@ -37,7 +37,7 @@ void leftovers_fini(struct leftovers *l)
 /* Forgets the part and deletes its file, unless a download has locked the file again. */
 static void delete_locked(struct leftovers *l, struct leftover *o)
 {
-    (void)beneath_delete_unlocked(l->dir_fd, o->name);
+    (void)beneath_delete_unless_locked(l->dir_fd, o->name);
     forget_locked(l, o);
 }
 

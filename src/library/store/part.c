@@ -30,7 +30,7 @@ static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_
         err = beneath_open_write(dir_fd, name, fd, id);
         if (err != DI_INVALID && err != DI_ACCESS)
             continue;
-        enum di_err cleared = beneath_delete_unlocked(dir_fd, name);
+        enum di_err cleared = beneath_delete_unless_locked(dir_fd, name);
         if (cleared == DI_OK)
             err = DI_NOT_FOUND;
         else if (cleared == DI_IN_USE)

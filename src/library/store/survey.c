@@ -36,7 +36,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
     struct file_id id;
     const char *from_windows = NULL;
     int fd = -1;
-    enum di_err err = linked_open(dir_fd, s->path, &fd, &id);
+    enum di_err err = file_open_follow_links(dir_fd, s->path, &fd, &id);
     if (err != DI_OK)
         return err;
     sha256_start(&hash);

@@ -42,7 +42,7 @@ static enum di_err load_file(int dir_fd, const char *path, struct loaded_file *o
 {
     int fd = -1;
     size_t len = 0;
-    enum di_err err = linked_open(dir_fd, path, &fd, &out->id);
+    enum di_err err = file_open_follow_links(dir_fd, path, &fd, &out->id);
     if (err != DI_OK)
         return err;
     if (out->id.size_bytes > BENEATH_FILE_MAX)
@@ -302,13 +302,13 @@ static const char *marker_name(const struct update *u, const struct sha256 *text
 void update_mark_compared(const struct update *u, const struct sha256 *text)
 {
     char name[SHA256_HEX_SIZE];
-    hidden_mark_compared(u->library_fd, marker_name(u, text, name));
+    hidden_dir_mark_compared(u->library_fd, marker_name(u, text, name));
 }
 
 bool update_was_compared(const struct update *u, const struct sha256 *text)
 {
     char name[SHA256_HEX_SIZE];
-    return hidden_was_compared(u->library_fd, marker_name(u, text, name));
+    return hidden_dir_was_compared(u->library_fd, marker_name(u, text, name));
 }
 
 static bool is_directory(int dir_fd, const char *name)
@@ -432,12 +432,12 @@ static enum di_err install_item(const struct update *u, struct update_item *item
     char from[HIDDEN_PATH_SIZE];
     (void)snprintf(from, sizeof from, HIDDEN_INCOMING "/%.40s", path_in_incoming(u, item));
     if (item_is_text(item))
-        return hidden_replace(u->library_fd, from, item->name, item->backup_path);
+        return hidden_dir_replace_with_backup(u->library_fd, from, item->name, item->backup_path);
     const enum di_err err =
-        hidden_replace_edition(u->library_fd, from, item->name, item->backup_path);
+        hidden_dir_replace_edition(u->library_fd, from, item->name, item->backup_path);
     if (err != DI_OK || !item->overrides_peer_edition)
         return err;
-    return hidden_retire_edition(u->library_fd, item->name, item->backup_path);
+    return hidden_dir_archive_edition(u->library_fd, item->name, item->backup_path);
 }
 
 static enum di_err install_staged(struct update *u)

@@ -126,7 +126,7 @@ static enum di_err open_directories(struct update *u)
         return update_fail(u, di_err_from_errno(errno), "cannot open the directory", library,
                            strerror(errno), "");
     (void)snprintf(u->incoming, sizeof u->incoming, "%s/" HIDDEN_INCOMING, u->library);
-    err = hidden_open_incoming(u->library_fd, &u->incoming_fd);
+    err = hidden_dir_open_incoming(u->library_fd, &u->incoming_fd);
     if (err != DI_OK)
         return update_fail(u, err, "cannot write to the directory", library, NULL, "");
     if (flock(u->incoming_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)

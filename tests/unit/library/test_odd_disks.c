@@ -279,9 +279,9 @@ DISK_TEST(a_file_is_deleted_where_only_writers_can_lock)
     int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int owner = openat(dir_fd, "part", O_RDWR | O_CLOEXEC);
     assert_int_equal(flock(owner, LOCK_EX), 0);
-    assert_int_equal(beneath_delete_unlocked(dir_fd, "part"), DI_IN_USE);
+    assert_int_equal(beneath_delete_unless_locked(dir_fd, "part"), DI_IN_USE);
     assert_int_equal(close(owner), 0);
-    assert_int_equal(beneath_delete_unlocked(dir_fd, "part"), DI_OK);
+    assert_int_equal(beneath_delete_unless_locked(dir_fd, "part"), DI_OK);
     assert_false(help_exists(dir, "part"));
     assert_int_equal(close(dir_fd), 0);
 }

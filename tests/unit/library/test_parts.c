@@ -266,11 +266,11 @@ PART_TEST(without_a_descriptor_no_part_is_deleted)
     none = before;
     none.rlim_cur = 0;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    enum di_err err = beneath_delete_unlocked(dir_fd, name);
+    enum di_err err = beneath_delete_unless_locked(dir_fd, name);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     assert_int_equal(err, DI_LIMIT);
     assert_true(help_exists(dir, name));
-    assert_int_equal(beneath_delete_unlocked(dir_fd, name), DI_OK);
+    assert_int_equal(beneath_delete_unless_locked(dir_fd, name), DI_OK);
     assert_false(help_exists(dir, name));
     (void)close(dir_fd);
 }

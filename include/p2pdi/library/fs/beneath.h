@@ -25,10 +25,7 @@ struct file_id {
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b);
 void file_id_from_stat(const struct stat *st, struct file_id *out);
-/*
- * Is the open file `fd` the same file as the one that `now` describes? `opened` is fd's earlier
- * state.
- */
+/* Do `fd` and `now` refer to the same file? `opened` is the state of `fd` when it was opened. */
 bool file_is_same(int fd, const struct file_id *opened, const struct file_id *now);
 /*
  * Waits until any further write would change the file's timestamps. Call it between getting the id
@@ -90,13 +87,13 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
  * Writes a file in the directory work_fd, syncs it, and renames it to `name` in dir_fd, replacing
  * any existing file. Sets *id to its final state. DI_IN_USE: another process is doing the same.
  */
-enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
-                          struct file_id *id) DI_MUST_CHECK;
+enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, struct slice bytes,
+                                 struct file_id *id) DI_MUST_CHECK;
 /*
  * Unlinks `name`, whatever its type. Returns DI_IN_USE instead if it is a locked file (flock). If
  * that cannot be determined, e.g. when out of descriptors, the file is not deleted.
  */
-enum di_err beneath_delete_unlocked(int dir_fd, const char *name);
+enum di_err beneath_delete_unless_locked(int dir_fd, const char *name);
 
 /*
  * Like beneath_stat, but follows links. Sets *is_link if it did; the file may then be anywhere.
@@ -107,10 +104,10 @@ enum di_err beneath_delete_unlocked(int dir_fd, const char *name);
  * a regular file whose own heading identifies it as that RFC. listing.c checks the heading. The
  * file is then served only while it is the one that was checked (doc_table.c).
  */
-enum di_err linked_stat(int dir_fd, const char *path, struct file_id *id, bool *is_link)
+enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link)
     DI_MUST_CHECK;
 /* Like beneath_open, but follows links. Never opens a device, a FIFO or another special file. */
-enum di_err linked_open(int dir_fd, const char *path, int *out_fd, struct file_id *id)
+enum di_err file_open_follow_links(int dir_fd, const char *path, int *out_fd, struct file_id *id)
     DI_MUST_CHECK;
 
 #endif

@@ -18,16 +18,17 @@
  * Opens the hidden directory of the library dir_fd, creating it if necessary. Anyone who may write
  * to the library may write to it. Fails if it is a link.
  */
-enum di_err hidden_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
-/* Like hidden_open, but for HIDDEN_INCOMING. */
-enum di_err hidden_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
+enum di_err hidden_dir_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
+/* Like hidden_dir_open, but for HIDDEN_INCOMING. */
+enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
 
 /*
- * Records that an update has compared a text with its source, by creating an empty file `name` in
- * the subdirectory "compared". If that fails, the next update merely downloads the text again.
+ * Records that an update has compared an RFC with its upstream copy, by creating an empty file
+ * `name` in the subdirectory "compared". If that fails, the next update merely downloads the RFC
+ * again.
  */
-void hidden_mark_compared(int dir_fd, const char *name);
-bool hidden_was_compared(int dir_fd, const char *name);
+void hidden_dir_mark_compared(int dir_fd, const char *name);
+bool hidden_dir_was_compared(int dir_fd, const char *name);
 
 /*
  * Renames the file `from` to `name`. Both are relative to the library dir_fd; `name` must be short
@@ -37,19 +38,19 @@ bool hidden_was_compared(int dir_fd, const char *name);
  * under one of its two names. The caller syncs `from` beforehand, and the library's directory
  * afterwards.
  */
-enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
-                           char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+enum di_err hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,
+                                           char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
 /*
- * Like hidden_replace, for a file that often gets new editions. Deletes all of its backups except
+ * Like hidden_dir_replace_with_backup, for a file that often gets new editions. Deletes all of its backups except
  * the first and the last three.
  */
-enum di_err hidden_replace_edition(int dir_fd, const char *from, const char *name,
-                                   char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+enum di_err hidden_dir_replace_edition(int dir_fd, const char *from, const char *name,
+                                       char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
 /*
- * Moves the file `name` from HIDDEN_DIR to the backups, pruning them as hidden_replace_edition
+ * Moves the file `name` from HIDDEN_DIR to the backups, pruning them as hidden_dir_replace_edition
  * does.
  */
-enum di_err hidden_retire_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
+enum di_err hidden_dir_archive_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
     DI_MUST_CHECK;
 
 #endif
