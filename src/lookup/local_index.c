@@ -67,7 +67,7 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     static const struct library_events events = {
         .added = on_added, .removed = record_rfc, .scanned = on_scanned};
     char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
-    const struct library_config cfg = {.dir = l->context.library_dir, .state = state};
+    const struct library_config cfg = {.dir = l->context.library_dir, .state_dir = state};
     struct library *lib = NULL;
     struct scan s = {0};
 

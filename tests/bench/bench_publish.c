@@ -144,7 +144,7 @@ static double publish_all(const char *dir, unsigned threads)
     (void)snprintf(state, sizeof state, "%s/state", dir);
     if (mkdir(state, 0700) != 0)
         die(state, DI_IO);
-    struct library_config cfg = {.dir = lib_dir, .state = state, .is_writable = true};
+    struct library_config cfg = {.dir = lib_dir, .state_dir = state, .is_writable = true};
     enum di_err err = library_open(&cfg, &events, NULL, &lib, why);
     if (err != DI_OK)
         die(why, err);

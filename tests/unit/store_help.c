@@ -142,7 +142,7 @@ void help_library_open(struct help_library *h, const char *dir, const char *stat
     (void)snprintf(h->state, sizeof h->state, "%s", state);
     lock_init(&h->lock);
     cond_init(&h->cond);
-    struct library_config cfg = {.dir = h->dir, .state = h->state, .is_writable = true};
+    struct library_config cfg = {.dir = h->dir, .state_dir = h->state, .is_writable = true};
     enum di_err err = library_open(&cfg, &events, h, &h->lib, why);
     if (err != DI_OK)
         fail_msg("library_open: %s", why);

@@ -107,9 +107,9 @@ struct unsigned_files {
 static bool record_if_unsigned(void *arg, const struct survey_entry *f)
 {
     struct unsigned_files *u = arg;
-    const struct sha256 *listed = sums_find(u->list, f->file);
+    const struct sha256 *listed = sums_find(u->list, f->file_number);
     const bool can_be_signed =
-        f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->problem == NULL);
+        f->err == DI_OK && (f->file_number < SUMS_COMPANION(0) || f->problem == NULL);
     const bool is_unsigned = can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256));
     char name[SUMS_NAME_SIZE];
 
@@ -118,7 +118,7 @@ static bool record_if_unsigned(void *arg, const struct survey_entry *f)
     if (is_unsigned && u->count <= LISTED_NAMES_MAX) {
         const size_t len = strlen(u->names);
 
-        sums_format_name(f->file, name);
+        sums_format_name(f->file_number, name);
         snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
     }
     return signals_exit_code() == 0;

@@ -36,9 +36,9 @@ void unusable_files_report(struct events *e, const char *dir)
 
     if (err != DI_OK && err != DI_NOT_FOUND)
         events_info(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
-    if (err != DI_OK || offer.texts > 0)
+    if (err != DI_OK || offer.text_count > 0)
         return;
-    if (offer.documents > 0 && !library_is_updating(dir))
+    if (offer.document_count > 0 && !library_is_updating(dir))
         events_info(e,
                     "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
                     "such as rfc8609.txt; run `p2pdi update`%s to download them",

@@ -53,7 +53,7 @@ static enum di_err check_for_rfcs(const char *library)
     if (dir != NULL)
         (void)closedir(dir);
     /* The quick check above usually saves a full listing, which takes as long as ten searches. */
-    return has_rfc ? DI_OK : library_find_text(library, EXPERIMENT_RFC_FIRST);
+    return has_rfc ? DI_OK : library_find_text_below(library, EXPERIMENT_RFC_FIRST);
 }
 
 bool user_library_has_rfcs(const char *library)

@@ -104,14 +104,14 @@ bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, st
             continue;
         if (sha256_equal(&row->sha256, &text->sha256)) {
             if (c->peer.is_running)
-                out->offers_of_new++;
+                out->new_offer_count++;
         } else if (c->peer.is_secondary) {
-            correct_row(c, row, &text->sha256); /* that hash is never offered */
+            correct_row(c, row, &text->sha256); /* a secondary peer never offers its cached hash */
         } else {
             has_rotted = true;
-            out->cached = row->sha256;
+            out->cached_sha256 = row->sha256;
             if (c->peer.is_running)
-                out->offers_of_cached++;
+                out->cached_offer_count++;
         }
     }
     return has_rotted;

@@ -12,8 +12,8 @@ struct doc *doc_new(const char *name, const struct doc_name *parsed, const struc
     struct doc *d = calloc(1, sizeof *d + title_size + name_size);
     if (d == NULL)
         return NULL;
-    memcpy(d->text, title, title_size);
-    memcpy(d->text + title_size, name, name_size);
+    memcpy(d->strings, title, title_size);
+    memcpy(d->strings + title_size, name, name_size);
     d->pub = (struct library_doc){
         .rfc = parsed->rfc,
         .format = (uint8_t)parsed->format,
@@ -21,13 +21,13 @@ struct doc *doc_new(const char *name, const struct doc_name *parsed, const struc
         .sha256 = h->sha256,
         .mtime_s = h->id.mtime_ns / INT64_C(1000000000),
         .has_rotted = h->has_rotted,
-        .title = d->text,
+        .title = d->strings,
     };
     d->refs = 1;
     d->key = doc_key(parsed->rfc, parsed->format);
     d->rank = parsed->rank;
     d->id = h->id;
-    d->name = d->text + title_size;
+    d->name = d->strings + title_size;
     return d;
 }
 
@@ -48,7 +48,7 @@ void library_doc_unref(const struct library_doc *doc)
 {
     if (doc == NULL)
         return;
-    struct doc *d = doc_of(doc);
+    struct doc *d = doc_from_public(doc);
     if (atomic_fetch_sub_explicit(&d->refs, 1, memory_order_acq_rel) == 1)
         free(d);
 }

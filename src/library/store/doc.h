@@ -14,7 +14,7 @@ struct library_file;
 
 /* Immutable except where noted; freed when the last reference is dropped. */
 struct doc {
-    struct library_doc pub; /* the public part; must be first, for the cast in doc_of */
+    struct library_doc pub; /* the public part; must be first, for the cast in doc_from_public */
     atomic_uint refs;
     _Atomic(const char *) mime; /* NULL until library_doc_mime has read the text */
     uint32_t key;               /* key in the table of documents, from doc_key */
@@ -25,7 +25,7 @@ struct doc {
         has_hidden_name; /* the document is being published, and still has its part's hidden name */
 
     /* used only by the library's thread */
-    uint32_t last_scan; /* the number of the last scan that found the file */
+    uint32_t last_scan_number; /* the number of the last scan that found the file */
     /* We published the file, and the inotify event for our own close is still pending. */
     bool expects_close_event;
 
@@ -34,7 +34,7 @@ struct doc {
     struct library_file *file; /* the cached open file; NULL unless listed */
     UT_hash_handle hh;
 
-    char text[]; /* title NUL name NUL */
+    char strings[]; /* title NUL name NUL */
 };
 
 static inline uint32_t doc_key(uint32_t rfc, enum library_format f)
@@ -44,7 +44,7 @@ static inline uint32_t doc_key(uint32_t rfc, enum library_format f)
 _Static_assert(LIBRARY_FORMATS <= 4 && RFC_NUMBER_MAX < UINT32_MAX >> 2,
                "doc_key is too small for the RFC number and format");
 
-static inline struct doc *doc_of(const struct library_doc *shown)
+static inline struct doc *doc_from_public(const struct library_doc *shown)
 {
     union {
         const struct library_doc *shown;

@@ -53,7 +53,7 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
 
 /* ---- notifications --------------------------------------------------------------------------- */
 
-/* A text that differs from the signed list stays in the table, since another list may name it. */
+/* A text that differs from the signed list is hidden but kept, since a later list may allow it. */
 static bool is_withheld(const struct library_doc *doc)
 {
     return doc->format == LIBRARY_TXT && trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
@@ -70,7 +70,7 @@ static void notify_doc(struct library *lib, const struct doc *d)
 }
 
 /* Returns the document that the index lists for an RFC: the first available format, or NULL. */
-static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
+static const struct doc *find_preferred_format(struct library *lib, uint32_t rfc)
 {
     const struct doc *d = NULL;
     for (int f = 0; f < LIBRARY_FORMATS && d == NULL; f++)
@@ -86,14 +86,14 @@ static void notify_put(struct library *lib, const struct doc *old, const struct 
 {
     bool is_known = old != NULL && sha256_equal(&old->pub.sha256, &d->pub.sha256) &&
                     strcmp(old->pub.title, d->pub.title) == 0;
-    if (!is_known && (d->pub.format == LIBRARY_TXT || find_indexed(lib, d->pub.rfc) == d))
+    if (!is_known && (d->pub.format == LIBRARY_TXT || find_preferred_format(lib, d->pub.rfc) == d))
         notify_doc(lib, d);
 }
 
 /* Reports a removed document, or the other format that takes its place in the index. */
 static void notify_removed(struct library *lib, const struct doc *gone)
 {
-    const struct doc *d = find_indexed(lib, gone->pub.rfc);
+    const struct doc *d = find_preferred_format(lib, gone->pub.rfc);
     if (d == NULL)
         lib->events.removed(lib->arg, gone->pub.rfc);
     else if (d->pub.format > gone->pub.format)
@@ -120,7 +120,7 @@ void doc_table_put(struct library *lib, struct doc *d)
         file = unlist_locked(t, old);
     HASH_ADD(hh, t->docs, key, sizeof d->key, d);
     d->is_listed = hash_was_added(d);
-    d->last_scan = lib->scan_count;
+    d->last_scan_number = lib->scan_count;
     lock_release(&t->lock);
 
     /* On a file system that hides writers, the content can change while the times do not. */
@@ -214,7 +214,7 @@ static void cache_bytes(struct doc_table *t, struct library_file *f)
         lock_acquire(&t->lock);
         if (file_cache_wants_bytes_locked(&t->files, f)) {
             f->bytes = bytes;
-            t->files.bytes += size;
+            t->files.memory_bytes += size;
             bytes = NULL;
         }
         lock_release(&t->lock);
@@ -247,7 +247,7 @@ enum di_err library_read(struct library *lib, const struct library_doc *doc, cha
     size_t got = 0;
     int fd = -1;
     *text = malloc((size_t)doc->size_bytes + 1);
-    enum di_err err = *text == NULL ? DI_NOMEM : open_file(lib, doc_of(doc), &fd, &id);
+    enum di_err err = *text == NULL ? DI_NOMEM : open_file(lib, doc_from_public(doc), &fd, &id);
     if (err != DI_OK)
         return err;
     err = file_read(fd, 0, *text, (size_t)doc->size_bytes, &got);
@@ -272,7 +272,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
                               struct library_file **out)
 {
     struct doc_table *t = &lib->table;
-    struct doc *d = doc_of(doc);
+    struct doc *d = doc_from_public(doc);
     lock_acquire(&t->lock);
     bool listed = d->is_listed;
     struct library_file *f = file_cache_get_locked(&t->files, d);
@@ -314,7 +314,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         library_file_release(f);
         return DI_IN_USE;
     }
-    /* Cache only local files: others count against the limit of another program or machine. */
+    /* Keep only local files open: remote ones use up descriptors of another program or machine. */
     const bool is_local = disk_kind(fd, NULL) < DISK_FOREIGN;
     struct library_file *gone = NULL;
     lock_acquire(&t->lock);

@@ -20,7 +20,7 @@
 #define BLOCK_BYTES ((size_t)64 << 10) /* most documents are shorter */
 /* How long a file must be unchanged if the system does not show its writers. */
 #define QUIET_S 10
-/* On systems without inotify; with the 5 s between scans, the delay stays below 10 s. */
+/* QUIET_S for systems without inotify. With a scan every 5 s, a file is listed within 10 s. */
 #define QUIET_UNWATCHED_S 4
 #define QUIET_IF_TRUNCATED_S 60
 
@@ -94,15 +94,15 @@ static bool seems_truncated(int fd, const struct file_id *id, enum library_forma
 
 /*
  * Is the file still being written? The system reports this only for our own files on local disks.
- * Other files must have been unchanged for a while, except those that existed at startup and do not
- * look truncated.
+ * Any other file counts as complete once it has been unchanged for a while, or if it existed at
+ * startup and does not look truncated.
  */
 static bool is_being_written(int fd, const struct file_id *id, enum library_format format,
-                             enum arrival arrival)
+                             enum file_arrival arrival)
 {
     enum file_writers writers = file_find_writers(fd);
     if (writers == FILE_HAS_WRITER) {
-        clock_retry_sleep(); /* inotify announces the end of writing a moment before the file is closed */
+        clock_retry_sleep(); /* inotify reports the close slightly before it takes effect */
         writers = file_find_writers(fd);
     }
     if (writers != FILE_WRITERS_UNKNOWN || arrival == ARRIVED_COMPLETE)
@@ -115,16 +115,17 @@ static bool is_being_written(int fd, const struct file_id *id, enum library_form
 }
 
 enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                      enum arrival arrival, struct hash_result *out)
+                      enum file_arrival file_arrival, struct hash_result *out)
 {
     int fd = -1;
     enum di_err err = is_link ? file_open_follow_links(dir_fd, name, &fd, &out->id)
                               : beneath_open(dir_fd, name, &fd, &out->id);
     if (err != DI_OK)
         return err;
-    /* A write that begins after this check makes the file differ from out->id, which is noticed. */
-    err = is_being_written(fd, &out->id, format, arrival) ? DI_IN_USE
-                                                          : hash_open_file(name, fd, format, out);
+    /* A write that starts after this check is detected later, by comparing with out->id. */
+    err = is_being_written(fd, &out->id, format, file_arrival)
+              ? DI_IN_USE
+              : hash_open_file(name, fd, format, out);
     (void)close(fd);
     return err == DI_OK && out->why_not_text != NULL ? DI_MISMATCH : err;
 }
@@ -158,7 +159,7 @@ bool hash_looks_like_text(int dir_fd, const char *name)
         return false;
     enum di_err err = file_read(fd, 0, block, sizeof block, &len);
     content_check_add(&seen, (struct slice){block, len});
-    if (err == DI_OK && id.size_bytes > len) { /* a crash leaves its zeros at the end */
+    if (err == DI_OK && id.size_bytes > len) { /* also check the end, where a crash leaves zeros */
         const uint64_t at = id.size_bytes > 2 * len ? id.size_bytes - len : len;
         err = file_read(fd, at, block, sizeof block, &len);
         content_check_add(&seen, (struct slice){block, len});

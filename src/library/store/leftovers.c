@@ -21,7 +21,7 @@ static void forget_locked(struct leftovers *l, struct leftover *o)
 {
     lock_assert_held(&l->lock);
     DL_DELETE(l->list, o);
-    l->bytes -= o->bytes;
+    l->total_bytes -= o->size_bytes;
     free(o);
 }
 
@@ -73,21 +73,21 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
     struct leftover *o = calloc(1, sizeof *o);
     if (o == NULL)
         return; /* the scan at the next start finds the part */
-    *o = (struct leftover){.rfc = rfc, .bytes = bytes};
+    *o = (struct leftover){.rfc = rfc, .size_bytes = bytes};
     (void)snprintf(o->name, sizeof o->name, "%s", name);
     lock_acquire(&l->lock);
     struct leftover *before = find_locked(l, name);
     if (before != NULL)
         forget_locked(l, before);
     DL_APPEND(l->list, o);
-    l->bytes += bytes;
+    l->total_bytes += bytes;
     trim_rfc_parts_locked(l, rfc, PARTS_PER_RFC);
-    while (l->bytes > BYTES_MAX && l->list->next != NULL)
+    while (l->total_bytes > BYTES_MAX && l->list->next != NULL)
         delete_locked(l, l->list);
     lock_release(&l->lock);
 }
 
-void leftovers_remove(struct leftovers *l, const char *name)
+void leftovers_untrack(struct leftovers *l, const char *name)
 {
     lock_acquire(&l->lock);
     struct leftover *o = find_locked(l, name);
@@ -96,7 +96,7 @@ void leftovers_remove(struct leftovers *l, const char *name)
     lock_release(&l->lock);
 }
 
-void leftovers_drop(struct leftovers *l, uint32_t rfc)
+void leftovers_delete_rfc(struct leftovers *l, uint32_t rfc)
 {
     lock_acquire(&l->lock);
     trim_rfc_parts_locked(l, rfc, 0);

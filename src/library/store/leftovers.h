@@ -13,7 +13,7 @@
 struct leftover {
     char name[NAME_PART_SIZE];
     uint32_t rfc;
-    uint64_t bytes;
+    uint64_t size_bytes;
     struct leftover *prev, *next;
 };
 
@@ -21,7 +21,7 @@ struct leftovers {
     int dir_fd;
     struct lock lock;
     struct leftover *list; /* guarded by lock, the oldest first */
-    uint64_t bytes;        /* guarded by lock: total size of the listed parts */
+    uint64_t total_bytes;  /* guarded by lock: total size of the listed parts */
 };
 
 void leftovers_init(struct leftovers *l, int dir_fd);
@@ -32,8 +32,8 @@ void leftovers_fini(struct leftovers *l);
  */
 void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t bytes);
 /* Removes the part from the list, because a download is resuming it. */
-void leftovers_remove(struct leftovers *l, const char *name);
+void leftovers_untrack(struct leftovers *l, const char *name);
 /* Deletes all parts of an RFC that is now in the library. */
-void leftovers_drop(struct leftovers *l, uint32_t rfc);
+void leftovers_delete_rfc(struct leftovers *l, uint32_t rfc);
 
 #endif

@@ -170,8 +170,8 @@ static struct slice base_name(const char *path)
 }
 
 /*
- * Returns the name from the RFC's number on. "4048_RFC_1888_Is_Obsolete" is RFC 4048 with its
- * title, but "01_rfc8609" and "2024-05-01 RFC 8609 CCNx" begin with a counter and a date.
+ * Returns the rest of the name, starting at the RFC number. "4048_RFC_1888_Is_Obsolete" is RFC 4048
+ * with its title, but "01_rfc8609" and "2024-05-01 RFC 8609 CCNx" begin with a counter and a date.
  */
 static struct slice find_number(struct slice stem, bool *first)
 {
@@ -231,7 +231,7 @@ bool name_parse_document(const char *path, struct doc_name *out)
     return parse_plain(path, out) || parse_variant(path, out, &words);
 }
 
-struct slice name_words(const char *path)
+struct slice name_title_words(const char *path)
 {
     struct doc_name name;
     struct slice words = {NULL, 0};

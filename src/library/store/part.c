@@ -41,7 +41,7 @@ static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_
 
 void part_close(struct library_part *p)
 {
-    if (p->is_open && atomic_fetch_sub(&p->lib->open_parts, 1) == 1) {
+    if (p->is_open && atomic_fetch_sub(&p->lib->open_part_count, 1) == 1) {
         /* This was the last open part, so finished documents need not wait for a larger batch. */
         struct publisher *pub = &p->lib->publisher;
         lock_acquire(&pub->lock);
@@ -56,7 +56,7 @@ void part_close(struct library_part *p)
 enum di_err library_part_reset(struct library_part *p)
 {
     p->is_verified = false;
-    p->have_bytes = 0;
+    p->stored_bytes = 0;
     p->text.title[0] = '\0';
     p->content_check = (struct content_check){0};
     sha256_start(&p->hash);
@@ -64,30 +64,30 @@ enum di_err library_part_reset(struct library_part *p)
 }
 
 /* Counts and hashes the next bytes of the document, which are in the file already. */
-static void count_bytes(struct library_part *p, const char *bytes, size_t len)
+static void account_stored_bytes(struct library_part *p, const char *bytes, size_t len)
 {
-    if (p->have_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
+    if (p->stored_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
         (void)title_from_head((struct slice){bytes, len}, p->text.title);
-    p->have_bytes += len;
+    p->stored_bytes += len;
     content_check_add(&p->content_check, (struct slice){bytes, len});
     sha256_add(&p->hash, bytes, len);
 }
 
 enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
 {
-    if (p->have_bytes >= end) /* the usual case */
+    if (p->stored_bytes >= end) /* the usual case */
         return DI_OK;
     char *block = malloc(BLOCK_BYTES);
     enum di_err err = block == NULL ? DI_NOMEM : DI_OK;
-    while (p->have_bytes < end && err == DI_OK) {
+    while (p->stored_bytes < end && err == DI_OK) {
         size_t got = 0;
-        err = file_read(fd, p->have_bytes, block, BLOCK_BYTES, &got);
+        err = file_read(fd, p->stored_bytes, block, BLOCK_BYTES, &got);
         if (err == DI_OK && got == 0)
             err = DI_IO;
         else if (err == DI_OK && fd != p->fd)
             err = library_part_append(p, block, got);
         else if (err == DI_OK)
-            count_bytes(p, block, got);
+            account_stored_bytes(p, block, got);
     }
     free(block);
     return err;
@@ -100,7 +100,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
         return DI_INVALID;
     if (!lib->is_writable)
         return lib->why_unwritable != DI_OK ? lib->why_unwritable : DI_READ_ONLY;
-    if (lib->is_gone)
+    if (lib->is_dir_missing)
         return DI_NOT_FOUND;
     struct library_part *p = calloc(1, sizeof *p);
     if (p == NULL)
@@ -133,27 +133,27 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
         part_close(p);
         return err;
     }
-    if (p->have_bytes > 0)
-        leftovers_remove(&lib->leftovers, p->name);
+    if (p->stored_bytes > 0)
+        leftovers_untrack(&lib->leftovers, p->name);
     p->is_open = true;
-    (void)atomic_fetch_add(&lib->open_parts, 1);
+    (void)atomic_fetch_add(&lib->open_part_count, 1);
     *out = p;
-    *have = p->have_bytes;
+    *have = p->stored_bytes;
     return DI_OK;
 }
 
 enum di_err library_part_append(struct library_part *p, const void *bytes, size_t len)
 {
-    if (len > p->size_bytes - p->have_bytes)
+    if (len > p->size_bytes - p->stored_bytes)
         return DI_LIMIT;
-    enum di_err err = file_write(p->fd, p->have_bytes, bytes, len);
+    enum di_err err = file_write(p->fd, p->stored_bytes, bytes, len);
     if (err != DI_OK) {
-        /* The file must not hold bytes that were not hashed: the next owner would count them. */
-        if (ftruncate(p->fd, (off_t)p->have_bytes) != 0)
+        /* Remove bytes that were not hashed, or a resumed download would treat them as valid. */
+        if (ftruncate(p->fd, (off_t)p->stored_bytes) != 0)
             (void)unlinkat(p->lib->dir_fd, p->name, 0);
         return err;
     }
-    count_bytes(p, bytes, len);
+    account_stored_bytes(p, bytes, len);
     return DI_OK;
 }
 
@@ -162,7 +162,7 @@ enum di_err library_part_verify(struct library_part *p)
     struct sha256 digest;
     if (p->is_verified)
         return DI_OK;
-    if (p->have_bytes != p->size_bytes)
+    if (p->stored_bytes != p->size_bytes)
         return DI_MISMATCH;
     sha256_finish(&p->hash, &digest);
     p->is_verified = sha256_equal(&digest, &p->text.sha256);
@@ -183,17 +183,17 @@ enum di_err library_part_read(const struct library_part *p, void *out)
 
 void library_part_set_date(struct library_part *p, int64_t date_s)
 {
-    p->date_s = date_s;
+    p->mtime_s = date_s;
 }
 
 void library_part_keep(struct library_part *p)
 {
     if (p == NULL)
         return;
-    if (p->have_bytes == 0)
+    if (p->stored_bytes == 0)
         (void)unlinkat(p->lib->dir_fd, p->name, 0);
     else
-        leftovers_add(&p->lib->leftovers, p->name, p->rfc, p->have_bytes);
+        leftovers_add(&p->lib->leftovers, p->name, p->rfc, p->stored_bytes);
     part_close(p);
 }
 

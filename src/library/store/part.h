@@ -20,13 +20,13 @@ struct library_part {
      */
     struct hash_result text;
     uint64_t size_bytes; /* size of the whole document */
-    uint64_t have_bytes;
+    uint64_t stored_bytes;
     int fd; /* locked with flock, so the part has one owner across all processes */
     struct sha256_stream hash;
     struct content_check content_check;
-    int64_t date_s; /* mtime to give the complete file; 0: leave it */
+    int64_t mtime_s; /* mtime to give the complete file; 0: leave it */
     bool is_verified;
-    bool is_open; /* counted in the library's open_parts */
+    bool is_open; /* counted in the library's open_part_count */
     char name[NAME_PART_SIZE];
 
     /* set once the part is handed to library_publish */

@@ -20,7 +20,7 @@ struct library_ranges {
 };
 
 /* Is there disk space for two copies of the document? The ranges stay until copied to the part. */
-static bool has_room(const struct library *lib, uint64_t size_bytes)
+static bool has_disk_space(const struct library *lib, uint64_t size_bytes)
 {
     struct statvfs fs;
     return fstatvfs(lib->dir_fd, &fs) == 0 && (uint64_t)fs.f_bavail * fs.f_frsize / 2 > size_bytes;
@@ -28,7 +28,7 @@ static bool has_room(const struct library *lib, uint64_t size_bytes)
 
 struct library_ranges *library_ranges_new(struct library *lib, uint64_t size_bytes)
 {
-    if (!has_room(lib, size_bytes))
+    if (!has_disk_space(lib, size_bytes))
         return NULL;
     struct library_ranges *t = calloc(1, sizeof *t);
     if (t == NULL)
@@ -73,9 +73,9 @@ enum di_err library_ranges_write(struct library_ranges *t, uint64_t offset, cons
 enum di_err library_part_append_ranges(struct library_part *p, struct library_ranges *t,
                                        uint64_t *appended)
 {
-    uint64_t before = p->have_bytes;
+    uint64_t before = p->stored_bytes;
     enum di_err err = part_extend(p, t->fd, p->size_bytes);
-    *appended = p->have_bytes - before;
+    *appended = p->stored_bytes - before;
     atomic_fetch_add(&t->appended_bytes, *appended);
     return err;
 }

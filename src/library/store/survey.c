@@ -54,7 +54,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file < SUMS_COMPANION(0) && (s->problem = content_check_reason(&text)) == NULL)
+    if (s->file_number < SUMS_COMPANION(0) && (s->problem = content_check_reason(&text)) == NULL)
         s->problem = from_windows;
     return DI_OK;
 }
@@ -62,8 +62,8 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
 /* Does the file match the signed list without its first three bytes, Notepad's byte order mark? */
 static bool has_added_bom(int dir_fd, struct survey_entry s)
 {
-    return trust_check(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&
-           trust_check(s.file, &s.sha256) == TRUST_OK;
+    return trust_check(s.file_number, &s.sha256) == TRUST_DIFFERS &&
+           read_file(dir_fd, 3, &s) == DI_OK && trust_check(s.file_number, &s.sha256) == TRUST_OK;
 }
 
 static void visit_file(struct survey *v, struct survey_entry *s)
@@ -78,7 +78,7 @@ static void visit_file(struct survey *v, struct survey_entry *s)
 
 static void on_text(void *arg, uint32_t rfc, const char *name)
 {
-    visit_file(arg, &(struct survey_entry){.file = rfc, .path = name});
+    visit_file(arg, &(struct survey_entry){.file_number = rfc, .path = name});
 }
 
 static void on_unreadable(void *arg, const char *path, const char *why)
@@ -101,7 +101,7 @@ enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         const struct companion_file f = files[c];
         if (f.edition.entry_count > 0 || f.unusable_reason != NULL)
-            visit_file(&v, &(struct survey_entry){.file = SUMS_COMPANION(c),
+            visit_file(&v, &(struct survey_entry){.file_number = SUMS_COMPANION(c),
                                                   .path = f.path,
                                                   .problem = f.unusable_reason,
                                                   .edition = f.edition});

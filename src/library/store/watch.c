@@ -40,8 +40,8 @@ static int add_watch(const struct library *lib, const char *path)
 static struct watched_dir *find_watched(const struct library *lib, int wd)
 {
     for (size_t i = 0; i < lib->watched_count; i++)
-        if (lib->watched[i].wd == wd)
-            return &lib->watched[i];
+        if (lib->watched_dirs[i].wd == wd)
+            return &lib->watched_dirs[i];
     return NULL;
 }
 
@@ -53,12 +53,12 @@ static bool record_watch(struct library *lib, int wd, const char *path)
         return true;
     char *copy = strdup(path);
     if (copy == NULL ||
-        (w == NULL && !ARRAY_ROOM(lib->watched, lib->watched_count, lib->watched_cap))) {
+        (w == NULL && !ARRAY_ROOM(lib->watched_dirs, lib->watched_count, lib->watched_cap))) {
         free(copy);
         return false;
     }
     if (w == NULL) {
-        w = &lib->watched[lib->watched_count++];
+        w = &lib->watched_dirs[lib->watched_count++];
         w->path = NULL;
     }
     free(w->path);
@@ -70,7 +70,7 @@ static bool record_watch(struct library *lib, int wd, const char *path)
 static void remove_watch(struct library *lib, struct watched_dir *w)
 {
     free(w->path);
-    *w = lib->watched[--lib->watched_count];
+    *w = lib->watched_dirs[--lib->watched_count];
 }
 
 void watch_directory(struct library *lib, const char *path)
@@ -116,9 +116,9 @@ void watch_stop(struct library *lib)
     close_if_open(lib->watch_fd);
     lib->watch_fd = -1;
     while (lib->watched_count > 0)
-        remove_watch(lib, &lib->watched[lib->watched_count - 1]);
-    free(lib->watched);
-    lib->watched = NULL;
+        remove_watch(lib, &lib->watched_dirs[lib->watched_count - 1]);
+    free(lib->watched_dirs);
+    lib->watched_dirs = NULL;
     lib->watched_cap = 0;
 }
 
@@ -146,7 +146,7 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
 bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out)
 {
     return state_root != NULL && state_mount_is_absent(state_root, dir, out) &&
-           library_find_text(dir, UINT32_MAX) != DI_OK;
+           library_find_text_below(dir, UINT32_MAX) != DI_OK;
 }
 
 void library_log_disk_is_away(const char *dir, const struct absent_mount *disk)
@@ -157,10 +157,10 @@ void library_log_disk_is_away(const char *dir, const struct absent_mount *disk)
               disk->record_path);
 }
 
-static void set_gone(struct library *lib)
+static void mark_directory_missing(struct library *lib)
 {
-    lib->check_us = clock_mono_us() + CHECK_US;
-    if (atomic_exchange(&lib->is_gone, true))
+    lib->next_path_check_us = clock_mono_us() + CHECK_US;
+    if (atomic_exchange(&lib->is_dir_missing, true))
         return;
     lib->is_away = true;
     lib->needs_rescan = true; /* the scan removes all documents */
@@ -192,15 +192,15 @@ static bool is_at_its_path(const struct library *lib)
 }
 
 /* Switches to the directory at the library's path, unless that is its disk's empty mount point. */
-static void follow_path(struct library *lib)
+static void reopen_if_replaced(struct library *lib)
 {
     struct absent_mount disk;
-    const bool is_first = lib->checked_us == 0;
-    lib->checked_us = clock_mono_us();
-    if (lib->checked_us >= lib->check_us)
-        lib->check_us = INT64_MAX;
+    const bool is_first = lib->last_path_check_us == 0;
+    lib->last_path_check_us = clock_mono_us();
+    if (lib->last_path_check_us >= lib->next_path_check_us)
+        lib->next_path_check_us = INT64_MAX;
     const bool is_same = is_at_its_path(lib);
-    if (is_same && !lib->is_gone && !is_first)
+    if (is_same && !lib->is_dir_missing && !is_first)
         return;
     const bool was_absent = lib->is_disk_absent;
     lib->is_disk_absent = library_disk_is_away(lib->state_root, lib->path, &disk);
@@ -208,21 +208,21 @@ static void follow_path(struct library *lib)
         library_log_disk_is_away(lib->path, &disk);
     else if (was_absent && !lib->is_disk_absent && lib->is_writable)
         (void)!state_make_directory(lib->path, 0777);
-    if (is_same && !lib->is_gone && !lib->is_disk_absent)
+    if (is_same && !lib->is_dir_missing && !lib->is_disk_absent)
         return;
     const int fd = lib->is_disk_absent ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     /* dir_fd keeps its number, so other threads can still use it. Their open downloads fail. */
     if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
-        if (lib->is_gone)
+        if (lib->is_dir_missing)
             log_recovery("%s is available again; sharing its documents", lib->path);
         else
             log_write(LOG_WARN, "%s was replaced by another directory; sharing its documents",
                       lib->path);
-        lib->is_gone = false;
-        lib->list_serial = 0; /* so that the new directory gets the signed list too */
+        lib->is_dir_missing = false;
+        lib->signed_list_serial = 0; /* so that the new directory gets the signed list too */
         restart_watching(lib);
     } else {
-        set_gone(lib);
+        mark_directory_missing(lib);
     }
     close_if_open(fd);
 }
@@ -230,25 +230,22 @@ static void follow_path(struct library *lib)
 void watch_check_directory(struct library *lib)
 {
     const int64_t now_us = clock_mono_us();
-    if (now_us >= lib->check_us || now_us - lib->checked_us >= CHECK_US)
-        follow_path(lib);
+    if (now_us >= lib->next_path_check_us || now_us - lib->last_path_check_us >= CHECK_US)
+        reopen_if_replaced(lib);
 }
 
 void watch_check_mounts(struct library *lib)
 {
     bool changed = false;
     lib->mounts_changed = false;
-    follow_path(lib);
-    for (size_t i = 0; i < lib->watched_count && !changed && !lib->is_gone; i++)
-        changed = add_watch(lib, lib->watched[i].path) != lib->watched[i].wd;
+    reopen_if_replaced(lib);
+    for (size_t i = 0; i < lib->watched_count && !changed && !lib->is_dir_missing; i++)
+        changed = add_watch(lib, lib->watched_dirs[i].path) != lib->watched_dirs[i].wd;
     if (changed)
         restart_watching(lib);
 }
 
-/*
- * Schedules a scan within a second. The delay helps when many directories follow, as in a copied
- * tree.
- */
+/* Schedules a scan within a second. The delay batches the events of a tree that is being copied. */
 static void scan_soon(struct library *lib)
 {
     int64_t due_us = clock_mono_us() + CHECK_US;
@@ -277,7 +274,7 @@ static void on_created(struct library *lib, const char *path)
         scan_soon(lib);
 }
 
-static void on_entry(struct library *lib, const char *dir, const struct file_event *ev)
+static void on_entry_event(struct library *lib, const char *dir, const struct file_event *ev)
 {
     char path[PATH_MAX];
     int n = snprintf(path, sizeof path, "%s%s%s", dir, dir[0] == '\0' ? "" : "/", ev->name);
@@ -285,7 +282,7 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
      * Deleting a directory raises no event while we have it open, but its files are deleted first.
      */
     if (ev->kind == FILE_REMOVED)
-        lib->check_us = clock_mono_us() + CHECK_US;
+        lib->next_path_check_us = clock_mono_us() + CHECK_US;
     if (n < 0 || (size_t)n >= sizeof path)
         return;
     const bool is_top = dir[0] == '\0', is_hidden = strcmp(dir, HIDDEN_DIR) == 0;
@@ -294,7 +291,7 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
     enum companion companion;
     if (strcmp(path, HIDDEN_DIR) == 0 || sums_is_file_name(path) ||
         ((is_hidden || is_top) && companion_find(slice_of(ev->name), &companion))) {
-        atomic_store(&lib->companions_due, true);
+        atomic_store(&lib->should_check_companions, true);
         return;
     }
     if (is_hidden || ev->name[0] == '.')
@@ -309,8 +306,8 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
         on_created(lib, path);
     } else if (ev->kind == FILE_WRITTEN) {
         /*
-         * A write sets the file's times when it begins. If a scan read the file in the middle of
-         * it, the times do not show the rest.
+         * A write sets the file's times when it begins, so a scan during the write may have hashed
+         * partial content under the final times. Always hash the file again.
          */
         list_file_refresh(lib, path, LIST_FILE_WRITTEN);
     } else {
@@ -328,19 +325,19 @@ static void on_event(void *arg, const struct file_event *ev)
         return;
     }
     struct watched_dir *w = find_watched(lib, ev->wd);
-    if (w == NULL || lib->is_gone)
+    if (w == NULL || lib->is_dir_missing)
         return;
     bool is_own = w->path[0] == '\0';
     if (ev->name != NULL) {
-        on_entry(lib, w->path, ev);
+        on_entry_event(lib, w->path, ev);
     } else if (is_own && (ev->kind == DIRECTORY_MOVED || ev->kind == DIRECTORY_GONE)) {
-        lib->check_us = 0;
+        lib->next_path_check_us = 0;
     } else if (ev->kind == DIRECTORY_MOVED) {
         /* If the moved directory is still inside the library, the scan finds it. */
         scan_soon(lib);
     } else if (!is_own && ev->kind == DIRECTORY_UNWATCHED) {
         remove_watch(lib, w);
-        scan_soon(lib); /* if its disk was unmounted, another directory has its path */
+        scan_soon(lib); /* after an unmount, the path leads to another directory */
     }
 }
 
@@ -348,7 +345,7 @@ void watch_read(struct library *lib)
 {
     if (lib->watch_fd < 0)
         return;
-    if (lib->is_gone) { /* a directory that was moved still causes events */
+    if (lib->is_dir_missing) { /* a directory that was moved still causes events */
         watch_stop(lib);
         return;
     }

@@ -454,7 +454,7 @@ WATCH_TEST(after_an_inotify_overflow_the_directory_is_scanned)
     }
     assert_int_equal(sem_init(&in_callback, 0, 0), 0);
     assert_int_equal(sem_init(&go_on, 0, 0), 0);
-    struct library_config cfg = {.dir = dir, .state = state_dir, .is_writable = true};
+    struct library_config cfg = {.dir = dir, .state_dir = state_dir, .is_writable = true};
     help_library_close(&h);
     assert_int_equal(library_open(&cfg, &events, NULL, &lib, why), DI_OK);
     help_wait_scanned();

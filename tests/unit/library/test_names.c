@@ -87,7 +87,7 @@ TEST(words_besides_the_number_may_be_a_title)
         {"notes.txt", ""},
     };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (!slice_equal(name_words(names[i][0]), slice_of(names[i][1])))
+        if (!slice_equal(name_title_words(names[i][0]), slice_of(names[i][1])))
             fail_msg("of '%s'", names[i][0]);
     }
 }

@@ -13,14 +13,14 @@
 /* ld: -Wl,--wrap=hash_file */
 
 enum di_err __real_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             enum arrival arrival, struct hash_result *out);
+                             enum file_arrival arrival, struct hash_result *out);
 enum di_err __wrap_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             enum arrival arrival, struct hash_result *out);
+                             enum file_arrival arrival, struct hash_result *out);
 
 static _Atomic(bool) is_held; /* the disk is slow: no file can be read */
 
 enum di_err __wrap_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             enum arrival arrival, struct hash_result *out)
+                             enum file_arrival arrival, struct hash_result *out)
 {
     while (is_held)
         usleep(1000);

@@ -23,7 +23,7 @@ static _Atomic(unsigned) descriptors; /* 0: the real limit */
 static _Atomic(size_t) body_size;     /* of a body that may be relayed; 0: the real one */
 
 typedef enum di_err hash_fn(int dir_fd, const char *name, bool is_link, enum library_format format,
-                            enum arrival arrival, struct hash_result *out);
+                            enum file_arrival arrival, struct hash_result *out);
 typedef enum di_err put_fn(struct record_store *s, const struct stored_record *records,
                            size_t count, int64_t now_s, void (*durable)(void *arg, enum di_err err),
                            void *arg);
@@ -31,7 +31,7 @@ hash_fn real_hash __asm__("__real_hash_file"), slow_hash __asm__("__wrap_hash_fi
 put_fn real_put __asm__("__real_record_store_put"), failing_put __asm__("__wrap_record_store_put");
 
 enum di_err slow_hash(int dir_fd, const char *name, bool is_link, enum library_format format,
-                      enum arrival arrival, struct hash_result *out)
+                      enum file_arrival arrival, struct hash_result *out)
 {
     while (is_slow)
         clock_retry_sleep();

@@ -11,9 +11,9 @@
 struct rot_check;
 
 struct bit_rot {
-    struct sha256 cached;
+    struct sha256 cached_sha256;
     /* Number of running peers that offer this file under the cached hash, and under the new one. */
-    unsigned offers_of_cached, offers_of_new;
+    unsigned cached_offer_count, new_offer_count;
 };
 
 /*
@@ -22,7 +22,7 @@ struct bit_rot {
  */
 enum di_err bit_rot_check_open(const char *state_root, const char *servers, const char *library,
                                struct rot_check **out) DI_MUST_CHECK;
-/* Has the text that was just surveyed rotted? If so, fills *out. */
+/* Has the text that library_survey just reported suffered bit rot? If so, fills *out. */
 bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, struct bit_rot *out);
 /* Records that the surveyed bytes are correct and the cached hash is wrong. */
 void bit_rot_check_accept(struct rot_check *r, const struct survey_entry *text);

@@ -12,7 +12,10 @@ struct source_entry {
     const char *path;   /* relative to the directory; valid during the call */
     const char *why;    /* why a peer would not offer the file: "it is empty"; NULL: it would */
     bool is_unreadable; /* the file is not offered because it cannot be read */
-    /* The file may be the RFC, but is packed, has an unconfirmed name, or is in a linked directory. */
+    /*
+     * The file may be the RFC, but is compressed, has an unconfirmed name, or is in a linked
+     * directory.
+     */
     bool is_skipped;
     bool is_unconfirmed; /* only its name suggests that the file is the RFC: rfc9110-notes.txt */
 };

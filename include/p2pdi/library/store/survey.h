@@ -6,7 +6,7 @@
 
 struct survey_entry {
     /* The RFC number, or SUMS_COMPANION. 0: an unreadable text or directory; see `problem`. */
-    uint32_t file;
+    uint32_t file_number;
     const char *path; /* relative to the library; valid during the call */
     enum di_err err;  /* why the file cannot be read; the fields below are then empty */
     struct sha256 sha256;
@@ -15,7 +15,7 @@ struct survey_entry {
     struct companion_edition edition; /* set only for rfc-index.txt and errata.json */
 };
 
-/* Does a text with this size and last byte look truncated? 27 of the real RFCs do. */
+/* Does a text with this size and last byte look truncated? 27 intact RFCs also match. */
 static inline bool library_seems_truncated(uint64_t size_bytes, char last)
 {
     /* Programs and pipes write multiples of 4,096 bytes, except for the last block. */

@@ -69,7 +69,7 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
     if (err == DI_OK) {
         struct peer_event ev = {.kind = PEER_EV_LIBRARY,
                                 .at_us = clock_mono_us(),
-                                .documents = offer.documents,
+                                .documents = offer.document_count,
                                 .files = l.count};
         events_print_result(e, &out);
         events_on_peer_event(e, &ev);

@@ -11,11 +11,11 @@
 static bool is_new_hash_confirmed(struct peer *peer, const struct survey_entry *f,
                                   const struct bit_rot *rot)
 {
-    uint32_t rfc = f->file;
+    uint32_t rfc = f->file_number;
     struct holding *offers = NULL;
     size_t count = 0;
     /* Peers running on this library count as holders but prove nothing, so subtract them. */
-    int for_new = -(int)rot->offers_of_new, for_cached = -(int)rot->offers_of_cached;
+    int for_new = -(int)rot->new_offer_count, for_cached = -(int)rot->cached_offer_count;
 
     if (peer == NULL ||
         select_offers(peer_modules(peer).catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers,
@@ -24,7 +24,7 @@ static bool is_new_hash_confirmed(struct peer *peer, const struct survey_entry *
     for (size_t i = 0; i < count; i++) {
         if (sha256_equal(&offers[i].sha256, &f->sha256))
             for_new++;
-        else if (sha256_equal(&offers[i].sha256, &rot->cached))
+        else if (sha256_equal(&offers[i].sha256, &rot->cached_sha256))
             for_cached++;
     }
     free(offers);
@@ -42,10 +42,10 @@ void damage_check_file(struct damage_report *d, const struct survey_entry *f, bo
         return;
     }
     d->damaged_count++;
-    d->last_damaged_rfc = f->file;
+    d->last_damaged_rfc = f->file_number;
     (void)snprintf(d->last_damaged_path, sizeof(d->last_damaged_path), "%s/%s", d->library,
                    f->path);
-    signed_list_print_file_state(d->events, "damaged", f->file,
+    signed_list_print_file_state(d->events, "damaged", f->file_number,
                                  "its SHA-256 has changed, but its size and times have not");
 }
 
