@@ -23,12 +23,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct curl_reply r = {0};
     struct buf text;
     for (struct slice rest = all; rest.n > 0;) {
-        if (!reply_parse_line(&r, slice_split(rest, '\n', &rest), NOW_S))
+        if (!curl_reply_parse_line(&r, slice_split(rest, '\n', &rest), NOW_S))
             continue;
-        const struct reply_outcome v = reply_classify(&r, SIZE_BYTES);
+        const struct reply_outcome v = curl_reply_classify(&r, SIZE_BYTES);
         must(v.hint != NULL && r.head.retry_after_s >= 0);
         must(v.kind != REPLY_COMPLETE ||
-             (r.status == 200 && r.error == 0 &&
+             (r.http_status == 200 && r.curl_error == 0 &&
               (!r.head.has_length || r.head.length_bytes == SIZE_BYTES)));
         r = (struct curl_reply){0};
     }

@@ -27,31 +27,31 @@
 /*
  * An older list from a trusted signer is not a failure: the library is just ahead of that source.
  */
-static void adopt_list(struct update *u)
+static void adopt_signed_list(struct update *u)
 {
-    const char *why = trust_receive(u->list->body);
-    if (!trust_has_signer(&u->list->signer) || u->list->serial >= trust_serial())
-        u->list_error = why;
+    const char *why = trust_receive(u->signed_list->body);
+    if (!trust_has_signer(&u->signed_list->signer) || u->signed_list->serial >= trust_serial())
+        u->signed_list_error = why;
 }
 
-static const char *list_hint(const struct update *u)
+static const char *signed_list_hint(const struct update *u)
 {
-    if (u->list_error == NULL)
+    if (u->signed_list_error == NULL)
         return "specify a signed library with --from, or pass --trust none";
-    return u->list != NULL ? HINT_SIGNER : HINT_COPY_LIST;
+    return u->signed_list != NULL ? HINT_SIGNER : HINT_COPY_LIST;
 }
 
 /* Warns that the source's list was not copied into the library. */
 static void warn_list_not_accepted(const struct update *u, const char *why)
 {
-    char warn_of_mismatch[200];
-    (void)snprintf(warn_of_mismatch, sizeof warn_of_mismatch, "was not accepted: %s", why);
-    u->cfg->on_warning(u->cfg->arg, "the source's " SUMS_FILE, warn_of_mismatch);
+    char message[200];
+    (void)snprintf(message, sizeof message, "was not accepted: %s", why);
+    u->cfg->on_warning(u->cfg->arg, "the source's " SUMS_FILE, message);
 }
 
 static void copy_list_to_library(const struct update *u)
 {
-    const enum di_err err = sums_write_if_newer(u->library_fd, u->list);
+    const enum di_err err = sums_write_if_newer(u->library_fd, u->signed_list);
     if (err == DI_MISMATCH)
         warn_list_not_accepted(u, "the library's list is signed with a different key");
     else if (err == DI_INVALID)
@@ -79,8 +79,9 @@ static bool is_trusted(const struct sums *list)
 }
 
 /*
- * Reads a subdirectory's list into u->list if it is the newest from a trusted signer, or else the
- * first in a main directory. Returns why a main directory's list is invalid, or NULL.
+ * Reads the signed list in a subdirectory of the source. It replaces u->signed_list if it is the
+ * newest from a trusted signer, or if there is no list yet and this directory has most of the
+ * texts. Returns why the list in such a main directory is invalid, or NULL.
  */
 static const char *read_nested_list(struct update *u, const struct text_dir *dir)
 {
@@ -89,10 +90,10 @@ static const char *read_nested_list(struct update *u, const struct text_dir *dir
     const int fd = openat(u->source_fd, dir->path, O_RDONLY | O_CLOEXEC);
     const char *why = fd >= 0 && appears_to_have_list(fd, false) ? sums_read(fd, &list) : NULL;
     close_if_open(fd);
-    if (is_trusted(list) ? !is_trusted(u->list) || list->serial > u->list->serial
-                         : is_main && u->list == NULL) {
-        sums_unref(u->list);
-        u->list = list;
+    if (is_trusted(list) ? !is_trusted(u->signed_list) || list->serial > u->signed_list->serial
+                         : is_main && u->signed_list == NULL) {
+        sums_unref(u->signed_list);
+        u->signed_list = list;
     } else {
         sums_unref(list);
     }
@@ -100,15 +101,15 @@ static const char *read_nested_list(struct update *u, const struct text_dir *dir
 }
 
 /*
- * Reads the list at the top of the source into u->list, or else the best one in text_dirs. If
- * u->list is NULL afterwards, returns why a list is invalid, or NULL if there is none.
+ * Reads the list at the top of the source into u->signed_list, or else the best one in text_dirs.
+ * If none is read, returns why a list is invalid, or NULL if the source has none.
  */
-static const char *read_list(struct update *u)
+static const char *read_source_signed_list(struct update *u)
 {
-    sums_unref(u->list);
-    u->list = NULL;
-    const char *why = sums_read(u->source_fd, &u->list);
-    if (u->list != NULL)
+    sums_unref(u->signed_list);
+    u->signed_list = NULL;
+    const char *why = sums_read(u->source_fd, &u->signed_list);
+    if (u->signed_list != NULL)
         return NULL;
     if (!appears_to_have_list(u->source_fd, trust_is_on()))
         why = NULL;
@@ -120,32 +121,33 @@ static const char *read_list(struct update *u)
     return why;
 }
 
-enum di_err update_import_list(struct update *u)
+enum di_err update_import_signed_list(struct update *u)
 {
-    const char *why = read_list(u);
+    const char *why = read_source_signed_list(u);
     if (!trust_is_on()) {
-        if (u->list != NULL)
+        if (u->signed_list != NULL)
             copy_list_to_library(u);
         else if (why != NULL)
             warn_list_not_accepted(u, why);
         return DI_OK;
     }
-    if (u->list != NULL)
-        adopt_list(u);
+    if (u->signed_list != NULL)
+        adopt_signed_list(u);
     else if (why != NULL)
-        u->list_error = why;
+        u->signed_list_error = why;
     if (trust_serial() != 0) {
-        if (!trust_save_to_library(u->library_fd) && u->list != NULL)
+        if (!trust_save_to_library(u->library_fd) && u->signed_list != NULL)
             warn_list_not_accepted(u, WHY_WOULD_OVERWRITE);
         return DI_OK;
     }
     char text[sizeof u->result->why] = "no list signed by a trusted key (--trust) was found";
-    if (u->list_error != NULL)
+    if (u->signed_list_error != NULL)
         (void)snprintf(text, sizeof text,
                        "no list signed by a trusted key (--trust) was found; the source's list was "
                        "rejected: %s",
-                       u->list_error);
-    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text, list_hint(u));
+                       u->signed_list_error);
+    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text,
+                       signed_list_hint(u));
 }
 
 /* ---- missing files --------------------------------------------------------------------------- */
@@ -156,23 +158,23 @@ static bool is_item_missing(const struct update_item *item)
         return true;
     if (trust_is_on() && trust_check(item->file, NULL) == TRUST_OK)
         return !item_is_valid(item);
-    return item->is_offered && trust_allows(item->file, NULL) &&
-           (!item->is_intact || item->is_undecided);
+    return item->is_offered_by_source && trust_allows(item->file, NULL) &&
+           (!item->is_intact || item->may_source_be_better);
 }
 
-static void add_listed(struct update *u, const struct sums *list)
+static void add_signed_list_items(struct update *u, const struct sums *list)
 {
     for (size_t i = 0; list != NULL && i < list->count; i++)
         (void)items_get(u, list->entries[i].file_number);
 }
 
 /* Adds the individually requested RFCs. The library must have them, even if the source does not. */
-static void add_requested(struct update *u)
+static void add_requested_items(struct update *u)
 {
     for (size_t i = 0; i < u->cfg->range_count; i++) {
         const struct rfc_range range = u->cfg->ranges[i];
         struct update_item *item = range.first == range.last ? items_get(u, range.first) : NULL;
-        if (item != NULL && !item->is_offered)
+        if (item != NULL && !item->is_offered_by_source)
             item->hint =
                 "use another source; to check whether an RFC was ever issued, run p2pdi info";
     }
@@ -181,11 +183,12 @@ static void add_requested(struct update *u)
 /* Without --trust, warns if a file differs from the source's signed list. */
 static void warn_of_mismatch(const struct update *u, const struct update_item *item)
 {
-    const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;
+    const struct sha256 *listed =
+        u->signed_list != NULL ? sums_find(u->signed_list, item->file) : NULL;
     if (trust_is_on() || listed == NULL || sha256_equal(listed, &item->sha256))
         return;
     u->cfg->on_warning(u->cfg->arg, item->name,
-                       item->is_offered
+                       item->is_offered_by_source
                            ? "does not match its hash in the source's signed list"
                            : "is in the source's signed list, but is missing from the source");
 }
@@ -200,13 +203,13 @@ static bool replaced_old_file(const struct update_item *item)
 static void count_item(const struct update *u, const struct update_item *item)
 {
     if (item->excluded_path != NULL)
-        u->result->excluded++;
-    else if (item->is_offered)
-        u->result->offered++;
-    if (item->library_path == NULL || item->source_path != NULL || item->is_skipped)
+        u->result->excluded_count++;
+    else if (item->is_offered_by_source)
+        u->result->offered_count++;
+    if (item->library_path == NULL || item->source_path != NULL || item->is_skipped_by_rsync)
         return;
     if (item_is_text(item))
-        u->result->uncompared++;
+        u->result->uncompared_count++;
     else
         u->result->is_companion_uncompared[item->file - SUMS_COMPANION(0)] = true;
 }
@@ -214,18 +217,18 @@ static void count_item(const struct update *u, const struct update_item *item)
 enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
 {
     struct sums *trusted = trust_is_on() ? trust_current_list() : NULL;
-    const char *hint = u->unreadable_dirs > 0 ? HINT_UNREADABLE : NULL;
-    size_t missing_count = u->unreadable_dirs;
+    const char *hint = u->unreadable_dir_count > 0 ? HINT_UNREADABLE : NULL;
+    size_t missing_count = u->unreadable_dir_count;
     bool offers_text = false;
     char why[64];
-    for (const struct update_item *item = u->items; item < u->items + u->count; item++)
+    for (const struct update_item *item = u->items; item < u->items + u->item_count; item++)
         if (item->is_installed)
             item_report_change(u, item, replaced_old_file(item) ? UPDATE_REPLACED : UPDATE_NEW,
                                false);
-    add_listed(u, trusted != NULL ? trusted : u->list);
+    add_signed_list_items(u, trusted != NULL ? trusted : u->signed_list);
     sums_unref(trusted);
-    add_requested(u);
-    for (size_t i = 0; i < u->count; i++) {
+    add_requested_items(u);
+    for (size_t i = 0; i < u->item_count; i++) {
         const struct update_item *item = &u->items[i];
         const bool is_missing = is_item_missing(item);
         if (item->is_refused)
@@ -239,23 +242,23 @@ enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
             hint = item->hint;
         if (is_missing)
             missing_count++;
-        offers_text |= item->is_offered && item_is_text(item);
+        offers_text |= item->is_offered_by_source && item_is_text(item);
         count_item(u, item);
     }
     if (earlier_err != DI_OK)
         return earlier_err;
     if (u->is_out_of_memory)
         return update_fail(u, DI_NOMEM, "cannot update", u->cfg->library, NULL, "");
-    if (u->list_error != NULL)
-        return update_fail(u, DI_REMOTE, "cannot accept the signed list from", u->from,
-                           u->list_error, list_hint(u));
+    if (u->signed_list_error != NULL)
+        return update_fail(u, DI_REMOTE, "cannot accept the signed list from", u->source,
+                           u->signed_list_error, signed_list_hint(u));
     const bool has_ranges = u->cfg->range_count > 0;
     const char *other = u->result->is_top_level_only ? HINT_TOP_LEVEL : HINT_OTHER_SOURCE;
     if (has_ranges && missing_count == 0 && !offers_text && !items_are_all_individual(u))
-        return update_fail(u, DI_REMOTE, "cannot update from", u->from,
+        return update_fail(u, DI_REMOTE, "cannot update from", u->source,
                            "it has none of the requested RFCs", other);
-    if (!has_ranges && u->result->offered == 0 && u->unreadable_dirs == 0)
-        return update_fail(u, DI_NOT_FOUND, "cannot update from", u->from,
+    if (!has_ranges && u->result->offered_count == 0 && u->unreadable_dir_count == 0)
+        return update_fail(u, DI_NOT_FOUND, "cannot update from", u->source,
                            "it has no files with names like rfc8609.txt", other);
     if (missing_count == 0)
         return DI_OK;

@@ -31,14 +31,14 @@
 #define PARTIAL_NAME_SIZE 40
 
 struct curl_worker {
-    struct site *site;
+    struct site_download *site;
     size_t batch[BATCH_MAX]; /* indices into update->items */
-    size_t count;
+    size_t batch_count;
     size_t finished_count; /* requests of the batch that have finished */
     struct curl_reply reply;
 };
 
-struct site {
+struct site_download {
     struct update *update;
     struct slice address; /* without a trailing slash */
     const char *errata_dir;
@@ -46,12 +46,12 @@ struct site {
     bool was_busy; /* the site asked for a pause, so send one request at a time */
     struct subprocess processes[SUBPROCESSES_MAX];
     struct curl_worker workers[SUBPROCESSES_MAX];
-    size_t first_item; /* index of the item at which the next round starts */
+    size_t next_round_start; /* an index into update->items */
 
-    struct round {
-        size_t next; /* the first item not yet seen by a worker; indices wrap around */
-        size_t end;
-        unsigned failures, not_found;
+    struct request_round {
+        size_t next_item; /* the first item not yet seen by a worker; indices wrap around */
+        size_t end_item;
+        unsigned failure_count, not_found_count;
         bool has_progress;
         bool is_aborted;       /* stopped before all files were requested */
         int64_t retry_after_s; /* the longest Retry-After received */
@@ -71,7 +71,7 @@ static const char *partial_name(const struct update_item *item, char out[PARTIAL
     return out;
 }
 
-static const char *item_url(const struct site *s, const struct update_item *item,
+static const char *item_url(const struct site_download *s, const struct update_item *item,
                             char out[PATH_MAX])
 {
     const char *dir = item_is_text(item) ? "rfc/" : "";
@@ -81,13 +81,13 @@ static const char *item_url(const struct site *s, const struct update_item *item
     return out;
 }
 
-static struct reply_outcome evaluate_reply(struct site *s, struct update_item *item,
+static struct reply_outcome evaluate_reply(struct site_download *s, struct update_item *item,
                                            const struct curl_reply *r)
 {
     char part[PARTIAL_NAME_SIZE];
     struct stat st;
     const bool exists = fstatat(s->update->incoming_fd, partial_name(item, part), &st, 0) == 0;
-    struct reply_outcome v = reply_classify(r, exists ? st.st_size : -1);
+    struct reply_outcome v = curl_reply_classify(r, exists ? st.st_size : -1);
     if (exists)
         s->update->progress.bytes += (uint64_t)st.st_size;
     /*
@@ -102,7 +102,7 @@ static struct reply_outcome evaluate_reply(struct site *s, struct update_item *i
         if (st.st_size > 0)
             item->undelimited_bytes = st.st_size;
     } else if (v.kind == REPLY_COMPLETE && r->head.coding == REPLY_GZIP) {
-        const enum di_err err = update_unpack(s->update, part);
+        const enum di_err err = update_gunzip_incoming(s->update, part);
         if (err == DI_PROTOCOL) {
             v = (struct reply_outcome){REPLY_RETRYABLE, "the gzip data is truncated or damaged",
                                        HINT_LATER};
@@ -111,64 +111,66 @@ static struct reply_outcome evaluate_reply(struct site *s, struct update_item *i
             (void)snprintf(v.why, sizeof v.why, "%s", di_err_text(err));
         }
     }
-    if (r->status != 0)
+    if (r->http_status != 0)
         s->has_responded = true;
     if (v.kind == REPLY_UNREACHABLE)
         v.kind = s->has_responded ? REPLY_RETRYABLE : REPLY_REFUSED;
     return v;
 }
 
-static void finish_item(struct site *s, struct update_item *item)
+static void finish_item(struct site_download *s, struct update_item *item)
 {
-    item->is_wanted = false;
-    update_advance(s->update);
+    item->is_request_pending = false;
+    update_advance_progress(s->update);
 }
 
 /* Counts a failed request. Returns whether the round must end. */
-static bool count_failure(struct round *round, const struct update_item *item, enum reply_kind kind)
+static bool count_failure(struct request_round *round, const struct update_item *item,
+                          enum reply_kind kind)
 {
     if (kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX))
         return true;
     if (kind == REPLY_UNDELIMITED)
         return false;
     if (kind == REPLY_NOT_FOUND)
-        return ++round->not_found == NOT_FOUND_MAX;
-    return ++round->failures == FAILURES_MAX;
+        return ++round->not_found_count == NOT_FOUND_MAX;
+    return ++round->failure_count == FAILURES_MAX;
 }
 
 /* Records the failure, and ends the round if no more files should be requested. */
-static void fail_item(struct site *s, struct update_item *item, const struct reply_outcome *v)
+static void fail_item(struct site_download *s, struct update_item *item,
+                      const struct reply_outcome *v)
 {
     struct update *u = s->update;
-    struct round *round = &s->round;
+    struct request_round *round = &s->round;
     char url[PATH_MAX];
     const bool is_gone = v->kind == REPLY_NOT_FOUND, is_final = is_gone || v->kind == REPLY_REFUSED;
     (void)update_fail(u, DI_REMOTE, "cannot download", item_url(s, item, url), v->why, v->hint);
     if (count_failure(round, item, v->kind)) {
         round->is_aborted = true;
         round->err = is_final ? DI_REMOTE : DI_OK;
-        s->first_item = (size_t)(item - u->items) + 1;
+        s->next_round_start = (size_t)(item - u->items) + 1;
         if (is_final || item->file == SUMS_COMPANION(COMPANION_INDEX))
             return;
     }
     if (is_final)
         finish_item(s, item);
     /* This response supersedes an earlier failure. */
-    item->is_refused = item->is_undecided = false;
-    item->is_offered = item_is_text(item);
+    item->is_refused = item->may_source_be_better = false;
+    item->is_offered_by_source = item_is_text(item);
     if (is_gone && item_is_text(item) && item_is_valid(item)) {
         update_mark_compared(u, &item->sha256);
     } else if (!is_gone || item_is_text(item) ||
                u->is_rfc_editor) { /* other sites may omit errata */
         item_refuse(u, item, v->why, v->hint);
-        item->is_undecided = true;
+        item->may_source_be_better = true;
     }
 }
 
-static void on_reply(struct site *s, struct update_item *item, const struct curl_reply *r)
+static void on_reply(struct site_download *s, struct update_item *item, const struct curl_reply *r)
 {
     struct update *u = s->update;
-    struct round *round = &s->round;
+    struct request_round *round = &s->round;
     char part[PARTIAL_NAME_SIZE];
     const struct reply_outcome v = evaluate_reply(s, item, r);
     if (v.kind == REPLY_BUSY) {
@@ -179,7 +181,7 @@ static void on_reply(struct site *s, struct update_item *item, const struct curl
         item_set_source_path(u, item, partial_name(item, part));
         finish_item(s, item);
         round->has_progress = true;
-        round->failures = round->not_found = 0;
+        round->failure_count = round->not_found_count = 0;
     } else if (v.kind == REPLY_WRITE_FAILED) {
         round->err = update_fail(u, DI_IO, "cannot store files in", u->cfg->library, v.why, "");
     } else if (!round->is_aborted && round->err == DI_OK) {
@@ -192,22 +194,22 @@ static void on_reply(struct site *s, struct update_item *item, const struct curl
 static void on_line(void *arg, struct slice line)
 {
     struct curl_worker *worker = arg;
-    if (worker->finished_count == worker->count ||
-        !reply_parse_line(&worker->reply, line, clock_wall_s()))
+    if (worker->finished_count == worker->batch_count ||
+        !curl_reply_parse_line(&worker->reply, line, clock_wall_s()))
         return;
     on_reply(worker->site, &worker->site->update->items[worker->batch[worker->finished_count++]],
              &worker->reply);
     worker->reply = (struct curl_reply){0};
 }
 
-static enum di_err start_curl(struct site *s, size_t index)
+static enum di_err start_curl(struct site_download *s, size_t index)
 {
     const struct update *u = s->update;
     struct curl_worker *worker = &s->workers[index];
     /* clang-format off */
     const char *argv[48 + 3 * BATCH_MAX] = {
         "curl", "--silent", "--show-error", "--globoff", "--location",
-        "--fail-early", worker->count > 1 ? "--fail" : "--no-fail",
+        "--fail-early", worker->batch_count > 1 ? "--fail" : "--no-fail",
         "--proto", "=https", "--proto-redir", "=https", "--remote-time", "--max-filesize", "64M",
         "--connect-timeout", "15", "--speed-time", "120",
         "--stderr", "-", "--dump-header", "-", "--write-out", REPLY_WRITE_OUT,
@@ -221,7 +223,7 @@ static enum di_err start_curl(struct site *s, size_t index)
     size_t n = 0;
     struct buf words;
     buf_init(&words, SUMS_MAX);
-    for (size_t i = 0; i < worker->count; i++) {
+    for (size_t i = 0; i < worker->batch_count; i++) {
         const struct update_item *item = &u->items[worker->batch[i]];
         (void)unlinkat(u->incoming_fd, partial_name(item, part), 0);
         buf_printf(&words, "--output%c%s/%s%c%s%c", 0, u->incoming, part, 0, item_url(s, item, url),
@@ -240,43 +242,44 @@ static enum di_err start_curl(struct site *s, size_t index)
 }
 
 /* Refills the batch of a worker whose curl is not running, and starts a new curl. */
-static enum di_err continue_worker(struct site *s, size_t index)
+static enum di_err continue_worker(struct site_download *s, size_t index)
 {
     const struct update *u = s->update;
     struct curl_worker *worker = &s->workers[index];
-    if (worker->count > 0 && worker->finished_count == 0)
+    if (worker->batch_count > 0 && worker->finished_count == 0)
         return update_fail(
             u, DI_REMOTE, "cannot use", "curl",
             worker->reply.error_message[0] != '\0' ? worker->reply.error_message
                                                    : "it exited without reporting a result",
             "install curl 7.66 or later, or run the same command again without ~/.curlrc");
-    worker->count -= worker->finished_count;
+    worker->batch_count -= worker->finished_count;
     memmove(worker->batch, worker->batch + worker->finished_count,
-            worker->count * sizeof *worker->batch);
+            worker->batch_count * sizeof *worker->batch);
     worker->finished_count = 0;
     worker->reply = (struct curl_reply){0};
     /* With --fail, an old curl hides Retry-After, so send a busy site a single request first. */
     const size_t max = s->was_busy && !s->round.has_progress ? 1 : BATCH_MAX;
-    while (s->round.next < s->round.end && worker->count < max &&
-           worker->count * SUBPROCESSES_MAX < u->progress.total) {
-        const size_t at = s->round.next++ % u->count;
-        if (u->items[at].is_wanted)
-            worker->batch[worker->count++] = at;
+    while (s->round.next_item < s->round.end_item && worker->batch_count < max &&
+           worker->batch_count * SUBPROCESSES_MAX < u->progress.total) {
+        const size_t at = s->round.next_item++ % u->item_count;
+        if (u->items[at].is_request_pending)
+            worker->batch[worker->batch_count++] = at;
     }
-    return worker->count > 0 ? start_curl(s, index) : DI_OK;
+    return worker->batch_count > 0 ? start_curl(s, index) : DI_OK;
 }
 
 /* ---- all workers ----------------------------------------------------------------------------- */
 
 /*
- * Requests each wanted file once. With should_import, each file goes into the library as soon as it
- * arrives, so that nothing is lost if the process is killed.
+ * Requests each wanted file once. If `should_import` is set, each file goes into the library as
+ * soon as it arrives, so that nothing is lost if the process is killed.
  */
-static enum di_err run_round(struct site *s, bool should_import)
+static enum di_err run_round(struct site_download *s, bool should_import)
 {
     const size_t worker_count = s->was_busy ? 1 : SUBPROCESSES_MAX;
     enum di_err err = DI_OK;
-    s->round = (struct round){.next = s->first_item, .end = s->first_item + s->update->count};
+    s->round = (struct request_round){.next_item = s->next_round_start,
+                                      .end_item = s->next_round_start + s->update->item_count};
     for (size_t i = 0; i < worker_count; i++)
         s->workers[i] = (struct curl_worker){.site = s};
     do {
@@ -284,19 +287,19 @@ static enum di_err run_round(struct site *s, bool should_import)
             if (s->processes[i].pid == 0)
                 err = continue_worker(s, i);
         if (err == DI_OK && should_import)
-            err = update_import(s->update);
+            err = update_import_arrived_files(s->update);
         if (err != DI_OK || !subprocess_read(s->update, s->processes, worker_count))
             break;
         err = s->round.err;
     } while (err == DI_OK && !s->round.is_aborted);
     for (size_t i = 0; i < worker_count; i++)
         subprocess_stop(&s->processes[i]);
-    return err == DI_OK && should_import ? update_import(s->update) : err;
+    return err == DI_OK && should_import ? update_import_arrived_files(s->update) : err;
 }
 
 /*
  * Logs the last failure, from u->result, and waits. Returns DI_REMOTE if the pause is too long, or
- * DI_CANCELLED.
+ * DI_CANCELLED if the update is cancelled.
  */
 static enum di_err wait_before_retry(struct update *u, int64_t pause_s)
 {
@@ -315,23 +318,23 @@ static enum di_err wait_before_retry(struct update *u, int64_t pause_s)
 /* Is any file still missing without a recorded failure? */
 static bool has_unexplained_failure(const struct update *u)
 {
-    for (size_t i = 0; i < u->count; i++)
-        if (u->items[i].is_wanted && !u->items[i].is_refused)
+    for (size_t i = 0; i < u->item_count; i++)
+        if (u->items[i].is_request_pending && !u->items[i].is_refused)
             return true;
     return false;
 }
 
 /* Downloads the wanted items. */
-static enum di_err download(struct site *s, bool should_import)
+static enum di_err download(struct site_download *s, bool should_import)
 {
     struct update *u = s->update;
     enum di_err err = DI_OK;
     size_t total = 0;
-    for (size_t i = 0; i < u->count; i++)
-        if (u->items[i].is_wanted)
+    for (size_t i = 0; i < u->item_count; i++)
+        if (u->items[i].is_request_pending)
             total++;
     update_start_step(u, total);
-    s->first_item = 0;
+    s->next_round_start = 0;
     for (unsigned retries = 0; err == DI_OK; retries++) {
         err = run_round(s, should_import);
         if (err != DI_OK || u->progress.done == total || update_is_cancelled(u))
@@ -344,8 +347,8 @@ static enum di_err download(struct site *s, bool should_import)
         }
         err = wait_before_retry(u, DI_MAX(s->round.retry_after_s, INT64_C(1) << retries));
     }
-    for (size_t i = 0; i < u->count; i++)
-        u->items[i].is_wanted = false;
+    for (size_t i = 0; i < u->item_count; i++)
+        u->items[i].is_request_pending = false;
     return update_is_cancelled(u) ? DI_CANCELLED : err;
 }
 
@@ -354,12 +357,13 @@ static enum di_err download(struct site *s, bool should_import)
 static void request_companion(struct update *u, enum companion c)
 {
     struct update_item *item = items_get(u, SUMS_COMPANION(c));
-    if (item != NULL && !item->is_offered)
-        item->is_requested_from_site = item->is_wanted = true;
+    if (item != NULL && !item->is_offered_by_source)
+        item->is_requested_from_site = item->is_request_pending = true;
 }
 
 /*
- * Does the library's text look truncated, without confirmation from the signed list or this site?
+ * Does the library's text look truncated, although neither the signed list nor an earlier
+ * comparison with this site has confirmed it?
  */
 static bool needs_recheck(const struct update *u, const struct update_item *item)
 {
@@ -372,15 +376,15 @@ static void request_text(void *arg, uint32_t rfc)
 {
     struct update *u = arg;
     struct update_item *item = items_get(u, rfc);
-    if (item == NULL || item->is_offered)
+    if (item == NULL || item->is_offered_by_source)
         return;
-    item->is_offered = true;
+    item->is_offered_by_source = true;
     if (item_is_valid(item) && !needs_recheck(u, item) && !item->is_individually_requested)
         return;
     if (!trust_allows(rfc, NULL))
         item_refuse(u, item, "it is not in the signed list", "");
     else
-        item->is_requested_from_site = item->is_wanted = true;
+        item->is_requested_from_site = item->is_request_pending = true;
 }
 
 static enum di_err request_texts(struct update *u, const char *address)
@@ -410,7 +414,7 @@ static enum di_err request_texts(struct update *u, const char *address)
 
 enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts)
 {
-    struct site s = {.update = u, .address = slice_of(site), .errata_dir = "api/v1/"};
+    struct site_download s = {.update = u, .address = slice_of(site), .errata_dir = "api/v1/"};
     while (s.address.p[s.address.n - 1] == '/')
         s.address.n--;
     request_companion(u, COMPANION_INDEX);

@@ -33,7 +33,7 @@
 
 /* A whole file in memory. */
 struct loaded_file {
-    char *owned;
+    char *allocation;
     struct slice bytes; /* p is NULL if the file does not exist */
     struct file_id id;
 };
@@ -47,10 +47,10 @@ static enum di_err load_file(int dir_fd, const char *path, struct loaded_file *o
         return err;
     if (out->id.size_bytes > BENEATH_FILE_MAX)
         err = DI_LIMIT;
-    else if ((out->owned = malloc((size_t)out->id.size_bytes + 1)) == NULL)
+    else if ((out->allocation = malloc((size_t)out->id.size_bytes + 1)) == NULL)
         err = DI_NOMEM;
-    else if ((err = file_read(fd, 0, out->owned, (size_t)out->id.size_bytes, &len)) == DI_OK)
-        out->bytes = (struct slice){out->owned, len};
+    else if ((err = file_read(fd, 0, out->allocation, (size_t)out->id.size_bytes, &len)) == DI_OK)
+        out->bytes = (struct slice){out->allocation, len};
     (void)close(fd);
     return err;
 }
@@ -61,7 +61,7 @@ static enum di_err load_file(int dir_fd, const char *path, struct loaded_file *o
  * Describes how Windows or an editor has altered a text, or returns NULL if there is no sign of
  * that.
  */
-static const char *describe_resave(struct slice bytes)
+static const char *describe_windows_conversion(struct slice bytes)
 {
     if (content_check_is_utf16(bytes))
         return WHY_UTF16;
@@ -86,8 +86,8 @@ static bool has_added_bom(const struct update_item *item, struct slice bytes)
 static void refuse_hash_mismatch(struct update *u, struct update_item *item, struct slice theirs)
 {
     char why[200];
-    const char *how =
-        has_added_bom(item, theirs) ? "was saved with a byte order mark" : describe_resave(theirs);
+    const char *how = has_added_bom(item, theirs) ? "was saved with a byte order mark"
+                                                  : describe_windows_conversion(theirs);
     const char *cause = item_is_text(item) || theirs.n == 0 ? content_check_bytes(theirs) : NULL;
     if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
         cause = "it appears to be truncated";
@@ -106,8 +106,8 @@ static void refuse_hash_mismatch(struct update *u, struct update_item *item, str
 }
 
 /*
- * Does the file contain a date later than the edition's, which was ignored because it is in the
- * future?
+ * Does the file contain a date after that of `edition`? Such a date is in the future, so it was
+ * ignored when the edition was parsed.
  */
 static bool has_later_date(enum companion c, struct slice bytes, struct companion_edition edition)
 {
@@ -132,13 +132,13 @@ static void validate_companion(struct update *u, struct update_item *item, struc
     } else if (is_in_future) {
         item_refuse(u, item, "it is dated in the future; check this computer's clock",
                     "check the system clock with 'date', then run the same command again");
-        item->is_undecided = true;
+        item->may_source_be_better = true;
     } else if (why != NULL) {
         const char *no_text = content_check_bytes(theirs);
         if (no_text != NULL)
             why = no_text;
         item_refuse(u, item, why, item->is_requested_from_site ? HINT_LATER : HINT_COPY_AGAIN);
-        item->is_undecided =
+        item->may_source_be_better =
             item->is_requested_from_site; /* the site may have a newer, valid file */
     } else if (looks_older && !u->is_rfc_editor) {
         item_refuse(u, item, "the library has a newer edition", "");
@@ -154,10 +154,11 @@ static void validate_companion(struct update *u, struct update_item *item, struc
  * Returns why the source's copy is worse than ours, or NULL. The source is trusted unless the two
  * texts, or its own signed list, prove that its copy is damaged.
  */
-static const char *why_worse(const struct update *u, const struct update_item *item,
-                             struct slice theirs, struct slice ours)
+static const char *why_source_copy_is_worse(const struct update *u, const struct update_item *item,
+                                            struct slice theirs, struct slice ours)
 {
-    const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;
+    const struct sha256 *listed =
+        u->signed_list != NULL ? sums_find(u->signed_list, item->file) : NULL;
     struct candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
                                 {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
@@ -196,18 +197,18 @@ static void validate_text(struct update *u, struct update_item *item, struct sli
     if (why == NULL && item->library_path != NULL) {
         const enum di_err err = load_file(u->library_fd, item->library_path, &ours);
         if (err == DI_OK) {
-            why = why_worse(u, item, theirs, ours.bytes);
+            why = why_source_copy_is_worse(u, item, theirs, ours.bytes);
         } else {
-            item->is_undecided = err == DI_NOMEM;
-            if (item->is_undecided)
+            item->may_source_be_better = err == DI_NOMEM;
+            if (item->may_source_be_better)
                 why = di_err_text(err);
         }
     }
-    free(ours.owned);
+    free(ours.allocation);
     if (why != NULL)
         item_refuse(u, item, why, HINT_COPY_AGAIN);
-    else if (describe_resave(theirs) != NULL)
-        u->cfg->on_warning(u->cfg->arg, item->name, describe_resave(theirs));
+    else if (describe_windows_conversion(theirs) != NULL)
+        u->cfg->on_warning(u->cfg->arg, item->name, describe_windows_conversion(theirs));
 }
 
 /*
@@ -232,7 +233,7 @@ static void validate_item(struct update *u, struct update_item *item, struct sli
 
 /* ---- staging in "incoming" ------------------------------------------------------------------- */
 
-static void set_date(int dir_fd, const char *name, const struct file_id *source)
+static void set_mtime(int dir_fd, const char *name, const struct file_id *source)
 {
     const struct timespec times[2] = {
         {.tv_nsec = UTIME_OMIT},
@@ -241,16 +242,17 @@ static void set_date(int dir_fd, const char *name, const struct file_id *source)
 }
 
 /*
- * Sets the source's date on the library's identical copy, so that rsync skips it next time. A date
- * set by file_mark_changed is kept, or the replaced file's hash would appear valid again.
+ * Gives the library's identical copy the source's modification time, so that rsync skips it next
+ * time. A time set by file_mark_changed is kept; otherwise the hash of the replaced file would
+ * appear valid again.
  */
-static void adopt_date(const struct update *u, const struct update_item *item,
-                       const struct file_id *theirs)
+static void adopt_source_mtime(const struct update *u, const struct update_item *item,
+                               const struct file_id *theirs)
 {
     struct file_id ours;
     if (beneath_stat(u->library_fd, item->library_path, &ours) == DI_OK &&
         ours.mtime_ns != theirs->mtime_ns + FILE_MARK_NS)
-        set_date(u->library_fd, item->library_path, theirs);
+        set_mtime(u->library_fd, item->library_path, theirs);
 }
 
 static enum di_err write_to_incoming(const struct update *u, const char *name,
@@ -262,11 +264,11 @@ static enum di_err write_to_incoming(const struct update *u, const char *name,
     enum di_err err = file_write(fd, 0, c->bytes.p, c->bytes.n);
     if (close(fd) != 0 && err == DI_OK)
         err = di_err_from_errno(errno);
-    set_date(u->incoming_fd, name, &c->id);
+    set_mtime(u->incoming_fd, name, &c->id);
     return err;
 }
 
-enum di_err update_unpack(const struct update *u, const char *name)
+enum di_err update_gunzip_incoming(const struct update *u, const char *name)
 {
     struct loaded_file c = {0};
     struct buf text;
@@ -278,7 +280,7 @@ enum di_err update_unpack(const struct update *u, const char *name)
     if (err == DI_OK)
         err = unlinkat(u->incoming_fd, name, 0) == 0 ? write_to_incoming(u, name, &c) : DI_IO;
     buf_fini(&text);
-    free(c.owned);
+    free(c.allocation);
     return err;
 }
 
@@ -292,7 +294,7 @@ static const char *marker_name(const struct update *u, const struct sha256 *text
     struct sha256_stream both;
     struct sha256 name;
     sha256_start(&both);
-    sha256_add(&both, u->from, strlen(u->from));
+    sha256_add(&both, u->source, strlen(u->source));
     sha256_add(&both, text, sizeof *text);
     sha256_finish(&both, &name);
     sha256_format(&name, out);
@@ -333,7 +335,7 @@ static enum di_err refuse_unstored(struct update *u, struct update_item *item, e
     item_refuse(u, item, why,
                 "make sure that the files listed above can be overwritten, then run the same "
                 "command again");
-    item->is_undecided = true;
+    item->may_source_be_better = true;
     return DI_OK;
 }
 
@@ -344,7 +346,7 @@ static enum di_err stage_item(struct update *u, struct update_item *item,
     const struct slice bytes = theirs->bytes;
     char title[RFC_TITLE_SIZE];
     const enum di_err err =
-        u->kind == FROM_DIRECTORY ? write_to_incoming(u, item->name, theirs) : DI_OK;
+        u->source_kind == FROM_DIRECTORY ? write_to_incoming(u, item->name, theirs) : DI_OK;
     if (err == DI_IO) /* a new file cannot be damaged already, so the disk is failing */
         return err;
     if (err != DI_OK)
@@ -367,11 +369,11 @@ static enum di_err process_item(struct update *u, struct update_item *item)
     enum di_err err = load_file(u->source_fd, item->source_path, &theirs);
     if (err != DI_OK) {
         item_refuse(u, item, di_err_text(err), HINT_UNREADABLE);
-        item->is_undecided = true;
-        free(theirs.owned);
+        item->may_source_be_better = true;
+        free(theirs.allocation);
         return DI_OK;
     }
-    if (u->kind == FROM_DIRECTORY)
+    if (u->source_kind == FROM_DIRECTORY)
         u->progress.bytes += theirs.bytes.n;
     sha256_of(theirs.bytes.p, theirs.bytes.n, &digest);
     const bool is_identical = sha256_equal(&digest, &item->sha256);
@@ -379,22 +381,22 @@ static enum di_err process_item(struct update *u, struct update_item *item)
         validate_item(u, item, theirs.bytes, &digest);
     if (!item->is_refused && is_identical) {
         item->is_intact = true;
-        if (u->kind == FROM_RSYNC && item_is_text(item) &&
+        if (u->source_kind == FROM_RSYNC && item_is_text(item) &&
             strstr(item->library_path, item->source_path) != NULL)
-            adopt_date(u, item, &theirs.id);
+            adopt_source_mtime(u, item, &theirs.id);
     } else if (!item->is_refused && is_directory(u->library_fd, item->name)) {
         item_refuse(u, item, "the library has a directory with that name",
                     "rename that directory, then run the same command again");
-        item->is_undecided = true;
+        item->may_source_be_better = true;
     } else if (!item->is_refused) {
         err = stage_item(u, item, &theirs, &digest);
     }
     const bool is_truncated_text = item_is_text(item) && item->seems_truncated;
-    const bool has_site_responded = item->is_requested_from_site && !item->is_undecided;
+    const bool has_site_responded = item->is_requested_from_site && !item->may_source_be_better;
     if (is_truncated_text && has_site_responded &&
         (!item->is_refused || why_not_an_rfc(item, theirs.bytes) == NULL))
         update_mark_compared(u, &item->sha256);
-    free(theirs.owned);
+    free(theirs.allocation);
     return err;
 }
 
@@ -402,7 +404,7 @@ static enum di_err process_item(struct update *u, struct update_item *item)
 
 static const char *path_in_incoming(const struct update *u, const struct update_item *item)
 {
-    return u->kind == FROM_DIRECTORY ? item->name : item->source_path;
+    return u->source_kind == FROM_DIRECTORY ? item->name : item->source_path;
 }
 
 /*
@@ -415,7 +417,7 @@ static enum di_err sync_staged(const struct update *u, size_t staged_count)
     if (staged_count > PER_FILE_SYNC_MAX && disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN &&
         system_sync_disk(u->incoming_fd) == 0)
         return DI_OK;
-    for (const struct update_item *item = u->items; item < u->items + u->count && err == DI_OK;
+    for (const struct update_item *item = u->items; item < u->items + u->item_count && err == DI_OK;
          item++) {
         int fd = -1;
         if (!item->is_staged ||
@@ -443,20 +445,20 @@ static enum di_err install_item(const struct update *u, struct update_item *item
 static enum di_err install_staged(struct update *u)
 {
     size_t staged_count = 0;
-    for (size_t i = 0; i < u->count; i++)
+    for (size_t i = 0; i < u->item_count; i++)
         if (u->items[i].is_staged)
             staged_count++;
     if (staged_count == 0)
         return DI_OK;
     enum di_err err = sync_staged(u, staged_count);
-    for (struct update_item *item = u->items; item < u->items + u->count; item++) {
+    for (struct update_item *item = u->items; item < u->items + u->item_count; item++) {
         if (err != DI_OK)
             item->is_staged = false;
         if (item->is_staged && (err = install_item(u, item)) != DI_OK)
             err = refuse_unstored(u, item, err);
     }
     const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
-    for (struct update_item *item = u->items; item < u->items + u->count; item++) {
+    for (struct update_item *item = u->items; item < u->items + u->item_count; item++) {
         if (item->is_staged && synced == DI_OK)
             item->is_installed = true;
         item->is_staged = false;
@@ -464,24 +466,24 @@ static enum di_err install_staged(struct update *u)
     return err != DI_OK ? err : synced;
 }
 
-enum di_err update_import(struct update *u)
+enum di_err update_import_arrived_files(struct update *u)
 {
-    const bool is_local_copy = u->kind == FROM_DIRECTORY;
+    const bool is_local_copy = u->source_kind == FROM_DIRECTORY;
     enum di_err err = DI_OK;
     size_t total = 0;
-    for (size_t i = 0; i < u->count; i++)
+    for (size_t i = 0; i < u->item_count; i++)
         if (u->items[i].source_path != NULL)
             total++;
     if (is_local_copy)
         update_start_step(u, total);
-    for (size_t i = 0; i < u->count && err == DI_OK; i++) {
+    for (size_t i = 0; i < u->item_count && err == DI_OK; i++) {
         if (u->items[i].source_path == NULL || u->items[i].is_processed)
             continue;
         u->items[i].is_processed = true;
         err =
             is_local_copy && update_is_cancelled(u) ? DI_CANCELLED : process_item(u, &u->items[i]);
         if (is_local_copy)
-            update_advance(u);
+            update_advance_progress(u);
     }
     /* Also store the files that arrived before a failure. */
     const enum di_err installed = install_staged(u);

@@ -40,7 +40,7 @@
  * applies; the last row matches everything.
  */
 struct failure_cause {
-    uint32_t first, last;
+    uint32_t first_code, last_code;
     enum reply_kind kind;
     const char *why; /* NULL: use curl's own message */
     const char *hint;
@@ -109,14 +109,14 @@ static void parse_header_field(struct reply_head *h, struct slice name, struct s
     }
 }
 
-bool reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s)
+bool curl_reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s)
 {
     struct slice rest = line;
     if (slice_strip_prefix(&rest, SLICE("=")))
-        return text_parse_u32(slice_split(rest, ' ', &rest), STATUS_MAX, &r->status) &&
+        return text_parse_u32(slice_split(rest, ' ', &rest), STATUS_MAX, &r->http_status) &&
                text_parse_u32(rest, STATUS_MAX, &r->proxy_status);
     if (slice_strip_prefix(&rest, CURL_ERROR_PREFIX)) {
-        if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->error))
+        if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->curl_error))
             (void)text_sanitise(r->error_message, sizeof r->error_message, line);
     } else if (slice_starts_with(line, SLICE("curl: ")) && r->error_message[0] == '\0') {
         (void)text_sanitise(r->error_message, sizeof r->error_message, line);
@@ -135,7 +135,7 @@ bool reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s)
 
 static const struct failure_cause *find_cause(const struct failure_cause *row, uint32_t number)
 {
-    while (number < row->first || number > row->last)
+    while (number < row->first_code || number > row->last_code)
         row++;
     return row;
 }
@@ -153,25 +153,25 @@ static struct reply_outcome classify_http_status(const struct curl_reply *r, con
 
 static struct reply_outcome classify_curl_error(const struct curl_reply *r)
 {
-    const struct failure_cause *cause = find_cause(curl_error_causes, r->error);
+    const struct failure_cause *cause = find_cause(curl_error_causes, r->curl_error);
     struct reply_outcome v = {.kind = cause->kind, .hint = cause->hint};
     (void)snprintf(v.why, sizeof v.why, "%s", cause->why != NULL ? cause->why : r->error_message);
-    if (v.kind == REPLY_UNREACHABLE && r->status != 0)
+    if (v.kind == REPLY_UNREACHABLE && r->http_status != 0)
         v.kind = REPLY_RETRYABLE;
     return v;
 }
 
-struct reply_outcome reply_classify(const struct curl_reply *r, int64_t size_bytes)
+struct reply_outcome curl_reply_classify(const struct curl_reply *r, int64_t size_bytes)
 {
     const struct reply_head *h = &r->head;
-    if (r->status >= 400)
-        return classify_http_status(r, "site", r->status);
-    if (r->proxy_status >= 400 && r->error != 0)
+    if (r->http_status >= 400)
+        return classify_http_status(r, "site", r->http_status);
+    if (r->proxy_status >= 400 && r->curl_error != 0)
         return classify_http_status(r, "proxy", r->proxy_status);
-    if (r->error != 0)
+    if (r->curl_error != 0)
         return classify_curl_error(r);
-    if (r->status != 200)
-        return classify_http_status(r, "site", r->status);
+    if (r->http_status != 200)
+        return classify_http_status(r, "site", r->http_status);
     if (size_bytes < 0)
         return (struct reply_outcome){REPLY_REFUSED, "curl did not write a file", HINT_CURLRC};
     if (h->has_length && h->length_bytes != (uint64_t)size_bytes)

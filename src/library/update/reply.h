@@ -16,11 +16,11 @@
 
 /* curl's output for one request. Must be zeroed before use. */
 struct curl_reply {
-    uint32_t status, proxy_status; /* HTTP status codes; 0 if none was received */
-    uint32_t error;                /* curl's error number; 0: none */
+    uint32_t http_status, proxy_status; /* HTTP status codes; 0 if none was received */
+    uint32_t curl_error;                /* curl's error number; 0: none */
     char error_message[200];
 
-    /* The fields of the last response head, which follows those of any redirects and proxies. */
+    /* Fields of the final response head, ignoring those of redirects and proxies. */
     struct reply_head {
         bool has_length;
         uint64_t length_bytes;
@@ -46,10 +46,8 @@ struct reply_outcome {
 };
 
 /* Parses a line of curl's output into r. Returns whether it was the reply's last line. */
-bool reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s);
-/*
- * Classifies a reply. size_bytes is the size of the file that curl wrote, or -1 if there is none.
- */
-struct reply_outcome reply_classify(const struct curl_reply *r, int64_t size_bytes);
+bool curl_reply_parse_line(struct curl_reply *r, struct slice line, int64_t now_s);
+/* Classifies a reply. `size_bytes` is the size of the file that curl wrote, or -1 if none. */
+struct reply_outcome curl_reply_classify(const struct curl_reply *r, int64_t size_bytes);
 
 #endif

@@ -42,10 +42,10 @@ struct update_item {
     struct companion_edition edition;
 
     /* The source's copy. */
-    bool is_offered;
-    bool is_skipped; /* rsync skipped the file: size and date match the library's copy */
+    bool is_offered_by_source;
+    bool is_skipped_by_rsync;    /* size and date match the library's copy */
     bool is_requested_from_site; /* this update requests the file from a web site */
-    bool is_wanted;              /* that request is still to be made or retried */
+    bool is_request_pending;     /* the request has yet to be made or retried */
     int64_t undelimited_bytes;   /* length of the last reply without an end marker, or 0 */
     char *source_path;           /* relative to source_fd; NULL until the file has arrived */
     char *excluded_path;         /* path of the only copy if a peer would exclude it, or NULL */
@@ -53,10 +53,10 @@ struct update_item {
     /* What the update does with the source's copy. */
     bool is_processed;
     bool is_refused;
-    char *why;         /* why the copy was refused; NULL if out of memory */
-    const char *hint;  /* advice for the user after a refusal */
-    bool is_undecided; /* the source's copy was not used, but may be better than ours */
-    bool is_staged;    /* in "incoming", waiting to be renamed into the library */
+    char *refusal_reason;      /* NULL if out of memory */
+    const char *hint;          /* advice for the user after a refusal */
+    bool may_source_be_better; /* the source's copy was not used, but may be better */
+    bool is_staged;            /* in "incoming", waiting to be renamed into the library */
     bool is_installed;
     bool overrides_peer_edition; /* replaces an edition from a peer that appears newer */
     char *title;
@@ -72,18 +72,18 @@ struct text_dir {
 struct update {
     const struct update_config *cfg;
     struct update_result *result;
-    const char *from; /* the source's directory or address; never NULL */
-    enum { FROM_DIRECTORY, FROM_RSYNC, FROM_SITE } kind;
+    const char *source; /* the source's directory or address; never NULL */
+    enum { FROM_DIRECTORY, FROM_RSYNC, FROM_SITE } source_kind;
     bool is_rfc_editor;
     char library[PATH_MAX];       /* absolute, so that rsync cannot mistake it for an address */
     char incoming[PATH_MAX + 32]; /* absolute path of the "incoming" directory */
     int library_fd, incoming_fd;
-    int source_fd; /* `from` if that is a directory, otherwise "incoming" */
+    int source_fd; /* `source` if that is a directory, otherwise "incoming" */
 
     struct update_item *items; /* sorted by file */
-    size_t count, cap;
-    bool is_out_of_memory;  /* `items` is incomplete */
-    size_t unreadable_dirs; /* source directories that are unreadable or beyond a scan limit */
+    size_t item_count, item_cap;
+    bool is_out_of_memory;       /* `items` is incomplete */
+    size_t unreadable_dir_count; /* source directories that are unreadable or beyond a scan limit */
     /* The companions and the signed list may be in one of these, or at the top of the source. */
     struct text_dir *text_dirs;
     size_t text_dir_count, text_dir_cap;
@@ -91,8 +91,8 @@ struct update {
 
     struct update_progress progress;
 
-    struct sums *list;      /* the source's valid signed list, by any signer; or NULL */
-    const char *list_error; /* why --trust rejects the source's list, or NULL */
+    struct sums *signed_list;      /* the source's valid signed list, by any signer; or NULL */
+    const char *signed_list_error; /* why --trust rejects the source's list, or NULL */
 };
 
 static inline bool update_is_cancelled(const struct update *u)
@@ -107,7 +107,7 @@ static inline void update_start_step(struct update *u, size_t total)
 }
 
 /* Counts a file of the current step as done. */
-static inline void update_advance(struct update *u)
+static inline void update_advance_progress(struct update *u)
 {
     u->progress.done++;
     u->cfg->on_progress(u->cfg->arg, &u->progress);
@@ -173,14 +173,14 @@ void item_report_change(const struct update *u, const struct update_item *item,
  */
 enum di_err update_fetch_rsync(struct update *u) DI_MUST_CHECK;
 /*
- * Fetches the companions that the source has not offered yet and, with with_texts, the missing
- * texts.
+ * Fetches the companions that the source has not offered yet. If `with_texts` is set, also fetches
+ * the missing texts.
  */
 enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts) DI_MUST_CHECK;
 /* Validates the files that have arrived since the last call, and moves them into the library. */
-enum di_err update_import(struct update *u) DI_MUST_CHECK;
+enum di_err update_import_arrived_files(struct update *u) DI_MUST_CHECK;
 /* Decompresses a gzip file in "incoming" in place. Returns DI_PROTOCOL if it is incomplete. */
-enum di_err update_unpack(const struct update *u, const char *name) DI_MUST_CHECK;
+enum di_err update_gunzip_incoming(const struct update *u, const char *name) DI_MUST_CHECK;
 /* Records, for later updates, that the source has no better copy of this library text. */
 void update_mark_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);
@@ -189,9 +189,9 @@ bool update_was_compared(const struct update *u, const struct sha256 *text);
  * Adopts or copies the source's signed list, if its signer and serial allow that. Returns
  * DI_NOT_FOUND if --trust is set and no trusted list is known.
  */
-enum di_err update_import_list(struct update *u) DI_MUST_CHECK;
+enum di_err update_import_signed_list(struct update *u) DI_MUST_CHECK;
 /*
- * Reports the files that were installed, refused or are missing. earlier_err is the result of
+ * Reports the files that were installed, refused or are missing. `earlier_err` is the result of
  * fetching; if it is an error, it is returned.
  */
 enum di_err update_check_completeness(struct update *u, enum di_err earlier_err) DI_MUST_CHECK;

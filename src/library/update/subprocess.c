@@ -31,8 +31,8 @@ static int spawn_with_pipe(const char *const argv[], pid_t *pid, int *output_fd)
 enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
 {
     char hint[96];
-    const int errnum = spawn_with_pipe(argv, &t->pid, &t->fd);
-    t->len = 0;
+    const int errnum = spawn_with_pipe(argv, &t->pid, &t->output_fd);
+    t->line_len = 0;
     if (errnum == 0)
         return DI_OK;
     t->pid = 0;
@@ -47,9 +47,9 @@ enum di_err subprocess_start(const struct update *u, struct subprocess *t, const
 static void reap(struct subprocess *t)
 {
     int status = -1;
-    (void)close(t->fd);
+    (void)close(t->output_fd);
     program_reap(t->pid, &status);
-    t->status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    t->exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     t->pid = 0;
 }
 
@@ -59,21 +59,21 @@ void subprocess_stop(struct subprocess *t)
         return;
     (void)kill(t->pid, SIGTERM);
     reap(t);
-    t->status = -1;
+    t->exit_status = -1;
 }
 
 /* Passes the available output to on_line. Returns whether the program has closed its output. */
 static bool read_lines(struct subprocess *t)
 {
     char bytes[1 << 16]; /* the capacity of a pipe */
-    const ssize_t n = read(t->fd, bytes, sizeof bytes);
-    t->timeout_ms = 0;
+    const ssize_t n = read(t->output_fd, bytes, sizeof bytes);
+    t->first_output_timeout_ms = 0;
     for (ssize_t i = 0; i < n; i++) {
         if (bytes[i] == '\n' || bytes[i] == '\r') {
-            t->on_line(t->arg, (struct slice){t->line, t->len});
-            t->len = 0;
-        } else if (t->len < sizeof t->line) {
-            t->line[t->len++] = bytes[i];
+            t->on_line(t->arg, (struct slice){t->line, t->line_len});
+            t->line_len = 0;
+        } else if (t->line_len < sizeof t->line) {
+            t->line[t->line_len++] = bytes[i];
         }
     }
     return n <= 0;
@@ -85,15 +85,17 @@ bool subprocess_read(const struct update *u, struct subprocess *processes, size_
     struct subprocess *silent = NULL;
     size_t running = 0;
     for (size_t i = 0; i < count; i++) {
-        fds[1 + i] = (struct pollfd){processes[i].pid != 0 ? processes[i].fd : -1, POLLIN, 0};
+        fds[1 + i] =
+            (struct pollfd){processes[i].pid != 0 ? processes[i].output_fd : -1, POLLIN, 0};
         if (processes[i].pid != 0)
             running++;
-        if (processes[i].pid != 0 && processes[i].timeout_ms > 0)
+        if (processes[i].pid != 0 && processes[i].first_output_timeout_ms > 0)
             silent = &processes[i];
     }
     if (running == 0)
         return false;
-    const int ready = poll(fds, (nfds_t)count + 1, silent != NULL ? silent->timeout_ms : -1);
+    const int ready =
+        poll(fds, (nfds_t)count + 1, silent != NULL ? silent->first_output_timeout_ms : -1);
     if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
         return false;
     if (ready == 0 && silent != NULL)

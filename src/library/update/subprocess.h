@@ -15,15 +15,15 @@
 struct subprocess {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
-    int timeout_ms; /* stop the program if its first output takes longer; 0: no limit */
+    int first_output_timeout_ms; /* stop the program if no output arrives in time; 0: no limit */
 
-    pid_t pid;  /* 0: the program is not running */
-    int status; /* exit status once it has exited; -1 if killed by a signal */
+    pid_t pid;       /* 0: the program is not running */
+    int exit_status; /* valid once it has exited; -1 if killed by a signal */
 
     /* Private. */
-    int fd;
+    int output_fd;
     char line[512];
-    size_t len;
+    size_t line_len;
 };
 
 /* Starts a program. If that fails, describes why in u->result and returns DI_NOT_FOUND. */

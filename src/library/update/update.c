@@ -43,7 +43,7 @@ static bool is_rfc_editor_address(const char *address)
  */
 static enum di_err classify_source(struct update *u)
 {
-    const char *from = u->from;
+    const char *from = u->source;
     struct stat st;
     int errnum = 0;
     if (stat(from, &st) != 0)
@@ -51,15 +51,16 @@ static enum di_err classify_source(struct update *u)
     else if (!S_ISDIR(st.st_mode))
         errnum = ENOTDIR;
     if (errnum == 0) {
-        u->kind = FROM_DIRECTORY;
+        u->source_kind = FROM_DIRECTORY;
         return DI_OK;
     }
     if (from[strcspn(from, ":/")] != ':')
         return update_fail(u, DI_NOT_FOUND, "cannot read", from, strerror(errnum),
                            HINT_OTHER_SOURCE);
-    u->kind = begins_with(from, "https://") ? FROM_SITE : FROM_RSYNC;
+    u->source_kind = begins_with(from, "https://") ? FROM_SITE : FROM_RSYNC;
     u->is_rfc_editor = is_rfc_editor_address(from);
-    if (u->kind == FROM_RSYNC && strstr(from, "://") != NULL && strncmp(from, "rsync://", 8) != 0)
+    if (u->source_kind == FROM_RSYNC && strstr(from, "://") != NULL &&
+        strncmp(from, "rsync://", 8) != 0)
         return update_fail(u, DI_INVALID, "cannot update from", from,
                            "it is not a directory, an rsync address or an HTTPS URL",
                            HINT_OTHER_SOURCE);
@@ -90,9 +91,9 @@ static void clear_incoming(const struct update *u, bool keeps_texts)
 }
 
 /*
- * rsync gives a file its final name only once it is complete, so texts that a killed update fetched
- * from the same source can be kept. They were not synced, though, so they are discarded after a
- * reboot.
+ * May the texts that a killed update fetched be reused? Yes if they came from the same source,
+ * since rsync gives a file its final name only once it is complete. They were not synced, though,
+ * so they are discarded after a reboot.
  */
 static bool may_resume(const struct update *u)
 {
@@ -100,7 +101,7 @@ static bool may_resume(const struct update *u)
     struct timespec up;
     struct stat st;
     if (readlinkat(u->incoming_fd, SOURCE_LINK, from, sizeof from - 1) <= 0 ||
-        strcmp(from, u->from) != 0)
+        strcmp(from, u->source) != 0)
         return false;
     if (fstatat(u->incoming_fd, SOURCE_LINK, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
         clock_gettime(HOST_CLOCK_BOOT, &up) != 0)
@@ -111,7 +112,8 @@ static bool may_resume(const struct update *u)
 static void prepare_incoming(const struct update *u)
 {
     clear_incoming(u, may_resume(u));
-    const int rc = u->kind == FROM_RSYNC ? symlinkat(u->from, u->incoming_fd, SOURCE_LINK) : 0;
+    const int rc =
+        u->source_kind == FROM_RSYNC ? symlinkat(u->source, u->incoming_fd, SOURCE_LINK) : 0;
     (void)rc; /* without symlinks, the files of a killed update are fetched again */
 }
 
@@ -132,17 +134,17 @@ static enum di_err open_directories(struct update *u)
     if (flock(u->incoming_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return update_fail(u, DI_IN_USE, "cannot update", library, "another update is running", "");
     library_mark_updating(u->incoming_fd);
-    const char *source = u->kind == FROM_DIRECTORY ? u->from : u->incoming;
+    const char *source = u->source_kind == FROM_DIRECTORY ? u->source : u->incoming;
     if ((u->source_fd = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
         return update_fail(u, DI_NOT_FOUND, "cannot read", source, strerror(errno),
                            HINT_OTHER_SOURCE);
     return DI_OK;
 }
 
-static bool has_offers(const struct update *u)
+static bool has_offered_files(const struct update *u)
 {
-    for (size_t i = 0; i < u->count; i++)
-        if (u->items[i].is_offered)
+    for (size_t i = 0; i < u->item_count; i++)
+        if (u->items[i].is_offered_by_source)
             return true;
     return false;
 }
@@ -156,42 +158,42 @@ static enum di_err fetch_from_rfc_editor(struct update *u)
     enum di_err err = update_fetch_rsync(u);
     if (err == DI_OK)
         return update_fetch_web(u, UPDATE_RFC_EDITOR_SITE, false);
-    if ((err != DI_REMOTE && err != DI_NOT_FOUND) || has_offers(u))
+    if ((err != DI_REMOTE && err != DI_NOT_FOUND) || has_offered_files(u))
         return err;
     log_write(LOG_WARN, "%s: %s; trying " UPDATE_RFC_EDITOR_SITE " instead", u->result->what,
               u->result->why);
-    u->kind = FROM_SITE;
-    u->from = UPDATE_RFC_EDITOR_SITE;
-    return update_fetch_web(u, u->from, true);
+    u->source_kind = FROM_SITE;
+    u->source = UPDATE_RFC_EDITOR_SITE;
+    return update_fetch_web(u, u->source, true);
 }
 
 static enum di_err fetch_from_source(struct update *u)
 {
-    switch (u->kind) {
+    switch (u->source_kind) {
     case FROM_DIRECTORY:
         return items_read_source_companions(u);
     case FROM_SITE:
-        return update_fetch_web(u, u->from, true);
+        return update_fetch_web(u, u->source, true);
     default:
-        return u->cfg->from == NULL ? fetch_from_rfc_editor(u) : update_fetch_rsync(u);
+        return u->cfg->source == NULL ? fetch_from_rfc_editor(u) : update_fetch_rsync(u);
     }
 }
 
 static enum di_err fill_library(struct update *u)
 {
     /* Scan the texts first, because a directory's signed list may be next to them. */
-    enum di_err err = u->kind == FROM_DIRECTORY ? items_read_source_texts(u) : DI_OK;
+    enum di_err err = u->source_kind == FROM_DIRECTORY ? items_read_source_texts(u) : DI_OK;
     /*
      * An rsync server's list arrives with the download. The RFC Editor and web sites have no list.
      */
-    if (err == DI_OK && (u->kind != FROM_RSYNC || u->is_rfc_editor))
-        err = update_import_list(u);
+    if (err == DI_OK && (u->source_kind != FROM_RSYNC || u->is_rfc_editor))
+        err = update_import_signed_list(u);
     if (err == DI_OK)
         err = items_read_library(u);
     if (err != DI_OK)
         return err;
     const enum di_err fetched = fetch_from_source(u);
-    const enum di_err imported = update_import(u);
+    const enum di_err imported = update_import_arrived_files(u);
     return update_check_completeness(u, imported != DI_OK ? imported : fetched);
 }
 
@@ -199,14 +201,14 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
 {
     struct update u = {.cfg = cfg,
                        .result = result,
-                       .from = cfg->from != NULL ? cfg->from : UPDATE_RFC_EDITOR_RSYNC,
+                       .source = cfg->source != NULL ? cfg->source : UPDATE_RFC_EDITOR_RSYNC,
                        .library_fd = -1,
                        .incoming_fd = -1,
                        .source_fd = -1};
     *result = (struct update_result){0};
     enum di_err err = classify_source(&u);
     result->is_top_level_only =
-        u.kind == FROM_RSYNC && strcmp(u.from, UPDATE_RFC_EDITOR_RSYNC) != 0;
+        u.source_kind == FROM_RSYNC && strcmp(u.source, UPDATE_RFC_EDITOR_RSYNC) != 0;
     if (err == DI_OK)
         err = open_directories(&u);
     if (err == DI_OK) {
@@ -220,10 +222,10 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
         else
             clear_incoming(&u, false);
     }
-    if (err != DI_OK && result->offered == 0 && strstr(u.from, SERVER_PORT) != NULL)
+    if (err != DI_OK && result->offered_count == 0 && strstr(u.source, SERVER_PORT) != NULL)
         (void)snprintf(result->hint, sizeof result->hint, HINT_SERVER);
     items_free(&u);
-    sums_unref(u.list);
+    sums_unref(u.signed_list);
     close_if_open(u.source_fd);
     close_if_open(u.incoming_fd);
     close_if_open(u.library_fd);
