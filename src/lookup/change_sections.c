@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Adds the section of `later` with the changes from `old`, if it has one with at least that grade. */
+/* Adds the section of `later` that lists its changes from `old`, if one reaches min_grade. */
 static void add_change_section(const struct rfc_info *later, uint32_t old,
                                enum rfc_change_list min_grade, struct info_changes *to)
 {

@@ -13,7 +13,7 @@ static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNCLASSIFIED] = 
                                                  [RFC_NORMATIVE] = INFO_NORMATIVE,
                                                  [RFC_INFORMATIVE] = INFO_INFORMATIVE};
 
-static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
+static enum di_err add_sections_and_references(struct rfc_info *info, const struct rfc_text *t)
 {
     for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
         if (!ARRAY_ROOM(info->sections, info->section_count, info->section_cap))
@@ -30,7 +30,7 @@ static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
     return DI_OK;
 }
 
-enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
+enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out)
 {
     const struct slice bytes = slice_of(draft_text(number));
     struct rfc_text *t = NULL;
@@ -49,7 +49,7 @@ enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
     if (err == DI_OK)
         err = rfc_text_new(number, bytes, &t);
     if (err == DI_OK)
-        err = add_text(out, t);
+        err = add_sections_and_references(out, t);
     rfc_text_free(t);
     return err;
 }
@@ -71,7 +71,7 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
             rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
                                      (struct rfc_cancel){context->is_cancelled, context->arg}, &t);
     if (t != NULL)
-        err = add_text(info, t);
+        err = add_sections_and_references(info, t);
     rfc_text_free(t);
     buf_fini(&file);
     return err;
@@ -108,7 +108,7 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
     if (s->skips_text)
         return DI_OK;
-    return read_text(s->second != NULL ? s->second->cards : s->cards, info);
+    return read_text(s->second_library != NULL ? s->second_library->cards : s->cards, info);
 }
 
 /*
@@ -178,12 +178,13 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
      * With a partial index `held` stays empty, so that the peers also report which local texts cite
      * the RFC.
      */
-    if (s->cards != NULL && !s->is_partial)
+    if (s->cards != NULL && !s->is_index_partial)
         cards_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the local copy is unusable, so ask its other holders */
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
-    const bool has_local_result = info->card.title[0] != '\0' && (s->skips_text || !s->is_partial);
+    const bool has_local_result =
+        info->card.title[0] != '\0' && (s->skips_text || !s->is_index_partial);
     remote_peers_query_needed(o, &held, has_local_result, slice_of(path));
     for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         struct rfc_info theirs;
@@ -209,7 +210,8 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
     number_set_fini(&held);
 }
 
-enum di_err search_info(const struct search_sources *s, uint32_t rfc, struct rfc_info *out)
+enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
+                                   struct rfc_info *out)
 {
     struct lineage lineage = {0};
     enum di_err err = DI_OK;
@@ -221,7 +223,7 @@ enum di_err search_info(const struct search_sources *s, uint32_t rfc, struct rfc
         add_successors(out, &lineage);
     }
     if (err == DI_OK)
-        err = search_status(s);
+        err = search_sources_status(s);
     if (err == DI_OK && s->peers != NULL)
         add_peer_info(s, out, &lineage);
     lineage_fini(&lineage);

@@ -11,14 +11,14 @@
 #include <unistd.h>
 
 /* The result of a library's first scan. The library's thread writes it. */
-struct scan {
+struct first_scan {
     struct number_set rfcs; /* every RFC that the scan reported; constant once is_done is set */
     atomic_bool is_done;
 };
 
 static void record_rfc(void *arg, uint32_t rfc)
 {
-    struct scan *s = arg;
+    struct first_scan *s = arg;
     if (!s->is_done)
         (void)number_set_add(&s->rfcs, rfc);
 }
@@ -32,10 +32,11 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
 {
     (void)documents;
     (void)left_out;
-    ((struct scan *)arg)->is_done = true;
+    ((struct first_scan *)arg)->is_done = true;
 }
 
-static bool await_scan(struct lookup *c, const struct search_context *context, const struct scan *s)
+static bool await_scan(struct lookup *c, const struct search_context *context,
+                       const struct first_scan *s)
 {
     lookup_begin_step(c, "scanning the library's files (the results will be cached)");
     while (!s->is_done && !context->is_cancelled(context->arg))
@@ -45,8 +46,8 @@ static bool await_scan(struct lookup *c, const struct search_context *context, c
 }
 
 /* Visits the RFC's text, or else its first other format. */
-static void add_row(struct library *lib, uint32_t rfc,
-                    bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+static void visit_document(struct library *lib, uint32_t rfc,
+                           bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     const struct library_doc *doc = NULL;
     for (enum library_format f = 0; f < LIBRARY_FORMATS && doc == NULL; f++)
@@ -69,7 +70,7 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
     const struct library_config cfg = {.dir = l->context.library_dir, .state_dir = state};
     struct library *lib = NULL;
-    struct scan s = {0};
+    struct first_scan s = {0};
 
     if (access(cfg.dir, F_OK) != 0 && errno == ENOENT)
         return DI_OK;
@@ -82,7 +83,7 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     if (err == DI_OK && !await_scan(c, &l->context, &s))
         err = DI_CANCELLED;
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
-        add_row(lib, s.rfcs.numbers[i], visit, arg);
+        visit_document(lib, s.rfcs.numbers[i], visit, arg);
     library_close(lib);
     if (s.rfcs.has_failed)
         err = DI_NOMEM;

@@ -38,15 +38,15 @@ enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out)
         return DI_NOMEM;
     c->cfg = *cfg;
     for (struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-        l->context = (struct search_context){cfg->state, NULL, is_cancelled, c};
+        l->context = (struct search_context){cfg->state_dir, NULL, is_cancelled, c};
     c->libraries[LOOKUP_FIRST].context.library_dir = cfg->library;
     c->libraries[LOOKUP_FIRST].indexer = cfg->indexer;
     c->libraries[LOOKUP_SECOND].context.library_dir = cfg->second_library;
-    c->current = c->libraries;
+    c->current_library = c->libraries;
     c->gap_flags = &c->ignored_gap_flags;
     c->is_trusting = cards_trust_is_on();
-    if (c->is_trusting && cfg->may_cache_signed && cfg->state != NULL &&
-        snprintf(c->signed_dir, sizeof c->signed_dir, "%s/signed", cfg->state) <
+    if (c->is_trusting && cfg->may_cache_signed_metadata && cfg->state_dir != NULL &&
+        snprintf(c->signed_dir, sizeof c->signed_dir, "%s/signed", cfg->state_dir) <
             (int)sizeof c->signed_dir)
         c->libraries[LOOKUP_SIGNED].context.library_dir = c->signed_dir;
     *out = c;
@@ -57,10 +57,10 @@ void lookup_close_files(struct lookup_library *l)
 {
     fulltext_close(l->sources.fulltext);
     cards_close(l->sources.cards);
-    number_set_fini(&l->pending);
+    number_set_fini(&l->unindexed_rfcs);
     l->sources = (struct search_sources){0};
-    l->has_tried_index = false;
-    l->parts = 0;
+    l->has_tried_fulltext = false;
+    l->open_parts = 0;
 }
 
 void lookup_free(struct lookup *c)
@@ -82,22 +82,22 @@ enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsign
     const unsigned flags = CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_ACCEPT_STALE : 0U);
     /* A peer's indexer lists only the peer's own library. */
     const bool skips_listing =
-        c->cfg.skips_listing && (l == c->libraries || c->cfg.indexer == NULL);
-    if (l->context.library_dir == NULL || (parts & ~l->parts) == 0)
+        c->cfg.skips_library_scan && (l == c->libraries || c->cfg.indexer == NULL);
+    if (l->context.library_dir == NULL || (parts & ~l->open_parts) == 0)
         return DI_OK;
-    parts |= l->parts;
+    parts |= l->open_parts;
     lookup_close_files(l);
     lookup_begin_step(c, "loading the library's titles and errata");
     const unsigned file_parts = skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
     const enum di_err file_err =
-        c->cfg.state == NULL ? DI_INVALID
-                             : cards_open(&l->context, file_parts | flags, &l->sources.cards);
+        c->cfg.state_dir == NULL ? DI_INVALID
+                                 : cards_open(&l->context, file_parts | flags, &l->sources.cards);
     enum di_err err = file_err;
     if (err != DI_OK && err != DI_CANCELLED)
         err = cards_open(&l->context, parts | CARDS_IN_MEMORY, &l->sources.cards);
     lookup_begin_step(c, NULL);
     l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
-    l->parts = err == DI_OK ? parts : 0;
+    l->open_parts = err == DI_OK ? parts : 0;
     c->has_texts |= err == DI_OK && cards_has_texts(l->sources.cards);
     return err == DI_NOT_FOUND ? DI_OK : err; /* there is no library */
 }
@@ -106,13 +106,13 @@ enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *
 {
     enum di_err err = DI_CORRUPT;
     for (int tries = 0; tries <= DB_FILE_COUNT && err == DI_CORRUPT; tries++) {
-        err = lookup_open_cards(c, c->current, parts);
+        err = lookup_open_cards(c, c->current_library, parts);
         if (err == DI_OK && query != NULL)
             err = query(c, arg);
         lookup_begin_step(c, NULL);
         for (struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-            if (search_status(&l->sources) != DI_OK) {
-                err = search_status(&l->sources);
+            if (search_sources_status(&l->sources) != DI_OK) {
+                err = search_sources_status(&l->sources);
                 lookup_close_files(l);
             }
         /* The indexer has no deadline, so it can finish what this query could not. */
@@ -150,10 +150,11 @@ static struct remote_peers *load_peers(struct lookup *c, lookup_walk_fn *walk,
         remote_peers_free(c->remote);
         c->peer_count = 0;
         c->used_walk_fn = walk;
-        c->is_vouched = walk(c->cfg.arg, &(struct lookup_walk){need, c->has_texts, add_peer, c});
-        c->remote = c->peer_count > 0
-                        ? remote_peers_new(&c->cfg, &c->current->context, c->peers, c->peer_count)
-                        : NULL;
+        c->has_all_peers =
+            walk(c->cfg.arg, &(struct lookup_peer_walk){need, c->has_texts, add_peer, c});
+        c->remote = c->peer_count > 0 ? remote_peers_new(&c->cfg, &c->current_library->context,
+                                                         c->peers, c->peer_count)
+                                      : NULL;
     }
     lookup_begin_step(c, c->remote != NULL ? "waiting for other peers" : NULL);
     return c->remote;
@@ -169,7 +170,7 @@ struct remote_peers *lookup_get_search_peers(struct lookup *c, enum lookup_need 
     if (c->cfg.walk_search_peers == NULL)
         return NULL;
     struct remote_peers *o = load_peers(c, c->cfg.walk_search_peers, need);
-    c->gap_flags->has_withheld_query = !c->is_vouched;
+    c->gap_flags->has_withheld_query = !c->has_all_peers;
     return o;
 }
 
@@ -179,7 +180,7 @@ bool lookup_next_unresponsive(const struct lookup *c, size_t *at, char name[ADDR
         const struct remote_peer *p = &c->remote->items[*at];
 
         addr_format(&p->addr, name);
-        if (p->state == REMOTE_SILENT || p->state == REMOTE_NO_TUNNEL || p->has_ignored_ls)
+        if (p->state == REMOTE_SILENT || p->state == REMOTE_NO_TUNNEL || p->has_missed_listing)
             return true;
     }
     return false;
@@ -189,6 +190,6 @@ enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r)
 {
     r->peers = c->remote;
     const enum di_err err =
-        remote_peers_run_round(&c->cfg, &c->current->context, c->peers, c->peer_count, r);
+        remote_peers_run_round(&c->cfg, &c->current_library->context, c->peers, c->peer_count, r);
     return err == DI_OK && c->is_cancelled ? DI_CANCELLED : err;
 }

@@ -11,7 +11,7 @@
 #define INCOMPLETE "results may be incomplete: "
 #define SILENT_NAMED_MAX 3
 
-void lookup_begin(struct lookup *c, struct lookup_gaps *gaps)
+void lookup_begin_gaps(struct lookup *c, struct lookup_gaps *gaps)
 {
     c->gap_flags = &gaps->flags;
 }
@@ -19,10 +19,10 @@ void lookup_begin(struct lookup *c, struct lookup_gaps *gaps)
 void lookup_sample_add(struct lookup_rfc_sample *to, uint32_t rfc)
 {
     for (size_t i = 0; i < to->count && i < LOOKUP_NAMED_MAX; i++)
-        if (to->first[i] == rfc)
+        if (to->first_rfcs[i] == rfc)
             return;
     if (to->count < LOOKUP_NAMED_MAX)
-        to->first[to->count] = rfc;
+        to->first_rfcs[to->count] = rfc;
     to->count++;
 }
 
@@ -37,27 +37,29 @@ void lookup_warn(struct lookup_gaps *g, const char *fmt, ...)
 {
     va_list values;
     va_start(values, fmt);
-    if (g->count < LOOKUP_GAPS_MAX)
-        (void)vsnprintf(g->sentences[g->count++], LOOKUP_SENTENCE_SIZE, fmt, values);
+    if (g->warning_count < LOOKUP_GAPS_MAX)
+        (void)vsnprintf(g->warnings[g->warning_count++], LOOKUP_SENTENCE_SIZE, fmt, values);
     va_end(values);
 }
 
-static void warn_count(struct lookup_gaps *g, size_t count, const char *one, const char *several)
+static void warn_incomplete_count(struct lookup_gaps *g, size_t count, const char *one,
+                                  const char *several)
 {
     if (count > 0)
         lookup_warn(g, INCOMPLETE "%zu %s", count, count == 1 ? one : several);
 }
 
-/* Adds the warning "RFC 7 ONE" or "RFCs 7, 8, 9 and 2 more SEVERAL". */
-static void warn_rfcs(struct lookup_gaps *g, const char *before,
-                      const struct lookup_rfc_sample *rfcs, const char *one, const char *several)
+/* Adds the warning "RFC 7 <one>" or "RFCs 7, 8, 9 and 2 more <several>". */
+static void warn_about_rfcs(struct lookup_gaps *g, const char *before,
+                            const struct lookup_rfc_sample *rfcs, const char *one,
+                            const char *several)
 {
     struct buf names;
     if (rfcs->count == 0)
         return;
     buf_init(&names, LOOKUP_SENTENCE_SIZE);
     for (size_t i = 0; i < rfcs->count && i < LOOKUP_NAMED_MAX; i++)
-        buf_printf(&names, "%s%u", i > 0 ? ", " : "", rfcs->first[i]);
+        buf_printf(&names, "%s%u", i > 0 ? ", " : "", rfcs->first_rfcs[i]);
     if (rfcs->count > LOOKUP_NAMED_MAX)
         buf_printf(&names, " and %zu more", rfcs->count - LOOKUP_NAMED_MAX);
     const char *noun = rfcs->count == 1 ? "RFC" : "RFCs";
@@ -98,7 +100,7 @@ static void warn_silent_peers(const struct remote_peers *o, struct lookup_gaps *
     buf_fini(&names);
 }
 
-static void warn_peers(const struct lookup *c, struct lookup_gaps *g)
+static void warn_about_peers(const struct lookup *c, struct lookup_gaps *g)
 {
     const struct remote_peers *o = c->remote;
     size_t busy = 0, unasked = 0, indexing = 0;
@@ -112,15 +114,15 @@ static void warn_peers(const struct lookup *c, struct lookup_gaps *g)
         if (p->state == REMOTE_INCAPABLE)
             g->has_incapable_peers = true;
     }
-    if (indexing > 0 || g->flags.starting_peers > 0)
+    if (indexing > 0 || g->flags.starting_peer_count > 0)
         g->may_improve = true;
     warn_silent_peers(o, g);
-    warn_count(g, unasked, "peer was not queried because the server has no free tunnels",
-               "peers were not queried because the server has no free tunnels");
-    warn_count(g, busy, "peer is too busy", "peers are too busy");
-    warn_count(g, indexing, "peer is still indexing", "peers are still indexing");
-    warn_count(g, g->flags.starting_peers, "peer is still scanning its library",
-               "peers are still scanning their libraries");
+    warn_incomplete_count(g, unasked, "peer was not queried because the server has no free tunnels",
+                          "peers were not queried because the server has no free tunnels");
+    warn_incomplete_count(g, busy, "peer is too busy", "peers are too busy");
+    warn_incomplete_count(g, indexing, "peer is still indexing", "peers are still indexing");
+    warn_incomplete_count(g, g->flags.starting_peer_count, "peer is still scanning its library",
+                          "peers are still scanning their libraries");
     if (g->flags.has_skipped_peers)
         lookup_warn(g, INCOMPLETE "only %d of %zu peers were queried", PEER_SAMPLE_MAX,
                     c->peer_count);
@@ -131,22 +133,22 @@ static void warn_unreadable(void *gaps, const struct number_set *rfcs, const cha
     const struct lookup_rfc_sample named = sample_rfcs(rfcs);
     char predicate[LOOKUP_SENTENCE_SIZE];
     (void)snprintf(predicate, sizeof predicate, "could not be read: %s", why);
-    warn_rfcs(gaps, INCOMPLETE, &named, predicate, predicate);
+    warn_about_rfcs(gaps, INCOMPLETE, &named, predicate, predicate);
 }
 
-static void warn_index(const struct lookup_library *l, struct lookup_gaps *g)
+static void warn_about_index(const struct lookup_library *l, struct lookup_gaps *g)
 {
     struct fulltext *f = l->sources.fulltext;
-    const size_t cut = g->flags.has_searched ? fulltext_truncated_count(f) : 0;
+    const size_t cut = g->flags.has_searched_index ? fulltext_truncated_count(f) : 0;
     if (!fulltext_each_unreadable(f, warn_unreadable, g))
-        warn_count(g, fulltext_unreadable_count(f), "RFC could not be read",
-                   "RFCs could not be read");
+        warn_incomplete_count(g, fulltext_unreadable_count(f), "RFC could not be read",
+                              "RFCs could not be read");
     if (cut > 0)
         lookup_warn(g, INCOMPLETE "%zu very long RFC%s truncated to %zu MiB for searching", cut,
                     cut == 1 ? " was" : "s were", FULLTEXT_TEXT_MAX >> 20);
 }
 
-static void warn_companion(struct cards *cards, enum cards_part part, struct lookup_gaps *g)
+static void warn_about_companion(struct cards *cards, enum cards_part part, struct lookup_gaps *g)
 {
     const char *trouble = cards_warning(cards, part);
     const char *before = part == CARDS_INDEX ? "in rfc-index.txt, " : "in errata.json, ";
@@ -155,18 +157,18 @@ static void warn_companion(struct cards *cards, enum cards_part part, struct loo
         lookup_warn(g, "%s", trouble);
     cards_damaged(cards, part, &damaged);
     const struct lookup_rfc_sample named = sample_rfcs(&damaged);
-    warn_rfcs(g, before, &named, "has a damaged entry, which was skipped",
-              "have damaged entries, which were skipped");
+    warn_about_rfcs(g, before, &named, "has a damaged entry, which was skipped",
+                    "have damaged entries, which were skipped");
     number_set_fini(&damaged);
 }
 
-static void warn_cards(const struct lookup_library *l, struct lookup_gaps *g)
+static void warn_about_cards(const struct lookup_library *l, struct lookup_gaps *g)
 {
     if (cards_are_stale(l->sources.cards))
         lookup_warn(g, INCOMPLETE "new titles or errata are still being loaded");
     for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++)
-        if (l->parts & part)
-            warn_companion(l->sources.cards, part, g);
+        if (l->open_parts & part)
+            warn_about_companion(l->sources.cards, part, g);
 }
 
 static const char *why_not_stored(const struct lookup_library *l, enum di_err err)
@@ -175,14 +177,14 @@ static const char *why_not_stored(const struct lookup_library *l, enum di_err er
                                         : state_db_error_text(err);
 }
 
-static void warn_library(const struct lookup_library *l, struct lookup_gaps *g)
+static void warn_about_library(const struct lookup_library *l, struct lookup_gaps *g)
 {
-    g->has_index |= l->sources.fulltext != NULL;
-    g->is_indexing |= l->sources.is_partial;
+    g->has_fulltext_index |= l->sources.fulltext != NULL;
+    g->is_indexing |= l->sources.is_index_partial;
     if (l->sources.fulltext != NULL)
-        warn_index(l, g);
+        warn_about_index(l, g);
     if (l->sources.cards != NULL)
-        warn_cards(l, g);
+        warn_about_cards(l, g);
     if (l->index_err != DI_OK)
         lookup_warn(g, INCOMPLETE "cannot store the search index in the state directory: %s",
                     why_not_stored(l, l->index_err));
@@ -195,7 +197,7 @@ static void warn_library(const struct lookup_library *l, struct lookup_gaps *g)
 static bool is_index_stuck(const struct lookup *c)
 {
     for (const struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
-        if (l->sources.is_partial && fulltext_is_read_only(l->sources.fulltext) &&
+        if (l->sources.is_index_partial && fulltext_is_read_only(l->sources.fulltext) &&
             !fulltext_has_writer(l->sources.fulltext))
             return true;
     return false;
@@ -215,14 +217,14 @@ static int64_t index_date_s(const struct lookup *c, const struct lookup_gap_flag
     return local_s != 0 ? local_s : peer_s;
 }
 
-enum di_err lookup_end(struct lookup *c, struct lookup_gaps *g, enum di_err err)
+enum di_err lookup_end_gaps(struct lookup *c, struct lookup_gaps *g, enum di_err err)
 {
     const struct lookup_gap_flags flags = g->flags;
     char limit[48];
     c->gap_flags = &c->ignored_gap_flags;
     *g =
         (struct lookup_gaps){.is_unchecked = flags.has_unsigned_metadata || flags.unlisted_rfc != 0,
-                             .has_uncompared = flags.uncompared.count > 0,
+                             .has_uncompared_rfcs = flags.uncompared_rfcs.count > 0,
                              .is_standing_unknown = flags.is_standing_unknown,
                              .has_texts = c->has_texts,
                              .has_asked_peers = c->remote != NULL,
@@ -235,14 +237,15 @@ enum di_err lookup_end(struct lookup *c, struct lookup_gaps *g, enum di_err err)
     if (flags.has_unsigned_metadata)
         lookup_warn(g, "some metadata (titles, statuses, successors or errata) could not be "
                        "verified because it is not covered by the signed list");
-    warn_rfcs(g, "", &flags.differing,
-              "in this library is not shown because its hash does not match the signed list",
-              "in this library are not shown because their hashes do not match the signed list");
-    warn_rfcs(g, "", &flags.unreadable, "in this library cannot be read",
-              "in this library cannot be read");
-    warn_rfcs(g, INCOMPLETE, &flags.uncompared,
-              "is not available, so its sections could not be compared",
-              "are not available, so their sections could not be compared");
+    warn_about_rfcs(
+        g, "", &flags.mismatched_texts,
+        "in this library is not shown because its hash does not match the signed list",
+        "in this library are not shown because their hashes do not match the signed list");
+    warn_about_rfcs(g, "", &flags.unreadable_texts, "in this library cannot be read",
+                    "in this library cannot be read");
+    warn_about_rfcs(g, INCOMPLETE, &flags.uncompared_rfcs,
+                    "is not available, so its sections could not be compared",
+                    "are not available, so their sections could not be compared");
     if (flags.are_authors_incomplete)
         lookup_warn(
             g,
@@ -260,15 +263,15 @@ enum di_err lookup_end(struct lookup *c, struct lookup_gaps *g, enum di_err err)
                     INCOMPLETE "some peers were not queried because the registration server is not "
                                "responding or this machine has changed networks");
     if (c->remote != NULL)
-        warn_peers(c, g);
+        warn_about_peers(c, g);
     (void)snprintf(limit, sizeof limit, "had to be truncated to the first %zu MiB",
                    INFO_TEXT_MAX >> 20);
-    warn_rfcs(g, INCOMPLETE, &flags.truncated, limit, limit);
+    warn_about_rfcs(g, INCOMPLETE, &flags.truncated_texts, limit, limit);
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
-        warn_library(&c->libraries[i], g);
+        warn_about_library(&c->libraries[i], g);
     if (flags.reports_standing &&
         rfc_index_is_old(index_date_s(c, &flags), clock_wall_s(), g->old_index_date)) {
-        g->old_index_at = g->count;
+        g->old_index_warning_at = g->warning_count;
         lookup_warn(g, RFC_INDEX_OLD_FORMAT, g->old_index_date);
     }
     return c->is_cancelled ? DI_CANCELLED : err;

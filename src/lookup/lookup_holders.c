@@ -12,15 +12,15 @@
 struct local_offers {
     struct survey *survey;
     struct offer_group *offers;
-    bool has_any; /* a library was listed, and has documents */
+    bool has_documents; /* a library was listed, and has documents */
 };
 
 static bool on_local_entry(void *arg, const struct rfc_entry *e)
 {
     struct local_offers *local = arg;
     struct survey *s = local->survey;
-    local->has_any = true;
-    return number_set_has(&s->offered, e->rfc) || survey_add(s, local->offers, e);
+    local->has_documents = true;
+    return number_set_has(&s->offered_rfcs, e->rfc) || survey_add_offer(s, local->offers, e);
 }
 
 struct unoffered_check {
@@ -36,20 +36,17 @@ static void check_unoffered(void *arg, uint32_t rfc, const char *name)
     (void)name;
     for (size_t i = 0; i < s->probe_count; i++)
         is_asked |= s->probe_rfcs[i] == rfc;
-    q->has_unoffered |= is_asked && !number_set_has(&s->offered, rfc);
+    q->has_unoffered |= is_asked && !number_set_has(&s->offered_rfcs, rfc);
 }
 
-/*
- * Adds a library's documents. If there are peers, it is read only if it has a text that no peer
- * offers.
- */
+/* Adds a library's documents. If there are peers, skips a library whose texts they all offer. */
 static enum di_err add_library(struct local_offers *local, const struct lookup_library *l)
 {
     const struct survey *s = local->survey;
     struct unoffered_check q = {s, s->lookup->peer_count == 0};
     bool are_offered = s->probe_count > 0;
     for (size_t i = 0; i < s->probe_count; i++)
-        are_offered &= number_set_has(&s->offered, s->probe_rfcs[i]);
+        are_offered &= number_set_has(&s->offered_rfcs, s->probe_rfcs[i]);
     if (l->context.library_dir == NULL || are_offered)
         return DI_OK;
     if (!q.has_unoffered)
@@ -60,8 +57,8 @@ static enum di_err add_library(struct local_offers *local, const struct lookup_l
 /* ---- the result ------------------------------------------------------------------------------ */
 
 /*
- * Visits the matching offers. With --trust, local titles replace the peers' titles. Returns whether
- * some title is unchecked.
+ * Visits the matching offers. With --trust, local titles replace the peers' titles. Returns true if
+ * the signed list does not cover some title.
  */
 static bool visit_offers(struct survey *s, const struct offer_group *o, struct lookup_holders *h,
                          const struct number_set *author_rfcs, struct number_set *visited)
@@ -78,7 +75,7 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
                               .title = o->items[i].title};
         char title[RFC_TITLE_SIZE];
         if ((h->author != NULL && !number_set_has(author_rfcs, e.rfc)) ||
-            briefs_get(&h->briefs, e.rfc).year < h->since)
+            briefs_get(&h->briefs, e.rfc).year < h->since_year)
             continue;
         const bool is_known = c->is_trusting && lookup_find_title(c, e.rfc, title);
         if (is_known)
@@ -100,7 +97,7 @@ static enum di_err find_years(struct survey *s, struct lookup_holders *h)
 {
     struct number_set rfcs = {0};
     enum di_err err = DI_OK;
-    for (const struct offer_group *o = s->offers; o != NULL; o = o->next)
+    for (const struct offer_group *o = s->groups; o != NULL; o = o->next)
         for (size_t i = 0; i < o->count; i++)
             (void)number_set_add(&rfcs, o->items[i].rfc);
     if (rfcs.count > 0)
@@ -119,38 +116,38 @@ enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h)
     struct local_offers local = {.survey = &s};
     struct number_set rfcs = {0}, author_rfcs = {0};
     bool has_unchecked_title = false;
-    const bool skips_listing = c->cfg.skips_listing;
+    const bool skips_listing = c->cfg.skips_library_scan;
     /*
      * For an RFC that is not in any rfc-index.txt, only its first page gives the authors and year.
      */
-    if (h->author != NULL || h->since != 0)
-        c->cfg.skips_listing = false;
-    lookup_begin(c, &h->gaps);
+    if (h->author != NULL || h->since_year != 0)
+        c->cfg.skips_library_scan = false;
+    lookup_begin_gaps(c, &h->gaps);
     enum di_err err = survey_run(&s);
-    if (err == DI_OK && (local.offers = survey_new_offers(&s)) == NULL)
+    if (err == DI_OK && (local.offers = survey_new_group(&s)) == NULL)
         err = DI_NOMEM;
     for (enum lookup_library_id which = LOOKUP_FIRST; which <= LOOKUP_SECOND && err == DI_OK;
          which++)
         err = add_library(&local, &c->libraries[which]);
     if (err == DI_OK && h->author != NULL)
         err = lookup_find_author(c, h->author, &author_rfcs);
-    if (err == DI_OK && h->since != 0)
+    if (err == DI_OK && h->since_year != 0)
         err = find_years(&s, h);
-    c->cfg.skips_listing = skips_listing;
-    for (struct offer_group *o = s.offers; o != NULL && err == DI_OK; o = o->next) {
+    c->cfg.skips_library_scan = skips_listing;
+    for (struct offer_group *o = s.groups; o != NULL && err == DI_OK; o = o->next) {
         has_unchecked_title |= visit_offers(&s, o, h, &author_rfcs, &rfcs);
-        offers_clear(o); /* the caller has copies */
+        offer_group_clear(o); /* the caller has copies */
     }
-    if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
+    if (rfcs.count > 0 && h->since_year == 0) /* a failure only leaves out years and statuses */
         (void)!lookup_find_briefs(c, &(struct briefs_query){.rfcs = &rfcs}, &h->briefs);
     lookup_find_standings(c, &rfcs, &h->briefs);
-    err = lookup_end(c, &h->gaps, s.is_out_of_memory ? DI_NOMEM : err);
+    err = lookup_end_gaps(c, &h->gaps, s.is_out_of_memory ? DI_NOMEM : err);
     if (has_unchecked_title && !h->briefs.is_unchecked)
         lookup_warn(
             &h->gaps,
             "some titles could not be verified because the signed list does not cover them");
     h->briefs.is_unchecked |= has_unchecked_title;
-    h->has_local = local.has_any;
+    h->has_local_documents = local.has_documents;
     survey_report_silent(&s, h);
     number_set_fini(&rfcs);
     number_set_fini(&author_rfcs);

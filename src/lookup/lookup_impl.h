@@ -14,7 +14,7 @@
 #define INFO_TEXT_MAX ((size_t)16 << 20) /* bytes parsed for sections and references */
 
 /*
- * LOOKUP_SIGNED has no texts: it is the directory for the signed files that may_cache_signed
+ * LOOKUP_SIGNED has no texts: it is the directory for the signed files that may_cache_signed_metadata
  * downloads.
  */
 enum lookup_library_id { LOOKUP_FIRST, LOOKUP_SECOND, LOOKUP_SIGNED, LOOKUP_LIBRARIES };
@@ -27,17 +27,17 @@ struct lookup_library {
     struct search_context context;
     struct indexer *indexer;
     struct search_sources sources;    /* the library's open cards and full-text index */
-    unsigned parts;                   /* enum cards_part bits of the cards that are up to date */
+    unsigned open_parts;              /* enum cards_part bits of the cards that are up to date */
     enum di_err cards_err, index_err; /* why cards.db and search.db cannot be stored */
-    bool has_tried_index;
-    struct number_set pending; /* texts that are not indexed yet */
+    bool has_tried_fulltext;
+    struct number_set unindexed_rfcs; /* texts that are not indexed yet */
 };
 
 struct lookup {
     struct lookup_config cfg;
     struct lookup_library libraries[LOOKUP_LIBRARIES];
-    struct lookup_library *current; /* the library that lookup_run_query opens */
-    bool has_texts;                 /* one of the opened libraries has texts */
+    struct lookup_library *current_library; /* the library that lookup_run_query opens */
+    bool has_texts;                         /* one of the opened libraries has texts */
     bool is_trusting;
     char signed_dir[STATE_PATH_SIZE];
     unsigned
@@ -49,7 +49,7 @@ struct lookup {
     int64_t step_start_us; /* when the current step began */
 
     lookup_walk_fn *used_walk_fn; /* the callback that listed the peers, or NULL */
-    bool is_vouched;              /* result of that callback: false if it omitted peers */
+    bool has_all_peers;           /* result of that callback: false if it omitted peers */
     struct wire_peer_row *peers;  /* all listed peers; `remote` has the first PEER_SAMPLE_MAX */
     size_t peer_count, peer_cap;
     struct remote_peers *remote;
@@ -69,14 +69,14 @@ typedef enum di_err lookup_query_fn(struct lookup *c, void *arg);
 void lookup_begin_step(struct lookup *c, const char *sentence);
 /*
  * Opens these parts of a library's cards, if the library exists. For queries that use a library
- * other than c->current.
+ * other than c->current_library.
  */
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
     DI_MUST_CHECK;
 void lookup_close_files(struct lookup_library *l);
 /*
- * Opens these parts of the cards of c->current, and calls query unless it is NULL. If a file turns
- * out to be damaged, both are repeated, so query must discard its earlier results.
+ * Opens these parts of the current library's cards, and calls `query` unless it is NULL. If a file
+ * turns out to be damaged, both steps are repeated, so `query` must discard its earlier results.
  */
 enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *query, void *arg)
     DI_MUST_CHECK;
@@ -94,38 +94,39 @@ enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r) DI_MUST_C
  * Starts collecting the gaps of a result. `gaps` is zeroed, or comes from earlier parts of the same
  * result.
  */
-void lookup_begin(struct lookup *c, struct lookup_gaps *gaps);
+void lookup_begin_gaps(struct lookup *c, struct lookup_gaps *gaps);
 /*
  * Finishes a result, and regenerates the warnings for its gaps. Returns err, or DI_CANCELLED if the
  * lookup was cancelled.
  */
-enum di_err lookup_end(struct lookup *c, struct lookup_gaps *gaps, enum di_err err) DI_MUST_CHECK;
+enum di_err lookup_end_gaps(struct lookup *c, struct lookup_gaps *gaps, enum di_err err)
+    DI_MUST_CHECK;
 /*
- * Records that the result states an RFC's standing, so that the gaps warn of a missing or old
- * rfc-index.txt.
+ * Records that the result shows whether an RFC is current, so that the user is warned if
+ * rfc-index.txt is missing or old.
  */
 void lookup_record_standing(struct lookup *c, enum rfc_standing standing, bool has_index);
 void lookup_sample_add(struct lookup_rfc_sample *to, uint32_t rfc);
-/* Adds a warning. Call it only in or after lookup_end, which drops all earlier warnings. */
+/* Adds a warning. Call it only in or after lookup_end_gaps, which drops all earlier warnings. */
 void lookup_warn(struct lookup_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
 /* ---- lookup_library.c ----------------------------------------------------------------------- */
 
-bool lookup_has_index(const struct lookup_library *l);
+bool lookup_has_rfc_index(const struct lookup_library *l);
 /*
- * Sets c->current to the first library with an rfc-index.txt, else to the first library. `parts`
- * selects the parts of the cards that are needed.
+ * Makes the first library that has an rfc-index.txt current, or else LOOKUP_FIRST. `parts` selects
+ * the parts of the cards that are needed.
  */
-void lookup_select_for_index(struct lookup *c, unsigned parts);
+void lookup_select_for_rfc_index(struct lookup *c, unsigned parts);
 /*
- * Sets c->current to the library with the best metadata for an RFC. Returns the library that has
- * its text, or else c->current.
+ * Makes the library with the best metadata for an RFC current. Returns the library that has its
+ * text, or else the current one.
  */
 struct lookup_library *lookup_select_for_rfc(struct lookup *c, uint32_t rfc);
 
 /* ---- lookup_signed.c ------------------------------------------------------------------------ */
 
-enum lookup_listing lookup_signed_status(uint32_t rfc);
+enum lookup_list_status lookup_signed_status(uint32_t rfc);
 bool lookup_allows_offer(const struct wire_index_row *offer);
 /*
  * Does the signed list allow the offer? If not, fetches the holder's signed list and checks again.
@@ -134,13 +135,13 @@ bool lookup_allows_offer(const struct wire_index_row *offer);
 bool lookup_allows_after_refresh(struct oneshot *client, const struct wire_index_row *offer);
 /* Fetches a signed list from the peers, if this machine has none or an older one. */
 void lookup_fetch_signed_list(struct lookup *c, enum lookup_need need);
-/* Brings these parts of the library LOOKUP_SIGNED up to date. Returns whether it has an index. */
-bool lookup_fetch_signed(struct lookup *c, unsigned parts);
+/* Updates these parts of the library LOOKUP_SIGNED. Returns whether it has an rfc-index.txt. */
+bool lookup_fetch_signed_metadata(struct lookup *c, unsigned parts);
 
 /* ---- lookup_text.c, remote_text.c ---------------------------------------------------------------- */
 
 /*
- * Reads a text from the library c->current, whose cards must be open. Records in the gaps if it is
+ * Reads a text from the current library, whose cards must be open. Records a gap if the text is
  * unreadable or does not match the signed list.
  */
 enum di_err lookup_read_current_text(struct lookup *c, uint32_t rfc, struct buf *out);
@@ -175,10 +176,10 @@ enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, st
 /* Returns why an RFC has no text, as far as the libraries or the peers know. */
 enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
 /*
- * is_patient: wait longer, for peers that are starting. Set it if an earlier round has ruled out
- * the silent peers.
+ * Fetches an RFC's status, successors and errata. should_wait_longer allows for peers that are
+ * starting; set it if an earlier round has ruled out the silent peers.
  */
-enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
+enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_longer,
                               struct rfc_notes *out) DI_MUST_CHECK;
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
     DI_MUST_CHECK;
@@ -195,37 +196,37 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struc
  * unknown.
  */
 bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
-/* Like lookup_author, but as part of a lookup in progress. */
+/* Like lookup_by_author, but as part of a lookup in progress. */
 enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
     DI_MUST_CHECK;
 
 /* ---- change_sections.c ----------------------------------------------------------------------- */
 
 /*
- * Adds to `to`, the info of RFC `old`, the section in which RFC `later` lists its changes from
- * `old`, if any.
+ * Adds to `to` (the info of RFC `old`) the section of RFC `later` that lists its changes, if any.
  */
 enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, struct rfc_info *to)
     DI_MUST_CHECK;
 /* Fills info->changes. info->sections must be filled already. */
 enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info) DI_MUST_CHECK;
 
-/* ---- lookup_index.c ------------------------------------------------------------------------- */
+/* ---- lookup_fulltext.c ----------------------------------------------------------------------- */
 
 /* Opens the full-text index if the configuration allows one. Indexes new texts if they are few. */
 enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
 /* Returns how much a query of the index depends on other peers. */
-enum lookup_need lookup_index_need(const struct lookup_library *l);
+enum lookup_need lookup_need_for_peers(const struct lookup_library *l);
 /* Does the library have texts that neither its index nor the peers just queried have searched? */
 bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_peers *asked);
 /*
- * May the caller's thread build the library's index? With has_result, not if it would have to wait
- * for another writer.
+ * May the caller's thread build the library's index? If has_result is set, it may not wait for
+ * another writer to do so.
  */
-bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_result);
+bool lookup_may_build_index(const struct lookup *c, const struct lookup_library *l,
+                            bool has_result);
 enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
 
-/* ---- local_index.c ----------------------------------------------------------------------------- */
+/* ---- local_documents.c ----------------------------------------------------------------------- */
 
 /*
  * Visits the documents of a library as its peer would list them. A library that does not exist has

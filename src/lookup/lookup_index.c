@@ -20,7 +20,7 @@ static enum di_err continue_without_index(struct lookup_library *l, enum di_err 
         return err;
     fulltext_close(l->sources.fulltext);
     l->sources.fulltext = NULL;
-    l->sources.is_partial = false;
+    l->sources.is_index_partial = false;
     l->index_err = err;
     return DI_OK;
 }
@@ -40,42 +40,43 @@ enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l)
     lookup_begin_step(c, "waiting for another process or thread to finish indexing this library");
     const enum di_err err = fulltext_update(
         l->sources.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
-    l->sources.is_partial = false;
+    l->sources.is_index_partial = false;
     return continue_without_index(l, err);
 }
 
 enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
 {
     struct search_sources *from = &l->sources;
-    if (l->has_tried_index || from->cards == NULL ||
+    if (l->has_tried_fulltext || from->cards == NULL ||
         (l->indexer == NULL && !(c->cfg.may_index && cards_has_texts(from->cards))))
         return DI_OK;
-    l->has_tried_index = true;
+    l->has_tried_fulltext = true;
     enum di_err err =
-        c->cfg.state == NULL ? DI_INVALID : fulltext_open(from->cards, &from->fulltext);
+        c->cfg.state_dir == NULL ? DI_INVALID : fulltext_open(from->cards, &from->fulltext);
     if (err != DI_OK)
         return continue_without_index(l, err);
     const bool is_complete = fulltext_is_complete(from->fulltext);
     const bool has_work = !is_complete || fulltext_unreadable_count(from->fulltext) > 0;
     if (l->indexer != NULL && !fulltext_is_read_only(from->fulltext)) {
-        from->is_partial = !is_complete || indexer_is_behind(l->indexer);
-        if (has_work || from->is_partial)
+        from->is_index_partial = !is_complete || indexer_is_behind(l->indexer);
+        if (has_work || from->is_index_partial)
             indexer_hurry(l->indexer);
     } else if (has_work) {
-        fulltext_pending(from->fulltext, &l->pending);
-        from->is_partial = l->pending.count > 0;
-        if (l->pending.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
-            fulltext_take_over(from->fulltext, from->is_partial ? timeout_scaled(WAIT_PROMPT) : 0))
+        fulltext_pending(from->fulltext, &l->unindexed_rfcs);
+        from->is_index_partial = l->unindexed_rfcs.count > 0;
+        if (l->unindexed_rfcs.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
+            fulltext_take_over(from->fulltext,
+                               from->is_index_partial ? timeout_scaled(WAIT_PROMPT) : 0))
             err = lookup_build_index(c, l);
     }
     return err;
 }
 
-enum lookup_need lookup_index_need(const struct lookup_library *l)
+enum lookup_need lookup_need_for_peers(const struct lookup_library *l)
 {
     if (l->sources.fulltext == NULL)
         return LOOKUP_PEERS_REQUIRED;
-    return l->sources.is_partial ? LOOKUP_PEERS_HELPFUL : LOOKUP_PEERS_OPTIONAL;
+    return l->sources.is_index_partial ? LOOKUP_PEERS_HELPFUL : LOOKUP_PEERS_OPTIONAL;
 }
 
 /* Do the responses of the peers just queried cover all the texts that are not indexed? */
@@ -83,17 +84,18 @@ static bool peers_cover_pending(struct lookup_library *l, const struct remote_pe
 {
     if (asked == NULL)
         return false;
-    if (l->pending.count == 0) /* with an indexer the pending texts are unknown, so assume all */
-        cards_texts(l->sources.cards, &l->pending);
-    return l->pending.count > 0 && remote_peers_cover(asked, &l->pending);
+    if (l->unindexed_rfcs.count ==
+        0) /* with an indexer the pending texts are unknown, so assume all */
+        cards_texts(l->sources.cards, &l->unindexed_rfcs);
+    return l->unindexed_rfcs.count > 0 && remote_peers_cover_rfcs(asked, &l->unindexed_rfcs);
 }
 
 bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_peers *asked)
 {
-    return l->sources.is_partial && !peers_cover_pending(l, asked);
+    return l->sources.is_index_partial && !peers_cover_pending(l, asked);
 }
 
-bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_result)
+bool lookup_may_build_index(const struct lookup *c, const struct lookup_library *l, bool has_result)
 {
     return c->cfg.may_index && c->cfg.indexer == NULL &&
            !fulltext_is_read_only(l->sources.fulltext) &&

@@ -9,9 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool is_signed(const struct lookup *c, enum cards_part part)
+static bool is_part_signed(const struct lookup *c, enum cards_part part)
 {
-    return c->current->sources.cards != NULL && cards_are_signed(c->current->sources.cards, part);
+    return c->current_library->sources.cards != NULL &&
+           cards_are_signed(c->current_library->sources.cards, part);
 }
 
 /* ---- info ------------------------------------------------------------------------------------ */
@@ -35,29 +36,29 @@ static void record_text_failure(struct lookup *c, uint32_t rfc)
 static enum di_err query_info(struct lookup *c, void *arg)
 {
     const struct info_query *q = arg;
-    struct lookup_library *l = c->current;
+    struct lookup_library *l = c->current_library;
     enum di_err err = lookup_open_index(c, l);
     if (err != DI_OK)
         return err;
     struct search_sources from = l->sources;
     struct rfc_card card;
-    /* Merging data from peers into a signed card would only make it unchecked. */
+    /* Do not merge peers' data into a signed card: that would only make it unchecked. */
     const bool is_complete = l == &c->libraries[LOOKUP_SIGNED] && !q->reads_text &&
                              l->sources.cards != NULL && cards_get(l->sources.cards, q->rfc, &card);
-    from.peers = is_complete ? NULL : lookup_get_peers(c, lookup_index_need(l));
+    from.peers = is_complete ? NULL : lookup_get_peers(c, lookup_need_for_peers(l));
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
-    from.second = q->text_library != l && q->text_library->sources.cards != NULL
-                      ? &q->text_library->sources
-                      : NULL;
+    from.second_library = q->text_library != l && q->text_library->sources.cards != NULL
+                              ? &q->text_library->sources
+                              : NULL;
     c->gap_flags->has_skipped_peers |= from.peers != NULL && c->peer_count > PEER_SAMPLE_MAX;
     rfc_info_fini(q->info);
-    err = search_info(&from, q->rfc, q->info);
+    err = search_gather_rfc_info(&from, q->rfc, q->info);
     /* Without an indexer, the step LOOKUP_CITERS may still build the index. */
-    const bool is_early = l->indexer != NULL && from.is_partial;
+    const bool is_early = l->indexer != NULL && from.is_index_partial;
     c->gap_flags->is_index_incomplete |= is_early;
     if (q->info->is_truncated)
-        lookup_sample_add(&c->gap_flags->truncated, q->rfc);
+        lookup_sample_add(&c->gap_flags->truncated_texts, q->rfc);
     if (q->reads_text && !q->info->has_text)
         record_text_failure(c, q->rfc);
     return err == DI_NOT_FOUND && is_early ? DI_BUSY : err;
@@ -76,12 +77,12 @@ enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, st
 enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc)
 {
     struct rfc_info info = {0};
-    lookup_select_for_index(c, CARDS_INDEX);
-    if (!lookup_has_index(c->current))
+    lookup_select_for_rfc_index(c, CARDS_INDEX);
+    if (!lookup_has_rfc_index(c->current_library))
         (void)!lookup_find_info(c, rfc, false, &info);
     else if (lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
-             c->current->sources.cards != NULL)
-        info.absence = cards_absence(c->current->sources.cards, rfc);
+             c->current_library->sources.cards != NULL)
+        info.absence = cards_absence(c->current_library->sources.cards, rfc);
     const enum rfc_absence absence = info.absence;
     rfc_info_fini(&info);
     return absence;
@@ -96,10 +97,11 @@ static bool copy_title(void *title, const struct card_brief *brief)
 bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     out[0] = '\0';
-    lookup_select_for_index(c, CARDS_INDEX);
-    if (c->current == &c->libraries[LOOKUP_SIGNED] &&
-        lookup_run_query(c, CARDS_INDEX, NULL, NULL) == DI_OK && c->current->sources.cards != NULL)
-        cards_each(c->current->sources.cards, rfc, rfc, copy_title, out);
+    lookup_select_for_rfc_index(c, CARDS_INDEX);
+    if (c->current_library == &c->libraries[LOOKUP_SIGNED] &&
+        lookup_run_query(c, CARDS_INDEX, NULL, NULL) == DI_OK &&
+        c->current_library->sources.cards != NULL)
+        cards_each(c->current_library->sources.cards, rfc, rfc, copy_title, out);
     if (out[0] == '\0')
         (void)!lookup_cards(c, &(struct number_set){.numbers = &rfc, .count = 1}, copy_title, out);
     return out[0] != '\0';
@@ -169,7 +171,7 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
 
 struct briefs_request {
     const struct briefs_query *query;
-    struct briefs local;
+    struct briefs local_briefs;
 };
 
 /*
@@ -178,8 +180,8 @@ struct briefs_request {
  */
 static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
 {
-    struct cards *cards = c->current->sources.cards;
-    if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX))
+    struct cards *cards = c->current_library->sources.cards;
+    if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_part_signed(c, CARDS_INDEX))
         return true;
     for (size_t i = 0; i < b->count; i++)
         if (cards_is_unchecked(cards, b->items[i].rfc))
@@ -193,11 +195,11 @@ static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
 static enum di_err query_briefs(struct lookup *c, void *arg)
 {
     struct briefs_request *b = arg;
-    briefs_fini(&b->local);
-    if (c->current->sources.cards == NULL)
+    briefs_fini(&b->local_briefs);
+    if (c->current_library->sources.cards == NULL)
         return DI_OK;
-    add_cards(&b->local, c->current->sources.cards, b->query);
-    b->local.is_unchecked = has_unchecked_brief(c, &b->local);
+    add_cards(&b->local_briefs, c->current_library->sources.cards, b->query);
+    b->local_briefs.is_unchecked = has_unchecked_brief(c, &b->local_briefs);
     return DI_OK;
 }
 
@@ -229,7 +231,7 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struc
         if (p->state == REMOTE_RESPONDED &&
             !search_json_read_briefs(buf_slice(&p->response), &received))
             p->state = REMOTE_SILENT;
-    if (!is_signed(c, CARDS_INDEX))
+    if (!is_part_signed(c, CARDS_INDEX))
         briefs_add_standings(to, &received);
     if (received.index_date_s > c->gap_flags->peer_index_date_s)
         c->gap_flags->peer_index_date_s = received.index_date_s;
@@ -244,62 +246,62 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struc
 
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
 {
-    lookup_select_for_index(c, CARDS_INDEX);
+    lookup_select_for_rfc_index(c, CARDS_INDEX);
     /* A text does not name its successors, so without an index, ask the peers about every RFC. */
     const bool is_for_peers =
-        !lookup_has_index(c->current) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
+        !lookup_has_rfc_index(c->current_library) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
     struct briefs_request b = {.query = q};
     struct number_set missing = {0};
     enum di_err err = DI_OK;
-    if (!is_for_peers || !c->cfg.skips_listing)
+    if (!is_for_peers || !c->cfg.skips_library_scan)
         err = lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_briefs, &b);
-    briefs_add_all(to, &b.local);
+    briefs_add_all(to, &b.local_briefs);
     for (size_t i = 0; q->rfcs != NULL && i < q->rfcs->count; i++)
-        if (is_for_peers || briefs_get(&b.local, q->rfcs->numbers[i]).rfc == 0)
+        if (is_for_peers || briefs_get(&b.local_briefs, q->rfcs->numbers[i]).rfc == 0)
             (void)number_set_add(&missing, q->rfcs->numbers[i]);
     if (err != DI_CANCELLED && missing.count > 0)
         lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED),
                               &(struct briefs_query){.rfcs = &missing}, to);
-    else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.local.count == 0)
+    else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.local_briefs.count == 0)
         lookup_request_briefs(c, lookup_get_peers(c, LOOKUP_PEERS_REQUIRED), q, to);
-    to->is_unchecked |= b.local.is_unchecked;
+    to->is_unchecked |= b.local_briefs.is_unchecked;
     c->gap_flags->has_unsigned_metadata |= to->is_unchecked;
     to->distrusts_peers = c->is_trusting;
     number_set_fini(&missing);
-    briefs_fini(&b.local);
+    briefs_fini(&b.local_briefs);
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
 /*
- * Does not use years and statuses from first pages: they would add columns to the list, and break
- * scripts.
+ * Ignores the years and statuses found on first pages: they would add columns to the output of
+ * `ls`, and break scripts.
  */
 void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, struct briefs *to)
 {
     const struct briefs_query question = {.rfcs = rfcs};
     struct briefs_request b = {.query = &question};
-    c->cfg.skips_listing = false;
+    c->cfg.skips_library_scan = false;
     for (size_t i = 0; i <= LOOKUP_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
-        c->current = &c->libraries[i];
-        lookup_close_files(c->current);
+        c->current_library = &c->libraries[i];
+        lookup_close_files(c->current_library);
         if (lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_briefs, &b) == DI_OK &&
-            !b.local.is_unchecked)
-            briefs_add_standings(to, &b.local);
+            !b.local_briefs.is_unchecked)
+            briefs_add_standings(to, &b.local_briefs);
     }
     for (size_t i = 0; i < rfcs->count; i++)
         lookup_record_standing(c, briefs_standing(to, rfcs->numbers[i]), to->index_date_s != 0);
-    briefs_fini(&b.local);
+    briefs_fini(&b.local_briefs);
 }
 
 enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
                           struct lookup_gaps *gaps)
 {
     *gaps = (struct lookup_gaps){0};
-    lookup_begin(c, gaps);
+    lookup_begin_gaps(c, gaps);
     const enum di_err err = lookup_find_briefs(c, q, to);
     c->gap_flags->reports_standing = q->series == RFC_SERIES_NONE && to->count > 0;
     c->gap_flags->is_standing_unknown = c->gap_flags->reports_standing && to->index_date_s == 0;
-    return lookup_end(c, gaps, err);
+    return lookup_end_gaps(c, gaps, err);
 }
 
 /* ---- notes ----------------------------------------------------------------------------------- */
@@ -314,7 +316,7 @@ static enum di_err query_notes(struct lookup *c, void *arg)
 {
     struct notes_request *n = arg;
     struct rfc_notes *out = n->notes;
-    struct cards *cards = c->current->sources.cards;
+    struct cards *cards = c->current_library->sources.cards;
     struct rfc_card card;
     rfc_notes_fini(out);
     *out = (struct rfc_notes){0};
@@ -332,7 +334,7 @@ static enum di_err query_notes(struct lookup *c, void *arg)
     out->index_date_s = cards_index_date_s(cards);
     out->has_index = out->year != 0 && out->index_date_s != 0;
     out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out);
-    n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
+    n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_part_signed(c, CARDS_ERRATA);
     return DI_OK;
 }
 
@@ -343,7 +345,7 @@ static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
     const struct rfc_notes before = *own;
     own->has_index |= received->has_index;
     own->has_errata |= received->has_errata;
-    if (own->year == 0 || !is_signed(c, CARDS_INDEX)) {
+    if (own->year == 0 || !is_part_signed(c, CARDS_INDEX)) {
         if (own->year == 0)
             own->year = received->year;
         own->status = briefs_better_status(own->status, received->status);
@@ -352,7 +354,7 @@ static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
         if (received->updated_by.count > own->updated_by.count)
             own->updated_by = received->updated_by;
     }
-    if ((before.errata_count == 0 || !before.has_errata) && !is_signed(c, CARDS_ERRATA))
+    if ((before.errata_count == 0 || !before.has_errata) && !is_part_signed(c, CARDS_ERRATA))
         for (size_t i = 0; i < received->errata_count; i++)
             (void)rfc_notes_add_erratum(own, &received->errata[i]);
     return own->year != before.year || own->status != before.status ||
@@ -362,7 +364,7 @@ static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
            own->errata_count != before.errata_count;
 }
 
-enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
+enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_longer,
                               struct rfc_notes *out)
 {
     struct notes_request n = {.rfc = rfc, .notes = out};
@@ -379,7 +381,7 @@ enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
     /* A peer that has just started needs seconds to read errata.json. */
     remote_peers_query_all(o, true, slice_of(path),
-                           is_patient ? URGENCY_CORRECTNESS : c->cfg.urgency);
+                           should_wait_longer ? URGENCY_CORRECTNESS : c->cfg.urgency);
     for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         if (p->state == REMOTE_RESPONDED &&
             !search_json_read_notes(buf_slice(&p->response), rfc, &received))

@@ -15,10 +15,11 @@ static bool is_fatal(enum di_err err)
 static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
 {
     const enum lookup_library_id first = c->cfg.is_for_web_page ? LOOKUP_SECOND : LOOKUP_FIRST;
-    const unsigned parts = doc->parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
+    const unsigned parts = doc->loaded_parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download enforce their own limits */
     doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
-    if (doc->text_err == DI_OK && c->cfg.may_cache_signed && !cards_is_in_signed_list(doc->rfc)) {
+    if (doc->text_err == DI_OK && c->cfg.may_cache_signed_metadata &&
+        !cards_is_in_signed_list(doc->rfc)) {
         /* This may download a signed list, so the text is read and checked again. */
         (void)lookup_select_for_rfc(c, doc->rfc);
         doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
@@ -26,25 +27,25 @@ static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
     if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
         buf_clear(&doc->bytes);
         const enum di_err err = lookup_fetch_text(c, doc->rfc, &doc->bytes);
-        doc->is_borrowed = err == DI_OK;
+        doc->is_from_peer = err == DI_OK;
         if (err != DI_NOT_FOUND)
             doc->text_err = err;
     } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
         return doc->text_err; /* the library cannot be read */
     }
-    doc->listing = lookup_signed_status(doc->rfc);
+    doc->signed_status = lookup_signed_status(doc->rfc);
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
 }
 
 static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 {
-    const struct search_context *context = &c->current->context;
+    const struct search_context *context = &c->current_library->context;
     if (doc->text_err != DI_OK)
         return DI_OK;
     doc->text_err = rfc_text_new_cancellable(
         doc->rfc, buf_slice(&doc->bytes), (struct rfc_cancel){context->is_cancelled, context->arg},
         &doc->text);
-    doc->shown = doc->text;
+    doc->shown_text = doc->text;
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
 }
 
@@ -52,7 +53,7 @@ static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 
 static enum di_err add_info(struct lookup *c, struct lookup_rfc *doc)
 {
-    doc->info_err = lookup_find_info(c, doc->rfc, doc->parts & LOOKUP_CONTENTS, &doc->info);
+    doc->info_err = lookup_find_info(c, doc->rfc, doc->loaded_parts & LOOKUP_CONTENTS, &doc->info);
     return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
 }
 
@@ -66,10 +67,11 @@ static enum di_err add_absence(struct lookup *c, struct lookup_rfc *doc)
 static enum di_err query_citers(struct lookup *c, void *arg)
 {
     struct rfc_info *info = arg;
-    struct lookup_library *l = c->current;
+    struct lookup_library *l = c->current_library;
     enum di_err err = lookup_open_index(c, l);
     /* The other metadata is already a usable result, so do not wait for another index writer. */
-    if (err == DI_OK && lookup_has_unsearched_texts(l, c->remote) && lookup_may_build(c, l, true))
+    if (err == DI_OK && lookup_has_unsearched_texts(l, c->remote) &&
+        lookup_may_build_index(c, l, true))
         err = lookup_build_index(c, l);
     c->gap_flags->is_index_incomplete = lookup_has_unsearched_texts(l, c->remote);
     if (err == DI_OK && l->sources.fulltext != NULL)
@@ -85,9 +87,9 @@ static enum di_err add_citers(struct lookup *c, struct lookup_rfc *doc)
 
 static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
 {
-    const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
+    const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_from_peer, &doc->notes);
     lookup_record_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
-    if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) &&
+    if ((doc->shown_text != NULL || (doc->loaded_parts & LOOKUP_BYTES) != 0) &&
         !cards_is_in_signed_list(doc->rfc))
         c->gap_flags->unlisted_rfc = doc->rfc;
     return err;
@@ -110,8 +112,8 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
     enum di_err err = DI_OK;
     if (doc->info_err != DI_OK)
         return DI_OK;
-    if (!info->has_index && c->remote != NULL && (doc->parts & LOOKUP_NOTES) == 0) {
-        doc->parts |= LOOKUP_NOTES;
+    if (!info->has_index && c->remote != NULL && (doc->loaded_parts & LOOKUP_NOTES) == 0) {
+        doc->loaded_parts |= LOOKUP_NOTES;
         err = add_notes(c, doc);
     }
     if (!info->has_index && doc->notes.has_index) {
@@ -129,16 +131,16 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
     return err;
 }
 
-static enum di_err add_places(struct lookup *c, struct lookup_rfc *doc)
+static enum di_err add_erratum_places(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct rfc_notes *n = &doc->notes;
     (void)c;
-    if (doc->shown == NULL)
+    if (doc->shown_text == NULL)
         return DI_OK;
-    doc->places = calloc(n->errata_count + 1, sizeof *doc->places);
-    if (doc->places == NULL)
+    doc->erratum_places = calloc(n->errata_count + 1, sizeof *doc->erratum_places);
+    if (doc->erratum_places == NULL)
         return DI_NOMEM;
-    return rfc_errata_place(doc->shown, n->errata, n->errata_count, doc->places);
+    return rfc_errata_place(doc->shown_text, n->errata, n->errata_count, doc->erratum_places);
 }
 
 /* ---- the findings ---------------------------------------------------------------------------- */
@@ -169,7 +171,7 @@ static enum di_err download_updaters(struct later_texts *f, const struct rfc_not
     return lookup_fetch_texts(f->lookup, &f->missing_updaters, f->texts);
 }
 
-static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
+static enum di_err read_later_text(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
     struct lookup *c = f->lookup;
@@ -196,7 +198,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
     }
     lookup_begin_step(c, NULL);
     if (err != DI_OK && is_needed)
-        lookup_sample_add(&c->gap_flags->uncompared, rfc);
+        lookup_sample_add(&c->gap_flags->uncompared_rfcs, rfc);
     c->gap_flags->has_unsigned_metadata |= err == DI_OK && !cards_is_in_signed_list(rfc);
     return err;
 }
@@ -206,16 +208,16 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
 {
     struct later_texts f = {.lookup = c};
     unsigned kinds = 0;
-    if (doc->parts & LOOKUP_SUCCESSORS)
+    if (doc->loaded_parts & LOOKUP_SUCCESSORS)
         kinds |= RFC_FINDING_SUCCESSOR;
-    if (doc->parts & LOOKUP_UPDATES)
+    if (doc->loaded_parts & LOOKUP_UPDATES)
         kinds |= RFC_FINDING_UPDATE;
     doc->notes.finding_count = 0;
-    if (doc->shown == NULL || doc->shown->section_count == 0)
+    if (doc->shown_text == NULL || doc->shown_text->section_count == 0)
         return DI_OK;
     enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updaters(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
-        err = rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
+        err = rfc_findings_add(&doc->notes, doc->shown_text, kinds, read_later_text, &f);
     for (size_t i = 0; i < f.missing_updaters.count; i++)
         buf_fini(&f.texts[i]);
     return err;
@@ -225,8 +227,8 @@ static enum di_err add_cached_findings(struct lookup *c, struct lookup_rfc *doc)
 {
     /* The step LOOKUP_INFO has opened the index. */
     struct fulltext *f = c->libraries[LOOKUP_FIRST].sources.fulltext;
-    doc->has_cached_findings =
-        f != NULL && doc->shown != NULL && fulltext_load_findings(f, doc->shown, &doc->notes);
+    doc->has_cached_findings = f != NULL && doc->shown_text != NULL &&
+                               fulltext_load_findings(f, doc->shown_text, &doc->notes);
     return DI_OK;
 }
 
@@ -264,16 +266,16 @@ static enum di_err add_diff_standing(struct lookup *c, uint32_t rfc, struct rfc_
 
 static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
 {
-    const struct rfc_relatives named = {{doc->question.against}, 1};
+    const struct rfc_relatives named = {{doc->diff_request.against}, 1};
     const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
     struct rfc_relatives replacers = {0};
-    if (doc->shown == NULL)
+    if (doc->shown_text == NULL)
         return DI_OK;
     enum di_err err =
         doc->notes.current.count > 0 ? find_direct_successors(c, doc->rfc, &replacers) : DI_OK;
     if (err == DI_OK)
-        err = rfc_diff_make(&doc->question, doc->shown, &doc->notes, &replacers, read_later,
-                            &(struct later_texts){.lookup = c}, &doc->diff);
+        err = rfc_diff_make(&doc->diff_request, doc->shown_text, &doc->notes, &replacers,
+                            read_later_text, &(struct later_texts){.lookup = c}, &doc->diff);
     for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
         if (draft_text(later->rfcs[i]) == NULL)
             err = add_diff_standing(c, later->rfcs[i], &doc->diff);
@@ -293,13 +295,13 @@ static enum di_err add_draft_bytes(struct lookup *c, struct lookup_rfc *doc)
 static enum di_err add_draft_info(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
-    return search_draft_info(doc->rfc, &doc->info);
+    return search_gather_draft_info(doc->rfc, &doc->info);
 }
 
 static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
-    /* Suppress the warnings that these are missing. */
+    /* A draft has no index entry or errata, so suppress the warnings about them. */
     doc->notes.has_index = doc->notes.has_errata = true;
     return DI_OK;
 }
@@ -310,11 +312,11 @@ static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
  * Opens an RFC from which the grammar imports rules. A missing text is not an error: the grammar
  * reports it.
  */
-static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
-                              struct rfc_notes *notes)
+static enum di_err open_cited_rfc(void *arg, uint32_t rfc, struct rfc_text **text,
+                                  struct rfc_notes *notes)
 {
     struct lookup *c = arg;
-    struct lookup_rfc doc = {.rfc = rfc, .parts = LOOKUP_NOTES};
+    struct lookup_rfc doc = {.rfc = rfc, .loaded_parts = LOOKUP_NOTES};
     enum di_err err = add_bytes(c, &doc);
     if (err == DI_OK)
         err = add_text(c, &doc);
@@ -328,9 +330,9 @@ static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
 
 static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
 {
-    if (doc->shown == NULL)
+    if (doc->shown_text == NULL)
         return DI_OK;
-    return rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
+    return rfc_grammar_make(doc->shown_text, &doc->notes, open_cited_rfc, c, &doc->grammar);
 }
 
 /* ---- running the steps ----------------------------------------------------------------------- */
@@ -338,9 +340,9 @@ static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
 typedef enum di_err step_fn(struct lookup *c, struct lookup_rfc *doc);
 
 /* The steps of lookup_open, in order. A step depends only on earlier steps. */
-static const struct step {
+static const struct part_step {
     unsigned parts, required_parts;
-    step_fn *add, *add_to_draft; /* NULL: a draft has no such part */
+    step_fn *add, *add_for_draft; /* NULL: a draft has no such part */
 } steps[] = {
     {LOOKUP_BYTES, 0, add_bytes, add_draft_bytes},
     {LOOKUP_TEXT, LOOKUP_BYTES, add_text, add_text},
@@ -349,7 +351,7 @@ static const struct step {
     {LOOKUP_ABSENCE, 0, add_absence, NULL},
     {LOOKUP_NOTES, 0, add_notes, add_draft_notes},
     {LOOKUP_INFO | LOOKUP_CONTENTS, 0, add_standing, NULL},
-    {LOOKUP_PLACES, LOOKUP_NOTES, add_places, add_places},
+    {LOOKUP_PLACES, LOOKUP_NOTES, add_erratum_places, add_erratum_places},
     {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
     {LOOKUP_CACHED_FINDINGS, LOOKUP_INFO, add_cached_findings, NULL},
     {LOOKUP_CHANGES, LOOKUP_INFO | LOOKUP_CONTENTS, add_changes, NULL},
@@ -362,26 +364,27 @@ enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc
 {
     const bool is_draft = draft_text(doc->rfc) != NULL;
     enum di_err err = DI_OK;
-    for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
+    for (const struct part_step *s = steps; s < steps + STEP_COUNT; s++)
         if (parts & s->parts)
             parts |= s->required_parts;
-    parts &= ~doc->parts;
-    doc->parts |= parts;
-    lookup_begin(c, &doc->gaps);
-    for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
-        step_fn *add = is_draft ? s->add_to_draft : s->add;
+    parts &= ~doc->loaded_parts;
+    doc->loaded_parts |= parts;
+    lookup_begin_gaps(c, &doc->gaps);
+    for (const struct part_step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
+        step_fn *add = is_draft ? s->add_for_draft : s->add;
         if ((parts & s->parts) != 0 && add != NULL)
             err = add(c, doc);
     }
-    doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_in_signed_list(doc->rfc);
-    return lookup_end(c, &doc->gaps, err);
+    doc->info.is_unchecked |=
+        !is_draft && doc->shown_text != NULL && !cards_is_in_signed_list(doc->rfc);
+    return lookup_end_gaps(c, &doc->gaps, err);
 }
 
 void lookup_close(struct lookup_rfc *doc)
 {
     rfc_grammar_fini(&doc->grammar);
     rfc_diff_fini(&doc->diff);
-    free(doc->places);
+    free(doc->erratum_places);
     rfc_notes_fini(&doc->notes);
     rfc_info_fini(&doc->info);
     rfc_text_free(doc->text);

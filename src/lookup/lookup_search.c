@@ -1,4 +1,4 @@
-/* Runs the queries that need the full-text index. Runs on the calling thread. */
+/* Queries that need the full-text index. Runs on the calling thread. */
 #include "lookup_impl.h"
 
 #include <stdio.h>
@@ -19,7 +19,7 @@ static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit
 /* Returns the cards of the library that has the RFC's text, else the first cards that are open. */
 static struct cards *cards_for_rfc(const struct search_sources *from, uint32_t rfc)
 {
-    struct cards *second = from->second != NULL ? from->second->cards : NULL;
+    struct cards *second = from->second_library != NULL ? from->second_library->cards : NULL;
     const bool is_in_second = second != NULL && from->cards != NULL &&
                               !cards_has_text(from->cards, rfc) && cards_has_text(second, rfc);
     return from->cards == NULL || is_in_second ? second : from->cards;
@@ -43,7 +43,7 @@ static void apply_signed_list(struct lookup *c, const struct search_sources *fro
             text != TRUST_OK || has_unchecked_card(cards, hit) ||
             (from->peers != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
         if (text == TRUST_DIFFERS)
-            lookup_sample_add(&c->gap_flags->differing, hit->rfc);
+            lookup_sample_add(&c->gap_flags->mismatched_texts, hit->rfc);
         else
             r->hits[kept++] = *hit;
     }
@@ -53,33 +53,35 @@ static void apply_signed_list(struct lookup *c, const struct search_sources *fro
 struct search_job {
     const struct search_request *request;
     struct search_results *results;
-    struct lookup_library *local[2]; /* the second may be NULL */
-    struct search_sources sources;   /* the sources that the last search used */
+    struct lookup_library *local_libraries[2]; /* the second may be NULL */
+    struct search_sources sources;             /* the sources that the last search used */
 };
 
 /* The larger library comes first: a few texts are a poor measure of how rare a word is. */
 static enum di_err open_libraries(struct lookup *c, struct search_job *s)
 {
     enum di_err err = DI_OK;
-    for (size_t i = 0; i < (s->local[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
-        err = lookup_open_cards(c, s->local[i], SEARCH_PARTS);
+    for (size_t i = 0; i < (s->local_libraries[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
+        err = lookup_open_cards(c, s->local_libraries[i], SEARCH_PARTS);
         if (err == DI_OK)
-            err = lookup_open_index(c, s->local[i]);
+            err = lookup_open_index(c, s->local_libraries[i]);
     }
-    if (s->local[1] != NULL && cards_text_count(s->local[1]->sources.cards) >
-                                   cards_text_count(s->local[0]->sources.cards)) {
-        struct lookup_library *larger = s->local[1];
-        s->local[1] = s->local[0];
-        s->local[0] = larger;
+    if (s->local_libraries[1] != NULL &&
+        cards_text_count(s->local_libraries[1]->sources.cards) >
+            cards_text_count(s->local_libraries[0]->sources.cards)) {
+        struct lookup_library *larger = s->local_libraries[1];
+        s->local_libraries[1] = s->local_libraries[0];
+        s->local_libraries[0] = larger;
     }
     return err;
 }
 
 static enum di_err run_search(struct lookup *c, struct search_job *s)
 {
-    s->sources = s->local[0]->sources;
-    s->sources.second = s->local[1] != NULL ? &s->local[1]->sources : NULL;
-    s->sources.peers = lookup_get_search_peers(c, lookup_index_need(s->local[0]));
+    s->sources = s->local_libraries[0]->sources;
+    s->sources.second_library =
+        s->local_libraries[1] != NULL ? &s->local_libraries[1]->sources : NULL;
+    s->sources.peers = lookup_get_search_peers(c, lookup_need_for_peers(s->local_libraries[0]));
     s->sources.is_trusting = c->is_trusting;
     free(s->results->hits);
     return search_find(&s->sources, s->request, s->results);
@@ -119,23 +121,23 @@ static enum di_err query_search(struct lookup *c, void *arg)
     if (err == DI_OK)
         err = run_search(c, s);
     c->gap_flags->is_index_incomplete = false;
-    for (size_t i = 0; i < 2 && s->local[i] != NULL && err == DI_OK; i++) {
-        if (lookup_has_unsearched_texts(s->local[i], s->sources.peers) &&
-            lookup_may_build(c, s->local[i], s->results->has_searched)) {
-            err = lookup_build_index(c, s->local[i]);
+    for (size_t i = 0; i < 2 && s->local_libraries[i] != NULL && err == DI_OK; i++) {
+        if (lookup_has_unsearched_texts(s->local_libraries[i], s->sources.peers) &&
+            lookup_may_build_index(c, s->local_libraries[i], s->results->has_searched)) {
+            err = lookup_build_index(c, s->local_libraries[i]);
             if (err == DI_OK)
                 err = run_search(c, s);
         }
         c->gap_flags->is_index_incomplete |=
-            lookup_has_unsearched_texts(s->local[i], s->sources.peers);
+            lookup_has_unsearched_texts(s->local_libraries[i], s->sources.peers);
     }
     if (err != DI_OK)
         return err;
-    c->gap_flags->has_searched = true;
+    c->gap_flags->has_searched_index = true;
     c->gap_flags->has_skipped_peers |= s->sources.peers != NULL && c->peer_count > PEER_SAMPLE_MAX;
     apply_signed_list(c, &s->sources, s->results);
     add_standings(c, s->sources.peers, s->results);
-    return s->results->has_searched ? DI_OK : s->local[0]->index_err;
+    return s->results->has_searched ? DI_OK : s->local_libraries[0]->index_err;
 }
 
 /* Replaces the name of a series with its RFCs, if this library or a peer knows them. */
@@ -167,14 +169,14 @@ static void explain_absence(struct lookup *c, struct search_results *r)
 static enum di_err search_all(struct lookup *c, const struct search_request *request,
                               struct search_results *out)
 {
-    struct search_job s = {.request = request, .results = out, .local = {c->libraries}};
+    struct search_job s = {.request = request, .results = out, .local_libraries = {c->libraries}};
     if (c->libraries[LOOKUP_SECOND].context.library_dir != NULL) {
-        s.local[1] = &c->libraries[LOOKUP_SECOND];
+        s.local_libraries[1] = &c->libraries[LOOKUP_SECOND];
     } else {
-        lookup_select_for_index(c, SEARCH_PARTS);
-        s.local[1] = c->current != c->libraries ? c->current : NULL;
+        lookup_select_for_rfc_index(c, SEARCH_PARTS);
+        s.local_libraries[1] = c->current_library != c->libraries ? c->current_library : NULL;
     }
-    c->current = c->libraries;
+    c->current_library = c->libraries;
     return lookup_run_query(c, SEARCH_PARTS, query_search, &s);
 }
 
@@ -234,7 +236,7 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
     uint32_t old = 0, later = 0;
     *out = (struct search_results){0};
     *gaps = (struct lookup_gaps){0};
-    lookup_begin(c, gaps);
+    lookup_begin_gaps(c, gaps);
     enum di_err err =
         named.query.series == RFC_SERIES_NONE ? DI_OK : expand_series(c, &named.query);
     if (err == DI_OK && query_asks_changes(&named.query, &old, &later))
@@ -243,7 +245,7 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
         err = search_all(c, &named, out);
     if (err == DI_OK)
         explain_absence(c, out);
-    return lookup_end(c, gaps, err);
+    return lookup_end_gaps(c, gaps, err);
 }
 
 /* ---- for other peers ------------------------------------------------------------------------- */
@@ -261,24 +263,25 @@ struct peer_request {
 static enum di_err serve_peer_request(struct lookup *c, void *arg)
 {
     const struct peer_request *q = arg;
-    const struct search_sources *from = &c->current->sources;
-    enum di_err err = lookup_open_index(c, c->current);
+    const struct search_sources *from = &c->current_library->sources;
+    enum di_err err = lookup_open_index(c, c->current_library);
     if (err != DI_OK)
         return err;
     if (from->fulltext == NULL)
-        return c->current->index_err != DI_OK ? c->current->index_err : DI_NOT_FOUND;
+        return c->current_library->index_err != DI_OK ? c->current_library->index_err
+                                                      : DI_NOT_FOUND;
     if (q->holdings != NULL) {
         holdings_fini(q->holdings);
         fulltext_indexed_rfcs(from->fulltext, &q->holdings->rfcs);
         lineage_add_all(&q->holdings->lineage, cards_lineage(from->cards));
-        q->holdings->is_indexing = from->is_partial;
+        q->holdings->is_indexing = from->is_index_partial;
         q->holdings->index_date_s = cards_index_date_s(from->cards);
     } else if (q->scores != NULL) {
         scores_fini(q->scores);
         err = search_scores(from, q->query, q->accepts_proposals, q->scores);
     } else {
         free(q->results->hits);
-        err = search_describe(from, q->query, q->rfcs, q->results);
+        err = search_describe_hits(from, q->query, q->rfcs, q->results);
         apply_signed_list(c, from, q->results);
     }
     return err;
@@ -286,7 +289,7 @@ static enum di_err serve_peer_request(struct lookup *c, void *arg)
 
 static enum di_err run_peer_request(struct lookup *c, struct peer_request q)
 {
-    c->current = c->libraries;
+    c->current_library = c->libraries;
     return lookup_run_query(c, SEARCH_PARTS, serve_peer_request, &q);
 }
 
@@ -303,14 +306,14 @@ enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool a
         (struct peer_request){.query = q, .accepts_proposals = accepts_proposals, .scores = out});
 }
 
-enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
-                            const struct number_set *rfcs, struct search_results *out,
-                            struct lookup_gaps *gaps)
+enum di_err lookup_describe_hits(struct lookup *c, const struct search_query *q,
+                                 const struct number_set *rfcs, struct search_results *out,
+                                 struct lookup_gaps *gaps)
 {
     *out = (struct search_results){0};
     *gaps = (struct lookup_gaps){0};
-    lookup_begin(c, gaps);
-    return lookup_end(
+    lookup_begin_gaps(c, gaps);
+    return lookup_end_gaps(
         c, gaps,
         run_peer_request(c, (struct peer_request){.query = q, .rfcs = rfcs, .results = out}));
 }

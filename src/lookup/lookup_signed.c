@@ -15,7 +15,7 @@
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-enum lookup_listing lookup_signed_status(uint32_t rfc)
+enum lookup_list_status lookup_signed_status(uint32_t rfc)
 {
     if (!trust_is_on())
         return LOOKUP_NOT_TRUSTING;
@@ -148,7 +148,7 @@ static void fetch_file(struct lookup *c, enum cards_part part, enum companion fi
     lookup_close_files(&c->libraries[LOOKUP_SIGNED]);
 }
 
-bool lookup_fetch_signed(struct lookup *c, unsigned parts)
+bool lookup_fetch_signed_metadata(struct lookup *c, unsigned parts)
 {
     const unsigned missing = (parts | CARDS_INDEX) & ~c->requested_signed_parts;
     if (c->libraries[LOOKUP_SIGNED].context.library_dir == NULL)

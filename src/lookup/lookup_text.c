@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-#define BUSY_RETRY_US (30 * CLOCK_US_PER_S) /* how long a busy holder is retried */
+#define BUSY_RETRY_US (30 * CLOCK_US_PER_S) /* how long to keep retrying a busy holder */
 #define RETRY_NAPS 10
 #define PARALLEL_TEXTS 16
 
@@ -18,18 +18,18 @@ struct text_request {
     struct lookup_round round;
     struct lookup *lookup;
     const uint32_t *rfcs;
-    size_t count;
+    size_t rfc_count;
     /*
      * The result does not need these texts: timeouts start immediately, and busy peers are skipped.
      */
     bool is_optional;
     int64_t retry_until_us;
     /* The offers, indexed by [RFC index * peer_count + peer index]. A row with rfc 0 is empty. */
-    struct wire_index_row *rows;
+    struct wire_index_row *offers;
     enum di_err *peer_errs; /* the result of probing each peer */
     /*
-     * The next three have an element for each RFC. find_offers moves an RFC's offers to the front
-     * of its rows.
+     * The next three arrays have an element for each RFC. find_offers moves an RFC's offers to the
+     * front of its slice of `offers`.
      */
     size_t offer_counts[RFC_RELATIVES_MAX];
     struct buf *texts;
@@ -47,24 +47,24 @@ static bool wait_to_retry(const struct text_request *l, enum di_err err)
 
 struct offer_context {
     const struct text_request *request;
-    size_t peer;
+    size_t peer_index;
 };
 
-static void on_found(void *arg, struct wire_index_row *row, struct slice head)
+static void on_offer(void *arg, struct wire_index_row *row, struct slice head)
 {
     const struct offer_context *o = arg;
     const struct text_request *l = o->request;
     (void)head;
-    for (size_t i = 0; i < l->count; i++)
+    for (size_t i = 0; i < l->rfc_count; i++)
         if (l->rfcs[i] == row->rfc)
-            l->rows[i * l->lookup->peer_count + o->peer] = *row;
+            l->offers[i * l->lookup->peer_count + o->peer_index] = *row;
 }
 
-static bool on_row(void *arg, const struct wire_index_row *row)
+static bool on_index_row(void *arg, const struct wire_index_row *row)
 {
     struct wire_index_row copy = *row;
     if (row->ttl_s > 0)
-        on_found(arg, &copy, SLICE(""));
+        on_offer(arg, &copy, SLICE(""));
     return true;
 }
 
@@ -74,7 +74,7 @@ static void request_offers(void *arg, size_t i)
     const struct addr *peer = &l->lookup->peers[i].addr;
     struct offer_context o = {l, i};
     const struct doc_probe probe = {
-        .rfcs = l->rfcs, .count = l->count, .prefix_bytes = 1, .on_found = on_found, .arg = &o};
+        .rfcs = l->rfcs, .count = l->rfc_count, .prefix_bytes = 1, .on_found = on_offer, .arg = &o};
     if (l->is_optional)
         fanout_mark_enough(&l->round.fanout);
     if (i < PEER_SAMPLE_MAX && l->lookup->remote->items[i].state == REMOTE_SILENT)
@@ -84,29 +84,31 @@ static void request_offers(void *arg, size_t i)
                                         clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
     while (wait_to_retry(l, l->peer_errs[i]));
     if (l->peer_errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
-        l->peer_errs[i] = oneshot_get_index(
-            l->round.client, peer, clock_mono_us() + timeout_scaled(WAIT_LOOK_UP), on_row, &o);
+        l->peer_errs[i] =
+            oneshot_get_index(l->round.client, peer, clock_mono_us() + timeout_scaled(WAIT_LOOK_UP),
+                              on_index_row, &o);
     /*
-     * Only an offer starts the timeout for the other peers, since the holder may still be scanning
-     * its library.
+     * Start the other peers' timeout only after an offer: the real holder may still be scanning its
+     * library.
      */
-    if (l->rows[i].rfc != 0 && lookup_allows_after_refresh(l->round.client, &l->rows[i]))
+    if (l->offers[i].rfc != 0 && lookup_allows_after_refresh(l->round.client, &l->offers[i]))
         fanout_mark_enough(&l->round.fanout);
 }
 
-static void download(void *arg, size_t i)
+static void download_text(void *arg, size_t i)
 {
     struct text_request *l = arg;
     const bool is_for_web_page = l->lookup->cfg.is_for_web_page;
     const int64_t time_us = timeout_scaled(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
-        l->text_errs[0] = remote_text_fetch(l->round.client, l->rows, l->offer_counts[0],
+        l->text_errs[0] = remote_text_fetch(l->round.client, l->offers, l->offer_counts[0],
                                             clock_mono_us() + time_us, l->texts);
     while (!is_for_web_page && wait_to_retry(l, l->text_errs[0]));
 }
 
-static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(void *arg, size_t i))
+static enum di_err run_fanout(struct text_request *l, size_t count,
+                              void (*ask)(void *arg, size_t i))
 {
     l->retry_until_us = clock_mono_us() + BUSY_RETRY_US;
     l->round.fanout = (struct fanout){.count = count, .query = ask};
@@ -122,20 +124,20 @@ static bool is_no_response(enum di_err err)
 static enum di_err find_offers(struct text_request *l)
 {
     struct lookup *c = l->lookup;
-    l->rows = calloc(l->count * c->peer_count, sizeof *l->rows);
+    l->offers = calloc(l->rfc_count * c->peer_count, sizeof *l->offers);
     l->peer_errs = calloc(c->peer_count, sizeof *l->peer_errs);
-    if (l->rows == NULL || l->peer_errs == NULL)
+    if (l->offers == NULL || l->peer_errs == NULL)
         return DI_NOMEM;
     lookup_begin_step(c, "waiting for peers that are slow or still scanning libraries");
-    const enum di_err err = run_step(l, c->peer_count, request_offers);
-    c->gap_flags->starting_peers = 0;
+    const enum di_err err = run_fanout(l, c->peer_count, request_offers);
+    c->gap_flags->starting_peer_count = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
         if (l->peer_errs[i] == DI_BUSY)
-            c->gap_flags->starting_peers++;
+            c->gap_flags->starting_peer_count++;
         if (i < PEER_SAMPLE_MAX && is_no_response(l->peer_errs[i]))
             remote_peers_record_result(c->remote, &c->remote->items[i], l->peer_errs[i]);
-        for (size_t k = 0; k < l->count; k++) {
-            struct wire_index_row *offers = l->rows + k * c->peer_count;
+        for (size_t k = 0; k < l->rfc_count; k++) {
+            struct wire_index_row *offers = l->offers + k * c->peer_count;
             if (offers[i].rfc != 0)
                 offers[l->offer_counts[k]++] = offers[i];
         }
@@ -143,10 +145,10 @@ static enum di_err find_offers(struct text_request *l)
     return err;
 }
 
-static bool are_too_large(const struct text_request *l)
+static bool are_all_offers_too_large(const struct text_request *l)
 {
     for (size_t i = 0; i < l->offer_counts[0]; i++)
-        if (l->rows[i].size_bytes <= LOOKUP_BORROW_MAX)
+        if (l->offers[i].size_bytes <= LOOKUP_BORROW_MAX)
             return false;
     return true;
 }
@@ -158,9 +160,9 @@ static bool are_too_large(const struct text_request *l)
 static enum di_err fetch_offered(struct text_request *l)
 {
     const struct lookup_config *cfg = &l->lookup->cfg;
-    enum di_err err = cfg->list_offers(cfg->arg, l->rfcs[0], &l->rows, &l->offer_counts[0]);
+    enum di_err err = cfg->list_offers(cfg->arg, l->rfcs[0], &l->offers, &l->offer_counts[0]);
     if (err == DI_OK)
-        err = run_step(l, 1, download);
+        err = run_fanout(l, 1, download_text);
     if (err != DI_OK)
         return err;
     return l->text_errs[0] == DI_OK || l->text_errs[0] == DI_NOMEM ? l->text_errs[0] : DI_NOT_FOUND;
@@ -173,27 +175,28 @@ static enum di_err fetch_from_peers(struct text_request *l)
         return err;
     if (l->offer_counts[0] == 0)
         return DI_NOT_FOUND;
-    if (are_too_large(l))
+    if (are_all_offers_too_large(l))
         return DI_LIMIT;
     /* No holder of the text has sent a signed list. Another peer may have one. */
     if (lookup_signed_status(l->rfcs[0]) == LOOKUP_NO_LIST)
         lookup_fetch_signed_list(l->lookup, LOOKUP_PEERS_REQUIRED);
     lookup_begin_step(l->lookup, "waiting for a peer to send the RFC");
-    err = run_step(l, 1, download);
+    err = run_fanout(l, 1, download_text);
     return err == DI_OK ? l->text_errs[0] : err;
 }
 
 enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out)
 {
-    struct text_request l = {.lookup = c, .rfcs = &rfc, .count = 1, .texts = out};
+    struct text_request l = {.lookup = c, .rfcs = &rfc, .rfc_count = 1, .texts = out};
     enum di_err err = DI_NOT_FOUND;
-    const bool has_peers = c->cfg.may_borrow && lookup_get_peers(c, LOOKUP_PEERS_REQUIRED) != NULL;
-    if (c->cfg.may_borrow && c->cfg.list_offers != NULL)
+    const bool has_peers =
+        c->cfg.may_fetch_text && lookup_get_peers(c, LOOKUP_PEERS_REQUIRED) != NULL;
+    if (c->cfg.may_fetch_text && c->cfg.list_offers != NULL)
         err = fetch_offered(&l);
     else if (has_peers)
         err = fetch_from_peers(&l);
     free(l.peer_errs);
-    free(l.rows);
+    free(l.offers);
     return err;
 }
 
@@ -201,30 +204,34 @@ static void download_every_nth(void *arg, size_t first)
 {
     struct text_request *l = arg;
     fanout_mark_enough(&l->round.fanout);
-    for (size_t i = first; i < l->count; i += PARALLEL_TEXTS)
+    for (size_t i = first; i < l->rfc_count; i += PARALLEL_TEXTS)
         l->text_errs[i] = remote_text_fetch(
-            l->round.client, l->rows + i * l->lookup->peer_count, l->offer_counts[i],
+            l->round.client, l->offers + i * l->lookup->peer_count, l->offer_counts[i],
             clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
 }
 
 enum di_err lookup_fetch_texts(struct lookup *c, const struct rfc_relatives *rfcs, struct buf *out)
 {
-    struct text_request l = {
-        .lookup = c, .rfcs = rfcs->rfcs, .count = rfcs->count, .is_optional = true, .texts = out};
-    for (size_t i = 0; i < l.count; i++)
+    struct text_request l = {.lookup = c,
+                             .rfcs = rfcs->rfcs,
+                             .rfc_count = rfcs->count,
+                             .is_optional = true,
+                             .texts = out};
+    for (size_t i = 0; i < l.rfc_count; i++)
         buf_clear(&out[i]);
-    if (l.count == 0 || !c->cfg.may_borrow || lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) == NULL)
+    if (l.rfc_count == 0 || !c->cfg.may_fetch_text ||
+        lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) == NULL)
         return DI_OK;
     enum di_err err = find_offers(&l);
     l.round.fanout = (struct fanout){
         .count = PARALLEL_TEXTS, .query = download_every_nth, .urgency = URGENCY_CORRECTNESS};
     if (err == DI_OK)
         err = lookup_run_round(c, &l.round);
-    for (size_t i = 0; i < l.count; i++)
+    for (size_t i = 0; i < l.rfc_count; i++)
         if (l.text_errs[i] != DI_OK && l.text_errs[i] != DI_NOT_FOUND)
-            lookup_sample_add(&c->gap_flags->uncompared, l.rfcs[i]);
+            lookup_sample_add(&c->gap_flags->uncompared_rfcs, l.rfcs[i]);
     free(l.peer_errs);
-    free(l.rows);
+    free(l.offers);
     return err;
 }
 
@@ -238,11 +245,11 @@ struct local_text_request {
 enum di_err lookup_read_current_text(struct lookup *c, uint32_t rfc, struct buf *out)
 {
     buf_clear(out);
-    if (c->current->sources.cards == NULL)
+    if (c->current_library->sources.cards == NULL)
         return DI_NOT_FOUND;
-    const enum di_err err = cards_read_text(c->current->sources.cards, rfc, out);
+    const enum di_err err = cards_read_text(c->current_library->sources.cards, rfc, out);
     if (err == DI_IO || err == DI_ACCESS) {
-        lookup_sample_add(&c->gap_flags->unreadable, rfc);
+        lookup_sample_add(&c->gap_flags->unreadable_texts, rfc);
         return DI_IO;
     }
     if (err != DI_OK)
@@ -251,7 +258,7 @@ enum di_err lookup_read_current_text(struct lookup *c, uint32_t rfc, struct buf 
         return DI_LIMIT;
     if (cards_verify_bytes(rfc, out) != TRUST_DIFFERS)
         return DI_OK;
-    lookup_sample_add(&c->gap_flags->differing, rfc);
+    lookup_sample_add(&c->gap_flags->mismatched_texts, rfc);
     return DI_NOT_FOUND;
 }
 
@@ -267,7 +274,7 @@ enum di_err lookup_read_local_text(struct lookup *c, enum lookup_library_id firs
     enum di_err err = DI_NOT_FOUND;
     for (enum lookup_library_id which = first;
          which <= LOOKUP_SECOND && (err == DI_NOT_FOUND || err == DI_IO); which++) {
-        c->current = &c->libraries[which];
+        c->current_library = &c->libraries[which];
         const enum di_err own_err =
             lookup_run_query(c, parts, read_local, &(struct local_text_request){rfc, out});
         if (own_err != DI_NOT_FOUND)

@@ -23,8 +23,8 @@ struct request_round {
     bool is_any_reply_enough;            /* even a 404 starts the timeout for the other peers */
     enum urgency urgency;
     /* The queried peers whose search index is complete. Guarded by peers->lock. */
-    const struct remote_peer *asked[PEER_SAMPLE_MAX];
-    size_t asked_count;
+    const struct remote_peer *queried_peers[PEER_SAMPLE_MAX];
+    size_t queried_count;
 };
 
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
@@ -35,7 +35,7 @@ struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
     if (o == NULL)
         return NULL;
     o->cfg = cfg;
-    o->rows = peers;
+    o->peer_rows = peers;
     o->context = context;
     lock_init(&o->lock);
     for (; o->count < count && o->count < PEER_SAMPLE_MAX; o->count++) {
@@ -62,7 +62,7 @@ void remote_peers_free(struct remote_peers *o)
     free(o);
 }
 
-bool remote_peers_cover(const struct remote_peers *o, const struct number_set *rfcs)
+bool remote_peers_cover_rfcs(const struct remote_peers *o, const struct number_set *rfcs)
 {
     const struct number_set *finished[PEER_SAMPLE_MAX];
     size_t count = 0;
@@ -93,8 +93,8 @@ static int64_t request_deadline_us(void)
     return clock_mono_us() + timeout_for_urgency(NULL, URGENCY_CORRECTNESS);
 }
 
-static enum di_err fetch(const struct request_round *r, struct remote_peer *p, struct slice path,
-                         int64_t start_us)
+static enum di_err fetch_page(const struct request_round *r, struct remote_peer *p,
+                              struct slice path, int64_t start_us)
 {
     enum di_err err = DI_OK;
     do {
@@ -104,7 +104,7 @@ static enum di_err fetch(const struct request_round *r, struct remote_peer *p, s
     return err;
 }
 
-static bool is_needed_locked(const struct request_round *r, const struct remote_peer *peer)
+static bool is_peer_needed_locked(const struct request_round *r, const struct remote_peer *peer)
 {
     /* The peer's cards may know RFCs that it has not indexed yet. */
     if (peer->holdings.is_indexing && !r->has_local_result)
@@ -112,8 +112,8 @@ static bool is_needed_locked(const struct request_round *r, const struct remote_
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.numbers[i];
         size_t holders = number_set_has(r->local_rfcs, rfc) ? HOLDERS_PER_RFC : 0;
-        for (size_t k = 0; k < r->asked_count && holders < HOLDERS_PER_RFC; k++) {
-            const struct remote_peer *p = r->asked[k];
+        for (size_t k = 0; k < r->queried_count && holders < HOLDERS_PER_RFC; k++) {
+            const struct remote_peer *p = r->queried_peers[k];
             const bool is_asked = p->state == REMOTE_QUERIED || p->state == REMOTE_RESPONDED;
             if (is_asked && number_set_has(&p->holdings.rfcs, rfc))
                 holders++;
@@ -127,7 +127,7 @@ static bool is_needed_locked(const struct request_round *r, const struct remote_
 void remote_peers_record_result(const struct remote_peers *o, struct remote_peer *p,
                                 enum di_err err)
 {
-    const struct unreached_diagnosis why = unreached_diagnose(&o->rows[p - o->items], err);
+    const struct unreached_diagnosis why = unreached_diagnose(&o->peer_rows[p - o->items], err);
 
     p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->items];
     if (err == DI_OK)
@@ -146,12 +146,12 @@ static bool request_holdings(struct request_round *r, struct remote_peer *p, int
     enum di_err err = DI_OK;
     do {
         holdings_fini(&p->holdings);
-        err = fetch(r, p, SLICE("/holdings.json"), start_us);
+        err = fetch_page(r, p, SLICE("/holdings.json"), start_us);
         if (err == DI_OK && !search_json_read_holdings(buf_slice(&p->response), &p->holdings))
             err = DI_PROTOCOL;
     } while (err == DI_OK && p->holdings.is_indexing && wait_to_retry(start_us));
     lock_acquire(&r->peers->lock);
-    const bool is_needed = err == DI_OK && is_needed_locked(r, p);
+    const bool is_needed = err == DI_OK && is_peer_needed_locked(r, p);
     if (err == DI_OK)
         p->state = is_needed ? REMOTE_QUERIED : REMOTE_NOT_NEEDED;
     else if (err == DI_NOT_FOUND || err == DI_ACCESS)
@@ -159,10 +159,10 @@ static bool request_holdings(struct request_round *r, struct remote_peer *p, int
     else
         remote_peers_record_result(r->peers, p, err);
     if (is_needed && !p->holdings.is_indexing)
-        r->asked[r->asked_count++] = p;
+        r->queried_peers[r->queried_count++] = p;
     lock_release(&r->peers->lock);
     buf_fini(&p->response);
-    if (!is_needed) /* the numbers of a whole library take 64 KiB */
+    if (!is_needed) /* free the set, which takes 64 KiB for a whole library */
         number_set_fini(&p->holdings.rfcs);
     return is_needed;
 }
@@ -198,7 +198,7 @@ static void query_peer(void *arg, size_t i)
         fanout_mark_enough(&r->base.fanout);
     if (p->request_path.len == 0 || (r->local_rfcs != NULL && !request_holdings(r, p, start_us)))
         return;
-    const enum di_err err = fetch(r, p, buf_slice(&p->request_path), start_us);
+    const enum di_err err = fetch_page(r, p, buf_slice(&p->request_path), start_us);
     if (err == DI_OK)
         probe_errata(r, p);
     lock_acquire(&r->peers->lock);
@@ -245,7 +245,7 @@ static void run_round(struct request_round *r)
     struct remote_peers *o = r->peers;
     r->base.peers = o;
     r->base.fanout = (struct fanout){.count = o->count, .query = query_peer, .urgency = r->urgency};
-    if (remote_peers_run_round(o->cfg, o->context, o->rows, o->count, &r->base) != DI_OK)
+    if (remote_peers_run_round(o->cfg, o->context, o->peer_rows, o->count, &r->base) != DI_OK)
         for (size_t i = 0; i < o->count; i++)
             o->items[i].state = REMOTE_SILENT;
 }
@@ -288,10 +288,10 @@ static bool switch_to_spares(struct remote_peers *o, struct slice path)
     bool has_spares = false;
     for (const struct remote_peer *p = o->items; p < o->items + o->count; p++)
         if (p->state == REMOTE_RESPONDED)
-            has_responded[p->group] = true;
+            has_responded[p->group_index] = true;
     for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         buf_clear(&p->request_path);
-        if (p->is_spare && p->state == REMOTE_PENDING && !has_responded[p->group]) {
+        if (p->is_spare && p->state == REMOTE_PENDING && !has_responded[p->group_index]) {
             buf_append(&p->request_path, path.p, path.n);
             p->is_spare = false;
             has_spares = true;

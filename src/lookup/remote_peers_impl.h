@@ -28,13 +28,13 @@ struct remote_peer {
     } state;
     bool needs_tunnel;           /* the peer is silent, and running it with --tunnel would help */
     bool was_busy, was_indexing; /* in an earlier round */
-    bool has_ignored_ls;         /* the peer did not respond when `ls` requested its documents */
+    bool has_missed_listing;     /* the peer did not respond when `ls` requested its documents */
     bool is_spare; /* `ls` found faster peers with the same library, which are queried instead */
-    size_t group;  /* after `ls`: the position of the first peer with the same library */
+    size_t group_index; /* after `ls`: index of the first peer with the same library */
     struct holdings holdings;
     /*
-     * Only for a peer of version 1.0.0, whose notes omit it: has the peer sent /info, and does it
-     * have errata.json?
+     * Only for version 1.0.0, whose notes omit "errata_known": whether the peer has sent /info, and
+     * whether it has errata.json.
      */
     bool has_sent_info, has_errata;
     struct buf request_path; /* including the query string */
@@ -45,7 +45,7 @@ struct remote_peers {
     struct remote_peer items[PEER_SAMPLE_MAX];
     /* The peer has accepted a connection, so it needs no tunnel. */
     _Atomic(bool) has_accepted[PEER_SAMPLE_MAX];
-    const struct wire_peer_row *rows;
+    const struct wire_peer_row *peer_rows;
     size_t count;
     const struct lookup_config *cfg;
     const struct search_context *context; /* its is_cancelled ends a round */
@@ -67,7 +67,7 @@ enum di_err remote_peers_run_round(const struct lookup_config *cfg,
                                    const struct wire_peer_row *peers, size_t count,
                                    struct lookup_round *r) DI_MUST_CHECK;
 
-/* Uses the first PEER_SAMPLE_MAX peers, and retains the pointers. Returns NULL if out of memory. */
+/* Uses the first PEER_SAMPLE_MAX peers. Borrows its arguments. Returns NULL if out of memory. */
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
                                       const struct search_context *context,
                                       const struct wire_peer_row *peers, size_t count);
@@ -98,6 +98,6 @@ void remote_peers_query_all(struct remote_peers *o, bool has_local_result, struc
 /*
  * Have the peers that responded to the last request indexed all these RFCs, and finished indexing?
  */
-bool remote_peers_cover(const struct remote_peers *o, const struct number_set *rfcs);
+bool remote_peers_cover_rfcs(const struct remote_peers *o, const struct number_set *rfcs);
 
 #endif

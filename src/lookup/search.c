@@ -13,14 +13,14 @@
 #include <string.h>
 #include <strings.h>
 
-/* The state of one search. In `libraries`, the local libraries come before those of the peers. */
+/* The state of one search. In library_scores, the local libraries come before the peers'. */
 struct search_state {
     const struct search_sources *sources;
-    const struct search_sources *local[2];
+    const struct search_sources *local_sources[2];
     size_t local_count;
     struct search_query *query;
-    struct scores *libraries;
-    size_t count;
+    struct scores *library_scores;
+    size_t library_count;
     struct lineage lineage; /* merged from all libraries; empty if there is only one */
     struct ranking ranking;
     size_t hit_count; /* how many of the best RFCs become hits */
@@ -37,18 +37,18 @@ static void append_path(struct buf *out, const char *page, const struct search_q
 }
 
 /*
- * Drops the scores of an unfinished index if finished peers cover its texts: its weights and
- * citations are skewed.
+ * Drops the scores of an unfinished index if finished peers cover its texts, since its weights and
+ * citation counts are skewed.
  */
-static void prefer_finished(struct search_state *s, const struct remote_peers *o)
+static void drop_partial_index_scores(struct search_state *s, const struct remote_peers *o)
 {
-    for (size_t i = 0; i < s->count; i++) {
+    for (size_t i = 0; i < s->library_count; i++) {
         const bool is_partial = i < s->local_count
-                                    ? s->local[i]->is_partial
+                                    ? s->local_sources[i]->is_index_partial
                                     : o->items[i - s->local_count].holdings.is_indexing;
-        if (is_partial && remote_peers_cover(o, &s->libraries[i].searched_rfcs)) {
-            scores_fini(&s->libraries[i]);
-            s->libraries[i] = (struct scores){0};
+        if (is_partial && remote_peers_cover_rfcs(o, &s->library_scores[i].searched_rfcs)) {
+            scores_fini(&s->library_scores[i]);
+            s->library_scores[i] = (struct scores){0};
         }
     }
 }
@@ -63,8 +63,10 @@ static void request_scores(struct search_state *s, struct remote_peers *o)
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
     const struct number_set none = {0};
-    const struct number_set *held = s->sources->is_partial ? &none : &s->libraries[0].searched_rfcs;
-    const bool is_signed = has_signed_index(s->sources) || has_signed_index(s->sources->second);
+    const struct number_set *held =
+        s->sources->is_index_partial ? &none : &s->library_scores[0].searched_rfcs;
+    const bool is_signed =
+        has_signed_index(s->sources) || has_signed_index(s->sources->second_library);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
     remote_peers_query_needed(o, held, held->count > 0, buf_slice(&path));
@@ -75,13 +77,14 @@ static void request_scores(struct search_state *s, struct remote_peers *o)
             lineage_add_all(&s->lineage, &p->holdings.lineage);
         if (p->state != REMOTE_RESPONDED)
             continue;
-        if (!search_json_read_scores(buf_slice(&p->response), &s->libraries[s->local_count + i])) {
+        if (!search_json_read_scores(buf_slice(&p->response),
+                                     &s->library_scores[s->local_count + i])) {
             p->state = REMOTE_SILENT;
             continue;
         }
-        number_set_add_all(&s->libraries[s->local_count + i].searched_rfcs, &p->holdings.rfcs);
+        number_set_add_all(&s->library_scores[s->local_count + i].searched_rfcs, &p->holdings.rfcs);
     }
-    prefer_finished(s, o);
+    drop_partial_index_scores(s, o);
 }
 
 /* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
@@ -158,7 +161,7 @@ static void add_card(const struct search_sources *s, const struct lineage *linea
                      struct search_hit *hit)
 {
     struct number_set current = {0};
-    const struct search_sources *const better_last[] = {s->second, s};
+    const struct search_sources *const better_last[] = {s->second_library, s};
     for (size_t i = 0; i < 2; i++) {
         const struct search_sources *own = better_last[i];
         if (has_signed_index(own))
@@ -189,9 +192,9 @@ static void locate_sections(const struct search_state *s, size_t library, struct
             own[count++] = &r->hits[i];
     if (count == 0)
         return;
-    fulltext_locate_sections(s->local[library]->fulltext, s->query, &s->libraries[library], own,
-                             count);
-    fulltext_find_updates(s->local[library]->fulltext, own, count);
+    fulltext_locate_sections(s->local_sources[library]->fulltext, s->query,
+                             &s->library_scores[library], own, count);
+    fulltext_find_updates(s->local_sources[library]->fulltext, own, count);
 }
 
 static void make_hits(const struct search_state *s, struct search_results *out)
@@ -215,7 +218,7 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     hit_updates_apply(out, r);
 }
 
-enum di_err search_status(const struct search_sources *s)
+enum di_err search_sources_status(const struct search_sources *s)
 {
     if (s->fulltext != NULL)
         return fulltext_status(s->fulltext);
@@ -224,12 +227,12 @@ enum di_err search_status(const struct search_sources *s)
 
 static void gather_scores(struct search_state *s, unsigned parts)
 {
-    for (size_t i = 0; i < s->count; i++)
-        scores_fini(&s->libraries[i]);
+    for (size_t i = 0; i < s->library_count; i++)
+        scores_fini(&s->library_scores[i]);
     for (size_t i = 0; i < s->local_count; i++)
-        if (s->local[i]->fulltext != NULL)
-            fulltext_scores(s->local[i]->fulltext, s->query, parts, &s->libraries[i]);
-    if (search_status(s->sources) == DI_OK && s->count > s->local_count)
+        if (s->local_sources[i]->fulltext != NULL)
+            fulltext_scores(s->local_sources[i]->fulltext, s->query, parts, &s->library_scores[i]);
+    if (search_sources_status(s->sources) == DI_OK && s->library_count > s->local_count)
         request_scores(s, s->sources->peers);
 }
 
@@ -237,24 +240,25 @@ static void gather_scores(struct search_state *s, unsigned parts)
 static enum respell_result score_and_respell(struct search_state *s)
 {
     gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
-    const enum respell_result respelt = rank_respell(s->libraries, s->count, s->query);
+    const enum respell_result respelt = rank_respell(s->library_scores, s->library_count, s->query);
     if (respelt == RESPELL_NONE)
         return respelt;
     gather_scores(s, SCORES_RFCS);
-    for (size_t i = 0; i < s->count; i++)
-        s->libraries[i].has_all_words = false; /* the flag refers to the words as they were typed */
+    for (size_t i = 0; i < s->library_count; i++)
+        s->library_scores[i].has_all_words =
+            false; /* the flag refers to the words as they were typed */
     return respelt;
 }
 
-static bool is_held(const struct search_state *s, uint32_t rfc)
+static bool was_rfc_searched(const struct search_state *s, uint32_t rfc)
 {
-    for (size_t i = 0; i < s->count; i++)
-        if (number_set_has(&s->libraries[i].searched_rfcs, rfc))
+    for (size_t i = 0; i < s->library_count; i++)
+        if (number_set_has(&s->library_scores[i].searched_rfcs, rfc))
             return true;
     return false;
 }
 
-/* Does the result begin with the section whose number was typed, if one was? */
+/* Does the first hit show the section that the query names? True if it names none. */
 static bool has_named_section(const struct search_results *r)
 {
     char number[RFC_SECTION_SIZE];
@@ -270,7 +274,7 @@ static void write_remark(const struct search_state *s, struct search_results *r)
     const struct search_query *q = &r->query;
     char *out = r->remark;
     const size_t size = sizeof r->remark;
-    r->unsearched_rfc = q->rfc_count == 1 && !is_held(s, q->rfcs[0]) ? q->rfcs[0] : 0;
+    r->unsearched_rfc = q->rfc_count == 1 && !was_rfc_searched(s, q->rfcs[0]) ? q->rfcs[0] : 0;
     if (r->unsearched_rfc != 0 && r->has_searched)
         (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
     else if (r->is_corrected)
@@ -291,7 +295,7 @@ static void write_remark(const struct search_state *s, struct search_results *r)
                                          : "no RFC contains");
 }
 
-static bool names_standard(const struct search_sources *s, const struct search_query *q)
+static bool query_names_standard(const struct search_sources *s, const struct search_query *q)
 {
     struct rfc_card card;
     return q->rfc_count == 1 && s->cards != NULL && cards_get(s->cards, q->rfcs[0], &card) &&
@@ -310,22 +314,23 @@ static size_t count_hits_to_build(size_t limit, size_t ranked)
 enum di_err search_find(const struct search_sources *from, const struct search_request *request,
                         struct search_results *out)
 {
-    const size_t local_count = from->second != NULL ? 2 : 1;
+    const size_t local_count = from->second_library != NULL ? 2 : 1;
     const size_t count = local_count + (from->peers != NULL ? from->peers->count : 0);
     *out = (struct search_results){.query = request->query};
     struct search_state s = {.sources = from,
-                             .local = {from, from->second},
+                             .local_sources = {from, from->second_library},
                              .local_count = local_count,
                              .query = &out->query,
-                             .libraries = calloc(count, sizeof *s.libraries),
-                             .count = count};
-    if (s.libraries == NULL)
+                             .library_scores = calloc(count, sizeof *s.library_scores),
+                             .library_count = count};
+    if (s.library_scores == NULL)
         return DI_NOMEM;
     const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
     if (own != NULL && count > 1)
         lineage_add_all(&s.lineage, own);
-    if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
-        lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
+    if (from->second_library != NULL && from->second_library->cards != NULL &&
+        !has_signed_index(from))
+        lineage_add_all(&s.lineage, cards_lineage(from->second_library->cards));
     /*
      * query_parse must not do these rewrites: peers running older releases must derive the same
      * terms from the same query.
@@ -336,10 +341,10 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,
-                                 .names_standard = names_standard(from, s.query)};
-    enum di_err err = search_status(from);
+                                 .names_standard = query_names_standard(from, s.query)};
+    enum di_err err = search_sources_status(from);
     if (err == DI_OK)
-        err = rank(s.libraries, count, &s.ranking);
+        err = rank(s.library_scores, count, &s.ranking);
     s.hit_count = count_hits_to_build(request->limit, s.ranking.count);
     if (err == DI_OK && (out->hits = calloc(s.hit_count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
@@ -349,15 +354,15 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
         out->count = request->limit;
     out->has_all_words = s.ranking.has_all_words;
     for (size_t i = 0; i < count; i++)
-        out->has_searched |= s.libraries[i].searched_rfcs.count > 0;
+        out->has_searched |= s.library_scores[i].searched_rfcs.count > 0;
     if (err == DI_OK)
         write_remark(&s, out);
     for (size_t i = 0; i < count; i++)
-        scores_fini(&s.libraries[i]);
-    free(s.libraries);
+        scores_fini(&s.library_scores[i]);
+    free(s.library_scores);
     free(s.ranking.best);
     lineage_fini(&s.lineage);
-    return err != DI_OK ? err : search_status(from);
+    return err != DI_OK ? err : search_sources_status(from);
 }
 
 enum di_err search_scores(const struct search_sources *s, const struct search_query *q,
@@ -367,14 +372,14 @@ enum di_err search_scores(const struct search_sources *s, const struct search_qu
     struct search_query meant = *q;
     if (accepts_proposals) {
         fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
-        return search_status(s);
+        return search_sources_status(s);
     }
     (void)score_and_respell(&(struct search_state){.sources = &alone,
-                                                   .local = {&alone},
+                                                   .local_sources = {&alone},
                                                    .local_count = 1,
                                                    .query = &meant,
-                                                   .libraries = out,
-                                                   .count = 1});
+                                                   .library_scores = out,
+                                                   .library_count = 1});
     /*
      * An older peer, which accepts no proposals, does not parse "9111#4.2" as a section. It shows
      * only RFCs with a score.
@@ -382,11 +387,11 @@ enum di_err search_scores(const struct search_sources *s, const struct search_qu
     for (size_t i = 0; i < q->rfc_count && q->term_count == 0; i++)
         if (number_set_has(&out->searched_rfcs, q->rfcs[i]))
             (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text_score = SCORE_TEXT_MAX});
-    return search_status(s);
+    return search_sources_status(s);
 }
 
-enum di_err search_describe(const struct search_sources *s, const struct search_query *q,
-                            const struct number_set *rfcs, struct search_results *out)
+enum di_err search_describe_hits(const struct search_sources *s, const struct search_query *q,
+                                 const struct number_set *rfcs, struct search_results *out)
 {
     struct search_hit *hits[SEARCH_LIMIT_MAX];
     size_t count = DI_MIN(rfcs->count, (size_t)SEARCH_LIMIT_MAX);
@@ -404,5 +409,5 @@ enum di_err search_describe(const struct search_sources *s, const struct search_
     fulltext_locate_sections(s->fulltext, q, &known, hits, count);
     fulltext_find_updates(s->fulltext, hits, count);
     scores_fini(&known);
-    return search_status(s);
+    return search_sources_status(s);
 }

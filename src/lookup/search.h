@@ -13,18 +13,20 @@ struct remote_peers;
 struct search_sources {
     struct cards *cards;
     struct fulltext *fulltext;
-    const struct search_sources
-        *second;                /* another local library; for search_info, the one with the text */
+    const struct search_sources *
+        second_library; /* another local library; for search_gather_rfc_info, the one with the text */
     struct remote_peers *peers; /* see remote_peers_impl.h */
     bool is_trusting;           /* data from peers is marked as unchecked */
-    bool is_partial;            /* some local texts are not in the full-text index */
-    bool skips_text;            /* search_info does not read the text, because the caller has it */
+    bool is_index_partial;      /* some local texts are not in the full-text index */
+    bool skips_text; /* search_gather_rfc_info does not read the text, because the caller has it */
 };
 
 /* Returns the first failure of the cards or the full-text index. */
-enum di_err search_status(const struct search_sources *s) DI_MUST_CHECK;
+enum di_err search_sources_status(const struct search_sources *s) DI_MUST_CHECK;
 
-/* DI_CORRUPT: a file was damaged and has been deleted; reopen it. DI_CANCELLED, DI_IO, DI_NOMEM. */
+/*
+ * Runs a search. DI_CORRUPT: a damaged file was deleted; reopen it. DI_CANCELLED, DI_IO, DI_NOMEM.
+ */
 enum di_err search_find(const struct search_sources *from, const struct search_request *request,
                         struct search_results *out) DI_MUST_CHECK;
 /*
@@ -34,14 +36,17 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
 enum di_err search_scores(const struct search_sources *s, const struct search_query *q,
                           bool accepts_proposals, struct scores *out) DI_MUST_CHECK;
 /* Builds hits for up to SEARCH_LIMIT_MAX of these local RFCs, regardless of their rank. */
-enum di_err search_describe(const struct search_sources *s, const struct search_query *q,
-                            const struct number_set *rfcs, struct search_results *out)
+enum di_err search_describe_hits(const struct search_sources *s, const struct search_query *q,
+                                 const struct number_set *rfcs, struct search_results *out)
     DI_MUST_CHECK;
 
-/* DI_NOT_FOUND: nothing is known. Other errors as for search_find. Always call rfc_info_fini. */
-enum di_err search_info(const struct search_sources *s, uint32_t rfc, struct rfc_info *out)
-    DI_MUST_CHECK;
+/*
+ * Gathers one RFC's metadata. DI_NOT_FOUND: nothing is known. Other errors as for search_find.
+ * Always call rfc_info_fini.
+ */
+enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
+                                   struct rfc_info *out) DI_MUST_CHECK;
 /* Fills an empty info from a draft's own text. */
-enum di_err search_draft_info(uint32_t number, struct rfc_info *out) DI_MUST_CHECK;
+enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out) DI_MUST_CHECK;
 
 #endif

@@ -30,7 +30,7 @@ struct survey_peer {
     struct offer_group probed_offers; /* from the probes for single documents */
     struct offer_group
         partial_offers; /* from an index that is still being read, or has an invalid row */
-    size_t row_count;   /* how many rows have been read, including those that do not match */
+    size_t row_count;   /* rows read so far, including those that do not match */
     const struct offer_group *index; /* the peer's whole index; NULL until it has arrived */
     struct sha256 companions_digest; /* of the Companions field sent with the index */
     bool is_spare;                   /* ALIKE_QUERIED_MAX peers with the same library were faster */
@@ -41,7 +41,7 @@ struct survey_peer {
 
 /* ---- offers ---------------------------------------------------------------------------------- */
 
-void offers_clear(struct offer_group *o)
+void offer_group_clear(struct offer_group *o)
 {
     for (size_t i = 0; i < o->count; i++)
         free(o->items[i].title);
@@ -58,23 +58,23 @@ static bool has_offer(const struct offer_group *o, uint32_t rfc)
     return false;
 }
 
-struct offer_group *survey_new_offers(struct survey *s)
+struct offer_group *survey_new_group(struct survey *s)
 {
     struct offer_group *o = calloc(1, sizeof *o);
     if (o == NULL) {
         s->is_out_of_memory = true;
         return NULL;
     }
-    o->next = s->offers;
-    s->offers = o;
+    o->next = s->groups;
+    s->groups = o;
     return o;
 }
 
 /* With --trust the pattern must match the signed title, which is looked up later. */
-bool survey_add(struct survey *s, struct offer_group *to, const struct rfc_entry *e)
+bool survey_add_offer(struct survey *s, struct offer_group *to, const struct rfc_entry *e)
 {
     const struct slice pattern = s->request->pattern;
-    if (!number_set_add(&s->offered, e->rfc) && s->offered.has_failed)
+    if (!number_set_add(&s->offered_rfcs, e->rfc) && s->offered_rfcs.has_failed)
         s->is_out_of_memory = true;
     if (!s->lookup->is_trusting && pattern.n > 0 && !pattern_matches(pattern, e->rfc, e->title))
         return true;
@@ -94,7 +94,7 @@ static bool add_row(struct survey *s, struct offer_group *to, const struct wire_
 {
     const struct rfc_entry e = {
         .rfc = row->rfc, .ttl_s = row->ttl_s, .attrs = row->attrs, .title = row->title};
-    return survey_add(s, to, &e);
+    return survey_add_offer(s, to, &e);
 }
 
 static void add_holder(struct survey *s, struct offer_group *o, const struct addr *holder)
@@ -108,7 +108,7 @@ static void add_holder(struct survey *s, struct offer_group *o, const struct add
 /* Moves a peer's offers into the survey's list. Returns NULL if out of memory. */
 static struct offer_group *move_to_list(struct survey *s, struct offer_group *from)
 {
-    struct offer_group *o = survey_new_offers(s);
+    struct offer_group *o = survey_new_group(s);
     if (o == NULL)
         return NULL;
     o->items = from->items;
@@ -122,13 +122,13 @@ static struct offer_group *move_to_list(struct survey *s, struct offer_group *fr
 
 static struct offer_group *find_index_locked(const struct survey *s, const struct sha256 *digest)
 {
-    struct offer_group *o = s->offers;
-    while (o != NULL && !(o->has_digest && sha256_equal(&o->digest, digest)))
+    struct offer_group *o = s->groups;
+    while (o != NULL && !(o->has_digest && sha256_equal(&o->index_digest, digest)))
         o = o->next;
     return o;
 }
 
-static bool has_index(void *arg, const struct sha256 *digest)
+static bool is_index_known(void *arg, const struct sha256 *digest)
 {
     struct survey *s = ((struct survey_peer *)arg)->survey;
     lock_acquire(&s->lock);
@@ -137,11 +137,11 @@ static bool has_index(void *arg, const struct sha256 *digest)
     return has;
 }
 
-static void load_base(void *arg, struct buf *table)
+static void load_base_index(void *arg, struct buf *table)
 {
     const struct lookup *c = ((struct survey_peer *)arg)->survey->lookup;
     for (size_t i = 0; i < LOOKUP_LIBRARIES && table->len == 0; i++)
-        state_index_load(c->cfg.state, c->libraries[i].context.library_dir, table);
+        state_index_load(c->cfg.state_dir, c->libraries[i].context.library_dir, table);
 }
 
 static bool on_row(void *arg, const struct wire_index_row *row)
@@ -156,27 +156,27 @@ static bool on_row(void *arg, const struct wire_index_row *row)
 }
 
 /* Would both peers report the same years and statuses? */
-static bool are_alike(const struct survey_peer *p, const struct survey_peer *q)
+static bool have_same_library(const struct survey_peer *p, const struct survey_peer *q)
 {
     return q->index == p->index && sha256_equal(&q->companions_digest, &p->companions_digest) &&
            strcmp(q->row->version, p->row->version) == 0;
 }
 
-/* Counts the peers that are like p, including p. */
-static size_t count_alike_locked(const struct survey *s, const struct survey_peer *p)
+/* Counts the peers with the same library as p, including p. */
+static size_t count_same_library_locked(const struct survey *s, const struct survey_peer *p)
 {
     size_t count = 0;
     for (const struct survey_peer *q = s->peers; q < s->peers + s->lookup->peer_count; q++)
-        if (are_alike(p, q))
+        if (have_same_library(p, q))
             count++;
     return count;
 }
 
-/* Returns the position of the first peer that is like p. */
-static size_t find_first_alike(const struct survey *s, const struct survey_peer *p)
+/* Returns the index of the first peer with the same library as p. */
+static size_t find_first_same_library(const struct survey *s, const struct survey_peer *p)
 {
     size_t i = 0;
-    while (!are_alike(p, &s->peers[i]))
+    while (!have_same_library(p, &s->peers[i]))
         i++;
     return i;
 }
@@ -191,15 +191,15 @@ static void on_index(void *arg, const struct sha256 *digest, struct slice compan
         index = move_to_list(s, &p->partial_offers);
     if (index != NULL) {
         index->has_digest = true;
-        index->digest = *digest;
+        index->index_digest = *digest;
         add_holder(s, index, &p->row->addr);
         p->index = index;
         sha256_of(companions.p != NULL ? companions.p : "", companions.n, &p->companions_digest);
-        p->is_spare = count_alike_locked(s, p) > ALIKE_QUERIED_MAX;
+        p->is_spare = count_same_library_locked(s, p) > ALIKE_QUERIED_MAX;
     }
     s->last_index_us = clock_mono_us();
     lock_release(&s->lock);
-    offers_clear(&p->partial_offers);
+    offer_group_clear(&p->partial_offers);
 }
 
 /* ---- querying one peer ----------------------------------------------------------------------- */
@@ -208,13 +208,13 @@ static void on_index(void *arg, const struct sha256 *digest, struct slice compan
  * Starts the timeout for slow peers once all probe_rfcs are found, or once some are and all probes
  * have finished.
  */
-static void check_found_locked(struct survey *s)
+static void check_probes_done_locked(struct survey *s)
 {
     size_t found = 0;
     for (size_t i = 0; i < s->probe_count; i++)
         if (number_set_has(&s->probe_hits, s->probe_rfcs[i]))
             found++;
-    if (found > 0 && (found == s->probe_count || s->probed_peers == s->lookup->peer_count))
+    if (found > 0 && (found == s->probe_count || s->probed_peer_count == s->lookup->peer_count))
         fanout_mark_enough(&s->round.fanout);
 }
 
@@ -226,7 +226,7 @@ static void on_document(void *arg, struct wire_index_row *row, struct slice head
     lock_acquire(&s->lock);
     (void)number_set_add(&s->probe_hits, row->rfc);
     (void)add_row(s, &p->probed_offers, row);
-    check_found_locked(s);
+    check_probes_done_locked(s);
     lock_release(&s->lock);
 }
 
@@ -239,19 +239,19 @@ static void query_peer(struct survey_peer *p)
                                     .prefix_bytes = TITLE_HEAD_BYTES,
                                     .on_found = on_document,
                                     .arg = p};
-    const struct index_reader reader = {.has_digest = has_index,
-                                        .on_row = on_row,
-                                        .on_end = on_index,
-                                        .write_base =
-                                            wire_can_send_have(p->row->version) ? load_base : NULL,
-                                        .arg = p};
+    const struct index_reader reader = {
+        .has_digest = is_index_known,
+        .on_row = on_row,
+        .on_end = on_index,
+        .write_base = wire_can_send_have(p->row->version) ? load_base_index : NULL,
+        .arg = p};
     enum di_err err = DI_OK;
     if (s->probe_count > 0)
         err = oneshot_probe(client, &p->row->addr, &probe,
                             clock_mono_us() + timeout_scaled(WAIT_CALL));
     lock_acquire(&s->lock);
-    s->probed_peers++;
-    check_found_locked(s);
+    s->probed_peer_count++;
+    check_probes_done_locked(s);
     lock_release(&s->lock);
     const bool has_probed = s->probe_count > 0 && err == DI_OK;
     /* Request the index even after probing: it also lists documents that are not plain text. */
@@ -262,23 +262,23 @@ static void query_peer(struct survey_peer *p)
     p->err = err;
     p->has_responded = has_probed || err == DI_OK;
     p->is_finished = true;
-    if (++s->finished_peers == s->lookup->peer_count)
-        cond_signal(&s->changed);
+    if (++s->finished_peer_count == s->lookup->peer_count)
+        cond_signal(&s->all_finished);
     lock_release(&s->lock);
 }
 
 /* ---- slow peers ------------------------------------------------------------------------------ */
 
 /*
- * Is each RFC in the ranges of a Holds value offered (PROTOCOL.md, "Firewalled peers")? The ranges
- * may name too many numbers, but never too few.
+ * Are all RFCs in a Holds value already offered? Holds is a server's summary of a peer's RFCs
+ * (PROTOCOL.md, "Firewalled peers"); it may name too many, but never too few.
  */
-static bool are_offered_locked(const struct survey *s, struct slice holds)
+static bool are_holds_offered_locked(const struct survey *s, struct slice holds)
 {
     struct wire_holds_cursor held = wire_holds_begin(holds);
     while (wire_holds_next_range(&held))
         for (uint32_t rfc = held.first_rfc; rfc <= held.last_rfc; rfc++)
-            if (wire_holds_has_rfc(&held, rfc) && !number_set_has(&s->offered, rfc))
+            if (wire_holds_has_rfc(&held, rfc) && !number_set_has(&s->offered_rfcs, rfc))
                 return false;
     return !held.is_malformed;
 }
@@ -290,13 +290,13 @@ static void on_holds(void *arg, const struct wire_peer_row *row, struct slice ho
     for (struct survey_peer *p = s->peers; p < s->peers + s->lookup->peer_count; p++)
         if (!p->is_finished && !row->is_dead && addr_equal(&p->row->addr, &row->addr) &&
             p->row->tunnel.tag == row->tunnel.tag)
-            p->has_nothing_new |= are_offered_locked(s, holds);
+            p->has_nothing_new |= are_holds_offered_locked(s, holds);
     lock_release(&s->lock);
 }
 
 static bool has_match_locked(const struct survey *s)
 {
-    for (const struct offer_group *o = s->offers; o != NULL; o = o->next)
+    for (const struct offer_group *o = s->groups; o != NULL; o = o->next)
         if (o->count > 0)
             return true;
     return false;
@@ -310,7 +310,7 @@ static bool can_abandon_slow_locked(const struct survey *s)
     for (const struct survey_peer *p = s->peers; p < s->peers + s->lookup->peer_count; p++)
         if (!p->is_finished && !p->has_nothing_new)
             return false;
-    return s->finished_peers < s->lookup->peer_count;
+    return s->finished_peer_count < s->lookup->peer_count;
 }
 
 /*
@@ -323,7 +323,7 @@ static void watch_slow_peers(struct survey *s)
     const struct lookup_holders *h = s->request;
     int64_t asked_us = 0;
     lock_acquire(&s->lock);
-    while (s->finished_peers < s->lookup->peer_count && !s->has_abandoned_slow) {
+    while (s->finished_peer_count < s->lookup->peer_count && !s->has_abandoned_slow) {
         const bool is_due = s->last_index_us > asked_us &&
                             clock_mono_us() >= s->last_index_us + timeout_scaled(WAIT_VERDICT);
         if (is_due) {
@@ -336,7 +336,7 @@ static void watch_slow_peers(struct survey *s)
                                          s);
             lock_acquire(&s->lock);
         } else {
-            (void)timeout_cond_wait(&s->changed, &s->lock, INT64_MAX);
+            (void)timeout_cond_wait(&s->all_finished, &s->lock, INT64_MAX);
         }
         s->has_abandoned_slow = can_abandon_slow_locked(s);
     }
@@ -371,7 +371,7 @@ static size_t list_probe_rfcs(struct slice pattern, uint32_t out[SURVEY_PROBES_M
     return part == RFC_SET_END ? count : 0;
 }
 
-/* Keeps the rows before an invalid one, and the probe results that no row duplicates. */
+/* Saves the rows read before the index failed, and the probe results that no row duplicates. */
 static void collect_remaining_offers(struct survey *s, struct survey_peer *p)
 {
     for (struct offer *o = p->probed_offers.items;
@@ -380,14 +380,14 @@ static void collect_remaining_offers(struct survey *s, struct survey_peer *p)
             .rfc = o->rfc, .ttl_s = o->ttl_s, .attrs = o->attrs, .title = o->title};
         if (!has_offer(&p->partial_offers, o->rfc) &&
             (p->index == NULL || !has_offer(p->index, o->rfc)))
-            (void)survey_add(s, &p->partial_offers, &e);
+            (void)survey_add_offer(s, &p->partial_offers, &e);
     }
     struct offer_group *rest =
         p->partial_offers.count > 0 ? move_to_list(s, &p->partial_offers) : NULL;
     if (rest != NULL)
         add_holder(s, rest, &p->row->addr);
-    offers_clear(&p->partial_offers);
-    offers_clear(&p->probed_offers);
+    offer_group_clear(&p->partial_offers);
+    offer_group_clear(&p->probed_offers);
 }
 
 static int compare_addresses(const void *a, const void *b)
@@ -408,22 +408,22 @@ enum di_err survey_run(struct survey *s)
         s->peers[i] = (struct survey_peer){.survey = s, .row = &c->peers[i]};
     s->round.fanout = (struct fanout){.count = c->peer_count + 1, .query = run_survey_task};
     lock_init(&s->lock);
-    cond_init(&s->changed);
+    cond_init(&s->all_finished);
     const enum di_err err = lookup_run_round(c, &s->round);
-    cond_fini(&s->changed);
+    cond_fini(&s->all_finished);
     lock_fini(&s->lock);
     for (size_t i = 0; i < c->peer_count; i++)
         collect_remaining_offers(s, &s->peers[i]);
-    for (struct offer_group *o = s->offers; o != NULL; o = o->next)
+    for (struct offer_group *o = s->groups; o != NULL; o = o->next)
         if (o->holder_count > 1)
             qsort(o->holders, o->holder_count, sizeof *o->holders, compare_addresses);
     /* Only the peers that responded are asked for years and statuses. */
     for (size_t i = 0; i < c->remote->count; i++) {
         c->remote->items[i].is_spare = s->peers[i].is_spare;
-        c->remote->items[i].group = find_first_alike(s, &s->peers[i]);
+        c->remote->items[i].group_index = find_first_same_library(s, &s->peers[i]);
         if (!s->peers[i].has_responded) {
             c->remote->items[i].state = REMOTE_INCAPABLE;
-            c->remote->items[i].has_ignored_ls = true;
+            c->remote->items[i].has_missed_listing = true;
         }
     }
     return err;
@@ -433,7 +433,7 @@ enum di_err survey_run(struct survey *s)
 static uint32_t find_unoffered(const struct survey *s)
 {
     for (size_t i = 0; i < s->probe_count; i++)
-        if (!number_set_has(&s->offered, s->probe_rfcs[i]))
+        if (!number_set_has(&s->offered_rfcs, s->probe_rfcs[i]))
             return s->probe_rfcs[i];
     return 0;
 }
@@ -472,14 +472,14 @@ void survey_report_silent(const struct survey *s, struct lookup_holders *h)
 
 void survey_fini(struct survey *s)
 {
-    while (s->offers != NULL) {
-        struct offer_group *o = s->offers;
-        s->offers = o->next;
-        offers_clear(o);
+    while (s->groups != NULL) {
+        struct offer_group *o = s->groups;
+        s->groups = o->next;
+        offer_group_clear(o);
         free(o->holders);
         free(o);
     }
     number_set_fini(&s->probe_hits);
-    number_set_fini(&s->offered);
+    number_set_fini(&s->offered_rfcs);
     free(s->peers);
 }

@@ -73,7 +73,7 @@ static void add_entry(struct listing *l, const json_t *entry)
     add_line(l, &row);
 }
 
-static bool walk_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const char *answer = scene_ask(PEER, SERVER, "PQUERY" V1);
     const struct slice body = slice_of(strstr(answer, "\r\n\r\n") + strlen("\r\n\r\n"));
@@ -111,8 +111,8 @@ static json_t *run_ls(struct question *q)
         addr_format(&holder, name);
         bool is_named = false;
 
-        for (size_t i = 0; i < h.gaps.count; i++)
-            is_named = is_named || scene_has(h.gaps.sentences[i], name);
+        for (size_t i = 0; i < h.gaps.warning_count; i++)
+            is_named = is_named || scene_has(h.gaps.warnings[i], name);
         q->is_excused[host] = is_slow[host] && (is_named || q->is_short);
     }
     buf_init(&out, SIZE_MAX);

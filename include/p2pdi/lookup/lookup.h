@@ -37,22 +37,22 @@ enum lookup_need {
 
 typedef bool lookup_peer_fn(void *arg, const struct wire_peer_row *row);
 
-/* A request for the list of peers. The callee calls visit for each one, until that returns false. */
-struct lookup_walk {
+/* A request to list the peers. The callee calls `visit` for each, until that returns false. */
+struct lookup_peer_walk {
     enum lookup_need need;
     bool has_texts; /* a local library has at least one text */
     lookup_peer_fn *visit;
     void *arg;
 };
 /* Returns false if it omits peers because no server currently vouches for them. */
-typedef bool lookup_walk_fn(void *arg, const struct lookup_walk *walk);
+typedef bool lookup_walk_fn(void *arg, const struct lookup_peer_walk *walk);
 
 /* A field that is left zero disables its feature. The caller retains ownership of the strings. */
 struct lookup_config {
     const char *library;        /* the library's directory, which need not exist */
     const char *second_library; /* fallback for whatever is missing from the first library */
-    const char *state; /* the --state directory; if NULL, each process rereads the metadata */
-    void *arg;         /* passed to all callbacks except trace */
+    const char *state_dir; /* the --state directory; if NULL, each process rereads the metadata */
+    void *arg;             /* passed to all callbacks except trace */
 
     /* Local texts are searched only if may_index or indexer is set. */
     bool may_index; /* the caller's thread may build the full-text index */
@@ -61,7 +61,7 @@ struct lookup_config {
      * only a few texts.
      */
     struct indexer *indexer;
-    bool skips_listing;       /* do not scan the libraries for new texts */
+    bool skips_library_scan;  /* do not scan the libraries for new texts */
     bool accepts_stale_cards; /* use outdated cards while another thread or process updates them */
 
     lookup_walk_fn *walk_peers;        /* lists the peers that may be asked about RFC numbers */
@@ -69,9 +69,9 @@ struct lookup_config {
     enum urgency urgency; /* how long briefs and notes wait for slow peers; 0: URGENCY_RESULT */
     peer_trace_fn *trace;
     void *trace_arg;
-    bool may_borrow; /* a text that is not held locally is downloaded into memory */
+    bool may_fetch_text; /* a text that is not held locally is downloaded into memory */
     /* With --trust, download signed metadata that no library has into the state directory. */
-    bool may_cache_signed;
+    bool may_cache_signed_metadata;
     /*
      * The result is for a peer's web page, and that peer reads the displayed text from its own
      * library. Since a browser is waiting, downloads get a shorter timeout, and a busy holder is
@@ -123,20 +123,20 @@ enum lookup_part {
     LOOKUP_UPDATES = 1 << 9,
     LOOKUP_CACHED_FINDINGS = 1 << 10, /* the findings that this peer has stored; reads no text */
     LOOKUP_CHANGES = 1 << 11, /* info.changes, from the section titles of the RFC's successors */
-    LOOKUP_DIFF = 1 << 12,    /* the comparison that `question` asks for; reads the later RFCs */
+    LOOKUP_DIFF = 1 << 12,    /* the comparison in diff_request; reads the later RFCs */
     LOOKUP_GRAMMAR = 1 << 13, /* the ABNF rules; reads the RFCs that they are imported from */
     LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES
 };
 
 /* The status in the signed list of an RFC whose text could not be fetched. */
-enum lookup_listing { LOOKUP_NOT_TRUSTING, LOOKUP_NO_LIST, LOOKUP_ALLOWED, LOOKUP_NOT_ALLOWED };
+enum lookup_list_status { LOOKUP_NOT_TRUSTING, LOOKUP_NO_LIST, LOOKUP_ALLOWED, LOOKUP_NOT_ALLOWED };
 
-/* The caller sets rfc, and perhaps shown, question or grammar, and leaves the rest zero. */
+/* The caller sets `rfc`, optionally shown_text, diff_request or `grammar`, and zeroes the rest. */
 struct lookup_rfc {
     uint32_t rfc; /* or the number of a draft (rfc/cite/draft.h) */
     /* The caller's own text, if any; else lookup_open sets it to `text`. */
-    const struct rfc_text *shown;
-    struct rfc_diff_request question;
+    const struct rfc_text *shown_text;
+    struct rfc_diff_request diff_request;
     struct rfc_grammar grammar; /* the caller selects the rules; stays empty without a text */
 
     /*
@@ -145,20 +145,21 @@ struct lookup_rfc {
      * and no peer has one. Otherwise the error from the last holder.
      */
     enum di_err text_err;
-    enum lookup_listing listing; /* explains a text_err of DI_NOT_FOUND */
+    enum lookup_list_status signed_status; /* explains a text_err of DI_NOT_FOUND */
     struct buf bytes;
-    bool is_borrowed;
+    bool is_from_peer;
     struct rfc_text *text;
 
     enum di_err info_err; /* DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
     struct rfc_info info;
     struct rfc_notes notes;
-    struct rfc_erratum_place *places; /* where the errata of `notes` apply, in the text's order */
-    bool has_cached_findings;         /* LOOKUP_CACHED_FINDINGS has returned all the findings */
-    struct rfc_diff diff;             /* empty if there is no text */
+    struct rfc_erratum_place
+        *erratum_places;      /* where the errata of `notes` apply, in the text's order */
+    bool has_cached_findings; /* LOOKUP_CACHED_FINDINGS has returned all the findings */
+    struct rfc_diff diff;     /* empty if there is no text */
     struct lookup_gaps gaps;
 
-    unsigned parts; /* private: the parts that have been looked up */
+    unsigned loaded_parts; /* private: mask of enum lookup_part */
 };
 
 /*
@@ -180,7 +181,7 @@ bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_
 typedef bool lookup_card_fn(void *arg, const struct card_brief *card);
 enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
                          void *arg) DI_MUST_CHECK;
-/* Adds years, statuses and successors. Other peers are not asked about a range. */
+/* Adds the RFCs' years, statuses and successors to `to`. A range is looked up only locally. */
 enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
                           struct lookup_gaps *gaps) DI_MUST_CHECK;
 
@@ -188,29 +189,29 @@ enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct
  * Adds the RFCs by an author (rfc/cite/pattern.h). Preserves what `gaps` contains from an earlier
  * query, such as lookup_briefs.
  */
-enum di_err lookup_author(struct lookup *c, const char *name, struct number_set *out,
-                          struct lookup_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_by_author(struct lookup *c, const char *name, struct number_set *out,
+                             struct lookup_gaps *gaps) DI_MUST_CHECK;
 
-/* The caller sets the fields from pattern to arg, and leaves the rest zero. */
+/* The caller sets the fields from `pattern` to `arg`, and leaves the rest zero. */
 struct lookup_holders {
     struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
-    unsigned since;       /* the earliest year; 0: any */
+    unsigned since_year;  /* the earliest year; 0: any */
     /* The servers that listed the peers. They are asked what slow peers hold. */
     const struct addr *servers;
     size_t server_count;
     /*
-     * begin receives the peers that hold all the entries that follow, in ascending order. The
-     * entries name the first of these peers. For a local library there are no holders. Both
-     * callbacks return false if out of memory.
+     * `begin` starts a group with the peers that hold it, in ascending order. `visit` then receives
+     * each entry of the group, which names the first of these peers. A local library's group has no
+     * holders. Both callbacks return false if out of memory.
      */
     bool (*begin)(void *arg, const struct addr *holders, size_t count);
     bool (*visit)(void *arg, const struct rfc_entry *e);
     void *arg;
 
-    struct briefs briefs; /* metadata of the visited documents; free even on failure */
-    size_t silent_count;  /* peers that did not report what they hold */
-    bool has_local;       /* a local library was listed, and has documents */
+    struct briefs briefs;     /* metadata of the visited documents; free even on failure */
+    size_t silent_count;      /* peers that did not report what they hold */
+    bool has_local_documents; /* a local library was listed, and has documents */
     struct lookup_gaps gaps;
 };
 /*
@@ -221,8 +222,8 @@ enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h) DI_MUST_C
 
 struct lookup_inventory {
     struct number_set texts;
-    size_t unindexed; /* texts missing from the search index; all, without may_index */
-    bool is_indexing; /* another thread or process is writing the search index */
+    size_t unindexed_count; /* texts missing from the search index; all, without may_index */
+    bool is_indexing;       /* another thread or process is writing the search index */
 };
 /*
  * Reports what the first library holds. If should_update, first brings the cards and the full-text
@@ -235,7 +236,7 @@ enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup
 
 /*
  * Fills *out, which must be empty. Free it even on failure, like the results of lookup_scores and
- * lookup_describe.
+ * lookup_describe_hits.
  */
 enum di_err lookup_holdings(struct lookup *c, struct holdings *out) DI_MUST_CHECK;
 /*
@@ -245,8 +246,8 @@ enum di_err lookup_holdings(struct lookup *c, struct holdings *out) DI_MUST_CHEC
 enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool accepts_proposals,
                           struct scores *out) DI_MUST_CHECK;
 /* Builds hits for these RFCs, regardless of their rank. */
-enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
-                            const struct number_set *rfcs, struct search_results *out,
-                            struct lookup_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_describe_hits(struct lookup *c, const struct search_query *q,
+                                 const struct number_set *rfcs, struct search_results *out,
+                                 struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 #endif

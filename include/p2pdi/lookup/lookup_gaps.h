@@ -14,14 +14,14 @@
 #define LOOKUP_NAMED_MAX 5 /* RFCs named in one warning */
 
 struct lookup_rfc_sample {
-    uint32_t first[LOOKUP_NAMED_MAX];
-    size_t count; /* all RFCs, including those that `first` has no room for */
+    uint32_t first_rfcs[LOOKUP_NAMED_MAX];
+    size_t count; /* total, including RFCs that do not fit in first_rfcs */
 };
 
-/* Private to lookup: the gaps found during a query. lookup_end turns them into warnings. */
+/* Private to lookup: the gaps found during a query. lookup_end_gaps turns them into warnings. */
 struct lookup_gap_flags {
     bool is_index_incomplete; /* some texts were searched neither locally nor by a peer */
-    bool has_searched;        /* the result depends on the words in the index */
+    bool has_searched_index;  /* the result depends on the words in the index */
     bool has_skipped_peers;  /* the result depends on peers, and there were too many to query all */
     bool has_withheld_query; /* the query was withheld from peers that no server vouches for */
     bool has_unsigned_metadata; /* the result has metadata that the signed list does not cover */
@@ -30,34 +30,35 @@ struct lookup_gap_flags {
     int64_t peer_index_date_s;  /* date of the rfc-index.txt that a peer's response is based on */
     uint32_t unlisted_rfc;      /* the RFC whose text is not in the signed list, or 0 */
     /* Local texts that differ from the signed list, cannot be read, or are too long. */
-    struct lookup_rfc_sample differing, unreadable, truncated;
+    struct lookup_rfc_sample mismatched_texts, unreadable_texts, truncated_texts;
     struct lookup_rfc_sample
-        uncompared;              /* later RFCs whose texts were not available for comparison */
+        uncompared_rfcs;         /* later RFCs whose texts were not available for comparison */
     bool are_authors_incomplete; /* an author was searched for without an rfc-index.txt */
     size_t undated_count;        /* RFCs that --since omitted because their year is unknown */
-    size_t starting_peers;       /* peers that did not report in time whether they hold a text */
+    size_t starting_peer_count;  /* peers that did not report in time whether they hold a text */
 };
 
 struct lookup_gaps {
     /* Warnings for the caller to show with the result, most important first. */
-    char sentences[LOOKUP_GAPS_MAX][LOOKUP_SENTENCE_SIZE];
-    size_t count;
+    char warnings[LOOKUP_GAPS_MAX][LOOKUP_SENTENCE_SIZE];
+    size_t warning_count;
 
-    bool is_unchecked;   /* with --trust: the list does not vouch for the briefs, notes or text */
-    bool has_uncompared; /* some later RFC was not available for comparison */
+    bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
+    bool has_uncompared_rfcs;                 /* some later RFC was not available for comparison */
     char old_index_date[RFC_INDEX_DATE_SIZE]; /* date of the index used if it is old, else "" */
-    size_t old_index_at; /* index of the warning about old_index_date, if there was room for it */
+    size_t
+        old_index_warning_at; /* position in `warnings` of the one about old_index_date, if it fitted */
     /*
      * No rfc-index.txt is available to show what is obsolete. The caller prints
-     * RFC_UNKNOWN_SENTENCE, which is not in `sentences`.
+     * RFC_UNKNOWN_SENTENCE, which is not in `warnings`.
      */
     bool is_standing_unknown;
 
     /* These help to explain an empty result. */
-    bool has_texts;   /* a local library has at least one text */
-    bool has_index;   /* a full-text index was used */
-    bool is_indexing; /* the full-text index is not complete */
-    bool may_improve; /* retrying shortly may give more results */
+    bool has_texts;          /* a local library has at least one text */
+    bool has_fulltext_index; /* a full-text index was used */
+    bool is_indexing;        /* the full-text index is not complete */
+    bool may_improve;        /* retrying shortly may give more results */
     bool has_asked_peers;
     bool has_incapable_peers; /* some peers cannot search */
 

@@ -48,13 +48,13 @@ static bool is_superseded(void *arg)
     return result;
 }
 
-static bool walk_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     peer_walk_peers(((const struct search_worker *)arg)->config.peer, walk->visit, walk->arg);
     return true;
 }
 
-static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_search_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     return peer_walk_search_peers(((const struct search_worker *)arg)->config.peer, walk->visit,
                                   walk->arg);
@@ -65,7 +65,7 @@ static struct lookup_config make_lookup_config(struct search_worker *l)
 {
     return (struct lookup_config){.library = l->config.library,
                                   .second_library = l->config.fallback_library,
-                                  .state = l->config.state_dir,
+                                  .state_dir = l->config.state_dir,
                                   .arg = l,
                                   .walk_peers = l->config.peer != NULL ? walk_peers : NULL};
 }
@@ -154,14 +154,14 @@ static void on_waiting(void *arg, const char *sentence)
 static void format_search_note(const struct lookup_gaps *gaps, struct tui_search_status *f)
 {
     const char *note = gaps->has_asked_peers ? "" : "local library only";
-    if (gaps->count > 0)
-        note = gaps->sentences[0];
+    if (gaps->warning_count > 0)
+        note = gaps->warnings[0];
     else if (!f->results.has_searched)
         note = "no RFCs are indexed";
     (void)snprintf(f->note, sizeof f->note, "%s", note);
-    if (gaps->count == 1 && gaps->old_index_date[0] != '\0')
+    if (gaps->warning_count == 1 && gaps->old_index_date[0] != '\0')
         (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index_date);
-    else if (gaps->count == 0 && gaps->is_standing_unknown)
+    else if (gaps->warning_count == 0 && gaps->is_standing_unknown)
         (void)snprintf(f->note, sizeof f->note, "%.64s%sresults " RFC_UNKNOWN_BRIEF, note,
                        *note != '\0' ? "; " : "");
 }
@@ -304,7 +304,8 @@ static void on_look_up_notes(void *arg, unsigned parts, struct lookup_rfc *doc)
     struct lookup *c = NULL;
     cfg.accepts_stale_cards = true;
     cfg.urgency = URGENCY_HINT;
-    if (doc->shown == NULL) /* the download that follows queries the peers, and can be cancelled */
+    if (doc->shown_text ==
+        NULL) /* the download that follows queries the peers, and can be cancelled */
         cfg.walk_peers = NULL;
     if (lookup_new(&cfg, &c) == DI_OK)
         (void)!lookup_open(c, parts, doc); /* the text is shown in any case */

@@ -50,7 +50,7 @@ static size_t count_verified_errata(const struct tool_result *a)
 static const struct rfc_section *erratum_section(const struct tool_result *a,
                                                  const struct rfc_erratum *e)
 {
-    const struct rfc_erratum_place *places = a->doc.places;
+    const struct rfc_erratum_place *places = a->doc.erratum_places;
     for (size_t i = 0; places != NULL && i < a->doc.notes.errata_count; i++)
         if (places[i].erratum == e)
             return places[i].section;
@@ -354,7 +354,7 @@ static enum di_err run_diff(struct tool_result *a)
             "the 'against' argument must be an RFC or section, such as 9110 or 9110#8.3");
         return DI_OK;
     }
-    a->doc.question = (struct rfc_diff_request){a->call->anchor, against.rfc, against.anchor};
+    a->doc.diff_request = (struct rfc_diff_request){a->call->anchor, against.rfc, against.anchor};
     const enum di_err err = open_rfc(a, LOOKUP_DIFF | LOOKUP_PLACES);
     if (err != DI_OK)
         return err;

@@ -112,7 +112,7 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
                     q->server_problem.why);
 }
 
-static bool walk_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     struct lookup_session *q = arg;
     q->has_local_texts |= walk->has_texts;
@@ -134,17 +134,17 @@ static enum di_err create_lookup(struct lookup_session *q)
     const struct lookup_config cfg = {
         .library = w->library,
         .second_library = w->second_library,
-        .state = options_text(o, OPT_STATE),
+        .state_dir = options_text(o, OPT_STATE),
         .arg = q,
         .may_index = options_flag(o, OPT_SEARCH),
-        .skips_listing = w->needs->skips_texts,
+        .skips_library_scan = w->needs->skips_texts,
         .walk_peers = walk_peers,
         .walk_search_peers = w->may_send_search_terms ? walk_peers : NULL,
         .urgency = w->needs->needs_complete_data ? URGENCY_CORRECTNESS : URGENCY_RESULT,
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
-        .may_borrow = true,
-        .may_cache_signed = true,
+        .may_fetch_text = true,
+        .may_cache_signed_metadata = true,
         .is_cancelled = is_cancelled,
         .on_waiting = on_waiting,
         .progress = on_progress};
@@ -259,14 +259,14 @@ void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps 
     q->is_status_unknown |= gaps->is_standing_unknown;
     if (gaps->old_index_date[0] != '\0')
         memcpy(q->old_index_date, gaps->old_index_date, sizeof q->old_index_date);
-    for (size_t i = 0; i < gaps->count; i++) {
-        if (gaps->old_index_date[0] != '\0' && i == gaps->old_index_at)
+    for (size_t i = 0; i < gaps->warning_count; i++) {
+        if (gaps->old_index_date[0] != '\0' && i == gaps->old_index_warning_at)
             continue; /* lookup_session_report_gaps words this warning more briefly */
         const char *same = next_pending_warning(q, NULL);
-        while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
+        while (same != NULL && strcmp(same, gaps->warnings[i]) != 0)
             same = next_pending_warning(q, same);
         if (same == NULL)
-            buf_append(&q->pending_warnings, gaps->sentences[i], strlen(gaps->sentences[i]) + 1);
+            buf_append(&q->pending_warnings, gaps->warnings[i], strlen(gaps->warnings[i]) + 1);
     }
 }
 
@@ -383,7 +383,7 @@ enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
 
 /* Reports why no text of the RFC was found while --trust is in effect. */
 static enum cli_exit fail_no_trusted_text(struct events *e, uint32_t rfc,
-                                          enum lookup_listing listing)
+                                          enum lookup_list_status listing)
 {
     const char *hint = "run the same command with --unlisted";
     const char *why = "it is not in the signed list";
@@ -446,7 +446,7 @@ enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct looku
 {
     const uint32_t rfc = doc->rfc;
     const enum di_err err = doc->text_err;
-    const bool is_trusting = doc->listing != LOOKUP_NOT_TRUSTING;
+    const bool is_trusting = doc->signed_status != LOOKUP_NOT_TRUSTING;
     struct events *e = q->events;
     char hint[64], why[DI_WHY_SIZE];
 
@@ -478,7 +478,7 @@ enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct looku
                            rfc);
     }
     if (is_trusting)
-        return fail_no_trusted_text(e, rfc, doc->listing);
+        return fail_no_trusted_text(e, rfc, doc->signed_status);
     snprintf(hint, sizeof(hint),
              q->has_server_peer_list ? "p2pdi ls %u"
                                      : "if your team has a server, run p2pdi get %u",

@@ -186,7 +186,7 @@ enum di_err related_collect_references(const struct cmd_context *w, struct peer 
     struct lookup *c = NULL;
     enum di_err err =
         lookup_new(&(struct lookup_config){.library = w->library,
-                                           .state = options_text(w->options, OPT_STATE)},
+                                           .state_dir = options_text(w->options, OPT_STATE)},
                    &c);
     *out = (struct batch_command){
         .verb = BATCH_GET, .is_serial = requested->is_serial, .peer_name = requested->peer_name};
@@ -233,7 +233,7 @@ void successor_lookup_init(struct successor_lookup *s, const struct cmd_context 
     s->should_stop = s->rfcs.count == 0;
 }
 
-static bool walk_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct successor_lookup *s = arg;
     struct peer_table peers = {0};
@@ -249,9 +249,9 @@ static void find_successors(void *arg)
 {
     struct successor_lookup *s = arg;
     const struct lookup_config cfg = {.library = s->library,
-                                      .state = s->state_dir,
+                                      .state_dir = s->state_dir,
                                       .arg = s,
-                                      .skips_listing = true,
+                                      .skips_library_scan = true,
                                       .walk_peers = walk_peers,
                                       .urgency = URGENCY_EXTRA_RESULTS,
                                       .is_cancelled = is_stopped};

@@ -293,7 +293,7 @@ static void finish_download_locked(struct top_remote *f, enum di_err err)
     top_screen_notify_locked(&f->screen);
 }
 
-static bool walk_peer(void *arg, const struct lookup_walk *walk)
+static bool walk_peer(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct top_remote *f = arg;
 
@@ -311,7 +311,7 @@ static void download_main(void *arg)
     struct top_remote *f = arg;
     const struct lookup_config cfg = {.arg = f,
                                       .walk_peers = walk_peer,
-                                      .may_borrow = true,
+                                      .may_fetch_text = true,
                                       .trace = f->trace_events != NULL ? events_trace : NULL,
                                       .trace_arg = f->trace_events,
                                       .is_cancelled = is_download_cancelled};
@@ -329,7 +329,7 @@ static void download_main(void *arg)
         err = DI_NOMEM;
     if (err == DI_OK)
         memcpy(f->document.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
-    f->document.has_signed_list = doc.listing != LOOKUP_NOT_TRUSTING;
+    f->document.has_signed_list = doc.signed_status != LOOKUP_NOT_TRUSTING;
     finish_download_locked(f, err);
     lock_release(&f->screen.lock);
     lookup_close(&doc);

@@ -106,7 +106,7 @@ enum di_err diff_page(const struct page_request *v, const struct page_source *so
     struct lookup_rfc *doc = source->doc;
     char title[64];
 
-    doc->question = (struct rfc_diff_request){v->section, v->against.rfc, v->against.anchor};
+    doc->diff_request = (struct rfc_diff_request){v->section, v->against.rfc, v->against.anchor};
 
     const enum di_err err = lookup_open(source->lookup, LOOKUP_DIFF, doc);
 

@@ -102,8 +102,8 @@ void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standin
 
 void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
-    for (size_t i = 0; i < gaps->count; i++)
-        html_printf(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
+    for (size_t i = 0; i < gaps->warning_count; i++)
+        html_printf(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->warnings[i]);
     if (gaps->is_standing_unknown)
         html_printf(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
@@ -390,7 +390,7 @@ enum di_err list_page(const struct page_request *v, const struct page_source *so
     size_t kept = 0;
     enum di_err err = listing_fill(&s, source);
     if (err == DI_OK && v->author[0] != '\0')
-        err = lookup_author(source->lookup, v->author, &author_rfcs, &s.gaps);
+        err = lookup_by_author(source->lookup, v->author, &author_rfcs, &s.gaps);
     for (size_t i = 0; i < s.count; i++)
         if (passes_filters(&s.entries[i], v, &author_rfcs))
             s.entries[kept++] = s.entries[i];

@@ -27,8 +27,8 @@ static void end_object(struct buf *out)
 static void write_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
     json_array_begin(out, "gaps");
-    for (size_t i = 0; i < gaps->count; i++)
-        json_text(out, NULL, gaps->sentences[i]);
+    for (size_t i = 0; i < gaps->warning_count; i++)
+        json_text(out, NULL, gaps->warnings[i]);
     json_array_end(out);
 }
 
@@ -65,7 +65,7 @@ static enum di_err write_search(const struct page_request *v, const struct page_
     struct lookup_gaps gaps;
     enum di_err err =
         v->rfcs.count > 0
-            ? lookup_describe(source->lookup, &v->search.query, &v->rfcs, &results, &gaps)
+            ? lookup_describe_hits(source->lookup, &v->search.query, &v->rfcs, &results, &gaps)
             : lookup_search(source->lookup, &v->search, &results, &gaps);
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);

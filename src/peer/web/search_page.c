@@ -106,7 +106,7 @@ static void put_caveats(struct buf *out, const struct lookup_gaps *gaps,
                         const struct search_results *r)
 {
     put_gaps(out, gaps);
-    if (!gaps->has_index)
+    if (!gaps->has_fulltext_index)
         html_printf(out,
                     "<p class=\"notice\">This peer has no search index for its library. You can "
                     "still browse its RFCs in the <a href=\"rfc/\">list of all files</a>.</p>\n");

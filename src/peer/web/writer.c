@@ -49,12 +49,12 @@ static void trace(void *arg, bool received, const struct addr *remote, const cha
     client_env_trace(arg, received, remote, bytes, len, NULL, 0);
 }
 
-static bool is_worth_asking(const struct writer *w, const struct lookup_walk *walk)
+static bool is_worth_asking(const struct writer *w, const struct lookup_peer_walk *walk)
 {
     return w->others_have_more || walk->need != LOOKUP_PEERS_OPTIONAL;
 }
 
-static bool walk_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct writer *w = arg;
     if (is_worth_asking(w, walk))
@@ -62,7 +62,7 @@ static bool walk_peers(void *arg, const struct lookup_walk *walk)
     return true;
 }
 
-static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
+static bool walk_search_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct writer *w = arg;
     return !is_worth_asking(w, walk) ||
@@ -134,7 +134,7 @@ static enum di_err find_text(const struct page_source *source, struct rendered_p
 {
     struct lookup_rfc *doc = source->doc;
     const enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
-    doc->shown = doc->text;
+    doc->shown_text = doc->text;
     return err != DI_OK || doc->text != NULL ? err : lookup_open(source->lookup, LOOKUP_TEXT, doc);
 }
 
@@ -157,11 +157,11 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
     struct peer_env *env = w->deps->env;
     struct lookup_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
                                 .second_library = env->cfg.second_library,
-                                .state = env->cfg.search_state,
+                                .state_dir = env->cfg.search_state,
                                 .arg = w,
                                 .may_index = w->deps->indexer != NULL,
                                 .indexer = w->deps->indexer,
-                                .skips_listing = !should_list_texts(w, v),
+                                .skips_library_scan = !should_list_texts(w, v),
                                 /* Peers request cards only once, so they must not be stale. */
                                 .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
                                 .trace = env->cfg.trace != NULL ? trace : NULL,
@@ -177,9 +177,9 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
         w->others_have_more = others_have_more(w);
         cfg.walk_peers = walk_peers;
         cfg.walk_search_peers = walk_search_peers;
-        cfg.may_borrow = true;
+        cfg.may_fetch_text = true;
         /* A sharing peer downloads the signed companions into its library instead. */
-        cfg.may_cache_signed = env->cfg.is_download_only;
+        cfg.may_cache_signed_metadata = env->cfg.is_download_only;
     }
     return lookup_new(&cfg, out);
 }

@@ -35,12 +35,12 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     free(bytes);
     if (err != DI_OK)
         return err;
-    doc.shown = (*out)->text;
+    doc.shown_text = (*out)->text;
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, LOOKUP_FINDINGS, &doc);
     /* The last warning gives the date of a stale index, which the reader shows anyway. */
-    if (doc.gaps.count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
-        app_show_message(a, "%s", doc.gaps.sentences[0]);
+    if (doc.gaps.warning_count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
+        app_show_message(a, "%s", doc.gaps.warnings[0]);
     memcpy((*out)->stale_index_date, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
     (*out)->is_standing_unknown = doc.gaps.is_standing_unknown;
     (*out)->is_unchecked = doc.gaps.is_unchecked;

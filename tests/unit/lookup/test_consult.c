@@ -25,15 +25,15 @@ static struct lookup *open_door(const struct shelf *shelf, struct lookup_config 
 {
     struct lookup *c = NULL;
     cfg.library = shelf->library;
-    cfg.state = shelf->state;
+    cfg.state_dir = shelf->state;
     assert_int_equal(lookup_new(&cfg, &c), DI_OK);
     return c;
 }
 
 static void assert_one_gap(const char *words)
 {
-    assert_int_equal(gaps.count, 1);
-    assert_non_null(strstr(gaps.sentences[0], words));
+    assert_int_equal(gaps.warning_count, 1);
+    assert_non_null(strstr(gaps.warnings[0], words));
 }
 
 /* Takes the lock that a writer of that file holds, as one that gets no processor time would. */
@@ -71,7 +71,7 @@ TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, sh
     assert_int_equal(first_erratum(*state, reader), 7);
     assert_one_gap("still being loaded");
     assert_int_equal(first_erratum(*state, (struct lookup_config){0}), 88);
-    assert_int_equal(gaps.count, 0);
+    assert_int_equal(gaps.warning_count, 0);
     assert_int_equal(close(writer), 0);
 }
 
@@ -117,7 +117,7 @@ TEST_WITH(a_search_answers_from_what_another_has_indexed_so_far, shelf_setup, sh
     assert_int_equal(close(writer), 0);
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     assert_int_equal(count, 2);
-    assert_int_equal(gaps.count, 0);
+    assert_int_equal(gaps.warning_count, 0);
     assert_true(timeout_read_factor());
 }
 
@@ -336,13 +336,13 @@ bool __wrap_cards_are_signed(struct cards *c, enum cards_part part)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static bool one_peer(void *arg, const struct lookup_walk *walk)
+static bool one_peer(void *arg, const struct lookup_peer_walk *walk)
 {
     (void)arg;
     return walk->visit(walk->arg, &(struct wire_peer_row){0});
 }
 
-static bool silent_server(void *arg, const struct lookup_walk *walk)
+static bool silent_server(void *arg, const struct lookup_peer_walk *walk)
 {
     (void)arg, (void)walk;
     return false;
@@ -351,7 +351,7 @@ static bool silent_server(void *arg, const struct lookup_walk *walk)
 TEST_WITH(a_holder_that_is_not_ready_is_asked_again, shelf_setup, shelf_teardown)
 {
     struct lookup *c =
-        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_borrow = true});
+        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_fetch_text = true});
     struct lookup_rfc doc = {.rfc = 5};
     assert_int_equal(lookup_open(c, LOOKUP_BYTES, &doc), DI_OK);
     assert_true(
@@ -381,7 +381,7 @@ TEST_WITH(each_of_many_updaters_is_downloaded_once_and_compared, shelf_setup, sh
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     write_index_with_updaters(*state);
     struct lookup *c =
-        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_borrow = true});
+        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_fetch_text = true});
     assert_int_equal(lookup_open(c, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_UPDATES, &doc), DI_OK);
     assert_int_equal(doc.notes.updated_by.count, UPDATERS);
     for (int i = 0; i < UPDATERS; i++)

@@ -168,7 +168,7 @@ static void collect_errata(const struct lookup_rfc *doc, const struct rfc_sectio
                            struct number_set *out)
 {
     for (size_t i = 0; i < doc->notes.errata_count; i++) {
-        const struct rfc_erratum_place *p = &doc->places[i];
+        const struct rfc_erratum_place *p = &doc->erratum_places[i];
 
         if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->is_technical)
             continue;

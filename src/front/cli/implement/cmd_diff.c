@@ -61,7 +61,7 @@ static enum di_err run_diff(struct lookup_session *session, void *arg)
     struct diff_request *p = arg;
     struct lookup_rfc doc = {
         .rfc = p->old_location.rfc,
-        .question = {p->old_location.anchor, p->new_location.rfc, p->new_location.anchor}};
+        .diff_request = {p->old_location.anchor, p->new_location.rfc, p->new_location.anchor}};
     const enum di_err err = lookup_open(session->lookup, LOOKUP_DIFF, &doc);
 
     if (err == DI_OK && doc.text == NULL)

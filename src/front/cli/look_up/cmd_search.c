@@ -122,8 +122,8 @@ static size_t rows_for_hits(struct lookup_session *session, const struct search_
         reserved += rows_needed(last_line + same) - 1;
     if (gaps->is_standing_unknown)
         reserved += rows_needed(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
-    for (size_t i = 0; i < gaps->count; i++)
-        reserved += rows_needed(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
+    for (size_t i = 0; i < gaps->warning_count; i++)
+        reserved += rows_needed(strlen("p2pdi: ") + strlen(gaps->warnings[i]));
     return output_rows() > reserved ? output_rows() - reserved : 0;
 }
 
