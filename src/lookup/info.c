@@ -97,12 +97,13 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < info->card.relatives[r].count; i++) {
             (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
-            info->is_unchecked |= cards_is_unchecked(s->cards, info->card.relatives[r].rfcs[i]);
+            info->is_unchecked |=
+                cards_is_card_unchecked(s->cards, info->card.relatives[r].rfcs[i]);
         }
-    info->has_errata = cards_errata(s->cards, rfc, add_erratum, info);
+    info->has_errata = cards_each_erratum(s->cards, rfc, add_erratum, info);
     const bool uses_errata = info->has_errata || info->erratum_count > 0;
     info->is_unchecked |=
-        cards_is_unchecked(s->cards, rfc) ||
+        cards_is_card_unchecked(s->cards, rfc) ||
         (s->is_trusting && uses_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
@@ -161,8 +162,8 @@ static size_t count_known_items(const struct rfc_info *info)
 
 static void add_successors(struct rfc_info *info, const struct lineage *lineage)
 {
-    lineage_next(lineage, info->card.rfc, LINEAGE_LATER, &info->lists[INFO_OBSOLETED_BY]);
-    lineage_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
+    lineage_list_direct(lineage, info->card.rfc, LINEAGE_LATER, &info->lists[INFO_OBSOLETED_BY]);
+    lineage_find_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
 }
 
 static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
@@ -179,7 +180,7 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
      * the RFC.
      */
     if (s->cards != NULL && !s->is_index_partial)
-        cards_texts(s->cards, &held);
+        cards_list_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the local copy is unusable, so ask its other holders */
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);

@@ -126,7 +126,7 @@ bool lookup_has_full_library(struct lookup *c)
 {
     struct number_set texts = {0};
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
-        cards_texts(c->libraries[i].sources.cards, &texts);
+        cards_list_texts(c->libraries[i].sources.cards, &texts);
     const bool is_full = texts.count >= FULL_LIBRARY_TEXTS;
     number_set_fini(&texts);
     return is_full;

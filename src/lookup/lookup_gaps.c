@@ -155,7 +155,7 @@ static void warn_about_companion(struct cards *cards, enum cards_part part, stru
     struct number_set damaged = {0};
     if (trouble != NULL)
         lookup_warn(g, "%s", trouble);
-    cards_damaged(cards, part, &damaged);
+    cards_list_damaged(cards, part, &damaged);
     const struct lookup_rfc_sample named = sample_rfcs(&damaged);
     warn_about_rfcs(g, before, &named, "has a damaged entry, which was skipped",
                     "have damaged entries, which were skipped");

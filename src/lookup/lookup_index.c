@@ -86,7 +86,7 @@ static bool peers_cover_pending(struct lookup_library *l, const struct remote_pe
         return false;
     if (l->unindexed_rfcs.count ==
         0) /* with an indexer the pending texts are unknown, so assume all */
-        cards_texts(l->sources.cards, &l->unindexed_rfcs);
+        cards_list_texts(l->sources.cards, &l->unindexed_rfcs);
     return l->unindexed_rfcs.count > 0 && remote_peers_cover_rfcs(asked, &l->unindexed_rfcs);
 }
 

@@ -10,7 +10,7 @@
 
 bool lookup_has_rfc_index(const struct lookup_library *l)
 {
-    return l->context.library_dir != NULL && cards_have_index(l->context.library_dir);
+    return l->context.library_dir != NULL && cards_dir_has_rfc_index(l->context.library_dir);
 }
 
 void lookup_select_for_rfc_index(struct lookup *c, unsigned parts)
@@ -87,7 +87,7 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
     for (size_t k = 0; k < 2; k++) {
         if (q->rfcs == NULL)
-            cards_texts(both[k], &texts);
+            cards_list_texts(both[k], &texts);
         cards_batch_reads(both[k], true);
     }
     for (size_t i = number_set_lower_bound(rfcs, q->next_rfc); i < rfcs->count && !q->is_done;
@@ -139,7 +139,7 @@ static enum di_err query_inventory(struct lookup *c, void *arg)
     struct search_sources *from = &c->current_library->sources;
     struct number_set pending = {0};
     number_set_fini(&out->texts);
-    cards_texts(from->cards, &out->texts);
+    cards_list_texts(from->cards, &out->texts);
     out->unindexed_count = out->texts.count;
     if (out->texts.count == 0 || !c->cfg.may_index)
         return DI_OK;

@@ -140,7 +140,7 @@ static void add_successors(struct briefs *b, const struct lineage *all,
     for (size_t i = 0; i < all->count; i++) {
         struct number_set chain = {0};
         if (is_requested(q, steps[i].from) && !number_set_has(&reached, steps[i].from))
-            lineage_follow(all, steps[i].from, LINEAGE_LATER, &chain);
+            lineage_list_transitive(all, steps[i].from, LINEAGE_LATER, &chain);
         number_set_add_all(&reached, &chain);
         number_set_fini(&chain);
     }
@@ -155,15 +155,15 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
     struct number_set parts = {0};
     const struct number_set *rfcs = q->series != RFC_SERIES_NONE ? &parts : q->rfcs;
     if (q->series != RFC_SERIES_NONE)
-        cards_series(cards, q->series, q->series_number, &parts);
+        cards_list_series(cards, q->series, q->series_number, &parts);
     else
         add_successors(b, cards_lineage(cards), q);
     if (rfcs == NULL) {
         cards_each(cards, q->first, q->last, add_card, b);
-        cards_updated(cards, q->first, q->last, &b->updated);
+        cards_list_updated(cards, q->first, q->last, &b->updated);
     } else if (rfcs->count > 0) {
         cards_each_of(cards, rfcs, add_card, b);
-        cards_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1], &b->updated);
+        cards_list_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1], &b->updated);
     }
     b->index_date_s = cards_index_date_s(cards);
     number_set_fini(&parts);
@@ -184,10 +184,10 @@ static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
     if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_part_signed(c, CARDS_INDEX))
         return true;
     for (size_t i = 0; i < b->count; i++)
-        if (cards_is_unchecked(cards, b->items[i].rfc))
+        if (cards_is_card_unchecked(cards, b->items[i].rfc))
             return true;
     for (size_t i = 0; i < b->lineage.count; i++)
-        if (cards_is_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to))
+        if (cards_is_card_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to))
             return true;
     return false;
 }
@@ -327,13 +327,13 @@ static enum di_err query_notes(struct lookup *c, void *arg)
         out->status = card.status;
         out->updated_by = card.relatives[RFC_UPDATED_BY];
     }
-    n->is_unchecked = cards_is_unchecked(cards, n->rfc);
+    n->is_unchecked = cards_is_card_unchecked(cards, n->rfc);
     lineage_list_current(cards_lineage(cards), n->rfc, &out->current);
     for (size_t i = 0; i < out->current.count; i++)
-        n->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
+        n->is_unchecked |= cards_is_card_unchecked(cards, out->current.rfcs[i]);
     out->index_date_s = cards_index_date_s(cards);
     out->has_index = out->year != 0 && out->index_date_s != 0;
-    out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out);
+    out->has_errata = cards_each_erratum(cards, n->rfc, rfc_notes_add_erratum, out);
     n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_part_signed(c, CARDS_ERRATA);
     return DI_OK;
 }

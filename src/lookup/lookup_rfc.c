@@ -245,7 +245,7 @@ static enum di_err find_direct_successors(struct lookup *c, uint32_t rfc, struct
     struct number_set next = {0};
     struct briefs briefs = {0};
     const enum di_err err = lookup_find_briefs(c, &(struct briefs_query){.rfcs = &one}, &briefs);
-    lineage_next(&briefs.lineage, rfc, LINEAGE_LATER, &next);
+    lineage_list_direct(&briefs.lineage, rfc, LINEAGE_LATER, &next);
     for (; out->count < next.count && out->count < RFC_RELATIVES_MAX; out->count++)
         out->rfcs[out->count] = next.numbers[out->count];
     number_set_fini(&next);

@@ -10,9 +10,9 @@
 
 static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit)
 {
-    bool has = cards_is_unchecked(cards, hit->rfc);
+    bool has = cards_is_card_unchecked(cards, hit->rfc);
     for (size_t i = 0; i < hit->current_count; i++)
-        has |= cards_is_unchecked(cards, hit->current[i]);
+        has |= cards_is_card_unchecked(cards, hit->current[i]);
     return has;
 }
 

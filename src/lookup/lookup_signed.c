@@ -160,5 +160,5 @@ bool lookup_fetch_signed_metadata(struct lookup *c, unsigned parts)
         fetch_file(c, CARDS_INDEX, COMPANION_INDEX);
     if (missing & CARDS_ERRATA)
         fetch_file(c, CARDS_ERRATA, COMPANION_ERRATA);
-    return cards_have_index(c->signed_dir);
+    return cards_dir_has_rfc_index(c->signed_dir);
 }

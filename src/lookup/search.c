@@ -175,7 +175,7 @@ static void add_card(const struct search_sources *s, const struct lineage *linea
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
     hit->standing = rfc_standing_of(hit->is_obsolete, hit->updaters.count > 0,
                                     hit->has_index && hit->year != 0);
-    lineage_current(lineage, hit->rfc, &current);
+    lineage_find_current(lineage, hit->rfc, &current);
     for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
          hit->current_count++)
         hit->current[hit->current_count] = current.numbers[hit->current_count];

@@ -355,7 +355,7 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
     if (standing == RFC_STANDING_UPDATED && output_columns() > 0)
         buf_append_str(out, "[updated] ");
     if (standing == RFC_STANDING_OBSOLETE) {
-        lineage_current(&briefs->lineage, e->rfc, &current);
+        lineage_find_current(&briefs->lineage, e->rfc, &current);
         if (is_short && current.count > 2)
             current.count = 0; /* so many successors would leave no room for the title */
         buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");

@@ -313,7 +313,7 @@ void successor_lookup_report(struct successor_lookup *s, struct peer *peer, stru
     thread_join(&s->thread);
     for (size_t i = 0; i < s->rfcs.count; i++) {
         struct number_set current = {0};
-        lineage_current(&s->briefs.lineage, s->rfcs.numbers[i], &current);
+        lineage_find_current(&s->briefs.lineage, s->rfcs.numbers[i], &current);
         if (current.count > 0)
             print_successors(e, s->rfcs.numbers[i], &current, s->briefs.is_unchecked);
         number_set_fini(&current);

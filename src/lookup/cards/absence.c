@@ -13,7 +13,7 @@
 static void add_absent(void *arg, uint32_t rfc, enum rfc_absence why)
 {
     struct cards *c = arg;
-    (void)number_set_add(why == RFC_NOT_ISSUED ? &c->not_issued : &c->without_text, rfc);
+    (void)number_set_add(why == RFC_NOT_ISSUED ? &c->rfcs_not_issued : &c->rfcs_without_text, rfc);
 }
 
 /*
@@ -59,7 +59,8 @@ enum rfc_absence cards_absence(struct cards *c, uint32_t rfc)
         return RFC_NOT_ABSENT;
     if (!c->has_read_absent)
         read_absent(c);
-    if (number_set_has(&c->not_issued, rfc))
+    if (number_set_has(&c->rfcs_not_issued, rfc))
         return RFC_NOT_ISSUED;
-    return !has_text && number_set_has(&c->without_text, rfc) ? RFC_WITHOUT_TEXT : RFC_NOT_ABSENT;
+    return !has_text && number_set_has(&c->rfcs_without_text, rfc) ? RFC_WITHOUT_TEXT
+                                                                   : RFC_NOT_ABSENT;
 }

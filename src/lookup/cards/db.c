@@ -88,7 +88,7 @@ static ino_t inode_of(const char *path)
     return lstat(path, &st) == 0 ? st.st_ino : 0;
 }
 
-static void delete_locked(const struct db *db)
+static void delete_damaged_locked(const struct db *db)
 {
     log_write(LOG_WARN, "rebuilding %s: it is damaged or was written by another version of p2pdi",
               db->path);
@@ -104,7 +104,7 @@ void db_fail(struct db *db, enum di_err err)
     if (db->err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
     if (inode_of(db->path) == db->inode) /* else another process has already recreated it */
-        delete_locked(db);
+        delete_damaged_locked(db);
     (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
 }
 
@@ -138,9 +138,9 @@ static enum di_err open_locks(struct db *db, const char *name)
 
 static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema)
 {
-    if (sqlite3_open(":memory:", &db->sql) != SQLITE_OK)
+    if (sqlite3_open(":memory:", &db->sqlite) != SQLITE_OK)
         return DI_NOMEM;
-    return sqlite_run(db->sql, schema->create_sql);
+    return sqlite_run(db->sqlite, schema->create_sql);
 }
 
 /*
@@ -149,13 +149,13 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
  */
 static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
 {
-    db->err = sqlite_open_read_only(db->path, schema, is_frozen, &db->sql);
-    if (db_next(db, db_query(db, "SELECT 1 FROM sqlite_master", "")))
+    db->err = sqlite_open_read_only(db->path, schema, is_frozen, &db->sqlite);
+    if (db_next_row(db, db_query(db, "SELECT 1 FROM sqlite_master", "")))
         return DI_OK;
     (void)sqlite3_finalize(db->prepared[0].stmt);
-    (void)sqlite3_close_v2(db->sql);
+    (void)sqlite3_close_v2(db->sqlite);
     memset(db->prepared, 0, sizeof db->prepared);
-    db->sql = NULL;
+    db->sqlite = NULL;
     return db->why_unwritable;
 }
 
@@ -182,10 +182,10 @@ static enum di_err open_file(struct db *db, const char *name, const struct sqlit
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
     if (err == DI_OK) {
-        err = sqlite_open_checked(db->path, schema, &db->sql);
+        err = sqlite_open_checked(db->path, schema, &db->sqlite);
         if (err == DI_CORRUPT) {
-            delete_locked(db);
-            err = sqlite_open_checked(db->path, schema, &db->sql);
+            delete_damaged_locked(db);
+            err = sqlite_open_checked(db->path, schema, &db->sqlite);
         }
         db->inode = inode_of(db->path);
         (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
@@ -198,13 +198,13 @@ void db_open(struct db *db, const struct search_context *context, const char *na
 {
     *db = (struct db){.context = *context, .lock_fd = -1};
     db->err = name == NULL ? open_memory(db, schema) : open_file(db, name, schema);
-    /* NORMAL: a power cut may cost the last transactions, never the file. */
-    db_script(db, "PRAGMA synchronous = NORMAL");
-    db_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
-    /* A query reads most pages once, and touching fresh memory costs more than rereading a page. */
-    db_script(db, "PRAGMA cache_size = 24");
+    /* With NORMAL, a power cut may lose recent transactions but cannot corrupt the file. */
+    db_run_script(db, "PRAGMA synchronous = NORMAL");
+    db_run_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
+    /* Keep the cache small: most pages are read once, and fresh memory costs more than a reread. */
+    db_run_script(db, "PRAGMA cache_size = 24");
     if (db->err == DI_OK)
-        sqlite3_progress_handler(db->sql, STEPS_BETWEEN_CHECKS, is_cancelled, &db->context);
+        sqlite3_progress_handler(db->sqlite, STEPS_BETWEEN_CHECKS, is_cancelled, &db->context);
 }
 
 void db_make_writable(struct db *db)
@@ -212,18 +212,18 @@ void db_make_writable(struct db *db)
     sqlite3 *copy = NULL;
     if (db->why_unwritable == DI_OK || db->err != DI_OK)
         return;
-    db_fail(db, sqlite_copy_to_memory(db->sql, &copy));
+    db_fail(db, sqlite_copy_to_memory(db->sqlite, &copy));
     if (copy == NULL)
         return;
     db_close(db);
-    *db = (struct db){.sql = copy, .context = db->context, .lock_fd = -1};
+    *db = (struct db){.sqlite = copy, .context = db->context, .lock_fd = -1};
 }
 
 void db_close(struct db *db)
 {
     for (size_t i = 0; i < DB_STATEMENTS_MAX; i++)
         (void)sqlite3_finalize(db->prepared[i].stmt);
-    (void)sqlite3_close_v2(db->sql);
+    (void)sqlite3_close_v2(db->sqlite);
     if (db->lock_fd >= 0)
         (void)close(db->lock_fd);
 }
@@ -233,7 +233,7 @@ void db_close(struct db *db)
 static void check_result(struct db *db, int rc)
 {
     /* Our statements never violate a constraint, so a violation means a damaged file. */
-    db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sql, rc));
+    db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sqlite, rc));
 }
 
 static sqlite3_stmt *prepare(struct db *db, const char *sql)
@@ -243,7 +243,7 @@ static sqlite3_stmt *prepare(struct db *db, const char *sql)
         i++;
     assert(i + 1 < DB_STATEMENTS_MAX);
     if (db->prepared[i].text == NULL)
-        check_result(db, sqlite3_prepare_v2(db->sql, sql, -1, &db->prepared[i].stmt, NULL));
+        check_result(db, sqlite3_prepare_v2(db->sqlite, sql, -1, &db->prepared[i].stmt, NULL));
     db->prepared[i].text = sql;
     (void)sqlite3_reset(db->prepared[i].stmt);
     return db->prepared[i].stmt;
@@ -280,7 +280,7 @@ sqlite3_stmt *db_query(struct db *db, const char *sql, const char *types, ...)
     return stmt;
 }
 
-bool db_next(struct db *db, sqlite3_stmt *rows)
+bool db_next_row(struct db *db, sqlite3_stmt *rows)
 {
     int rc = db->err == DI_OK ? sqlite3_step(rows) : SQLITE_DONE;
     if (rc == SQLITE_ROW)
@@ -296,20 +296,20 @@ int64_t db_run(struct db *db, const char *sql, const char *types, ...)
     va_start(values, types);
     sqlite3_stmt *stmt = prepare_and_bind(db, sql, types, values);
     va_end(values);
-    int64_t n = db_next(db, stmt) ? sqlite3_column_int64(stmt, 0) : 0;
+    int64_t n = db_next_row(db, stmt) ? sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_reset(stmt);
     return n;
 }
 
-void db_script(struct db *db, const char *sql)
+void db_run_script(struct db *db, const char *sql)
 {
     if (db->err == DI_OK)
-        db_fail(db, sqlite_run(db->sql, sql));
+        db_fail(db, sqlite_run(db->sqlite, sql));
 }
 
 void db_collect_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out)
 {
-    while (db_next(db, rows))
+    while (db_next_row(db, rows))
         (void)number_set_add(out, db_u32(rows, 0));
     if (out->has_failed)
         db_fail(db, DI_NOMEM);
@@ -347,12 +347,12 @@ void db_begin(struct db *db)
     db_fail(db, db->why_unwritable);
     if (db->err == DI_OK)
         db_fail(db, wait_for_lock(db, DB_LOCK_WRITE));
-    db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
+    db_run_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
 }
 
 void db_end(struct db *db)
 {
-    if (db->sql != NULL)
-        db_fail(db, sqlite_end_transaction(db->sql, db->err));
+    if (db->sqlite != NULL)
+        db_fail(db, sqlite_end_transaction(db->sqlite, db->err));
     (void)set_lock(db, DB_LOCK_WRITE, F_UNLCK);
 }

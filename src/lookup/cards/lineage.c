@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEPS_MAX 20000 /* the real RFCs need about 1,500 steps */
-#define FAMILY_MAX 200  /* the most RFCs that lineage_follow visits */
+#define STEPS_MAX 20000 /* the published RFCs need about 1,500 steps */
+#define FAMILY_MAX 200  /* the most RFCs that lineage_list_transitive visits */
 
 void lineage_fini(struct lineage *l)
 {
@@ -35,7 +35,7 @@ static size_t lower_bound(const struct lineage *l, enum lineage_direction way, u
     return at;
 }
 
-static void insert(struct lineage *l, enum lineage_direction way, uint32_t from, uint32_t to)
+static void insert_step(struct lineage *l, enum lineage_direction way, uint32_t from, uint32_t to)
 {
     size_t i = lower_bound(l, way, from, to);
     memmove(l->steps[way] + i + 1, l->steps[way] + i, (l->count - i) * sizeof *l->steps[way]);
@@ -52,8 +52,8 @@ void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor)
         l->has_failed = true;
         return;
     }
-    insert(l, LINEAGE_LATER, obsolete, successor);
-    insert(l, LINEAGE_EARLIER, successor, obsolete);
+    insert_step(l, LINEAGE_LATER, obsolete, successor);
+    insert_step(l, LINEAGE_EARLIER, successor, obsolete);
     l->count++;
 }
 
@@ -89,16 +89,16 @@ bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc)
     return i < l->count && l->steps[LINEAGE_LATER][i].from == rfc;
 }
 
-void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
-                  struct number_set *out)
+void lineage_list_direct(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
+                         struct number_set *out)
 {
     for (size_t i = lower_bound(l, direction, rfc, 0);
          i < l->count && l->steps[direction][i].from == rfc; i++)
         (void)number_set_add(out, l->steps[direction][i].to);
 }
 
-void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
-                    struct number_set *out)
+void lineage_list_transitive(const struct lineage *l, uint32_t rfc,
+                             enum lineage_direction direction, struct number_set *out)
 {
     uint32_t queue[FAMILY_MAX] = {rfc};
     size_t queued = 1;
@@ -110,10 +110,10 @@ void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_directio
                 queue[queued++] = l->steps[direction][i].to;
 }
 
-void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out)
+void lineage_find_current(const struct lineage *l, uint32_t rfc, struct number_set *out)
 {
     struct number_set later = {0};
-    lineage_follow(l, rfc, LINEAGE_LATER, &later);
+    lineage_list_transitive(l, rfc, LINEAGE_LATER, &later);
     for (size_t i = 0; i < later.count; i++)
         if (later.numbers[i] != rfc && !lineage_is_obsolete(l, later.numbers[i]))
             (void)number_set_add(out, later.numbers[i]);
@@ -124,7 +124,7 @@ void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *o
 void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out)
 {
     struct number_set current = {0};
-    lineage_current(l, rfc, &current);
+    lineage_find_current(l, rfc, &current);
     for (out->count = 0; out->count < current.count && out->count < RFC_RELATIVES_MAX; out->count++)
         out->rfcs[out->count] = current.numbers[out->count];
     number_set_fini(&current);

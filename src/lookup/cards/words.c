@@ -50,7 +50,7 @@ size_t words_next(struct slice *rest, char *out, const char **begin)
     return len;
 }
 
-/* Returns 1 if a word begins at p[i], else 0. A number lets the caller count without a branch. */
+/* Returns 1 if a word begins at p[i], else 0, so that the caller can count without a branch. */
 static inline uint8_t count_word_start(const uint8_t *p, size_t i)
 {
     return is_word_byte(p[i]) > is_word_byte(p[i - 1]);

@@ -73,7 +73,7 @@ void match_register_function(struct fulltext *f, const char *name, fts5_extensio
     sqlite3_stmt *stmt = db_query(&f->db, "SELECT fts5(?)", "");
     if (stmt != NULL)
         (void)sqlite3_bind_pointer(stmt, 1, (void *)&api, "fts5_api_ptr", NULL);
-    while (db_next(&f->db, stmt))
+    while (db_next_row(&f->db, stmt))
         continue;
     if (api == NULL || api->xCreateFunction(api, name, f, function, NULL) != SQLITE_OK)
         db_fail(&f->db, DI_NOMEM);

@@ -34,9 +34,9 @@
 
 void defined_prepare(struct fulltext *f, struct number_set *pending)
 {
-    db_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
-                      "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
-                      " again, at, PRIMARY KEY (name, kind, rfc, digest)) WITHOUT ROWID");
+    db_run_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
+                          "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
+                          " again, at, PRIMARY KEY (name, kind, rfc, digest)) WITHOUT ROWID");
     db_set_meta(&f->db, META_DEFINES, 1);
     db_collect_numbers(&f->db, db_query(&f->db, UNMINED, ""), pending);
 }
@@ -140,7 +140,7 @@ static void add_definitions(struct definition_query *a, const struct query_part 
                                   "SELECT rfc, strength, min(again, ?), at FROM defined"
                                   " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
                                   "usu", REPEATS_MAX, name->words, kind);
-    while (db_next(&a->index->db, rows)) {
+    while (db_next_row(&a->index->db, rows)) {
         const uint32_t mark = db_u32(rows, 1);
         struct defined d = {db_u32(rows, 0), mark + db_u32(rows, 2), db_u32(rows, 3), is_sure};
         const uint16_t *in = a->places->columns(a->places->arg, d.rfc);

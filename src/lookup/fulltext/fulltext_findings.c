@@ -125,7 +125,7 @@ enum di_err fulltext_store_findings(struct fulltext *f, const struct fulltext_wo
     bool should_yield = false;
     if (db_get_meta(&f->db, META_COMPARED) == stamp)
         return fulltext_status(f);
-    cards_texts(f->cards, &texts);
+    cards_list_texts(f->cards, &texts);
     for (size_t i = 0; i < texts.count && !should_yield && db_can_continue(&f->db); i++) {
         struct finding_inputs s;
         if (find_inputs(f->cards, texts.numbers[i], &s) &&
@@ -157,7 +157,7 @@ bool fulltext_load_findings(struct fulltext *f, const struct rfc_text *t, struct
                                   " ORDER BY own, kind % ?, kind, later",
                                   "uiiiu", t->rfc, s.stamp, partial_stamp(&s),
                                   (int64_t)t->size_bytes, 1U << RANK_SHIFT);
-    for (; db_next(&f->db, rows); is_stored = true) {
+    for (; db_next_row(&f->db, rows); is_stored = true) {
         struct rfc_finding found = {.old_section = db_u32(rows, 0),
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
                                     .rank = db_u32(rows, 1) >> RANK_SHIFT,
@@ -193,7 +193,7 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
             sqlite3_stmt *rows =
                 db_query(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = ?", "uu",
                          hit->rfc, passage_key(number));
-            while (db_next(&f->db, rows))
+            while (db_next_row(&f->db, rows))
                 (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
         }
     }
@@ -254,7 +254,7 @@ static void find_updates(struct fulltext *f, struct search_hit *hit)
 
 void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count)
 {
-    db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
+    db_run_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
     cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         if (hits[i]->updaters.count > 0)

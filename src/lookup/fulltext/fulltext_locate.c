@@ -33,7 +33,7 @@ static void read_headings(struct locator *l)
     struct db *db = &l->index->db;
     sqlite3_stmt *row = db_query(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
     buf_clear(&l->headings);
-    while (db_next(db, row)) {
+    while (db_next_row(db, row)) {
         const struct slice packed = db_blob(row, 0);
         enum di_err err = coding_decode(packed.p, packed.n, &l->headings);
         db_fail(db, err == DI_PROTOCOL || err == DI_LIMIT ? DI_CORRUPT : err);
@@ -294,7 +294,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
     bool needs_passages[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
-    db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
+    db_run_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
     cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         needs_passages[i] = copy_known_score(q, known, hits[i]->rfc, &scores[i]);

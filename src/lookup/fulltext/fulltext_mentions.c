@@ -35,9 +35,9 @@ struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, co
 
 void mentions_prepare(struct fulltext *f)
 {
-    db_script(&f->db,
-              "CREATE TABLE IF NOT EXISTS mention (cited, rfc, digest, section, counts,"
-              " is_change, place, PRIMARY KEY (cited, rfc, digest, section)) WITHOUT ROWID");
+    db_run_script(&f->db,
+                  "CREATE TABLE IF NOT EXISTS mention (cited, rfc, digest, section, counts,"
+                  " is_change, place, PRIMARY KEY (cited, rfc, digest, section)) WITHOUT ROWID");
     db_set_meta(&f->db, META_MENTIONS, 1);
 }
 
@@ -91,7 +91,7 @@ bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *
                                   "SELECT section, counts, is_change, place FROM doc CROSS JOIN"
                                   " mention USING (rfc, digest) WHERE cited = ? AND rfc = ?",
                                   "uu", hit->rfc, later);
-    for (; db_next(&f->db, rows); is_stored = true) {
+    for (; db_next_row(&f->db, rows); is_stored = true) {
         const struct slice named = slice_of(db_text(rows, 0));
         for (size_t i = 0; i < hit->section_count; i++) {
             const char *number = hit->sections[i].number;

@@ -235,7 +235,7 @@ static void count_citations(struct scoring_pass *s, unsigned terms)
     match_citations(&match, s->query, s->is_found, terms);
     sqlite3_stmt *rows = db_query(db, "SELECT rowid FROM called WHERE called MATCH ?", "s",
                                   match_end(s->index, &match));
-    while (db_next(db, rows)) {
+    while (db_next_row(db, rows)) {
         const int64_t row = sqlite3_column_int64(rows, 0);
         struct candidate *c = is_dead(s, row >> CITED_BITS)
                                   ? NULL
@@ -262,7 +262,7 @@ static struct citation_counts inherited_citations(const struct scoring_pass *s,
     struct citation_counts sum = {0};
     if (!c->has_predecessor)
         return c->citations;
-    lineage_follow(cards_lineage(s->index->cards), c->rfc, LINEAGE_EARLIER, &replaced);
+    lineage_list_transitive(cards_lineage(s->index->cards), c->rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
         if (replaced.numbers[i] < CITED_END && s->slots[replaced.numbers[i]] != 0)
             rank_add_citations(&sum, &s->candidates[s->slots[replaced.numbers[i]] - 1].citations);
@@ -274,7 +274,7 @@ static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
 {
     struct number_set replaced = {0};
     int64_t count = 0;
-    lineage_follow(cards_lineage(f->cards), rfc, LINEAGE_EARLIER, &replaced);
+    lineage_list_transitive(cards_lineage(f->cards), rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
         count += db_run(&f->db, "SELECT count FROM cited WHERE rfc = ? AND section = 0", "u",
                         replaced.numbers[i]);
@@ -423,7 +423,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
                      struct scores *out)
 {
     struct scoring_pass s = {.index = f, .query = q, .out = out};
-    db_script(&f->db, "BEGIN");
+    db_run_script(&f->db, "BEGIN");
     cards_batch_reads(f->cards, true);
     fulltext_indexed_rfcs(f, &out->searched_rfcs);
     s.slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.slots);

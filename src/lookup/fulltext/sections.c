@@ -129,7 +129,7 @@ void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
 {
     sqlite3_stmt *row = db_query(&f->db, "SELECT packed FROM passages WHERE rfc = ?", "u", rfc);
     out->count = 0;
-    while (db_next(&f->db, row))
+    while (db_next_row(&f->db, row))
         db_fail(&f->db, passages_read(db_blob(row, 0), out));
 }
 
@@ -273,7 +273,7 @@ static void read_cited(struct passage_scorer *ps, uint32_t rfc)
     sqlite3_stmt *rows = db_query(
         &ps->index->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
         "uu", rfc, CITED_SECTIONS_MAX);
-    for (ps->cited_count = 0; db_next(&ps->index->db, rows); ps->cited_count++)
+    for (ps->cited_count = 0; db_next_row(&ps->index->db, rows); ps->cited_count++)
         ps->cited[ps->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
 }
 

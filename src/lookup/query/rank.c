@@ -191,7 +191,7 @@ static void add_citations(struct tally *t, const struct lineage *lineage, const 
                                        (uint16_t)lround(share * s->citations.with_all_terms)};
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
         part.with_term[i] = (uint16_t)lround(share * s->citations.with_term[i]);
-    lineage_follow(lineage, s->rfc, LINEAGE_LATER, &successors);
+    lineage_list_transitive(lineage, s->rfc, LINEAGE_LATER, &successors);
     for (size_t i = 0; i < successors.count; i++)
         if (number_set_has(&t->rfcs, successors.numbers[i]))
             rank_add_citations(
@@ -337,7 +337,8 @@ enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r
         r->has_all_words |= libraries[i].has_all_words;
         for (size_t k = 0; k < libraries[i].count; k++) {
             struct number_set successors = {0};
-            lineage_follow(r->lineage, libraries[i].items[k].rfc, LINEAGE_LATER, &successors);
+            lineage_list_transitive(r->lineage, libraries[i].items[k].rfc, LINEAGE_LATER,
+                                    &successors);
             number_set_add_all(&t.rfcs, &successors);
             number_set_fini(&successors);
         }

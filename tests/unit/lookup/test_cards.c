@@ -36,9 +36,9 @@ TEST_WITH(the_index_tells_cards_series_and_successors, shelf_setup, shelf_teardo
     assert_int_equal(card.relatives[RFC_OBSOLETES].rfcs[0], 20);
     assert_int_equal(card.relatives[RFC_UPDATED_BY].rfcs[0], 31);
     assert_false(cards_get(c, 11, &card));
-    lineage_current(cards_lineage(c), 10, &current);
+    lineage_find_current(cards_lineage(c), 10, &current);
     assert_numbers(&current, "30-31");
-    cards_series(c, RFC_SERIES_BCP, 7, &parts);
+    cards_list_series(c, RFC_SERIES_BCP, 7, &parts);
     assert_numbers(&parts, "30-31");
     assert_null(cards_warning(c, CARDS_INDEX));
     cards_close(c);
@@ -79,13 +79,13 @@ TEST_WITH(a_new_edition_of_the_errata_replaces_the_old_one, shelf_setup, shelf_t
 {
     unsigned counts[RFC_ERRATUM_STATE_COUNT] = {0};
     struct cards *c = open_all(*state);
-    assert_false(cards_errata(c, 20, note_state, counts));
+    assert_false(cards_each_erratum(c, 20, note_state, counts));
     cards_close(c);
     shelf_write(*state, "errata.json", "[" ERRATUM(1, "Reported") "," ERRATUM(2, "Reported") "]");
     cards_close(open_all(*state));
     shelf_write(*state, "errata.json", "[" ERRATUM(1, "Verified") "]");
     c = open_all(*state);
-    assert_true(cards_errata(c, 20, note_state, counts));
+    assert_true(cards_each_erratum(c, 20, note_state, counts));
     assert_true(counts[RFC_ERRATUM_VERIFIED] == 1 && counts[RFC_ERRATUM_REPORTED] == 0);
     cards_close(c);
 }
@@ -185,7 +185,7 @@ TEST(a_circle_of_successors_ends)
     lineage_add(&l, 2, 5);
     lineage_add(&l, 2, 5);
     assert_int_equal(l.count, 3);
-    lineage_current(&l, 1, &current);
+    lineage_find_current(&l, 1, &current);
     assert_numbers(&current, "5");
     lineage_fini(&l);
 }

@@ -15,7 +15,7 @@
 #define DB_STATEMENTS_MAX 64
 
 struct db {
-    sqlite3 *sql;
+    sqlite3 *sqlite;
     enum di_err err;
     struct search_context context; /* the caller owns its strings */
     char path[STATE_PATH_SIZE];
@@ -50,11 +50,11 @@ bool db_can_continue(struct db *db);
  */
 sqlite3_stmt *db_query(struct db *db, const char *sql, const char *types, ...);
 /* Steps to the next row. A caller that stops before the last row must call sqlite3_reset. */
-bool db_next(struct db *db, sqlite3_stmt *rows);
+bool db_next_row(struct db *db, sqlite3_stmt *rows);
 /* Runs a statement, and returns the number in its first row; 0 if there is none. */
 int64_t db_run(struct db *db, const char *sql, const char *types, ...);
 /* Runs several statements without parameters. */
-void db_script(struct db *db, const char *sql);
+void db_run_script(struct db *db, const char *sql);
 /* Adds the first column of every row to out. */
 void db_collect_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out);
 const char *db_text(sqlite3_stmt *row, int column); /* never NULL */

@@ -26,14 +26,14 @@ enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice e
     DI_MUST_CHECK;
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc);
 /* Adds the RFC's direct successors (LINEAGE_LATER), or the RFCs that it obsoletes (LINEAGE_EARLIER). */
-void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
-                  struct number_set *out);
+void lineage_list_direct(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
+                         struct number_set *out);
 /* Fills an empty set with the RFC and all its direct and indirect successors, or predecessors. */
-void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,
-                    struct number_set *out);
+void lineage_list_transitive(const struct lineage *l, uint32_t rfc,
+                             enum lineage_direction direction, struct number_set *out);
 /* Adds the current RFCs that replace this RFC; none if it is not obsolete. */
-void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out);
-/* Like lineage_current, but writes a list, truncated to its capacity. */
+void lineage_find_current(const struct lineage *l, uint32_t rfc, struct number_set *out);
+/* Like lineage_find_current, but writes a list, truncated to its capacity. */
 void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out);
 
 #endif
