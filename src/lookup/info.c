@@ -106,7 +106,7 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
         cards_is_card_unchecked(s->cards, rfc) ||
         (s->is_trusting && uses_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
-        fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
+        fulltext_list_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
     if (s->skips_text)
         return DI_OK;
     return read_text(s->second_library != NULL ? s->second_library->cards : s->cards, info);

@@ -117,7 +117,7 @@ enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *
             }
         /* The indexer has no deadline, so it can finish what this query could not. */
         if (err == DI_CORRUPT || c->is_cancelled)
-            indexer_hurry(c->cfg.indexer);
+            indexer_run_now(c->cfg.indexer);
     }
     return c->is_cancelled ? DI_CANCELLED : err;
 }

@@ -39,7 +39,7 @@ enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l)
 {
     lookup_begin_step(c, "waiting for another process or thread to finish indexing this library");
     const enum di_err err = fulltext_update(
-        l->sources.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
+        l->sources.fulltext, &(struct fulltext_callbacks){.progress = on_progress, .arg = c});
     l->sources.is_index_partial = false;
     return continue_without_index(l, err);
 }
@@ -58,15 +58,15 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
     const bool is_complete = fulltext_is_complete(from->fulltext);
     const bool has_work = !is_complete || fulltext_unreadable_count(from->fulltext) > 0;
     if (l->indexer != NULL && !fulltext_is_read_only(from->fulltext)) {
-        from->is_index_partial = !is_complete || indexer_is_behind(l->indexer);
+        from->is_index_partial = !is_complete || indexer_has_pending_work(l->indexer);
         if (has_work || from->is_index_partial)
-            indexer_hurry(l->indexer);
+            indexer_run_now(l->indexer);
     } else if (has_work) {
-        fulltext_pending(from->fulltext, &l->unindexed_rfcs);
+        fulltext_list_pending(from->fulltext, &l->unindexed_rfcs);
         from->is_index_partial = l->unindexed_rfcs.count > 0;
         if (l->unindexed_rfcs.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
-            fulltext_take_over(from->fulltext,
-                               from->is_index_partial ? timeout_scaled(WAIT_PROMPT) : 0))
+            fulltext_preempt_writer(from->fulltext,
+                                    from->is_index_partial ? timeout_scaled(WAIT_PROMPT) : 0))
             err = lookup_build_index(c, l);
     }
     return err;

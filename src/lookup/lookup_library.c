@@ -134,7 +134,7 @@ static enum di_err open_index_as_is(struct lookup_library *l)
 static enum di_err query_inventory(struct lookup *c, void *arg)
 {
     const struct inventory_query *q = arg;
-    const struct fulltext_work work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
+    const struct fulltext_callbacks work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
     struct lookup_inventory *out = q->inventory;
     struct search_sources *from = &c->current_library->sources;
     struct number_set pending = {0};
@@ -148,7 +148,7 @@ static enum di_err query_inventory(struct lookup *c, void *arg)
         err = fulltext_update(from->fulltext, &work);
     if (err != DI_OK)
         return q->should_update ? err : DI_OK;
-    fulltext_pending(from->fulltext, &pending);
+    fulltext_list_pending(from->fulltext, &pending);
     out->unindexed_count = 0;
     for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
         if (number_set_has(&out->texts, pending.numbers[i]))

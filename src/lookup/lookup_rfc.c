@@ -75,7 +75,7 @@ static enum di_err query_citers(struct lookup *c, void *arg)
         err = lookup_build_index(c, l);
     c->gap_flags->is_index_incomplete = lookup_has_unsearched_texts(l, c->remote);
     if (err == DI_OK && l->sources.fulltext != NULL)
-        fulltext_citers(l->sources.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+        fulltext_list_citers(l->sources.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
     return err;
 }
 

@@ -12,7 +12,7 @@ static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit
 {
     bool has = cards_is_card_unchecked(cards, hit->rfc);
     for (size_t i = 0; i < hit->current_count; i++)
-        has |= cards_is_card_unchecked(cards, hit->current[i]);
+        has |= cards_is_card_unchecked(cards, hit->current_rfcs[i]);
     return has;
 }
 
@@ -99,7 +99,7 @@ static void add_standings(struct lookup *c, struct remote_peers *o, struct searc
     for (size_t i = 0; o != NULL && i < o->count; i++)
         has_index |= o->items[i].holdings.index_date_s != 0;
     for (size_t i = 0; i < r->count && has_index; i++)
-        if (!r->hits[i].has_index && !r->hits[i].is_obsolete)
+        if (!r->hits[i].has_rfc_index && !r->hits[i].is_obsolete)
             (void)number_set_add(&unsure, r->hits[i].rfc);
     if (unsure.count > 0)
         lookup_request_briefs(c, o, &(struct briefs_query){.rfcs = &unsure}, &peer_briefs);
@@ -108,7 +108,8 @@ static void add_standings(struct lookup *c, struct remote_peers *o, struct searc
             hit->standing = briefs_standing(&peer_briefs, hit->rfc);
             hit->is_unchecked |= c->is_trusting;
         }
-        lookup_record_standing(c, hit->standing, hit->has_index || peer_briefs.index_date_s != 0);
+        lookup_record_standing(c, hit->standing,
+                               hit->has_rfc_index || peer_briefs.index_date_s != 0);
     }
     briefs_fini(&peer_briefs);
     number_set_fini(&unsure);

@@ -119,7 +119,7 @@ static void copy_peer_hits(const struct search_state *s, size_t library, struct 
             if (theirs.hits[h].rfc == hits[k].rfc) {
                 hits[k] = theirs.hits[h];
                 hits[k].is_unchecked = s->sources->is_trusting;
-                hits[k].has_index = p->holdings.index_date_s != 0;
+                hits[k].has_rfc_index = p->holdings.index_date_s != 0;
             }
     }
     free(theirs.hits);
@@ -168,17 +168,17 @@ static void add_card(const struct search_sources *s, const struct lineage *linea
             hit->status = RFC_STATUS_UNKNOWN; /* discard the status that a peer has sent */
         if (own != NULL && own->cards != NULL) {
             cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
-            hit->has_index |= cards_index_date_s(own->cards) != 0;
+            hit->has_rfc_index |= cards_index_date_s(own->cards) != 0;
         }
         add_updaters(own, hit);
     }
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
     hit->standing = rfc_standing_of(hit->is_obsolete, hit->updaters.count > 0,
-                                    hit->has_index && hit->year != 0);
+                                    hit->has_rfc_index && hit->year != 0);
     lineage_find_current(lineage, hit->rfc, &current);
     for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
          hit->current_count++)
-        hit->current[hit->current_count] = current.numbers[hit->current_count];
+        hit->current_rfcs[hit->current_count] = current.numbers[hit->current_count];
     number_set_fini(&current);
 }
 

@@ -41,7 +41,7 @@ static void search(struct fulltext *f, struct slice typed)
     for (size_t i = 0; i < hit.section_count; i++) {
         check_clean(hit.sections[i].number);
         check_clean(hit.sections[i].title);
-        check_clean(hit.sections[i].text);
+        check_clean(hit.sections[i].snippet);
     }
     scores_fini(&scores);
 }
@@ -52,7 +52,7 @@ static void index_and_search(const struct search_context *place, struct slice ty
     struct fulltext *f = NULL;
 
     must(cards_open(place, CARDS_ALL, &cards) == DI_OK && fulltext_open(cards, &f) == DI_OK);
-    must(fulltext_update(f, &(struct fulltext_work){0}) == DI_OK && fulltext_is_complete(f));
+    must(fulltext_update(f, &(struct fulltext_callbacks){0}) == DI_OK && fulltext_is_complete(f));
     search(f, typed);
     must(fulltext_status(f) == DI_OK);
     fulltext_close(f);

@@ -73,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)search_json_read_results(bytes, &results);
     for (size_t i = 0; i < results.count; i++)
         for (size_t k = 0; k < results.hits[i].section_count; k++)
-            if (strchr(results.hits[i].sections[k].text, '\033') != NULL)
+            if (strchr(results.hits[i].sections[k].snippet, '\033') != NULL)
                 abort();
     free(results.hits);
     if (search_json_read_info(bytes, &info) && strchr(info.card.title, '\033') != NULL)

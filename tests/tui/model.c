@@ -203,14 +203,14 @@ static bool child_found(void *library, struct tui_search_status *out)
          .status = RFC_STATUS_HISTORIC,
          .year = 2020,
          .sections = {{"1", "Birds", "a needle", .updates = {{8641, "3", true}}, .update_count = 1},
-                      {.number = "2", .title = "Nests", .text = "another needle"}},
+                      {.number = "2", .title = "Nests", .snippet = "another needle"}},
          .section_count = 2},
         {.rfc = 8645,
          .title = "Lofts",
          .is_obsolete = true,
-         .current = {8600},
+         .current_rfcs = {8600},
          .current_count = 1,
-         .sections = {{.text = "no needle"}},
+         .sections = {{.snippet = "no needle"}},
          .section_count = 1},
         {.rfc = 8641, .title = "Seeds"}};
 

@@ -388,7 +388,7 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
     /* If the notes have not arrived from a slow peer, use the hit's list of current RFCs. */
     if (a->doc.notes.current.count == 0) {
         a->doc.notes.current.count = hit->current_count;
-        memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
+        memcpy(a->doc.notes.current.rfcs, hit->current_rfcs, sizeof hit->current_rfcs);
     }
     /* Download the text if necessary: it is needed to assign errata and successors to sections. */
     if (err == DI_OK && (count_verified_errata(a) > 0 || a->doc.notes.current.count > 0))
@@ -405,7 +405,7 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
         else
             write_heading(a, h->number, h->title);
         if (is_best || h == hit->sections)
-            buf_printf(a->out, "> %s\n", h->text);
+            buf_printf(a->out, "> %s\n", h->snippet);
         if (hit_updates_describe(h, true, updates))
             buf_printf(a->out, "%s. Read the update before relying on this section.\n", updates);
         if (hit_updates_describe(h, false, updates))

@@ -6,7 +6,7 @@
 
 #define LIGHT_WORDS_MAX 24
 
-bool match_is_heavy(const struct search_query *q)
+bool match_is_expensive(const struct search_query *q)
 {
     size_t words = 0;
     for (size_t i = 0; i < q->term_count; i++)
@@ -14,7 +14,7 @@ bool match_is_heavy(const struct search_query *q)
     return words > LIGHT_WORDS_MAX;
 }
 
-void match_any(struct buf *out, const struct search_query *q, const bool *forms)
+void match_append_any_form(struct buf *out, const struct search_query *q, const bool *forms)
 {
     const char *between = "";
     for (size_t i = 0; i < q->form_count; i++)
@@ -38,8 +38,8 @@ static void append_words(struct buf *out, const struct search_query *q, size_t f
     }
 }
 
-void match_citations(struct buf *out, const struct search_query *q, const bool *forms,
-                     unsigned terms)
+void match_append_citations(struct buf *out, const struct search_query *q, const bool *forms,
+                            unsigned terms)
 {
     const char *between = "(";
     for (size_t term = 0; term < q->term_count; term++) {
@@ -57,14 +57,14 @@ void match_citations(struct buf *out, const struct search_query *q, const bool *
     }
 }
 
-const char *match_end(struct fulltext *f, struct buf *match)
+const char *match_finish(struct fulltext *f, struct buf *match)
 {
     buf_append_char(match, '\0');
     db_fail(&f->db, buf_status(match));
     return buf_bytes(match);
 }
 
-/* FTS5 gets f as its user data, not arg: a prepared statement would keep the arg of an earlier call. */
+/* Pass `f` as the user data, since a prepared statement would keep the `arg` of an earlier call. */
 void match_register_function(struct fulltext *f, const char *name, fts5_extension_function function,
                              void *arg)
 {

@@ -1,6 +1,6 @@
 /*
  * Turns one text into rows of the full-text index. Run by the thread that updates it; a "parse"
- * thread may run new_text_parse.
+ * thread may run pending_text_parse.
  */
 #include "fulltext_impl.h"
 
@@ -28,7 +28,7 @@
  * one word.
  */
 struct word_window {
-    unsigned before, after;
+    unsigned words_before, words_after;
 };
 static const struct word_window citation_window = {4, 2}, section_window = {8, 3};
 
@@ -37,10 +37,10 @@ struct text_rows {
     /* The links being indexed: at first those within the text, later those to other RFCs. */
     const struct rfc_link **links;
     size_t link_count, next_link;
-    size_t link_words_budget; /* the remaining budget for the words around links */
-    struct slice rest;        /* the remaining text, starting at the next passage */
+    size_t link_words_budget;    /* the remaining budget for the words around links */
+    struct slice remaining_text; /* starts at the next passage */
     size_t passage_count;
-    uint32_t aside_level; /* level of the enclosing is_aside section; 0: none */
+    uint32_t aside_level; /* level of the enclosing side section; 0: none */
     struct buf columns[TEXT_COLUMNS], passages, headings;
     struct buf scratch; /* collects consecutive lines of one column */
 };
@@ -82,11 +82,11 @@ static void append_link_words(struct text_rows *a, const struct rfc_link *link,
     const struct rfc_line *line = &a->text->lines[link->line];
     const char *label = link->reference != NULL ? link->reference->label : "";
     struct slice parts[4] = {{0}};
-    parts[1] = last_words((struct slice){line->text, link->from}, &reach.before);
+    parts[1] = last_words((struct slice){line->text, link->from}, &reach.words_before);
     if (link->line > 0)
-        parts[0] = last_words((struct slice){line[-1].text, line[-1].len}, &reach.before);
+        parts[0] = last_words((struct slice){line[-1].text, line[-1].len}, &reach.words_before);
     parts[2] = first_words((struct slice){line->text + link->to, (size_t)(line->len - link->to)},
-                           reach.after);
+                           reach.words_after);
     if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
         parts[3] = slice_of(label);
     for (size_t i = 0; i < 4 && parts[i].n <= a->link_words_budget; i++) {
@@ -95,7 +95,7 @@ static void append_link_words(struct text_rows *a, const struct rfc_link *link,
     }
 }
 
-static bool is_to_own_section(const struct rfc_text *t, const struct rfc_link *link)
+static bool links_to_own_section(const struct rfc_text *t, const struct rfc_link *link)
 {
     return link->kind == RFC_LINK_SECTION && link->rfc == 0 &&
            t->lines[link->line].part == RFC_PART_BODY;
@@ -105,7 +105,7 @@ static bool is_to_own_section(const struct rfc_text *t, const struct rfc_link *l
  * Does the link cite another RFC? The head and boilerplate do not count: all boilerplates cite the
  * same few RFCs.
  */
-static bool is_to_other_rfc(const struct rfc_text *t, const struct rfc_link *link)
+static bool links_to_other_rfc(const struct rfc_text *t, const struct rfc_link *link)
 {
     enum rfc_part part = t->lines[link->line].part;
     return link->rfc != 0 && link->rfc != t->rfc && link->rfc < CITED_END &&
@@ -144,13 +144,13 @@ static void add_cite(struct db *db, int64_t row, uint32_t cited, uint32_t sectio
 static void add_citations(struct db *db, struct text_rows *a, int64_t row)
 {
     uint32_t words = 0;
-    choose_links(a, is_to_other_rfc);
+    choose_links(a, links_to_other_rfc);
     buf_clear(&a->scratch);
     for (size_t i = 0; i < a->link_count && db_can_continue(db); i++) {
         const struct rfc_link *link = a->links[i];
         /* In the list of references, the words before the number are the end of a title. */
         if (link->kind == RFC_LINK_SECTION)
-            add_cite(db, row, link->rfc, passage_key(link->section));
+            add_cite(db, row, link->rfc, passage_section_key(link->section));
         else if (a->text->lines[link->line].part != RFC_PART_REFERENCES)
             append_link_words(a, link, citation_window, &a->scratch, &words);
         if (i + 1 < a->link_count && a->links[i + 1]->rfc == link->rfc)
@@ -207,8 +207,9 @@ static void add_passage(struct text_rows *a, struct passage p, size_t first, siz
     if (runs_on) {
         const struct rfc_line *line = &t->lines[first];
         append_folded(&a->columns[TEXT_HEADINGS], (struct slice){line->text, text_at},
-                      &p.words[TEXT_HEADINGS]);
-        append_folded(&a->columns[TEXT_BODY], slice_of(line->text + text_at), &p.words[TEXT_BODY]);
+                      &p.word_counts[TEXT_HEADINGS]);
+        append_folded(&a->columns[TEXT_BODY], slice_of(line->text + text_at),
+                      &p.word_counts[TEXT_BODY]);
     }
     for (size_t i = runs_on ? first + 1 : first; i < end; i++) {
         const struct rfc_line *line = &t->lines[i];
@@ -216,18 +217,18 @@ static void add_passage(struct text_rows *a, struct passage p, size_t first, siz
         buf_append(&a->scratch, line->text + line->indent, (size_t)(line->len - line->indent));
         buf_append_char(&a->scratch, ' ');
         if ((i + 1 == end || line_column(line + 1) != c) && buf_status(&a->scratch) == DI_OK) {
-            append_words(&a->columns[c], buf_slice(&a->scratch), &p.words[c]);
+            append_words(&a->columns[c], buf_slice(&a->scratch), &p.word_counts[c]);
             buf_clear(&a->scratch);
         }
     }
     for (; a->next_link < a->link_count && a->links[a->next_link]->target_line < end;
          a->next_link++)
         append_link_words(a, a->links[a->next_link], section_window, &a->columns[TEXT_LINKS],
-                          &p.words[TEXT_LINKS]);
+                          &p.word_counts[TEXT_LINKS]);
     uint32_t from = a->passage_count == 0 ? 1 : t->lines[first].source_line;
     uint32_t to =
         end < t->count ? t->lines[end].source_line : t->lines[t->count - 1].source_line + 1;
-    p.size_bytes = skip_lines(&a->rest, to > from ? to - from : 0);
+    p.size_bytes = skip_lines(&a->remaining_text, to > from ? to - from : 0);
     passages_append(&a->passages, &p);
     a->passage_count++;
 }
@@ -255,10 +256,10 @@ static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
 }
 
 /*
- * Is the section an appendix, or on security or privacy? Such sections mention much that the main
- * text defines.
+ * Is the section an appendix, or about security or privacy? Such sections mention many terms that
+ * the main text defines.
  */
-static bool is_aside(const struct rfc_section *s, const char *folded_title)
+static bool is_side_section(const struct rfc_section *s, const char *folded_title)
 {
     return s->is_appendix || strstr(folded_title, "security considerations") != NULL ||
            strstr(folded_title, "privacy considerations") != NULL;
@@ -278,13 +279,13 @@ static bool add_section(struct text_rows *a, size_t number)
         char folded[RFC_TITLE_SIZE + 2];
         first = s->line;
         p.level = (uint32_t)s->depth + 1;
-        p.key = passage_key(s->number);
-        folded[words_fold(slice_of(s->title), folded, &p.words[TEXT_TITLE])] = '\0';
+        p.section_key = passage_section_key(s->number);
+        folded[words_fold(slice_of(s->title), folded, &p.word_counts[TEXT_TITLE])] = '\0';
         if (a->aside_level >= p.level)
             a->aside_level = 0;
-        if (a->aside_level == 0 && is_aside(s, folded))
+        if (a->aside_level == 0 && is_side_section(s, folded))
             a->aside_level = p.level;
-        p.is_aside = a->aside_level != 0;
+        p.is_side_section = a->aside_level != 0;
         if (a->headings.len + sizeof *s < HEADINGS_MAX)
             buf_printf(&a->headings, "%s\t%s\n", s->number, s->title);
     }
@@ -302,10 +303,10 @@ static enum di_err fill_columns(struct text_rows *a, const char *title)
 {
     uint32_t words = 0;
     /* Reserve the largest column at once, so that it is not copied whenever it grows. */
-    (void)buf_reserve(&a->columns[TEXT_BODY], a->rest.n);
+    (void)buf_reserve(&a->columns[TEXT_BODY], a->remaining_text.n);
     append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
-    passages_begin(&a->passages, a->rest.n);
-    choose_links(a, is_to_own_section);
+    passages_begin(&a->passages, a->remaining_text.n);
+    choose_links(a, links_to_own_section);
     for (size_t i = 0;
          a->text->count > 0 && !rfc_text_is_cancelled(a->text, i) && add_section(a, i); i++)
         continue;
@@ -313,7 +314,7 @@ static enum di_err fill_columns(struct text_rows *a, const char *title)
                          &a->scratch);
 }
 
-void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
+void fulltext_add_text(struct fulltext *f, int64_t row, const struct pending_text *n)
 {
     struct db *db = &f->db;
     struct text_rows *a = n->rows;
@@ -346,13 +347,13 @@ static void init_unbounded(struct buf *b)
     buf_init(b, SIZE_MAX / 2);
 }
 
-void new_text_parse(void *new_text)
+void pending_text_parse(void *new_text)
 {
-    struct new_text *n = new_text;
-    n->err = rfc_text_new_cancellable(n->rfc, new_text_bytes(n), n->cancel, &n->parsed);
-    n->plain = rfc_decode_text(new_text_bytes(n), &n->decoded);
+    struct pending_text *n = new_text;
+    n->err = rfc_text_new_cancellable(n->rfc, pending_text_bytes(n), n->cancel, &n->parsed);
+    n->plain_text = rfc_decode_text(pending_text_bytes(n), &n->decoded);
     if (n->err == DI_OK)
-        defined_extract(n);
+        definitions_extract(n);
     if (n->err != DI_OK)
         return;
     mentions_extract(n);
@@ -361,13 +362,13 @@ void new_text_parse(void *new_text)
         *n->rows = (struct text_rows){
             .text = n->parsed,
             .links = calloc(n->parsed->link_count + 1, sizeof(const struct rfc_link *)),
-            .rest = n->plain};
+            .remaining_text = n->plain_text};
         each_buf(n->rows, init_unbounded);
     }
     n->err = n->rows != NULL && n->rows->links != NULL ? fill_columns(n->rows, n->title) : DI_NOMEM;
 }
 
-void new_text_fini(struct new_text *n)
+void pending_text_fini(struct pending_text *n)
 {
     thread_join(&n->thread);
     if (n->rows != NULL) {

@@ -1,6 +1,6 @@
 /*
  * Stores the definitions found in the texts, and looks up those that a query asks for. Run by the
- * thread that opened the index; a "parse" thread may run defined_extract.
+ * thread that opened the index; a "parse" thread may run definitions_extract.
  *
  * The tables `mined` and `defined` are not covered by the schema version, so that p2pdi 1.1.0 can
  * share the file. That version may change `doc` without updating them, so a definition is valid
@@ -21,18 +21,21 @@
 #define DEFINITIONS_MAX 20000 /* the most definitions stored for one text */
 #define PARTS_MAX 24
 /*
- * How many other words a query may have besides a number, as in "404 not found". Besides a name it
- * may have one.
+ * The most other words that a query may have besides a number, as in "404 not found". A query for a
+ * name may have only one.
  */
 #define NUMBER_OTHERS_MAX 5
 #define REPEATS_MAX 5  /* each repeated definition in a text adds 1 to the strength, up to this */
 #define TITLE_BONUS 15 /* added to the strength if the title has the other words of the query */
 #define STANDARD_BONUS 5
-/* A word is a surname if this share of the texts with the word have it only outside their body. */
+/*
+ * A word counts as a surname if this share of the texts that contain it have it only outside their
+ * body.
+ */
 #define SURNAME_SHARE 0.5
 #define FULL_NAME_SHARE 0.2 /* replaces SURNAME_SHARE if the query has a first name, too */
 
-void defined_prepare(struct fulltext *f, struct number_set *pending)
+void definitions_prepare(struct fulltext *f, struct number_set *pending)
 {
     db_run_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
                           "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
@@ -41,12 +44,12 @@ void defined_prepare(struct fulltext *f, struct number_set *pending)
     db_collect_numbers(&f->db, db_query(&f->db, UNMINED, ""), pending);
 }
 
-bool defined_is_stored(struct fulltext *f, uint32_t rfc)
+bool definitions_are_stored(struct fulltext *f, uint32_t rfc)
 {
     return db_run(&f->db, UNMINED " AND rfc = ?", "u", rfc) == 0;
 }
 
-/* One definition in a text. The buffer `definitions` of struct new_text is an array of these. */
+/* One definition in a text. The buffer `definitions` of struct pending_text is an array of these. */
 struct definition_record {
     char name[RFC_NAME_SIZE + 4];
     uint32_t kind, strength, offset;
@@ -68,16 +71,16 @@ static void collect_definition(void *arg, const struct rfc_definition *d)
         buf_append(m->records, &mark, sizeof mark);
 }
 
-void defined_extract(struct new_text *n)
+void definitions_extract(struct pending_text *n)
 {
     struct definition_collector m = {&n->definitions,
                                      calloc(n->parsed->count + 1, sizeof *m.line_offsets)};
-    struct slice rest = n->plain;
+    struct slice rest = n->plain_text;
     uint32_t source = 1;
     for (size_t i = 0; i < n->parsed->count && m.line_offsets != NULL; i++) {
         for (; source < n->parsed->lines[i].source_line && rest.n > 0; source++)
             (void)slice_split(rest, '\n', &rest);
-        m.line_offsets[i] = (uint32_t)(n->plain.n - rest.n);
+        m.line_offsets[i] = (uint32_t)(n->plain_text.n - rest.n);
     }
     if (m.line_offsets != NULL)
         rfc_definitions_find(n->parsed, n->title, collect_definition, &m);
@@ -85,7 +88,7 @@ void defined_extract(struct new_text *n)
     free(m.line_offsets);
 }
 
-void defined_add(struct fulltext *f, const struct new_text *n)
+void definitions_store(struct fulltext *f, const struct pending_text *n)
 {
     struct definition_record mark;
     if (db_run(&f->db, "SELECT digest FROM mined WHERE rfc = ?", "u", n->rfc) == n->digest)
@@ -108,17 +111,17 @@ void defined_add(struct fulltext *f, const struct new_text *n)
 /* A space-delimited part of a query. */
 struct query_part {
     struct slice typed;
-    char words[RFC_NAME_SIZE]; /* folded, with a space after each word */
-    /* The index of the query's term; QUERY_TERMS_MAX for a filler, such as "From" in "From header". */
-    size_t term;
+    char folded_words[RFC_NAME_SIZE]; /* folded, with a space after each word */
+    /* Index of the query's term; QUERY_TERMS_MAX for a filler word, as in "From header". */
+    size_t term_index;
 };
 
 struct definition_query {
     struct fulltext *index;
-    const struct term_locations *places;
-    struct scores *out;
+    const struct term_locations *locations;
+    struct scores *scores;
     struct query_part parts[PARTS_MAX];
-    size_t count;
+    size_t part_count;
 };
 
 static bool add_standard_bonus(void *strength, const struct card_brief *brief)
@@ -135,15 +138,15 @@ static bool add_standard_bonus(void *strength, const struct card_brief *brief)
 static void add_definitions(struct definition_query *a, const struct query_part *name,
                             unsigned kind, unsigned others, bool is_sure)
 {
-    const bool is_word = !text_is_digit(*name->words) && kind != RFC_KIND_MAIL;
+    const bool is_word = !text_is_digit(*name->folded_words) && kind != RFC_KIND_MAIL;
     sqlite3_stmt *rows = db_query(&a->index->db,
                                   "SELECT rfc, strength, min(again, ?), at FROM defined"
                                   " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
-                                  "usu", REPEATS_MAX, name->words, kind);
+                                  "usu", REPEATS_MAX, name->folded_words, kind);
     while (db_next_row(&a->index->db, rows)) {
         const uint32_t mark = db_u32(rows, 1);
         struct defined d = {db_u32(rows, 0), mark + db_u32(rows, 2), db_u32(rows, 3), is_sure};
-        const uint16_t *in = a->places->columns(a->places->arg, d.rfc);
+        const uint16_t *in = a->locations->terms_by_column(a->locations->arg, d.rfc);
         const unsigned shown = kind == RFC_KIND_AUTHOR ? in[TEXT_BODY] | in[TEXT_REST]
                                                        : in[TEXT_ABSTRACT] | in[TEXT_HEADINGS];
         if ((others & ~(shown | in[TEXT_TITLE])) != 0)
@@ -159,17 +162,17 @@ static void add_definitions(struct definition_query *a, const struct query_part 
         if (is_word && mark <= RFC_SCORE_HINT)
             d.is_sure = false;
         cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
-        scores_add_definition(a->out, d);
-        a->out->has_all_words |= d.is_sure;
-        if (name->term < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
-            a->out->spellings[name->term] = (struct spelling){.text_count = 1};
+        scores_add_definition(a->scores, d);
+        a->scores->has_all_words |= d.is_sure;
+        if (name->term_index < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
+            a->scores->spellings[name->term_index] = (struct spelling){.text_count = 1};
     }
 }
 
-/* Returns the set with the part's term; it is empty for a filler. */
+/* Returns a bit mask with the part's term, or 0 for a filler word. */
 static unsigned part_term_set(const struct query_part *p)
 {
-    return p->term < QUERY_TERMS_MAX ? 1U << p->term : 0;
+    return p->term_index < QUERY_TERMS_MAX ? 1U << p->term_index : 0;
 }
 
 /* Returns how many further terms a query may have if it asks for the definition of this name. */
@@ -177,28 +180,31 @@ static int other_terms_max(const struct query_part *name, bool is_number)
 {
     if (is_number)
         return NUMBER_OTHERS_MAX;
-    return name->term < QUERY_TERMS_MAX ? 1 : 0;
+    return name->term_index < QUERY_TERMS_MAX ? 1 : 0;
 }
 
 /*
  * Looks up `name` as a name of that kind, if the other parts of the query fit the kind, as "header"
  * does in "ETag header".
  */
-static void try_kind(struct definition_query *a, const struct query_part *name, unsigned kind)
+static void find_definitions_of_kind(struct definition_query *a, const struct query_part *name,
+                                     unsigned kind)
 {
     const struct rfc_kind *row = &rfc_kinds[kind];
-    const bool is_joined = strchr(name->words, ' ')[1] != '\0';
-    const bool is_number = !is_joined && name->words[strspn(name->words, "0123456789")] == ' ';
-    /* The colon in "mailto:" or "wss://" replaces a word for the kind, such as "scheme". */
+    const bool is_joined = strchr(name->folded_words, ' ')[1] != '\0';
+    const bool is_number =
+        !is_joined && name->folded_words[strspn(name->folded_words, "0123456789")] == ' ';
+    /* The colon in "mailto:" or "wss://" implies the kind, so "scheme" need not be typed. */
     bool has_word = row->needs_query_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
     unsigned others = 0;
-    for (const struct query_part *p = a->parts; p < a->parts + a->count; p++) {
-        const bool is_typed = rfc_kind_match_phrase(row->query_words, p->words) > 0;
-        const bool is_beside = rfc_kind_match_phrase(row->optional_words, p->words) > 0;
+    for (const struct query_part *p = a->parts; p < a->parts + a->part_count; p++) {
+        const bool is_typed = rfc_kind_match_phrase(row->query_words, p->folded_words) > 0;
+        const bool is_beside = rfc_kind_match_phrase(row->optional_words, p->folded_words) > 0;
         /* In "type 3 code 4", the 4 only refines the 3. */
-        const bool is_detail = p > name + 1 && is_number && strcmp(p[-1].words, "code ") == 0;
+        const bool is_detail =
+            p > name + 1 && is_number && strcmp(p[-1].folded_words, "code ") == 0;
         if (p == name) {
-            if ((is_typed || is_beside) && !is_joined && a->count > 1)
+            if ((is_typed || is_beside) && !is_joined && a->part_count > 1)
                 return; /* the word describes the kind, so it is not the name */
         } else if (is_typed) {
             has_word = true;
@@ -211,11 +217,12 @@ static void try_kind(struct definition_query *a, const struct query_part *name, 
     if (is_number && row->max == 0)
         return;
 
-    const bool is_alone = a->count == 1;
+    const bool is_alone = a->part_count == 1;
     const bool is_distinctive = !row->needs_query_word && (is_joined || kind == RFC_KIND_STATUS);
     /* Ordinary words such as "Case" and "Page" are surnames, too, so their use in the texts decides. */
-    const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone && name->term < QUERY_TERMS_MAX &&
-                            a->places->outside_body_share[name->term] >= SURNAME_SHARE;
+    const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone &&
+                            name->term_index < QUERY_TERMS_MAX &&
+                            a->locations->outside_body_share[name->term_index] >= SURNAME_SHARE;
     const bool is_sure = has_word || is_distinctive || is_surname;
     const bool is_plain_word =
         is_alone && !is_number && !row->needs_query_word && kind != RFC_KIND_AUTHOR;
@@ -227,11 +234,12 @@ static void try_kind(struct definition_query *a, const struct query_part *name, 
 static bool has_mail_context(const struct definition_query *a, const struct query_part *p)
 {
     const char *mail_words = rfc_kinds[RFC_KIND_MAIL].query_words;
-    if (a->count == 1)
+    if (a->part_count == 1)
         return true;
     if (p == a->parts)
-        return rfc_kind_match_phrase(mail_words, p[1].words) > 0;
-    return text_is_digit(*p[-1].words) || rfc_kind_match_phrase(mail_words, p[-1].words) > 0;
+        return rfc_kind_match_phrase(mail_words, p[1].folded_words) > 0;
+    return text_is_digit(*p[-1].folded_words) ||
+           rfc_kind_match_phrase(mail_words, p[-1].folded_words) > 0;
 }
 
 /*
@@ -242,53 +250,57 @@ static bool try_mail_status(struct definition_query *a, const struct query_part 
 {
     struct query_part name = *p;
     const size_t at = *p->typed.p == '(' || *p->typed.p == '[' ? strspn(p->typed.p, "([#") : 0;
-    const bool looks_like_status =
-        strchr("245x", *p->words) != NULL && p->typed.n >= at + 5 && p->typed.p[at + 1] == '.';
+    const bool looks_like_status = strchr("245x", *p->folded_words) != NULL &&
+                                   p->typed.n >= at + 5 && p->typed.p[at + 1] == '.';
     if (!looks_like_status)
         return false;
-    if (p > a->parts && rfc_kind_match_phrase("section", p[-1].words) > 0)
+    if (p > a->parts && rfc_kind_match_phrase("section", p[-1].folded_words) > 0)
         return false;
-    name.words[0] = 'x';
+    name.folded_words[0] = 'x';
     if (has_mail_context(a, p))
         add_definitions(a, &name, RFC_KIND_MAIL, 0, true);
-    return a->out->definition_count > 0;
+    return a->scores->definition_count > 0;
 }
 
 /* Looks up "Roy Fielding" as the author "R Fielding", in the texts that contain "Roy". */
 static void try_full_name(struct definition_query *a)
 {
-    struct query_part name = a->parts[a->count - 1];
-    (void)snprintf(name.words, sizeof name.words, "%c %.70s", *a->parts[0].words,
-                   a->parts[a->count - 1].words);
-    if (name.term < QUERY_TERMS_MAX && a->places->outside_body_share[name.term] >= FULL_NAME_SHARE)
+    struct query_part name = a->parts[a->part_count - 1];
+    (void)snprintf(name.folded_words, sizeof name.folded_words, "%c %.70s",
+                   *a->parts[0].folded_words, a->parts[a->part_count - 1].folded_words);
+    if (name.term_index < QUERY_TERMS_MAX &&
+        a->locations->outside_body_share[name.term_index] >= FULL_NAME_SHARE)
         add_definitions(a, &name, RFC_KIND_AUTHOR, part_term_set(&a->parts[0]), true);
 }
 
-void defined_find(struct fulltext *f, const struct search_query *q,
-                  const struct term_locations *places, struct scores *out)
+void definitions_find(struct fulltext *f, const struct search_query *q,
+                      const struct term_locations *places, struct scores *out)
 {
-    struct definition_query a = {.index = f, .places = places, .out = out};
+    struct definition_query a = {.index = f, .locations = places, .scores = out};
     if (q->quoted_terms != 0 || db_get_meta(&f->db, META_DEFINES) == 0)
         return;
-    for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
-        struct query_part *p = &a.parts[a.count];
+    for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.part_count < PARTS_MAX;) {
+        struct query_part *p = &a.parts[a.part_count];
         uint32_t words = 0;
-        *p = (struct query_part){.typed = slice_split(rest, ' ', &rest), .term = QUERY_TERMS_MAX};
+        *p = (struct query_part){.typed = slice_split(rest, ' ', &rest),
+                                 .term_index = QUERY_TERMS_MAX};
         for (size_t i = 0; i < q->term_count; i++)
             if (q->typed + q->terms[i].typed.offset == p->typed.p)
-                p->term = i;
-        if (p->typed.n + 1 >= sizeof p->words || words_fold(p->typed, p->words, &words) == 0)
+                p->term_index = i;
+        if (p->typed.n + 1 >= sizeof p->folded_words ||
+            words_fold(p->typed, p->folded_words, &words) == 0)
             continue;
         /* A filler may be a name if it comes first or has a capital, as in "the From header". */
-        if (p->term < QUERY_TERMS_MAX || p->typed.p == q->typed || !words_is_letter(*p->typed.p))
-            a.count++;
+        if (p->term_index < QUERY_TERMS_MAX || p->typed.p == q->typed ||
+            !words_is_letter(*p->typed.p))
+            a.part_count++;
     }
-    for (size_t i = 0; i < a.count; i++)
+    for (size_t i = 0; i < a.part_count; i++)
         if (try_mail_status(&a, &a.parts[i]))
             return;
-    for (size_t i = 0; i < a.count; i++)
+    for (size_t i = 0; i < a.part_count; i++)
         for (unsigned kind = 0; kind < RFC_KINDS; kind++)
-            try_kind(&a, &a.parts[i], kind);
-    if (a.count == 2 || a.count == 3)
+            find_definitions_of_kind(&a, &a.parts[i], kind);
+    if (a.part_count == 2 || a.part_count == 3)
         try_full_name(&a);
 }

@@ -37,7 +37,7 @@ static int64_t rules_stamp(void)
  * Mixes the stamp of an RFC's text into *stamp. Returns whether the text is in the library and,
  * with --trust, in the signed list.
  */
-static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
+static bool mix_text_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
 {
     char title[RFC_TITLE_SIZE];
     const uint64_t text = (uint64_t)cards_text_stamp(cards, rfc, title);
@@ -53,13 +53,13 @@ static bool find_inputs(struct cards *cards, uint32_t rfc, struct finding_inputs
     (void)cards_get(cards, rfc, &card);
     out->notes.updated_by = card.relatives[RFC_UPDATED_BY];
     lineage_list_current(cards_lineage(cards), rfc, &out->notes.current);
-    out->is_complete = add_stamp(cards, rfc, &out->stamp);
+    out->is_complete = mix_text_stamp(cards, rfc, &out->stamp);
     for (size_t i = 0; i < out->notes.current.count; i++)
-        out->is_complete &= add_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
+        out->is_complete &= mix_text_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
     /* The stamp must change if an updater becomes a successor. */
     out->stamp ^= (int64_t)out->notes.current.count;
     for (size_t i = 0; i < out->notes.updated_by.count; i++)
-        (void)add_stamp(cards, out->notes.updated_by.rfcs[i], &out->stamp);
+        (void)mix_text_stamp(cards, out->notes.updated_by.rfcs[i], &out->stamp);
     return out->notes.current.count + out->notes.updated_by.count > 0;
 }
 
@@ -68,7 +68,7 @@ struct text_reader {
     bool has_failed; /* some text exists, but could not be read */
 };
 
-/* A page does not mark its findings as unchecked, so only signed texts are used. */
+/* Web pages cannot mark findings as unchecked, so use only signed texts. */
 static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 {
     struct text_reader *r = arg;
@@ -118,7 +118,7 @@ static void compute_findings(struct fulltext *f, uint32_t rfc, struct finding_in
     rfc_notes_fini(&s->notes);
 }
 
-enum di_err fulltext_store_findings(struct fulltext *f, const struct fulltext_work *work)
+enum di_err fulltext_store_findings(struct fulltext *f, const struct fulltext_callbacks *work)
 {
     struct number_set texts = {0};
     const int64_t stamp = (cards_stamp(f->cards) ^ rules_stamp()) | 1;
@@ -192,7 +192,7 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
             *end = '\0';
             sqlite3_stmt *rows =
                 db_query(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = ?", "uu",
-                         hit->rfc, passage_key(number));
+                         hit->rfc, passage_section_key(number));
             while (db_next_row(&f->db, rows))
                 (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
         }
@@ -234,7 +234,7 @@ static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *
         db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));
     for (size_t i = 0; i < hit->section_count; i++) {
         struct hit_section *s = &hit->sections[i];
-        add_update(s, later != NULL ? mentions_read(later, hit->rfc, s->number) : stored[i]);
+        add_update(s, later != NULL ? mentions_scan_text(later, hit->rfc, s->number) : stored[i]);
     }
     rfc_text_free(later);
 }

@@ -32,7 +32,7 @@
 #define CITED_END (1U << CITED_BITS)
 
 #define MATCH_MAX 16384                /* maximum size of an FTS5 expression, in bytes */
-#define HEADINGS_MAX ((size_t)1 << 20) /* bytes for one text; further sections have no name */
+#define HEADINGS_MAX ((size_t)1 << 20) /* per text; later sections are stored without a title */
 
 struct fulltext {
     struct db db;
@@ -46,24 +46,24 @@ static inline uint32_t row_rfc(int64_t row)
 }
 
 /* A text that is being indexed. */
-struct new_text {
+struct pending_text {
     uint32_t rfc;
     char title[RFC_TITLE_SIZE];
     int64_t stamp, digest;
     struct buf file;
     enum di_err read_err;
-    bool is_done; /* the text is indexed already */
+    bool is_already_indexed; /* the text is indexed already */
     struct rfc_cancel cancel;
     struct thread thread; /* the parser; while it runs, no other thread touches the fields below */
 
     enum di_err err;
     struct rfc_text *parsed;
-    struct slice plain; /* the text as decoded by rfc_decode_text */
+    struct slice plain_text; /* the text as decoded by rfc_decode_text */
     struct buf decoded, definitions, mentions;
-    struct text_rows *rows; /* what fulltext_add writes */
+    struct text_rows *rows; /* what fulltext_add_text writes */
 };
 
-static inline struct slice new_text_bytes(const struct new_text *n)
+static inline struct slice pending_text_bytes(const struct pending_text *n)
 {
     return (struct slice){buf_bytes(&n->file),
                           n->file.len > FULLTEXT_TEXT_MAX ? FULLTEXT_TEXT_MAX : n->file.len};
@@ -71,43 +71,42 @@ static inline struct slice new_text_bytes(const struct new_text *n)
 
 /* ---- fulltext_add.c ---- */
 
-/* Parses a struct new_text, and fills the fields below its `thread`. Any thread. */
-void new_text_parse(void *new_text);
+/* Parses a struct pending_text, and fills the fields below its `thread`. Any thread. */
+void pending_text_parse(void *new_text);
 /* Joins the text's parser thread, and frees the text. */
-void new_text_fini(struct new_text *n);
+void pending_text_fini(struct pending_text *n);
 /* Indexes a parsed text as that row, with its passages and citations. */
-void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
+void fulltext_add_text(struct fulltext *f, int64_t row, const struct pending_text *n);
 
-/* ---- fulltext_defined.c ---- */
+/* ---- fulltext_definitions.c ------------------------------------------------------------------ */
 
-/*
- * Creates the tables if they are missing, and adds the RFCs that are indexed without definitions.
- */
-void defined_prepare(struct fulltext *f, struct number_set *pending);
-bool defined_is_stored(struct fulltext *f, uint32_t rfc);
+/* Creates any missing tables, and adds to `pending` the RFCs indexed without definitions. */
+void definitions_prepare(struct fulltext *f, struct number_set *pending);
+bool definitions_are_stored(struct fulltext *f, uint32_t rfc);
 /* Finds the definitions in a parsed text, and writes them to n->definitions. Any thread. */
-void defined_extract(struct new_text *n);
-void defined_add(struct fulltext *f, const struct new_text *n);
+void definitions_extract(struct pending_text *n);
+void definitions_store(struct fulltext *f, const struct pending_text *n);
 
 /* Where the terms of a query occur in the texts. */
 struct term_locations {
-    /* Returns an RFC's set of terms for each column except TEXT_LINKS. */
-    const uint16_t *(*columns)(void *arg, uint32_t rfc);
+    /* Returns a bit mask of the terms in each of an RFC's columns, except TEXT_LINKS. */
+    const uint16_t *(*terms_by_column)(void *arg, uint32_t rfc);
     void *arg;
     /* For each term: the share of its texts that have it only in the column TEXT_REST. */
     double outside_body_share[QUERY_TERMS_MAX];
 };
 
 /* Adds the definitions that the query asks for. */
-void defined_find(struct fulltext *f, const struct search_query *q,
-                  const struct term_locations *places, struct scores *out);
+void definitions_find(struct fulltext *f, const struct search_query *q,
+                      const struct term_locations *places, struct scores *out);
 
 /* ---- fulltext_mentions.c; a struct hit_update with rfc 0 means "not found" ---- */
 
 /* Returns where a later text names or changes that section. */
-struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section);
+struct hit_update mentions_scan_text(const struct rfc_text *later, uint32_t cited,
+                                     const char *section);
 /*
- * Like mentions_read for each section of a hit, but reads the index. `out` must be zeroed. Returns
+ * Like mentions_scan_text for each section of a hit, but reads the index. `out` must be zeroed. Returns
  * false if the index has no mentions of the hit by `later`.
  */
 bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
@@ -118,8 +117,8 @@ void mentions_prepare(struct fulltext *f);
  * Finds where a parsed text names sections of the RFCs that it updates, and fills n->mentions. Any
  * thread.
  */
-void mentions_extract(struct new_text *n);
-void mentions_add(struct fulltext *f, const struct new_text *n);
+void mentions_extract(struct pending_text *n);
+void mentions_store(struct fulltext *f, const struct pending_text *n);
 
 /* ---- fts_expression.c; `forms` has one bool per query form, or is NULL for all ---- */
 
@@ -127,17 +126,17 @@ void mentions_add(struct fulltext *f, const struct new_text *n);
  * Appends an expression that matches texts with any of these forms. The FTS5 phrases are in the
  * same order as the forms.
  */
-void match_any(struct buf *out, const struct search_query *q, const bool *forms);
+void match_append_any_form(struct buf *out, const struct search_query *q, const bool *forms);
 /* Appends an expression for the rows of `called` that have all these terms. */
-void match_citations(struct buf *out, const struct search_query *q, const bool *forms,
-                     unsigned terms);
+void match_append_citations(struct buf *out, const struct search_query *q, const bool *forms,
+                            unsigned terms);
 /*
  * Might one pass of this query over the index take a large fraction of a second? If so, callers
  * make at most two passes.
  */
-bool match_is_heavy(const struct search_query *q);
+bool match_is_expensive(const struct search_query *q);
 /* Terminates the expression, and returns it. */
-const char *match_end(struct fulltext *f, struct buf *match);
+const char *match_finish(struct fulltext *f, struct buf *match);
 /*
  * Registers an auxiliary function with FTS5. match_arg returns arg to it, until the next
  * match_register_function.
@@ -148,7 +147,7 @@ void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
 /* Does the row belong to a text that was changed or removed? */
 bool row_is_dead(struct fulltext *f, int64_t row);
 
-/* ---- sections.c ---- */
+/* ---- section_scores.c ------------------------------------------------------------------------ */
 
 /* Returns the sum of the weights of these terms. */
 static inline double sum_weights(const double weights[QUERY_TERMS_MAX], unsigned terms)
@@ -161,9 +160,9 @@ static inline double sum_weights(const double weights[QUERY_TERMS_MAX], unsigned
 
 /* Returns the terms that are the number of that RFC, as in "8259 numbers". */
 unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc);
-void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out);
+void fulltext_load_passages(struct fulltext *f, uint32_t rfc, struct passages *out);
 /*
- * Sets text_score and passages in these scores, unless their text has none of the terms. Only the
+ * Sets text_score and `passages` in these scores, unless their text has none of the terms. Only the
  * selected forms are matched.
  */
 void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
@@ -171,8 +170,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
 
 /* How the texts of a library use a term. */
 struct term_use {
-    uint32_t text_count;  /* how many texts contain the term */
-    uint32_t occurrences; /* occurrences in all texts; at most COUNTED_MAX count in one text */
+    uint32_t text_count;       /* how many texts contain the term */
+    uint32_t occurrence_count; /* occurrences in all texts; at most COUNTED_MAX count in one text */
 };
 
 /* Proposes another spelling for a term, or records that it needs none (spelling.c). */

@@ -1,5 +1,5 @@
 /*
- * Gives each result its best sections, with their headings and a snippet. Run by the thread that
+ * Finds the best sections of each hit, with their headings and a snippet. Run by the thread that
  * opened the index.
  */
 #include "fulltext_impl.h"
@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct locator {
+struct section_locator {
     struct fulltext *index;
     const struct search_query *query;
     const double *weights;
@@ -22,13 +22,13 @@ struct locator {
     uint32_t rfc;
     struct passages passages;
     struct buf headings;
-    int fd;                 /* the text's file; -1: single passages cannot be read from it */
-    size_t text_offset;     /* the text's offset in the file, after a byte order mark */
-    struct buf file, plain; /* the whole file, raw and decoded; read only when needed */
+    int fd;                        /* the text's file; -1: single passages cannot be read from it */
+    size_t text_offset;            /* the text's offset in the file, after a byte order mark */
+    struct buf file, decoded_file; /* the whole file, raw and decoded; read only when needed */
     struct slice text;
 };
 
-static void read_headings(struct locator *l)
+static void read_headings(struct section_locator *l)
 {
     struct db *db = &l->index->db;
     sqlite3_stmt *row = db_query(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
@@ -41,7 +41,8 @@ static void read_headings(struct locator *l)
 }
 
 /* Returns the title of a section, and its number in *number. */
-static struct slice section_heading(const struct locator *l, uint32_t section, struct slice *number)
+static struct slice section_heading(const struct section_locator *l, uint32_t section,
+                                    struct slice *number)
 {
     struct slice rest = buf_slice(&l->headings), line = SLICE(""), title;
     for (uint32_t i = 0; i < section; i++)
@@ -50,18 +51,19 @@ static struct slice section_heading(const struct locator *l, uint32_t section, s
     return title.p != NULL ? title : SLICE("");
 }
 
-static struct slice whole_text(struct locator *l)
+static struct slice read_whole_text(struct section_locator *l)
 {
     if (l->text.p == NULL) {
         enum di_err err = cards_read_text(l->index->cards, l->rfc, &l->file);
         db_fail(&l->index->db, err == DI_NOMEM ? err : DI_OK);
-        l->text = rfc_decode_text(buf_slice(&l->file), &l->plain);
+        l->text = rfc_decode_text(buf_slice(&l->file), &l->decoded_file);
     }
     return l->text;
 }
 
 /* Reads the whole file only if it is a link, has changed, or must be decoded. */
-static struct slice read_passage(struct locator *l, const struct passage *p, struct buf *room)
+static struct slice read_passage(struct section_locator *l, const struct passage *p,
+                                 struct buf *room)
 {
     char *bytes = l->fd >= 0 && l->text.p == NULL ? buf_reserve(room, p->size_bytes) : NULL;
     const ssize_t got =
@@ -69,13 +71,13 @@ static struct slice read_passage(struct locator *l, const struct passage *p, str
                       : pread(l->fd, bytes, p->size_bytes, (off_t)(l->text_offset + p->offset));
     if (got >= 0)
         return (struct slice){bytes, (size_t)got};
-    const struct slice text = whole_text(l);
+    const struct slice text = read_whole_text(l);
     if (p->offset > text.n || p->size_bytes > text.n - p->offset)
         return SLICE("");
     return (struct slice){text.p + p->offset, p->size_bytes};
 }
 
-static unsigned terms_in(const struct search_query *q, struct slice text)
+static unsigned find_terms_in(const struct search_query *q, struct slice text)
 {
     struct slice found;
     unsigned terms = 0;
@@ -86,14 +88,14 @@ static unsigned terms_in(const struct search_query *q, struct slice text)
 
 static bool has_text(const struct passage *p)
 {
-    return p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0;
+    return p->word_counts[TEXT_ABSTRACT] + p->word_counts[TEXT_BODY] > 0;
 }
 
 /*
  * Adds the passage's section to the hit. The snippet ignores the first `skipped` bytes of the
  * passage.
  */
-static void add_section(struct locator *l, const struct passage *p, size_t skipped,
+static void add_section(struct section_locator *l, const struct passage *p, size_t skipped,
                         struct search_hit *hit)
 {
     struct hit_section *out = &hit->sections[hit->section_count++];
@@ -102,9 +104,10 @@ static void add_section(struct locator *l, const struct passage *p, size_t skipp
     struct buf room;
     (void)text_sanitise(out->number, sizeof out->number, number);
     (void)text_sanitise(out->title, sizeof out->title, title);
-    request.title_terms = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
-    /* A heading may have nothing but subsections under it. */
-    while (skipped == 0 && p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
+    request.title_terms =
+        find_terms_in(l->query, title) | find_terms_in(l->query, slice_of(hit->title));
+    /* If the heading has no text of its own, take the snippet from its first subsection. */
+    while (skipped == 0 && p->word_counts[TEXT_HEADINGS] > 0 && !has_text(p) &&
            p + 1 < l->passages.items + l->passages.count && p[1].level > p->level)
         p++;
     if (p->level > 0 && skipped == 0)
@@ -118,13 +121,13 @@ static void add_section(struct locator *l, const struct passage *p, size_t skipp
 }
 
 /* Returns the first passage of the section that the query names; NULL: there is none. */
-static const struct passage *named_passage(struct locator *l)
+static const struct passage *find_named_passage(struct section_locator *l)
 {
     struct rfc_text *t = NULL;
     if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
         return NULL;
     const struct rfc_cancel cancel = {l->index->db.context.is_cancelled, l->index->db.context.arg};
-    db_fail(&l->index->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
+    db_fail(&l->index->db, rfc_text_new_cancellable(l->rfc, read_whole_text(l), cancel, &t));
     const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, l->query->anchor);
     const size_t section = s == NULL ? 0 : (size_t)(s - t->sections) + 1;
     rfc_text_free(t);
@@ -135,7 +138,7 @@ static const struct passage *named_passage(struct locator *l)
 }
 
 /* Returns the passage that contains the byte offset `at`, or NULL. */
-static const struct passage *passage_at(const struct locator *l, uint32_t at)
+static const struct passage *passage_at(const struct section_locator *l, uint32_t at)
 {
     for (size_t i = 0; i < l->passages.count; i++)
         if (at - l->passages.items[i].offset < l->passages.items[i].size_bytes)
@@ -161,11 +164,11 @@ static void rank_last_section(struct search_hit *hit, double passage_score, size
  * Returns the abstract, else the first passage with text under a heading, else the first with text
  * at all, or NULL.
  */
-static const struct passage *opening_passage(const struct passages *passages)
+static const struct passage *find_opening_passage(const struct passages *passages)
 {
     const struct passage *first = NULL;
     for (size_t i = 0; i < passages->count; i++)
-        if (passages->items[i].words[TEXT_ABSTRACT] > 0)
+        if (passages->items[i].word_counts[TEXT_ABSTRACT] > 0)
             return &passages->items[i];
     for (size_t i = 0; i < passages->count; i++) {
         const struct passage *p = &passages->items[i];
@@ -180,13 +183,13 @@ static const struct passage *opening_passage(const struct passages *passages)
 }
 
 /* Is the passage in the acknowledgements, addresses, references or an IANA section? */
-static bool is_boilerplate(const struct locator *l, const struct passage *p)
+static bool is_boilerplate(const struct section_locator *l, const struct passage *p)
 {
     static const char headings[] =
         "acknowledgements|acknowledgments|contributors|author's|authors'|editor's|editors'|iana";
     char title[RFC_TITLE_SIZE];
     struct slice number;
-    if (!has_text(p) && p->words[TEXT_HEADINGS] == 0)
+    if (!has_text(p) && p->word_counts[TEXT_HEADINGS] == 0)
         return true;
     while (p > l->passages.items && p->level != 1)
         p--;
@@ -194,23 +197,24 @@ static bool is_boilerplate(const struct locator *l, const struct passage *p)
     return rfc_kind_match_phrase(headings, title) > 0;
 }
 
-/* Should the hit open at the RFC's beginning? A section that clearly defines the name is better. */
+/* Should the hit show the start of the RFC? Not if a section clearly defines the queried name. */
 static bool opens_at_start(const struct score *score, const struct defined *defined)
 {
     return score->is_subject &&
            (defined == NULL || (!defined->is_sure && defined->strength < RFC_SCORE_HEADING));
 }
 
-static void fill_sections(struct locator *l, const struct score *score,
+static void fill_sections(struct section_locator *l, const struct score *score,
                           const struct defined *defined, struct search_hit *hit)
 {
     l->rfc = hit->rfc;
-    fulltext_passages(l->index, l->rfc, &l->passages);
+    fulltext_load_passages(l->index, l->rfc, &l->passages);
     read_headings(l);
     if (cards_open_text(l->index->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->text_offset) !=
         DI_OK)
         l->fd = -1;
-    const struct passage *first = opening_passage(&l->passages), *named = named_passage(l);
+    const struct passage *first = find_opening_passage(&l->passages),
+                         *named = find_named_passage(l);
     const bool is_subject = named == NULL && first != NULL && opens_at_start(score, defined);
     if (is_subject)
         named = first;
@@ -237,7 +241,7 @@ static void fill_sections(struct locator *l, const struct score *score,
     if (l->fd >= 0)
         (void)close(l->fd);
     buf_fini(&l->file);
-    buf_fini(&l->plain);
+    buf_fini(&l->decoded_file);
     l->text = (struct slice){0};
 }
 
@@ -250,7 +254,7 @@ static bool is_bare_rfc_query(const struct search_query *q, uint32_t rfc)
     return query_is_location(q) && query_names_rfc(q, rfc);
 }
 
-/* Finds the best passages for the scores that are wanted. */
+/* Finds the best passages for each score whose is_wanted flag is set. */
 static void find_passages(struct fulltext *f, const struct search_query *q, const double *weights,
                           struct score *scores, const bool *is_wanted, size_t count)
 {
@@ -272,8 +276,8 @@ static void find_passages(struct fulltext *f, const struct search_query *q, cons
 static bool copy_known_score(const struct search_query *q, const struct scores *known, uint32_t rfc,
                              struct score *out)
 {
-    /* A heavy query gets only one pass over the passages. */
-    const bool may_score = !known->has_passages || !match_is_heavy(q);
+    /* An expensive query gets only one pass over the passages. */
+    const bool may_score = !known->has_passages || !match_is_expensive(q);
     *out = (struct score){.rfc = rfc};
     if (is_bare_rfc_query(q, rfc))
         return false;
@@ -289,7 +293,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
                               const struct scores *known, struct search_hit *const *hits,
                               size_t count)
 {
-    struct locator l = {.index = f, .query = q, .weights = known->weights};
+    struct section_locator l = {.index = f, .query = q, .weights = known->weights};
     struct score scores[SEARCH_LIMIT_MAX];
     bool needs_passages[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
@@ -303,7 +307,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
      * Other texts may cite an RFC as "audio/ogg" although these words are never adjacent in its
      * text.
      */
-    const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
+    const bool is_loosened = !match_is_expensive(q) && query_loosen(&loose);
     for (size_t i = 0; i < count; i++)
         needs_passages[i] =
             is_loosened && scores[i].text_score == 0 && !is_bare_rfc_query(q, scores[i].rfc);

@@ -18,12 +18,13 @@
 #define ROWS_MAX 512 /* each row costs a pass over the links; a text with more rows stores none */
 
 struct mention_row {
-    uint32_t cited;
+    uint32_t cited_rfc;
     char section[RFC_SECTION_SIZE + 1];
     struct hit_update update;
 };
 
-struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section)
+struct hit_update mentions_scan_text(const struct rfc_text *later, uint32_t cited,
+                                     const char *section)
 {
     const struct rfc_mention m = rfc_mention_find_best(later, cited, section);
     struct hit_update update = {.rfc = m.weight != RFC_MENTION_NONE ? later->rfc : 0,
@@ -42,8 +43,8 @@ void mentions_prepare(struct fulltext *f)
 }
 
 struct mention_collector {
-    struct new_text *text;
-    uint32_t cited;
+    struct pending_text *text;
+    uint32_t cited_rfc;
 };
 
 static void collect_section(void *arg, const char *number, struct rfc_mention mention)
@@ -51,14 +52,14 @@ static void collect_section(void *arg, const char *number, struct rfc_mention me
     const struct mention_collector *m = arg;
     (void)mention;
     for (int dots = 0; dots < 2 && buf_status(&m->text->mentions) == DI_OK; dots++) {
-        struct mention_row row = {.cited = m->cited};
+        struct mention_row row = {.cited_rfc = m->cited_rfc};
         (void)snprintf(row.section, sizeof row.section, "%s%.*s", number, dots, ".");
-        row.update = mentions_read(m->text->parsed, row.cited, row.section);
+        row.update = mentions_scan_text(m->text->parsed, row.cited_rfc, row.section);
         buf_append(&m->text->mentions, &row, sizeof row);
     }
 }
 
-void mentions_extract(struct new_text *n)
+void mentions_extract(struct pending_text *n)
 {
     struct rfc_head head;
     rfc_text_head(n->parsed, &head);
@@ -68,14 +69,14 @@ void mentions_extract(struct new_text *n)
                           &(struct mention_collector){n, head.updates[i]});
 }
 
-void mentions_add(struct fulltext *f, const struct new_text *n)
+void mentions_store(struct fulltext *f, const struct pending_text *n)
 {
     struct mention_row row;
     for (size_t at = 0; at < n->mentions.len && buf_status(&n->mentions) == DI_OK;
          at += sizeof row) {
         memcpy(&row, buf_bytes(&n->mentions) + at, sizeof row);
         (void)db_run(&f->db, "REPLACE INTO mention VALUES (?, ?, ?, ?, ?, ?, ?)", "uuisuus",
-                     row.cited, n->rfc, n->digest, row.section, row.update.rfc != 0,
+                     row.cited_rfc, n->rfc, n->digest, row.section, row.update.rfc != 0,
                      row.update.is_change, row.update.section);
     }
 }

@@ -18,8 +18,8 @@
 #define LISTED_MAX 120
 
 /*
- * The weights of the rough score. Each multiplies the weighted share of the terms that are found
- * there.
+ * The weights of the rough score. Each multiplies the weighted share of the terms that are found in
+ * that part of a text.
  */
 #define ROUGH_ANYWHERE 5.0
 #define ROUGH_OFTEN 5.0
@@ -31,9 +31,9 @@
 
 struct candidate {
     uint32_t rfc;
-    uint16_t terms[TEXT_LINKS]; /* the set of terms found in each column */
+    uint16_t terms_by_column[TEXT_LINKS]; /* a bit mask of terms for each column */
     uint8_t occurrences[QUERY_TERMS_MAX];
-    uint8_t exact_terms; /* how many terms the text has exactly as they were typed */
+    uint8_t exact_term_count; /* how many terms the text has exactly as they were typed */
     bool is_obsolete, has_predecessor;
     struct citation_counts citations;
     float text_score, citation_score, total_score; /* rough scores */
@@ -42,25 +42,22 @@ struct candidate {
 struct scoring_pass {
     struct fulltext *index;
     const struct search_query *query;
-    struct scores *out;
-    size_t form; /* the index of the form that is being counted */
-    bool is_found[QUERY_FORMS_MAX];
+    struct scores *scores;
+    size_t form_index; /* the query form that is being counted */
+    bool is_form_found[QUERY_FORMS_MAX];
     struct number_set changed_rfcs; /* the RFCs that have dead rows */
-    struct term_use uses[QUERY_TERMS_MAX];
+    struct term_use term_uses[QUERY_TERMS_MAX];
     struct candidate *candidates;
-    size_t count, cap;
-    uint32_t *slots; /* maps RFCs to candidates; see candidate_slot */
+    size_t candidate_count, candidate_cap;
+    uint32_t *candidate_slots; /* maps RFCs to candidates; see candidate_slot */
 };
 
-/*
- * Returns the RFC's entry in s->slots, which holds the candidate's index plus 1, or 0 if there is
- * no candidate.
- */
+/* Returns the RFC's slot, which holds the index of its candidate plus 1, or 0 if it has none. */
 static uint32_t *candidate_slot(const struct scoring_pass *s, uint32_t rfc)
 {
-    return &s->slots[rfc < CITED_END
-                         ? rfc
-                         : CITED_END + number_set_lower_bound(&s->out->searched_rfcs, rfc)];
+    return &s->candidate_slots[rfc < CITED_END ? rfc
+                                               : CITED_END + number_set_lower_bound(
+                                                                 &s->scores->searched_rfcs, rfc)];
 }
 
 /* Returns NULL if the RFC is not a candidate. */
@@ -76,16 +73,16 @@ static struct candidate *find_or_add_candidate(struct scoring_pass *s, uint32_t 
     struct candidate *found = find_candidate(s, rfc);
     if (found != NULL)
         return found;
-    if (!ARRAY_ROOM(s->candidates, s->count, s->cap)) {
+    if (!ARRAY_ROOM(s->candidates, s->candidate_count, s->candidate_cap)) {
         db_fail(&s->index->db, DI_NOMEM);
         return NULL;
     }
-    s->candidates[s->count++] = (struct candidate){.rfc = rfc};
-    *candidate_slot(s, rfc) = (uint32_t)s->count;
-    return &s->candidates[s->count - 1];
+    s->candidates[s->candidate_count++] = (struct candidate){.rfc = rfc};
+    *candidate_slot(s, rfc) = (uint32_t)s->candidate_count;
+    return &s->candidates[s->candidate_count - 1];
 }
 
-static bool is_dead(const struct scoring_pass *s, int64_t row)
+static bool is_stale_row(const struct scoring_pass *s, int64_t row)
 {
     return s->changed_rfcs.count > 0 && number_set_has(&s->changed_rfcs, row_rfc(row)) &&
            row_is_dead(s->index, row);
@@ -95,7 +92,7 @@ static unsigned terms_anywhere(const struct candidate *c)
 {
     unsigned terms = 0;
     for (enum text_column column = 0; column < TEXT_LINKS; column++)
-        terms |= c->terms[column];
+        terms |= c->terms_by_column[column];
     return terms;
 }
 
@@ -105,29 +102,29 @@ static unsigned terms_anywhere(const struct candidate *c)
 static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
 {
     struct scoring_pass *s = arg;
-    const uint16_t terms = s->query->forms[s->form].terms;
+    const uint16_t terms = s->query->forms[s->form_index].terms;
     const int64_t row = api->xRowid(fts);
     Fts5PhraseIter places;
     int column = -1, word = 0;
     unsigned times = 0;
     (void)api->xPhraseFirst(fts, 0, &places, &column, &word);
-    if (column < 0 || column >= TEXT_LINKS || is_dead(s, row))
+    if (column < 0 || column >= TEXT_LINKS || is_stale_row(s, row))
         return SQLITE_OK;
     struct candidate *c = find_or_add_candidate(s, row_rfc(row));
     if (c == NULL)
         return SQLITE_DONE;
-    c->terms[column] |= terms;
+    c->terms_by_column[column] |= terms;
     for (; column >= 0 && column < TEXT_REST && times < COUNTED_MAX; times++) {
-        c->terms[column] |= terms;
+        c->terms_by_column[column] |= terms;
         api->xPhraseNext(fts, &places, &column, &word);
     }
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
         uint8_t *sum = &c->occurrences[__builtin_ctz(rest)];
         *sum = (uint8_t)DI_MIN(*sum + times, (unsigned)COUNTED_MAX);
     }
-    if (s->form < s->query->term_count)
-        c->exact_terms++;
-    s->is_found[s->form] = true;
+    if (s->form_index < s->query->term_count)
+        c->exact_term_count++;
+    s->is_form_found[s->form_index] = true;
     return SQLITE_OK;
 }
 
@@ -140,7 +137,7 @@ static void fts_count_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3
                           int argc, sqlite3_value **argv)
 {
     struct scoring_pass *s = match_arg(api, fts);
-    const struct query_form *form = &s->query->forms[s->form];
+    const struct query_form *form = &s->query->forms[s->form_index];
     const bool is_word = form->word_count == 1 && !form->is_prefix;
     const int rc = is_word ? api->xQueryPhrase(fts, 0, s, count_form) : count_form(api, fts, s);
     (void)argc, (void)argv;
@@ -154,11 +151,11 @@ static void count_form_in_texts(struct scoring_pass *s)
 {
     bool only[QUERY_FORMS_MAX] = {0};
     struct buf match;
-    only[s->form] = true;
+    only[s->form_index] = true;
     buf_init(&match, MATCH_MAX);
-    match_any(&match, s->query, only);
+    match_append_any_form(&match, s->query, only);
     (void)db_run(&s->index->db, "SELECT 1 FROM texts WHERE texts MATCH ? AND survey(texts)", "s",
-                 match_end(s->index, &match));
+                 match_finish(s->index, &match));
     buf_fini(&match);
 }
 
@@ -171,32 +168,33 @@ static void count_all_terms(struct scoring_pass *s)
     db_collect_numbers(db, db_query(db, "SELECT row % ? FROM dead", "u", 1U << ROW_RFC_BITS),
                        &s->changed_rfcs);
     match_register_function(s->index, "survey", fts_count_row, s);
-    for (s->form = 0; s->form < q->form_count && db_can_continue(db); s->form++)
+    for (s->form_index = 0; s->form_index < q->form_count && db_can_continue(db); s->form_index++)
         count_form_in_texts(s);
-    for (size_t k = 0; k < s->count; k++) {
+    for (size_t k = 0; k < s->candidate_count; k++) {
         const struct candidate *c = &s->candidates[k];
         const unsigned terms = terms_anywhere(c);
         for (size_t i = 0; i < q->term_count; i++) {
-            s->uses[i].text_count += terms >> i & 1;
-            s->uses[i].occurrences += c->occurrences[i];
+            s->term_uses[i].text_count += terms >> i & 1;
+            s->term_uses[i].occurrence_count += c->occurrences[i];
         }
         *candidate_slot(s, c->rfc) = 0;
         if ((q->quoted_terms & ~terms) != 0 || (q->is_within_rfcs && !query_names_rfc(q, c->rfc)))
             continue;
-        s->out->has_all_words |= c->exact_terms == q->term_count;
+        s->scores->has_all_words |= c->exact_term_count == q->term_count;
         s->candidates[kept++] = *c;
         *candidate_slot(s, c->rfc) = (uint32_t)kept;
     }
-    s->count = kept;
+    s->candidate_count = kept;
 }
 
 /* Gives rarer terms more weight. Very rare terms all weigh about the same. */
 static void weigh_terms(struct scoring_pass *s)
 {
-    const double texts = (double)s->out->searched_rfcs.count + 1;
-    double sum = 0, *weights = s->out->weights;
+    const double texts = (double)s->scores->searched_rfcs.count + 1;
+    double sum = 0, *weights = s->scores->weights;
     for (size_t i = 0; i < s->query->term_count; i++) {
-        weights[i] = log1p(COUNTED_MAX * texts / (s->uses[i].occurrences + texts / 1000 + 1));
+        weights[i] =
+            log1p(COUNTED_MAX * texts / (s->term_uses[i].occurrence_count + texts / 1000 + 1));
         sum += weights[i];
     }
     for (size_t i = 0; i < s->query->term_count; i++)
@@ -207,19 +205,20 @@ static const uint16_t *terms_by_column(void *survey, uint32_t rfc)
 {
     static const uint16_t none[TEXT_LINKS];
     const struct candidate *c = find_candidate(survey, rfc);
-    return c != NULL ? c->terms : none;
+    return c != NULL ? c->terms_by_column : none;
 }
 
 static void find_definitions(struct scoring_pass *s)
 {
-    struct term_locations places = {.columns = terms_by_column, .arg = s};
+    struct term_locations places = {.terms_by_column = terms_by_column, .arg = s};
     /* count_form records TEXT_REST only if no other column has the form. */
-    for (size_t k = 0; k < s->count; k++)
-        for (unsigned rest = s->candidates[k].terms[TEXT_REST]; rest != 0; rest &= rest - 1)
+    for (size_t k = 0; k < s->candidate_count; k++)
+        for (unsigned rest = s->candidates[k].terms_by_column[TEXT_REST]; rest != 0;
+             rest &= rest - 1)
             places.outside_body_share[__builtin_ctz(rest)]++;
     for (size_t i = 0; i < s->query->term_count; i++)
-        places.outside_body_share[i] /= fmax(s->uses[i].text_count, 1);
-    defined_find(s->index, s->query, &places, s->out);
+        places.outside_body_share[i] /= fmax(s->term_uses[i].text_count, 1);
+    definitions_find(s->index, s->query, &places, s->scores);
 }
 
 /* ---- the words with which other texts cite an RFC -------------------------------------------- */
@@ -232,12 +231,12 @@ static void count_citations(struct scoring_pass *s, unsigned terms)
     struct db *db = &s->index->db;
     struct buf match;
     buf_init(&match, MATCH_MAX);
-    match_citations(&match, s->query, s->is_found, terms);
+    match_append_citations(&match, s->query, s->is_form_found, terms);
     sqlite3_stmt *rows = db_query(db, "SELECT rowid FROM called WHERE called MATCH ?", "s",
-                                  match_end(s->index, &match));
+                                  match_finish(s->index, &match));
     while (db_next_row(db, rows)) {
         const int64_t row = sqlite3_column_int64(rows, 0);
-        struct candidate *c = is_dead(s, row >> CITED_BITS)
+        struct candidate *c = is_stale_row(s, row >> CITED_BITS)
                                   ? NULL
                                   : find_or_add_candidate(s, (uint32_t)row % CITED_END);
         if (c == NULL)
@@ -264,13 +263,14 @@ static struct citation_counts inherited_citations(const struct scoring_pass *s,
         return c->citations;
     lineage_list_transitive(cards_lineage(s->index->cards), c->rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
-        if (replaced.numbers[i] < CITED_END && s->slots[replaced.numbers[i]] != 0)
-            rank_add_citations(&sum, &s->candidates[s->slots[replaced.numbers[i]] - 1].citations);
+        if (replaced.numbers[i] < CITED_END && s->candidate_slots[replaced.numbers[i]] != 0)
+            rank_add_citations(
+                &sum, &s->candidates[s->candidate_slots[replaced.numbers[i]] - 1].citations);
     number_set_fini(&replaced);
     return sum;
 }
 
-static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
+static uint32_t count_citing_texts(struct fulltext *f, uint32_t rfc)
 {
     struct number_set replaced = {0};
     int64_t count = 0;
@@ -286,11 +286,11 @@ static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
 
 static double rough_text_score(const struct scoring_pass *s, const struct candidate *c)
 {
-    const double *weights = s->out->weights;
-    const unsigned title = c->terms[TEXT_TITLE] | terms_matching_rfc(s->query, c->rfc);
+    const double *weights = s->scores->weights;
+    const unsigned title = c->terms_by_column[TEXT_TITLE] | terms_matching_rfc(s->query, c->rfc);
     double score = ROUGH_TITLE * sum_weights(weights, title) +
-                   ROUGH_HEADINGS * sum_weights(weights, c->terms[TEXT_HEADINGS]) +
-                   ROUGH_ABSTRACT * sum_weights(weights, c->terms[TEXT_ABSTRACT]);
+                   ROUGH_HEADINGS * sum_weights(weights, c->terms_by_column[TEXT_HEADINGS]) +
+                   ROUGH_ABSTRACT * sum_weights(weights, c->terms_by_column[TEXT_ABSTRACT]);
     for (size_t i = 0; i < s->query->term_count; i++)
         if (c->occurrences[i] > 0 || (title >> i & 1) != 0)
             score += weights[i] *
@@ -302,8 +302,8 @@ static void score_roughly(struct scoring_pass *s)
 {
     const struct lineage *lineage = cards_lineage(s->index->cards);
     /*
-     * Loop over the lineage: it has fewer steps than there are candidates, and this saves a search
-     * for each.
+     * Iterate over the lineage rather than the candidates: it is shorter, and saves a search for
+     * each candidate.
      */
     for (size_t i = 0; i < lineage->count; i++) {
         struct candidate *earlier = find_candidate(s, lineage->steps[LINEAGE_LATER][i].from);
@@ -313,10 +313,11 @@ static void score_roughly(struct scoring_pass *s)
         if (later != NULL)
             later->has_predecessor = true;
     }
-    for (struct candidate *c = s->candidates; c != NULL && c < s->candidates + s->count; c++) {
+    for (struct candidate *c = s->candidates; c != NULL && c < s->candidates + s->candidate_count;
+         c++) {
         const struct citation_counts called = inherited_citations(s, c);
         c->text_score = (float)rough_text_score(s, c);
-        c->citation_score = (float)rank_citation_score(s->query, s->out->weights, &called);
+        c->citation_score = (float)rank_citation_score(s->query, s->scores->weights, &called);
         c->total_score = c->text_score + c->citation_score;
         if (c->is_obsolete)
             c->total_score -= (float)RANK_OBSOLETE_COST;
@@ -361,7 +362,7 @@ static void add_scores(struct scoring_pass *s, const struct top_candidates *b,
                                     .text_score =
                                         (uint32_t)ceil(1000 * ROUGH_DISCOUNT * c->text_score),
                                     .citations = c->citations};
-        if (!scores_add(s->out, score))
+        if (!scores_add(s->scores, score))
             db_fail(&s->index->db, DI_NOMEM);
     }
     db_fail(&s->index->db, reported->has_failed ? DI_NOMEM : DI_OK);
@@ -371,7 +372,8 @@ static void select_best(struct scoring_pass *s, unsigned parts)
 {
     struct top_candidates by_total = {0}, by_citations = {0}, by_definition = {0};
     struct number_set reported = {0};
-    const struct defined *defined = s->out->defined, *end = defined + s->out->definition_count;
+    const struct defined *defined = s->scores->defined,
+                         *end = defined + s->scores->definition_count;
     for (const struct defined *d = defined; d < end; d++)
         /* A defining text may contain no term: RFC 3463 has "X.7.1" for "550 5.7.1". */
         (void)find_or_add_candidate(s, d->rfc);
@@ -381,7 +383,7 @@ static void select_best(struct scoring_pass *s, unsigned parts)
             top_insert(&by_definition, c, c->total_score + (float)d->strength);
     }
     add_scores(s, &by_definition, &reported);
-    for (size_t i = s->count; i-- > 0;) {
+    for (size_t i = s->candidate_count; i-- > 0;) {
         const struct candidate *c = &s->candidates[i];
         if (c->text_score > 0)
             top_insert(&by_total, c, c->total_score);
@@ -389,22 +391,22 @@ static void select_best(struct scoring_pass *s, unsigned parts)
             top_insert(&by_citations, c, c->citation_score);
     }
     add_scores(s, &by_total, &reported);
-    const size_t scored = DI_MIN(s->out->count, (size_t)SCORED_MAX);
+    const size_t scored = DI_MIN(s->scores->count, (size_t)SCORED_MAX);
     add_scores(s, &by_citations, &reported);
     uint32_t cited[3 * LISTED_MAX] = {0};
     /* In ascending order, each database page is read once. */
     for (size_t i = 0; i < reported.count; i++)
-        cited[i] = count_cited(s->index, reported.numbers[i]);
-    for (size_t i = 0; i < s->out->count; i++) {
-        struct score *score = &s->out->items[i];
+        cited[i] = count_citing_texts(s->index, reported.numbers[i]);
+    for (size_t i = 0; i < s->scores->count; i++) {
+        struct score *score = &s->scores->items[i];
         const struct citation_counts called = inherited_citations(s, find_candidate(s, score->rfc));
         score->cited_count = cited[number_set_lower_bound(&reported, score->rfc)];
         score->is_subject = rank_is_usual_name(&called, score->cited_count);
     }
-    s->out->has_passages = (parts & SCORES_SECTIONS) != 0;
-    if (s->out->has_passages)
-        sections_score(s->index, s->query, s->is_found, s->out->weights, s->out->items,
-                       match_is_heavy(s->query) ? s->out->count : scored);
+    s->scores->has_passages = (parts & SCORES_SECTIONS) != 0;
+    if (s->scores->has_passages)
+        sections_score(s->index, s->query, s->is_form_found, s->scores->weights, s->scores->items,
+                       match_is_expensive(s->query) ? s->scores->count : scored);
     number_set_fini(&reported);
 }
 
@@ -422,21 +424,21 @@ static void score(struct scoring_pass *s, unsigned parts)
 void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
                      struct scores *out)
 {
-    struct scoring_pass s = {.index = f, .query = q, .out = out};
+    struct scoring_pass s = {.index = f, .query = q, .scores = out};
     db_run_script(&f->db, "BEGIN");
     cards_batch_reads(f->cards, true);
     fulltext_indexed_rfcs(f, &out->searched_rfcs);
-    s.slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.slots);
-    db_fail(&f->db, s.slots == NULL ? DI_NOMEM : DI_OK);
+    s.candidate_slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.candidate_slots);
+    db_fail(&f->db, s.candidate_slots == NULL ? DI_NOMEM : DI_OK);
     /* Allocate the maximum up front: a growing array would touch twice the memory. */
     s.candidates = malloc((out->searched_rfcs.count + 1) * sizeof *s.candidates);
-    s.cap = s.candidates == NULL ? 0 : out->searched_rfcs.count + 1;
+    s.candidate_cap = s.candidates == NULL ? 0 : out->searched_rfcs.count + 1;
     out->has_all_words = q->term_count == 0;
-    if (q->term_count > 0 && s.slots != NULL) {
+    if (q->term_count > 0 && s.candidate_slots != NULL) {
         count_all_terms(&s);
         weigh_terms(&s);
         for (size_t i = 0; i < q->term_count && (parts & SCORES_SPELLINGS) != 0; i++)
-            spelling_check(f, q, i, s.uses[i], out);
+            spelling_check(f, q, i, s.term_uses[i], out);
         find_definitions(&s);
         if ((parts & SCORES_CANDIDATES) != 0)
             score(&s, parts);
@@ -444,6 +446,6 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     cards_batch_reads(f->cards, false);
     db_end(&f->db);
     number_set_fini(&s.changed_rfcs);
-    free(s.slots);
+    free(s.candidate_slots);
     free(s.candidates);
 }

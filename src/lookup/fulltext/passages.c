@@ -13,7 +13,7 @@
 #define VARINT_MORE 0x80 /* another byte of the number follows */
 #define KEYS (1U << 21)
 
-uint32_t passage_key(const char *number)
+uint32_t passage_section_key(const char *number)
 {
     const uint64_t hash = hash_sip13((const uint64_t[2]){0}, number, strlen(number));
     return number[0] == '\0' ? 0 : 1 + (uint32_t)(hash % (KEYS - 1));
@@ -34,11 +34,11 @@ void passages_begin(struct buf *out, size_t text_bytes)
 void passages_append(struct buf *out, const struct passage *p)
 {
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
-        append_varint(out, p->words[c]);
+        append_varint(out, p->word_counts[c]);
     append_varint(out, p->size_bytes);
     append_varint(out, p->level);
-    append_varint(out, p->is_aside);
-    append_varint(out, p->key);
+    append_varint(out, p->is_side_section);
+    append_varint(out, p->section_key);
 }
 
 static inline uint32_t read_varint(struct slice *rest)
@@ -66,11 +66,11 @@ enum di_err passages_read(struct slice packed, struct passages *out)
             return DI_NOMEM;
         struct passage *p = &out->items[out->count];
         for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
-            p->words[c] = read_varint(&packed);
+            p->word_counts[c] = read_varint(&packed);
         p->size_bytes = read_varint(&packed);
         p->level = read_varint(&packed);
-        p->is_aside = read_varint(&packed) != 0;
-        p->key = read_varint(&packed);
+        p->is_side_section = read_varint(&packed) != 0;
+        p->section_key = read_varint(&packed);
         if (out->count == PASSAGES_MAX || p->size_bytes > out->text_bytes - from)
             return DI_CORRUPT;
         if (p->level > 0)

@@ -23,11 +23,12 @@ enum text_column {
 };
 
 struct passage {
-    uint32_t words[TEXT_COLUMNS]; /* words in each column; TEXT_TITLE counts the section's title */
+    uint32_t
+        word_counts[TEXT_COLUMNS]; /* words in each column; TEXT_TITLE counts the section's title */
     uint32_t size_bytes;
     uint32_t level; /* the section's depth plus 1; 0: the passage continues the previous section */
-    uint32_t key;   /* see passage_key */
-    bool is_aside;  /* in an appendix, or in the security or privacy considerations */
+    uint32_t section_key; /* see passage_section_key */
+    bool is_side_section; /* in an appendix, or in the security or privacy considerations */
 
     /* passages_read computes the fields below. */
     uint32_t offset; /* the passage's byte offset in the text */
@@ -45,7 +46,7 @@ struct passages {
 /*
  * Returns a hash of a section number, which identifies the section in the index; 0 if it is empty.
  */
-uint32_t passage_key(const char *number);
+uint32_t passage_section_key(const char *number);
 /* Begins a packed list of passages with the size of the text. */
 void passages_begin(struct buf *out, size_t text_bytes);
 void passages_append(struct buf *out, const struct passage *p);

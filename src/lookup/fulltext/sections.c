@@ -34,7 +34,7 @@
     X(PHRASE, 1.0)          /* does it contain the whole query, in the order typed? */             \
     X(HEADING, 0.9)         /* share in the passage's heading */                                   \
     X(HEADING_NEW, 1.7)     /* share in the heading, of the terms not in the title */          \
-    X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
+    X(HEADING_COVERED, 2.2) /* the fraction of its heading that consists of terms */                   \
     X(HEADING_WHOLE, 2.0)   /* is its heading the query, apart from terms in the title? */         \
     X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
     X(LINKS, 1.3)           /* share in the words around the text's links to its section */        \
@@ -45,7 +45,7 @@
     /* These are the same for all passages of a text. */                                           \
     X(TITLE, 2.7)           /* share in the title */                                               \
     X(TITLE_WHOLE, 2.0)     /* are there several terms, and all in the title? */                   \
-    X(TITLE_COVERED, 2.1)   /* the part of the title that consists of terms */                     \
+    X(TITLE_COVERED, 2.1)   /* the fraction of the title that consists of terms */                     \
     X(TEXT, 1.6)            /* share in the whole text */                                          \
     X(TEXT_PHRASES, 1.7)    /* n / (n + 2), if the text has the whole query n times */             \
     X(NO_STANDARD, -0.7)    /* is the RFC neither on the standards track nor a BCP? */             \
@@ -67,8 +67,8 @@ static const double signal_weights[] = {
 
 /* Where the terms occur in a passage, or in the title. */
 struct term_matches {
-    uint16_t in_text, in_heading, in_links, in_rest; /* sets of terms */
-    uint16_t heading_words; /* how many words of the heading belong to a term */
+    uint16_t in_text, in_heading, in_links, in_rest; /* bit masks of terms */
+    uint16_t heading_word_count; /* how many words of the heading belong to a term */
     uint8_t occurrences[QUERY_TERMS_MAX];
     bool has_phrase;
     float window_share; /* the largest weighted share of the terms within WINDOW_WORDS words */
@@ -84,10 +84,10 @@ struct match_cursor {
 /* The last match of each term in the current passage and column. */
 struct recent_matches {
     unsigned terms;
-    int end[QUERY_TERMS_MAX]; /* the position of the word after the term's last match */
-    /* The summed weight of the terms that precede the match in the typed order, including its own. */
+    int end_positions[QUERY_TERMS_MAX]; /* the position of the word after the term's last match */
+    /* For each term: the total weight of the run of terms, in typed order, that ends with it. */
     double phrase_weight[QUERY_TERMS_MAX];
-    int covered_end; /* the position of the word after all matches so far */
+    int matched_end; /* the position of the word after all matches so far */
 };
 
 struct passage_scorer {
@@ -98,7 +98,7 @@ struct passage_scorer {
     const double *weights;
     bool asks_section;
     struct score *scores;
-    size_t count;
+    size_t score_count;
     struct number_set rfcs; /* the RFCs in `scores` */
 
     /* The fields below belong to the text that is being scored. */
@@ -107,10 +107,10 @@ struct passage_scorer {
         title_matches; /* the matches in each passage, and in the RFC's title */
     size_t matches_cap;
     unsigned number_terms; /* the set of terms that are the RFC's own number */
-    unsigned terms, phrase_count;
+    unsigned matched_terms, phrase_count;
     struct cited_section {
         uint32_t key, text_count;
-    } cited[CITED_SECTIONS_MAX]; /* sorted by key */
+    } cited_sections[CITED_SECTIONS_MAX]; /* sorted by key */
     size_t cited_count;
 };
 
@@ -125,7 +125,7 @@ unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc)
     return terms;
 }
 
-void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
+void fulltext_load_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
 {
     sqlite3_stmt *row = db_query(&f->db, "SELECT packed FROM passages WHERE rfc = ?", "u", rfc);
     out->count = 0;
@@ -145,11 +145,11 @@ static double extend_phrase(const struct passage_scorer *ps, struct recent_match
     const unsigned terms = c->form->terms;
     const int first = __builtin_ctz(terms);
     double phrase = sum_weights(ps->weights, terms);
-    if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end[first - 1] &&
-        c->word <= t->end[first - 1] + ps->query->terms[first].gap)
+    if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end_positions[first - 1] &&
+        c->word <= t->end_positions[first - 1] + ps->query->terms[first].gap)
         phrase += t->phrase_weight[first - 1];
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
-        t->end[__builtin_ctz(rest)] = c->word + c->form->word_count;
+        t->end_positions[__builtin_ctz(rest)] = c->word + c->form->word_count;
         t->phrase_weight[__builtin_ctz(rest)] = phrase;
     }
     t->terms |= terms;
@@ -159,12 +159,12 @@ static double extend_phrase(const struct passage_scorer *ps, struct recent_match
 static void record_heading_match(struct term_matches *found, struct recent_matches *t,
                                  const struct match_cursor *c)
 {
-    const int from = DI_MAX(c->word, t->covered_end);
+    const int from = DI_MAX(c->word, t->matched_end);
     const int end = c->word + c->form->word_count;
     found->in_heading |= c->form->terms;
     if (end > from) {
-        found->heading_words += (uint16_t)(end - from);
-        t->covered_end = end;
+        found->heading_word_count += (uint16_t)(end - from);
+        t->matched_end = end;
     }
 }
 
@@ -174,7 +174,7 @@ static void record_text_match(struct passage_scorer *ps, struct term_matches *fo
     const bool ends_phrase = extend_phrase(ps, t, c) > FULL_SHARE;
     double window = 0;
     for (unsigned rest = t->terms; rest != 0; rest &= rest - 1)
-        if (t->end[__builtin_ctz(rest)] + WINDOW_WORDS > c->word + 1)
+        if (t->end_positions[__builtin_ctz(rest)] + WINDOW_WORDS > c->word + 1)
             window += ps->weights[__builtin_ctz(rest)];
     for (unsigned rest = c->form->terms; rest != 0; rest &= rest - 1) {
         const int term = __builtin_ctz(rest);
@@ -201,7 +201,7 @@ static void record_match(struct passage_scorer *ps, struct term_matches *found,
         record_heading_match(found, t, c);
     else
         record_text_match(ps, found, t, c);
-    ps->terms |= found->in_heading | found->in_text;
+    ps->matched_terms |= found->in_heading | found->in_text;
 }
 
 static struct match_cursor *first_cursor(struct match_cursor *cursors, size_t count)
@@ -217,11 +217,11 @@ static struct match_cursor *first_cursor(struct match_cursor *cursors, size_t co
  * Is the match only a heading's section number? The number precedes the title, which ends at word
  * `end`.
  */
-static bool is_own_number(const struct passage_scorer *ps, const struct match_cursor *c,
-                          const struct passage *p, int64_t end)
+static bool is_own_section_number(const struct passage_scorer *ps, const struct match_cursor *c,
+                                  const struct passage *p, int64_t end)
 {
     return c->column == TEXT_HEADINGS && !ps->asks_section && ps->number_terms == 0 &&
-           p->key != 0 && c->word < end - p->words[TEXT_TITLE] &&
+           p->section_key != 0 && c->word < end - p->word_counts[TEXT_TITLE] &&
            text_is_digit(ps->query->pool[c->form->pool_offset]);
 }
 
@@ -254,13 +254,13 @@ static void read_matches(struct passage_scorer *ps, const Fts5ExtensionApi *api,
             next = 0;
         }
         for (; c->word >= end && next < ps->passages.count; next++) {
-            end += ps->passages.items[next].words[column];
+            end += ps->passages.items[next].word_counts[column];
             trail.terms = 0;
-            trail.covered_end = 0;
+            trail.matched_end = 0;
         }
         if (next == 0)
             record_match(ps, &ps->title_matches, &trail, c);
-        else if (!is_own_number(ps, c, &ps->passages.items[next - 1], end))
+        else if (!is_own_section_number(ps, c, &ps->passages.items[next - 1], end))
             record_match(ps, &ps->matches[next - 1], &trail, c);
         api->xPhraseNext(fts, &c->iter, &c->column, &c->word);
         if (c->column < 0)
@@ -268,13 +268,14 @@ static void read_matches(struct passage_scorer *ps, const Fts5ExtensionApi *api,
     }
 }
 
-static void read_cited(struct passage_scorer *ps, uint32_t rfc)
+static void read_cited_sections(struct passage_scorer *ps, uint32_t rfc)
 {
     sqlite3_stmt *rows = db_query(
         &ps->index->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
         "uu", rfc, CITED_SECTIONS_MAX);
     for (ps->cited_count = 0; db_next_row(&ps->index->db, rows); ps->cited_count++)
-        ps->cited[ps->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
+        ps->cited_sections[ps->cited_count] =
+            (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
 }
 
 static int compare_key(const void *key, const void *cited)
@@ -287,13 +288,13 @@ static int compare_key(const void *key, const void *cited)
 
 /* ---- scoring --------------------------------------------------------------------------------- */
 
-static double covered(const struct term_matches *found, uint32_t words)
+static double heading_coverage(const struct term_matches *found, uint32_t words)
 {
-    if (found->heading_words == 0)
+    if (found->heading_word_count == 0)
         return 0;
-    if (found->heading_words >= words)
+    if (found->heading_word_count >= words)
         return 1;
-    return (double)found->heading_words / words;
+    return (double)found->heading_word_count / words;
 }
 
 static bool set_status_signal(void *signals, const struct card_brief *brief)
@@ -307,8 +308,8 @@ static void set_text_signals(const struct passage_scorer *ps, uint32_t rfc, uint
 {
     signals[SIGNAL_TITLE] = sum_weights(ps->weights, ps->title_matches.in_heading);
     signals[SIGNAL_TITLE_WHOLE] = ps->query->term_count > 1 && signals[SIGNAL_TITLE] > FULL_SHARE;
-    signals[SIGNAL_TITLE_COVERED] = covered(&ps->title_matches, title_words);
-    signals[SIGNAL_TEXT] = sum_weights(ps->weights, ps->terms);
+    signals[SIGNAL_TITLE_COVERED] = heading_coverage(&ps->title_matches, title_words);
+    signals[SIGNAL_TEXT] = sum_weights(ps->weights, ps->matched_terms);
     signals[SIGNAL_TEXT_PHRASES] = ps->phrase_count / (ps->phrase_count + 2.0);
     signals[SIGNAL_NUMBER] = (ps->number_terms & 1) != 0 && signals[SIGNAL_TEXT] > FULL_SHARE;
     cards_each(ps->index->cards, rfc, rfc, set_status_signal, signals);
@@ -325,9 +326,10 @@ static void set_passage_signals(const struct passage_scorer *ps, size_t i,
     const struct passage *p = &ps->passages.items[i];
     const struct term_matches *found = &ps->matches[i];
     const unsigned title = ps->title_matches.in_heading, headings = heading->in_heading | above;
-    const double words = p->words[TEXT_BODY] + p->words[TEXT_ABSTRACT];
+    const double words = p->word_counts[TEXT_BODY] + p->word_counts[TEXT_ABSTRACT];
     const struct cited_section *cited =
-        bsearch(&p->key, ps->cited, ps->cited_count, sizeof *ps->cited, compare_key);
+        bsearch(&p->section_key, ps->cited_sections, ps->cited_count, sizeof *ps->cited_sections,
+                compare_key);
     signals[SIGNAL_OFTEN] = 0;
     for (unsigned rest = found->in_text; rest != 0; rest &= rest - 1) {
         const double times = found->occurrences[__builtin_ctz(rest)];
@@ -338,21 +340,21 @@ static void set_passage_signals(const struct passage_scorer *ps, size_t i,
     signals[SIGNAL_WINDOW] = fmax(found->window_share, sum_weights(ps->weights, found->in_heading));
     signals[SIGNAL_PHRASE] = found->has_phrase;
     signals[SIGNAL_HEADING_NEW] = sum_weights(ps->weights, heading->in_heading & ~title);
-    signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
+    signals[SIGNAL_HEADING_COVERED] = heading_coverage(heading, p->word_counts[TEXT_TITLE]);
     signals[SIGNAL_HEADING_WHOLE] =
-        ps->query->term_count > 1 && heading->heading_words > 1 &&
+        ps->query->term_count > 1 && heading->heading_word_count > 1 &&
         signals[SIGNAL_HEADING_COVERED] > FULL_SHARE &&
         sum_weights(ps->weights, heading->in_heading | title) > FULL_SHARE;
     signals[SIGNAL_HEADINGS] = sum_weights(ps->weights, headings);
     signals[SIGNAL_HEADING] = sum_weights(ps->weights, heading->in_heading);
-    signals[SIGNAL_ABSTRACT] = p->words[TEXT_ABSTRACT] > 0;
+    signals[SIGNAL_ABSTRACT] = p->word_counts[TEXT_ABSTRACT] > 0;
     signals[SIGNAL_CITED] = cited == NULL ? 0 : log1p(cited->text_count);
     signals[SIGNAL_LINKS] = sum_weights(ps->weights, heading->in_links);
-    signals[SIGNAL_ASIDE] = p->is_aside;
+    signals[SIGNAL_ASIDE] = p->is_side_section;
     signals[SIGNAL_LENGTH] = words / (words + 100);
 }
 
-static double worth(const double signals[SIGNAL_COUNT])
+static double weighted_score(const double signals[SIGNAL_COUNT])
 {
     double sum = 0;
     for (enum signal s = 0; s < SIGNAL_COUNT; s++)
@@ -363,27 +365,27 @@ static double worth(const double signals[SIGNAL_COUNT])
 /* The best passages so far, each from a different section. */
 struct top_passages {
     struct {
-        double worth;
+        double weighted_score;
         uint16_t passage;
-    } at[HIT_SECTIONS_MAX + 1];
+    } items[HIT_SECTIONS_MAX + 1];
     size_t count;
 };
 
 static void top_insert(struct top_passages *best, const struct passages *passages, size_t passage,
-                       double worth)
+                       double weighted_score)
 {
     size_t i = 0;
     while (i < best->count &&
-           passages->items[best->at[i].passage].section != passages->items[passage].section)
+           passages->items[best->items[i].passage].section != passages->items[passage].section)
         i++;
-    if (i < best->count && best->at[i].worth >= worth)
+    if (i < best->count && best->items[i].weighted_score >= weighted_score)
         return;
     if (i == best->count && best->count < HIT_SECTIONS_MAX)
         best->count++;
-    for (; i > 0 && best->at[i - 1].worth < worth; i--)
-        best->at[i] = best->at[i - 1];
-    best->at[i].worth = worth;
-    best->at[i].passage = (uint16_t)passage;
+    for (; i > 0 && best->items[i - 1].weighted_score < weighted_score; i--)
+        best->items[i] = best->items[i - 1];
+    best->items[i].weighted_score = weighted_score;
+    best->items[i].passage = (uint16_t)passage;
 }
 
 /*
@@ -395,15 +397,17 @@ static bool is_headed_by_query(const struct passage_scorer *ps, size_t i, unsign
     while (i > 0 && ps->passages.items[i].level == 0)
         i--;
     const unsigned terms = ps->matches[i].in_heading;
-    return covered(&ps->matches[i], ps->passages.items[i].words[TEXT_TITLE]) > FULL_SHARE &&
+    return heading_coverage(&ps->matches[i], ps->passages.items[i].word_counts[TEXT_TITLE]) >
+               FULL_SHARE &&
            (terms & ~implied) != 0 && sum_weights(ps->weights, terms | implied) > FULL_SHARE;
 }
 
 /*
- * For "json arrays", moves the section "Arrays" of an RFC with "JSON" in its title to the top. The
- * passages' scores stay in place, since only questions use them.
+ * Moves a section to the top if its heading and the RFC's title together match the query: for "json
+ * arrays", the section "Arrays" of an RFC with "JSON" in its title. The passages' scores are not
+ * moved, since only questions use them.
  */
-static void prefer_topic(const struct passage_scorer *ps, struct score *out)
+static void promote_topic_section(const struct passage_scorer *ps, struct score *out)
 {
     size_t i = 0;
     while (i < out->passage_count &&
@@ -419,7 +423,7 @@ static void prefer_topic(const struct passage_scorer *ps, struct score *out)
 static void score_passages(const struct passage_scorer *ps, double signals[SIGNAL_COUNT],
                            struct score *out)
 {
-    const double text_score = worth(signals);
+    const double text_score = weighted_score(signals);
     const unsigned wanted = ps->query->quoted_terms != 0 ? ps->query->quoted_terms : ~0U;
     const struct term_matches *heading = ps->matches;
     struct top_passages best = {0}, best_in_rest = {0};
@@ -439,15 +443,15 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         /* The passage that has a quoted term must be shown, however well others match. */
         if ((terms & wanted) != 0) {
             set_passage_signals(ps, i, heading, above[level - 1], signals);
-            top_insert(&best, &ps->passages, i, worth(signals));
+            top_insert(&best, &ps->passages, i, weighted_score(signals));
         } else if ((found->in_rest & wanted) != 0) {
             top_insert(&best_in_rest, &ps->passages, i, sum_weights(ps->weights, found->in_rest));
         }
     }
-    const double text = best.count > 0 ? best.at[0].worth : text_score;
+    const double text = best.count > 0 ? best.items[0].weighted_score : text_score;
     const bool is_in_title = signals[SIGNAL_TITLE] > FULL_SHARE;
     const unsigned implied = is_in_title ? 0 : ps->title_matches.in_heading;
-    if (best.count > 0 && is_headed_by_query(ps, best.at[0].passage, implied))
+    if (best.count > 0 && is_headed_by_query(ps, best.items[0].passage, implied))
         out->is_subject = false;
     else if (is_in_title)
         out->is_subject = true;
@@ -455,32 +459,33 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         best = best_in_rest;
     out->text_score = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
     for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
-        out->passages[out->passage_count] = best.at[out->passage_count].passage;
-        out->passage_scores[out->passage_count] = (float)best.at[out->passage_count].worth;
+        out->passages[out->passage_count] = best.items[out->passage_count].passage;
+        out->passage_scores[out->passage_count] =
+            (float)best.items[out->passage_count].weighted_score;
     }
     if (ps->title_matches.in_heading != 0 && query_may_be_subject(ps->query))
-        prefer_topic(ps, out);
+        promote_topic_section(ps, out);
 }
 
 static bool begin_text(struct passage_scorer *ps, uint32_t rfc)
 {
-    fulltext_passages(ps->index, rfc, &ps->passages);
-    read_cited(ps, rfc);
+    fulltext_load_passages(ps->index, rfc, &ps->passages);
+    read_cited_sections(ps, rfc);
     while (ps->matches_cap <= ps->passages.count)
         if (!ARRAY_ROOM(ps->matches, ps->matches_cap, ps->matches_cap)) {
             db_fail(&ps->index->db, DI_NOMEM);
             return false;
         }
     memset(ps->matches, 0, ps->passages.count * sizeof *ps->matches);
-    ps->terms = ps->number_terms = terms_matching_rfc(ps->query, rfc);
+    ps->matched_terms = ps->number_terms = terms_matching_rfc(ps->query, rfc);
     ps->title_matches = (struct term_matches){.in_heading = (uint16_t)ps->number_terms};
     ps->phrase_count = 0;
     return ps->index->db.err == DI_OK;
 }
 
 /*
- * The SQL function judge(texts), which scores one text. It returns NULL, so one sqlite3_step visits
- * all rows.
+ * Implements the SQL function judge(texts), which scores one text. It returns NULL, so that a
+ * single sqlite3_step visits all rows.
  */
 static void fts_score_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                           int argc, sqlite3_value **argv)
@@ -493,7 +498,7 @@ static void fts_score_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3
         return;
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
-    for (struct score *s = ps->scores; s != NULL && s < ps->scores + ps->count; s++)
+    for (struct score *s = ps->scores; s != NULL && s < ps->scores + ps->score_count; s++)
         if (s->rfc == rfc && begin_text(ps, rfc)) {
             read_matches(ps, api, fts);
             if (ps->title_matches.in_heading != 0)
@@ -507,7 +512,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count)
 {
     struct passage_scorer ps = {
-        .index = f, .query = q, .weights = weights, .scores = scores, .count = count};
+        .index = f, .query = q, .weights = weights, .scores = scores, .score_count = count};
     struct buf match;
     bool scans_all = count > LOOKED_UP_MAX;
     for (size_t i = 0; i < q->form_count; i++)
@@ -521,8 +526,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     ps.asks_section = q->is_within_rfcs || strcasestr(q->typed, "section") != NULL ||
                       strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
     buf_init(&match, MATCH_MAX);
-    match_any(&match, q, forms);
-    const char *expression = match_end(f, &match);
+    match_append_any_form(&match, q, forms);
+    const char *expression = match_finish(f, &match);
     for (size_t i = 0; i < count; i++)
         (void)number_set_add(&ps.rfcs, scores[i].rfc);
     db_fail(&f->db, ps.rfcs.has_failed ? DI_NOMEM : DI_OK);

@@ -57,7 +57,7 @@ static bool is_diagram_line(const char *line)
            (bar != NULL && (*line == '|' || strstr(line, "  |") != NULL));
 }
 
-/* Is line i the row of tens in a packet diagram's bit ruler: only digits, right above a drawing? */
+/* Is line i the tens row of a packet diagram's bit ruler (only digits, just above a drawing)? */
 static bool is_ruler_top(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *line = &t->lines[i];
@@ -135,15 +135,16 @@ struct snippet_start {
     const char *pos;
     bool is_mid_sentence;
     unsigned terms;
-    size_t len; /* of the sentence; 0 if it is empty, or cannot be quoted in full */
+    size_t sentence_len; /* 0 if the sentence is empty, or cannot be quoted in full */
     double score;
-    bool needs_next; /* the next sentence has further terms, or this one ends with a colon */
+    bool
+        needs_next_sentence; /* the next sentence has further terms, or this one ends with a colon */
     bool is_quoted;
 };
 
 struct snippet_starts {
     struct snippet_start *items;
-    size_t count, cap, best;
+    size_t count, cap, best_index;
 };
 
 /*
@@ -159,19 +160,19 @@ static struct snippet_start next_start(const struct search_query *q, struct slic
         *sentence = next_sentence(rest);
     start.pos = sentence->p;
     if (q->is_question && !start.is_mid_sentence && sentence->n <= QUOTED_BYTES)
-        start.len = sentence->n;
-    while (start.len > 0 && (unsigned char)start.pos[start.len - 1] <= ' ')
-        start.len--;
+        start.sentence_len = sentence->n;
+    while (start.sentence_len > 0 && (unsigned char)start.pos[start.sentence_len - 1] <= ' ')
+        start.sentence_len--;
     for (;;) {
         const struct slice before = *sentence;
         const unsigned terms = query_find(q, sentence, &found);
         if (terms == 0)
             return start;
-        if (start.len == 0 && start.terms == 0 && found.p - start.pos > LEAD_BYTES) {
+        if (start.sentence_len == 0 && start.terms == 0 && found.p - start.pos > LEAD_BYTES) {
             const char *space = memchr(found.p - LEAD_BYTES / 4, ' ', LEAD_BYTES / 4);
             start = (struct snippet_start){.pos = space != NULL ? space + 1 : found.p,
                                            .is_mid_sentence = true};
-        } else if (start.len == 0 && start.terms != 0 &&
+        } else if (start.sentence_len == 0 && start.terms != 0 &&
                    sentence->p - start.pos > HIT_TEXT_SIZE - LEAD_BYTES / 4) {
             *sentence = before;
             return start;
@@ -228,7 +229,7 @@ static bool has_amount(struct slice text, bool is_question)
     return false;
 }
 
-/* Scores a start by its terms, the terms of the next start, and an amount that it states. */
+/* Scores a snippet start by its terms, those of the next sentence, and any amount it states. */
 static void score_start(const struct snippet_request *w, struct snippet_start *start,
                         const struct snippet_start *next, double bonus)
 {
@@ -236,14 +237,15 @@ static void score_start(const struct snippet_request *w, struct snippet_start *s
     const ptrdiff_t bytes = next->pos - start->pos;
     start->score =
         score_terms(w, start->terms) * (start->is_mid_sentence ? MID_SENTENCE_WEIGHT : 1) + bonus;
-    start->needs_next = start->len > 0 && start->pos[start->len - 1] == ':';
+    start->needs_next_sentence =
+        start->sentence_len > 0 && start->pos[start->sentence_len - 1] == ':';
     if (start->terms == 0)
         return;
     if (bytes < HIT_TEXT_SIZE / 2) {
         const unsigned further_terms = next->terms & ~start->terms;
         start->score += NEXT_WEIGHT * score_terms(w, further_terms);
         if ((further_terms & ~w->title_terms) != 0)
-            start->needs_next = true;
+            start->needs_next_sentence = true;
     }
     if (q->asks_amount && bytes > 0 &&
         has_amount((struct slice){start->pos, (size_t)bytes}, q->is_question))
@@ -276,12 +278,12 @@ static enum di_err score_starts(const struct snippet_request *w, struct slice te
         score_start(w, &start, &next, bonus);
         if (key_word < start.pos)
             key_word = rfc_key_word_next(first, start.pos).p;
-        const char *end = start.len > 0 ? start.pos + start.len : next.pos;
+        const char *end = start.sentence_len > 0 ? start.pos + start.sentence_len : next.pos;
         if (start.terms != 0 && key_word < end)
             start.score += RULE_BONUS;
         if (start.score > best_score) {
             best_score = start.score;
-            out->best = out->count;
+            out->best_index = out->count;
         }
         if (!ARRAY_ROOM(out->items, out->count, out->cap))
             return DI_NOMEM;
@@ -316,18 +318,18 @@ static void write_truncated(struct slice text, struct snippet_start start, char 
  * Marks the best sentence that still fits as quoted, and subtracts its size from *room. Returns
  * false if none fits.
  */
-static bool quote_another(struct snippet_starts *all, size_t *room)
+static bool quote_another_sentence(struct snippet_starts *all, size_t *room)
 {
     struct snippet_start *best = NULL;
     double best_score = 0;
     size_t taken = 0;
     for (struct snippet_start *s = all->items; s < all->items + all->count; s++) {
         const bool follows = s > all->items && s[-1].is_quoted;
-        const size_t bytes = s->len + strlen(follows ? " " : RFC_PHRASE_GAP);
+        const size_t bytes = s->sentence_len + strlen(follows ? " " : RFC_PHRASE_GAP);
         double score = s->score;
         if (follows)
-            score += FOLLOWING_BONUS + (s[-1].needs_next ? s[-1].score : 0);
-        if (!s->is_quoted && s->len > 0 && bytes <= *room && score > best_score) {
+            score += FOLLOWING_BONUS + (s[-1].needs_next_sentence ? s[-1].score : 0);
+        if (!s->is_quoted && s->sentence_len > 0 && bytes <= *room && score > best_score) {
             best = s;
             best_score = score;
             taken = bytes;
@@ -342,26 +344,28 @@ static bool quote_another(struct snippet_starts *all, size_t *room)
 /* Writes the best complete sentences in text order. Returns false if the best one does not fit. */
 static bool quote_sentences(struct snippet_starts *all, struct hit_section *out)
 {
-    struct snippet_start *best = &all->items[all->best];
+    struct snippet_start *best = &all->items[all->best_index];
     const struct snippet_start *last =
-        best->needs_next && all->best + 1 < all->count ? best + 1 : best;
-    size_t room = QUOTED_BYTES - best->len, n = 0;
-    if (best->len == 0 || (last != best && (last->len == 0 || last->len >= room)))
+        best->needs_next_sentence && all->best_index + 1 < all->count ? best + 1 : best;
+    size_t room = QUOTED_BYTES - best->sentence_len, n = 0;
+    if (best->sentence_len == 0 ||
+        (last != best && (last->sentence_len == 0 || last->sentence_len >= room)))
         return false;
     best->is_quoted = true;
-    while (quote_another(all, &room))
+    while (quote_another_sentence(all, &room))
         continue;
     for (const struct snippet_start *s = all->items; s < all->items + all->count; s++) {
         if (!s->is_quoted)
             continue;
         if (n > 0)
-            n += text_sanitise(out->text + n, HIT_TEXT_SIZE - n,
+            n += text_sanitise(out->snippet + n, HIT_TEXT_SIZE - n,
                                slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
         if (s == best)
-            out->best.offset = (uint16_t)n;
-        n += text_sanitise(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->pos, s->len});
+            out->best_sentence.offset = (uint16_t)n;
+        n += text_sanitise(out->snippet + n, HIT_TEXT_SIZE - n,
+                           (struct slice){s->pos, s->sentence_len});
         if (s == best || s == last)
-            out->best.len = (uint16_t)(n - out->best.offset);
+            out->best_sentence.len = (uint16_t)(n - out->best_sentence.offset);
     }
     return true;
 }
@@ -390,9 +394,9 @@ enum di_err snippet_write(const struct snippet_request *request, struct slice pa
         err = score_starts(&stemmed, text, &all);
     if (err == DI_OK) {
         if (stems.is_question)
-            out->score += SENTENCE_WEIGHT * all.items[all.best].score;
+            out->score += SENTENCE_WEIGHT * all.items[all.best_index].score;
         if (!quote_sentences(&all, out))
-            write_truncated(text, all.items[all.best], out->text);
+            write_truncated(text, all.items[all.best_index], out->snippet);
     }
     free(all.items);
     buf_fini(&joined);

@@ -14,7 +14,7 @@ struct snippet_request {
 
 /*
  * Quotes the passage starting at its best sentence or, for a question, quotes its best sentences.
- * Sets out->text and out->best, and adds to out->score. DI_NOMEM.
+ * Sets out->snippet and out->best_sentence, and adds to out->score. DI_NOMEM.
  */
 enum di_err snippet_write(const struct snippet_request *request, struct slice passage,
                           struct hit_section *out) DI_MUST_CHECK;

@@ -12,7 +12,7 @@
 
 #define LETTERS_MIN 4  /* shorter words are not corrected: too many differ by only one letter */
 #define LETTERS_MAX 24 /* each letter costs 52 lookups */
-/* a correction must occur in this many times as many texts as the typed word */
+/* A correction must be this many times as common as the typed word, counted in texts. */
 #define FREQUENCY_RATIO_MIN 20
 #define TYPO_RARITY 1000 /* a typo occurs in at most 1 + (all texts / TYPO_RARITY) texts */
 #define WORD_RARITY 2000 /* a correction must occur in more than (all texts / WORD_RARITY) texts */
@@ -44,7 +44,7 @@ static void try_edit(struct fulltext *f, struct slice word, size_t at, size_t cu
         *best = other;
 }
 
-static bool is_letters(struct slice word)
+static bool is_correctable_word(struct slice word)
 {
     for (size_t i = 0; i < word.n; i++)
         if (!words_is_letter(word.p[i]))
@@ -61,12 +61,12 @@ static bool is_rare(const struct speller *s, uint32_t texts)
  * Finds the most common word that differs by one inserted, deleted or replaced letter, or by two
  * swapped ones.
  */
-static bool find_neighbour(const struct speller *s, struct slice word, uint32_t texts,
-                           struct spelling *out)
+static bool find_similar_word(const struct speller *s, struct slice word, uint32_t texts,
+                              struct spelling *out)
 {
     struct fulltext *f = s->index;
     struct spelling best = {0};
-    if (!is_letters(word) || !is_rare(s, texts))
+    if (!is_correctable_word(word) || !is_rare(s, texts))
         return false;
     for (size_t i = 0; i <= word.n && db_can_continue(&f->db); i++) {
         for (char letter[] = "a"; *letter <= 'z'; ++*letter) {
@@ -86,7 +86,7 @@ static bool find_neighbour(const struct speller *s, struct slice word, uint32_t 
     return true;
 }
 
-static bool find_american(struct fulltext *f, const char *word, struct spelling *out)
+static bool find_american_spelling(struct fulltext *f, const char *word, struct spelling *out)
 {
     char american[QUERY_BYTES_MAX + 1];
     if (!query_americanize(word, american))
@@ -103,7 +103,7 @@ static bool find_american(struct fulltext *f, const char *word, struct spelling 
  * Handles a multi-word term whose words are adjacent in no text. Corrects one word, or else
  * proposes each word as a separate term.
  */
-static void check_joined(const struct speller *s, const char *words, struct spelling *out)
+static void check_multiword_term(const struct speller *s, const char *words, struct spelling *out)
 {
     struct fulltext *f = s->index;
     size_t tries = 0;
@@ -113,10 +113,10 @@ static void check_joined(const struct speller *s, const char *words, struct spel
         char alone[SPELLING_SIZE];
         struct spelling other;
         (void)text_sanitise(alone, sizeof alone, word);
-        const uint32_t texts = is_letters(word) ? count_texts(f, alone) : UINT32_MAX;
+        const uint32_t texts = is_correctable_word(word) ? count_texts(f, alone) : UINT32_MAX;
         if (is_rare(s, texts))
             tries++;
-        if (!find_neighbour(s, word, texts, &other))
+        if (!find_similar_word(s, word, texts, &other))
             continue;
         struct spelling whole = {0};
         char phrase[SPELLING_SIZE + 2];
@@ -133,10 +133,10 @@ static void check_joined(const struct speller *s, const char *words, struct spel
     }
 }
 
-/* Does the term look like a typo? A text that really means a word tends to use it more than once. */
+/* Does the term look like a typo? A text that uses a word on purpose tends to repeat it. */
 static bool may_be_typo(struct term_use use)
 {
-    return use.text_count == 0 || use.occurrences < 2 * use.text_count;
+    return use.text_count == 0 || use.occurrence_count < 2 * use.text_count;
 }
 
 void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
@@ -150,8 +150,8 @@ void spelling_check(struct fulltext *f, const struct search_query *q, size_t ter
         return;
     if (q->forms[term].word_count > 1) {
         if (use.text_count == 0)
-            check_joined(&s, words, out);
-    } else if (!find_american(f, words, out) && may_be_typo(use)) {
-        (void)find_neighbour(&s, slice_of(words), use.text_count, out);
+            check_multiword_term(&s, words, out);
+    } else if (!find_american_spelling(f, words, out) && may_be_typo(use)) {
+        (void)find_similar_word(&s, slice_of(words), use.text_count, out);
     }
 }

@@ -193,7 +193,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_text(out, "status", rfc_status_text(hit->status));
     json_u64(out, "year", hit->year);
     json_bool(out, "obsolete", hit->is_obsolete);
-    json_numbers(out, "current", hit->current, hit->current_count);
+    json_numbers(out, "current", hit->current_rfcs, hit->current_count);
     write_updates(out, &hit->sections[0]);
     json_text(out, "standing", rfc_standing_word(hit->standing));
     json_array_begin(out, "sections");
@@ -201,10 +201,11 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
         json_object_begin(out, NULL);
         json_text(out, "section", s->number);
         json_text(out, "title", s->title);
-        json_text(out, "text", s->text);
+        json_text(out, "text", s->snippet);
         if (s->update_count > 0)
             write_updates(out, s);
-        const uint32_t best[] = {s->best.offset, s->best.len, (uint32_t)fmax(1000 * s->score, 0)};
+        const uint32_t best[] = {s->best_sentence.offset, s->best_sentence.len,
+                                 (uint32_t)fmax(1000 * s->score, 0)};
         if (s->score > 0)
             json_numbers(out, "best", best, 3);
         json_object_end(out);
@@ -216,7 +217,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
      */
     json_text(out, "section", hit->sections[0].number);
     json_text(out, "section_title", hit->sections[0].title);
-    json_text(out, "text", hit->sections[0].text);
+    json_text(out, "text", hit->sections[0].snippet);
     if (hit->is_unchecked)
         json_bool(out, "unchecked", true);
 }
@@ -249,15 +250,15 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         struct hit_section *s = &hit->sections[hit->section_count];
         READ_TEXT(member, "section", s->number);
         READ_TEXT(member, list == NULL ? "section_title" : "title", s->title);
-        READ_TEXT(member, "text", s->text);
+        READ_TEXT(member, "text", s->snippet);
         read_updates(json_object_get(member, "updated_by"), s);
         const json_t *best = json_object_get(member, "best");
-        const uint32_t bytes = (uint32_t)strlen(s->text),
+        const uint32_t bytes = (uint32_t)strlen(s->snippet),
                        at = number_of(json_array_get(best, 0), bytes);
         /* Otherwise the offset may split a UTF-8 character. */
-        if (at == 0 || s->text[at - 1] == ' ')
-            s->best = (struct query_span){(uint16_t)at,
-                                          (uint16_t)number_of(json_array_get(best, 1), bytes - at)};
+        if (at == 0 || s->snippet[at - 1] == ' ')
+            s->best_sentence = (struct query_span){
+                (uint16_t)at, (uint16_t)number_of(json_array_get(best, 1), bytes - at)};
         s->score = number_of(json_array_get(best, 2), SCORE_TEXT_MAX) / 1000.0;
     }
 }

@@ -63,16 +63,16 @@ static void put_section(struct buf *out, const struct search_query *q, const str
 {
     html_printf(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
-        begin_link_to_hit(out, hit->rfc, s->number, s->text + s->best.offset);
+        begin_link_to_hit(out, hit->rfc, s->number, s->snippet + s->best_sentence.offset);
         html_printf(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
                     s->title[0] != '\0' ? ": " : "", s->title);
-    } else if (s->title[0] != '\0' || s->text[0] != '\0') {
+    } else if (s->title[0] != '\0' || s->snippet[0] != '\0') {
         char name[RFC_ID_SIZE];
         rfc_anchor_name(s->title, name);
-        begin_link_to_hit(out, hit->rfc, name, s->text + s->best.offset);
+        begin_link_to_hit(out, hit->rfc, name, s->snippet + s->best_sentence.offset);
         html_printf(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
-    put_highlighted(out, q, s->text);
+    put_highlighted(out, q, s->snippet);
     html_printf(out, "</p>\n");
     put_updates(out, s, true);
     put_updates(out, s, false);
@@ -85,7 +85,7 @@ static void put_hit(struct buf *out, const struct search_query *q, const struct 
     put_tags(out, hit->status, hit->standing, hit->year);
     for (size_t i = 0; i < hit->current_count; i++)
         html_printf(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
-                    hit->current[i], hit->current[i]);
+                    hit->current_rfcs[i], hit->current_rfcs[i]);
     if (hit->is_unchecked)
         html_printf(out, " (unchecked)");
     html_printf(out, "</p>\n");

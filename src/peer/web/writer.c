@@ -146,7 +146,7 @@ static enum di_err find_text(const struct page_source *source, struct rendered_p
  */
 static bool should_list_texts(const struct writer *w, const struct page_request *v)
 {
-    const bool is_listed = w->deps->indexer != NULL && !indexer_is_behind(w->deps->indexer);
+    const bool is_listed = w->deps->indexer != NULL && !indexer_has_pending_work(w->deps->indexer);
     return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->deps->env->library != NULL &&
            library_count(w->deps->env->library) <= SMALL_LIBRARY_MAX;
 }

@@ -32,7 +32,7 @@ const struct search_hit *hits_selected(const struct hits *h)
 /* Skips the first words of a snippet, so that a word of the query is within its first `cells`. */
 static const char *visible_part(const struct hits *h, const struct hit_section *s, int cells)
 {
-    const char *text = s->text + s->best.offset;
+    const char *text = s->snippet + s->best_sentence.offset;
     struct slice rest = slice_of(text), found;
 
     if (query_find(&h->status.results.query, &rest, &found) == 0 || rest.p - text <= cells)
@@ -205,7 +205,7 @@ static void draw_metadata(const struct hits *h, int y, const struct search_hit *
 
         for (size_t i = 0; i < hit->current_count; i++)
             n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see " : ", ",
-                          hit->current[i]);
+                          hit->current_rfcs[i]);
         x += draw_text(y, x, end - x, STYLE_BAD, text) + 2;
     }
     if (hit->standing == RFC_STANDING_UPDATED)

@@ -67,7 +67,8 @@ static void show_document(struct app *a, struct document *d, const struct reader
 
     const struct hit_section *s = &hit->sections[a->hits.section];
 
-    reader_show_hit(&a->reader, &a->hits.status.results.query, s->text + s->best.offset);
+    reader_show_hit(&a->reader, &a->hits.status.results.query,
+                    s->snippet + s->best_sentence.offset);
 }
 
 /* ---- documents that are not in the library --------------------------------------------------- */

@@ -193,9 +193,9 @@ TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the
                                                  .may_index = true});
     const struct search_results found = search_in(c, "carp");
     assert_int_equal(found.count, 2);
-    assert_non_null(strstr(found.hits[0].sections[0].text, "pike"));
+    assert_non_null(strstr(found.hits[0].sections[0].snippet, "pike"));
     assert_true(found.hits[1].rfc == 2 && found.hits[1].is_obsolete);
-    assert_non_null(strstr(found.hits[1].sections[0].text, "Carp"));
+    assert_non_null(strstr(found.hits[1].sections[0].snippet, "Carp"));
     free(found.hits);
     assert_int_equal(lookup_cards(c, NULL, add_number, &rfcs), DI_OK);
     assert_numbers(&rfcs, "1-3");

@@ -50,9 +50,9 @@ static bool warns(const char *state, const char *library)
 
     log_set_sink(note_warning, &has_warned);
     assert_int_equal(indexer_new(state, library, &indexer), DI_OK);
-    indexer_hurry(indexer);
+    indexer_run_now(indexer);
     indexer_start(indexer);
-    WAIT_UNTIL(!indexer_is_behind(indexer));
+    WAIT_UNTIL(!indexer_has_pending_work(indexer));
     indexer_free(indexer);
     log_set_sink(NULL, NULL);
     return has_warned;
@@ -74,7 +74,8 @@ static sem_t findings_may_end;
 __typeof__(fulltext_store_findings) __wrap_fulltext_store_findings;
 
 /* The first round lasts until the test ends it. */
-enum di_err __wrap_fulltext_store_findings(struct fulltext *f, const struct fulltext_work *work)
+enum di_err __wrap_fulltext_store_findings(struct fulltext *f,
+                                           const struct fulltext_callbacks *work)
 {
     (void)f;
     (void)work;
@@ -91,11 +92,11 @@ TEST_WITH(the_findings_are_made_again_after_an_update_of_the_index, shelf_setup,
 
     assert_int_equal(sem_init(&findings_may_end, 0, 0), 0);
     assert_int_equal(indexer_new(shelf->state, shelf->library, &indexer), DI_OK);
-    indexer_hurry(indexer);
+    indexer_run_now(indexer);
     indexer_start(indexer);
-    WAIT_UNTIL(findings_rounds == 1 && !indexer_is_behind(indexer));
-    indexer_hurry(indexer);
-    WAIT_UNTIL(!indexer_is_behind(indexer));
+    WAIT_UNTIL(findings_rounds == 1 && !indexer_has_pending_work(indexer));
+    indexer_run_now(indexer);
+    WAIT_UNTIL(!indexer_has_pending_work(indexer));
     assert_int_equal(sem_post(&findings_may_end), 0);
     WAIT_UNTIL(findings_rounds > 1);
     indexer_free(indexer);

@@ -35,7 +35,7 @@ static struct kept look(const struct shelf *shelf, bool updates)
     assert_int_equal(cards_open(&place, CARDS_ALL | CARDS_FORCE_LISTING, &cards), DI_OK);
     assert_int_equal(fulltext_open(cards, &index), DI_OK);
     if (updates)
-        assert_int_equal(fulltext_store_findings(index, &(struct fulltext_work){0}), DI_OK);
+        assert_int_equal(fulltext_store_findings(index, &(struct fulltext_callbacks){0}), DI_OK);
     assert_int_equal(cards_read_text(cards, 1, &bytes), DI_OK);
     assert_int_equal(rfc_text_new(1, (struct slice){buf_bytes(&bytes), bytes.len}, &t), DI_OK);
     kept.is_whole = fulltext_load_findings(index, t, &notes);

@@ -42,7 +42,7 @@ static enum di_err try_search(const struct shelf *shelf, const char *words, char
     if (err == DI_OK)
         err = fulltext_open(s.cards, &s.fulltext);
     if (err == DI_OK)
-        err = fulltext_update(s.fulltext, &(struct fulltext_work){0});
+        err = fulltext_update(s.fulltext, &(struct fulltext_callbacks){0});
     if (err == DI_OK)
         err = search_find(&s, &request, &results);
     *out = '\0';
@@ -112,7 +112,7 @@ TEST_WITH(a_hit_has_the_section_and_the_line_with_most_of_the_words, shelf_setup
     assert_finds(*state, "grey doves", "1");
     assert_string_equal(first_hit.sections[0].number, "2");
     assert_string_equal(first_hit.sections[0].title, "Two");
-    assert_string_equal(first_hit.sections[0].text, "Some grey doves fly.");
+    assert_string_equal(first_hit.sections[0].snippet, "Some grey doves fly.");
 }
 
 /* Writes the numbers of the first hit's sections. */
@@ -133,7 +133,7 @@ TEST_WITH(a_hit_has_its_three_best_sections, shelf_setup, shelf_teardown)
         "   Grey doves are shy.\n\n4.  Four\n\n   Carp.\n\n5.  Five\n\n   Some doves are grey.\n");
     assert_finds(*state, "grey doves", "1");
     assert_sections("3 5 1");
-    assert_string_equal(first_hit.sections[1].text, "Some doves are grey.");
+    assert_string_equal(first_hit.sections[1].snippet, "Some doves are grey.");
     assert_finds(*state, "doves \"tame\"", "1");
     assert_sections("2");
 }
@@ -176,7 +176,7 @@ TEST_WITH(the_context_of_a_long_section_is_its_best_sentence, shelf_setup, shelf
     buf_fini(&body);
     assert_finds(*state, "where do grey doves nest", "1");
     assert_sections("1");
-    assert_memory_equal(first_hit.sections[0].text, "Grey doves nest, e.g. on roofs. Doves", 37);
+    assert_memory_equal(first_hit.sections[0].snippet, "Grey doves nest, e.g. on roofs. Doves", 37);
 }
 
 TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teardown)
@@ -186,9 +186,9 @@ TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teard
         BODY("A nest is in Section 2 of this memo.  A nest takes 4 eggs.  Eggs are hatched.", ""));
     assert_finds(*state, "how large is a nest", "1");
     const struct hit_section *s = first_hit.sections;
-    assert_memory_equal(s->text + s->best.offset, "A nest takes", 12);
+    assert_memory_equal(s->snippet + s->best_sentence.offset, "A nest takes", 12);
     assert_finds(*state, "what is a nest", "1");
-    assert_memory_equal(s->text + s->best.offset, "A nest is in", 12);
+    assert_memory_equal(s->snippet + s->best_sentence.offset, "A nest is in", 12);
 }
 
 TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)
@@ -315,7 +315,7 @@ TEST_WITH(a_section_of_that_name_goes_before_mentions, shelf_setup, shelf_teardo
     shelf_rfc(*state, 2, "Fish", "", BODY("No doves.", ""));
     assert_finds(*state, "doves", "1 2");
     assert_string_equal(first_hit.sections[0].number, "1");
-    assert_string_equal(first_hit.sections[0].text, "They coo.");
+    assert_string_equal(first_hit.sections[0].snippet, "They coo.");
 }
 
 TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown)
@@ -331,7 +331,7 @@ TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown
         shelf_write(*state, "rfc1.txt", texts[i]);
         assert_finds(*state, "coo", "1");
         assert_string_equal(first_hit.sections[0].number, "2");
-        assert_string_equal(first_hit.sections[0].text, "Doves coo.");
+        assert_string_equal(first_hit.sections[0].snippet, "Doves coo.");
     }
 }
 
@@ -517,7 +517,7 @@ TEST_WITH(work_in_the_background_keeps_what_it_did_before_it_gave_way, shelf_set
         shelf_rfc(shelf, rfc, "Many", "", BODY("Doves.", ""));
     assert_int_equal(cards_open(&shelf->place, CARDS_ALL, &s.cards), DI_OK);
     assert_int_equal(fulltext_open(s.cards, &s.fulltext), DI_OK);
-    const struct fulltext_work work = {.should_yield = after_two, .arg = &calls};
+    const struct fulltext_callbacks work = {.should_yield = after_two, .arg = &calls};
     assert_int_equal(fulltext_update(s.fulltext, &work), DI_IN_USE);
     assert_false(fulltext_is_complete(s.fulltext));
     fulltext_indexed_rfcs(s.fulltext, &held);
@@ -583,7 +583,7 @@ TEST(scores_and_hits_pass_to_and_from_earlier_peers)
     first_hit = results.hits[0];
     assert_sections("2");
     assert_string_equal(first_hit.sections[0].title, "Two");
-    assert_string_equal(first_hit.sections[0].text, "Coo.");
+    assert_string_equal(first_hit.sections[0].snippet, "Coo.");
 
     buf_init(&json, 1000);
     assert_true(scores_add(&ours, (struct score){.rfc = 7,

@@ -26,8 +26,8 @@ void indexer_on_change(struct indexer *x);
 /* Starts the threads. Call it after the first scan of the library. */
 void indexer_start(struct indexer *x);
 /* Starts pending work without the usual delay, because a search needs the index. Any thread. */
-void indexer_hurry(struct indexer *x);
+void indexer_run_now(struct indexer *x);
 /* Does the indexer have work left? Any thread. */
-bool indexer_is_behind(struct indexer *x);
+bool indexer_has_pending_work(struct indexer *x);
 
 #endif

@@ -26,8 +26,8 @@ struct search_command {
 static void append_snippet(struct buf *out, const struct hit_section *s)
 {
     char updates[HIT_UPDATES_SIZE];
-    if (s->text[0] != '\0')
-        buf_printf(out, MARGIN "%s\n", s->text);
+    if (s->snippet[0] != '\0')
+        buf_printf(out, MARGIN "%s\n", s->snippet);
     if (hit_updates_describe(s, true, updates))
         buf_printf(out, MARGIN RFC_NOTE_MARK "%s\n", updates);
     if (hit_updates_describe(s, false, updates))
@@ -52,7 +52,7 @@ static void append_hit(struct buf *out, const struct search_hit *hit)
     if (hit->is_obsolete) {
         buf_append_str(out, "OBSOLETE");
         for (size_t i = 0; i < hit->current_count; i++)
-            buf_printf(out, "%s%u", i == 0 ? ", see RFC " : ", ", hit->current[i]);
+            buf_printf(out, "%s%u", i == 0 ? ", see RFC " : ", ", hit->current_rfcs[i]);
         buf_append_str(out, "; ");
     }
     buf_append_str(out,

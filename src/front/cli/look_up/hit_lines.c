@@ -106,7 +106,7 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
 
     for (size_t i = 0; hit->is_obsolete && i < hit->current_count; i++)
         n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see RFC " : ", ",
-                      hit->current[i]);
+                      hit->current_rfcs[i]);
     /* This gap and the one before the first attribute add up to the margin. */
     buf_append_str(s->out, GAP);
     s->cells_left -= (int)strlen(GAP);
@@ -164,7 +164,8 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
     for (size_t i = 0; i < hit->section_count; i++) {
         const struct hit_section *section = &hit->sections[i];
         const bool is_truncated = layout.quote_extents[i] == QUOTE_NONE;
-        const struct slice best = {section->text + section->best.offset, section->best.len};
+        const struct slice best = {section->snippet + section->best_sentence.offset,
+                                   section->best_sentence.len};
         char sentence[HIT_TEXT_SIZE];
 
         if (i > 0 && is_truncated && !layout.has_further_sections)
@@ -178,7 +179,7 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
             text_sanitise(sentence, sizeof(sentence), best) > 0)
             append_snippet(s, sentence, HIT_TEXT_SIZE);
         else if (!is_truncated)
-            append_snippet(s, section->text, HIT_TEXT_SIZE);
+            append_snippet(s, section->snippet, HIT_TEXT_SIZE);
         else if (i == 0)
             append_snippet(s, best.p, layout.snippet_rows);
         append_update_notes(s, section);
