@@ -240,7 +240,7 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
     lookup_begin_gaps(c, gaps);
     enum di_err err =
         named.query.series == RFC_SERIES_NONE ? DI_OK : expand_series(c, &named.query);
-    if (err == DI_OK && query_asks_changes(&named.query, &old, &later))
+    if (err == DI_OK && query_asks_for_changes(&named.query, &old, &later))
         err = search_changes(c, &named, old, later, out);
     if (err == DI_OK && out->count == 0)
         err = search_all(c, &named, out);

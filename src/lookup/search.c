@@ -29,7 +29,7 @@ struct search_state {
 static void append_path(struct buf *out, const char *page, const struct search_query *q)
 {
     buf_printf(out, "/%s?q=", page);
-    for (const char *p = q->typed; *p != '\0'; p++)
+    for (const char *p = q->typed_text; *p != '\0'; p++)
         if (text_is_digit(*p) || (text_lower(*p) >= 'a' && text_lower(*p) <= 'z'))
             buf_append_char(out, *p);
         else
@@ -92,8 +92,8 @@ static void write_hits_request(const struct search_state *s, size_t library, str
 {
     struct number_set rfcs = {0};
     for (size_t k = 0; k < s->hit_count; k++)
-        if (s->ranking.best[k].library == library)
-            (void)number_set_add(&rfcs, s->ranking.best[k].rfc);
+        if (s->ranking.ranked[k].library_index == library)
+            (void)number_set_add(&rfcs, s->ranking.ranked[k].rfc);
     buf_clear(&p->request_path);
     if (rfcs.count > 0) {
         append_path(&p->request_path, "search.json", s->query);
@@ -113,7 +113,7 @@ static void copy_peer_hits(const struct search_state *s, size_t library, struct 
     if (!search_json_read_results(buf_slice(&p->response), &theirs))
         p->state = REMOTE_SILENT;
     for (size_t k = 0; k < s->hit_count; k++) {
-        if (s->ranking.best[k].library != library)
+        if (s->ranking.ranked[k].library_index != library)
             continue;
         for (size_t h = 0; h < theirs.count; h++)
             if (theirs.hits[h].rfc == hits[k].rfc) {
@@ -188,7 +188,7 @@ static void locate_sections(const struct search_state *s, size_t library, struct
     struct search_hit *own[SEARCH_LIMIT_MAX];
     size_t count = 0;
     for (size_t i = 0; i < r->count; i++)
-        if (s->ranking.best[i].library == library)
+        if (s->ranking.ranked[i].library_index == library)
             own[count++] = &r->hits[i];
     if (count == 0)
         return;
@@ -202,8 +202,8 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     const struct ranking *r = &s->ranking;
     bool needs_peers = false;
     for (out->count = 0; out->count < s->hit_count; out->count++) {
-        out->hits[out->count].rfc = r->best[out->count].rfc;
-        needs_peers |= r->best[out->count].library >= s->local_count;
+        out->hits[out->count].rfc = r->ranked[out->count].rfc;
+        needs_peers |= r->ranked[out->count].library_index >= s->local_count;
     }
     if (needs_peers)
         request_hits(s, s->sources->peers, out->hits);
@@ -214,7 +214,7 @@ static void make_hits(const struct search_state *s, struct search_results *out)
     for (size_t i = 0; i < s->local_count; i++)
         locate_sections(s, i, out);
     for (size_t i = 0; i < out->count; i++)
-        out->hits[i].extra_score = r->best[i].score - r->best[i].text_score;
+        out->hits[i].extra_score = r->ranked[i].score - r->ranked[i].text_score;
     hit_updates_apply(out, r);
 }
 
@@ -278,7 +278,7 @@ static void write_remark(const struct search_state *s, struct search_results *r)
     if (r->unsearched_rfc != 0 && r->has_searched)
         (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
     else if (r->is_corrected)
-        (void)snprintf(out, size, "searched for: %s", q->typed);
+        (void)snprintf(out, size, "searched for: %s", q->typed_text);
     else if (r->count == 0 && q->rfc_count == 1 &&
              lineage_is_obsolete(s->ranking.lineage, q->rfcs[0]))
         (void)snprintf(out, size, "only RFC %u was searched, and it is obsolete", q->rfcs[0]);
@@ -335,7 +335,7 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
      * query_parse must not do these rewrites: peers running older releases must derive the same
      * terms from the same query.
      */
-    (void)query_drop_ok(s.query);
+    (void)query_drop_word_ok(s.query);
     out->is_corrected = query_split_log_terms(s.query);
     out->is_corrected |= score_and_respell(&s) == RESPELL_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
@@ -344,7 +344,7 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
                                  .names_standard = query_names_standard(from, s.query)};
     enum di_err err = search_sources_status(from);
     if (err == DI_OK)
-        err = rank(s.library_scores, count, &s.ranking);
+        err = rank_rfcs(s.library_scores, count, &s.ranking);
     s.hit_count = count_hits_to_build(request->limit, s.ranking.count);
     if (err == DI_OK && (out->hits = calloc(s.hit_count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
@@ -360,7 +360,7 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
     for (size_t i = 0; i < count; i++)
         scores_fini(&s.library_scores[i]);
     free(s.library_scores);
-    free(s.ranking.best);
+    free(s.ranking.ranked);
     lineage_fini(&s.lineage);
     return err != DI_OK ? err : search_sources_status(from);
 }

@@ -14,14 +14,14 @@ static void try_words(struct slice bytes, struct search_query *q)
     if (query_parse(bytes, q) != DI_OK)
         return;
     for (size_t i = 0; i < q->form_count; i++)
-        if (*query_words(q, i) == '\0' || strpbrk(query_words(q, i), "\"*\n") != NULL)
+        if (*query_form_words(q, i) == '\0' || strpbrk(query_form_words(q, i), "\"*\n") != NULL)
             abort(); /* FTS5 would read it as syntax */
     struct search_query other = *q;
     (void)query_split_log_terms(&other);
-    (void)query_loosen(&other);
+    (void)query_split_multiword_terms(&other);
     if (other.series != RFC_SERIES_NONE)
         (void)query_expand_series(&other, (const uint32_t[]){7, 8}, 2);
-    while (query_find(q, &bytes, &found) != 0)
+    while (query_find_next_term(q, &bytes, &found) != 0)
         if (found.n == 0)
             abort();
 }
@@ -34,10 +34,10 @@ static void try_scores(struct slice bytes, const struct search_query *q)
     (void)search_json_read_holdings(bytes, &holdings);
     (void)search_json_read_scores(bytes, &scores);
     number_set_add_all(&scores.searched_rfcs, &holdings.rfcs);
-    if (rank(&scores, 1, &r) == DI_OK && r.count > 0 &&
-        !number_set_has(&scores.searched_rfcs, r.best->rfc))
+    if (rank_rfcs(&scores, 1, &r) == DI_OK && r.count > 0 &&
+        !number_set_has(&scores.searched_rfcs, r.ranked->rfc))
         abort();
-    free(r.best);
+    free(r.ranked);
     struct search_query respelt = *q;
     (void)rank_respell(&scores, 1, &respelt);
     scores_fini(&scores);

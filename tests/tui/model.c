@@ -192,7 +192,7 @@ static void child_find(void *library, const struct search_query *q, bool asks_pe
     (void)library;
     (void)asks_peers;
     answers.query = *q;
-    answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;
+    answers.has_hits = answers.has_briefs = strcmp(q->typed_text, "slow") != 0;
 }
 
 static bool child_found(void *library, struct tui_search_status *out)

@@ -173,7 +173,7 @@ static void format_search_note(const struct lookup_gaps *gaps, struct tui_search
 static bool make_last_word_prefix(struct search_query *q)
 {
     char typed[QUERY_BYTES_MAX + 2];
-    const int n = snprintf(typed, sizeof typed, "%s*", q->typed);
+    const int n = snprintf(typed, sizeof typed, "%s*", q->typed_text);
     return n > 1 && isalpha((unsigned char)typed[n - 2]) &&
            query_parse(slice_of(typed), q) == DI_OK;
 }

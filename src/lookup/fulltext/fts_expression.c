@@ -19,7 +19,7 @@ void match_append_any_form(struct buf *out, const struct search_query *q, const 
     const char *between = "";
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
-            buf_printf(out, "%s\"%s\"%s", between, query_words(q, i),
+            buf_printf(out, "%s\"%s\"%s", between, query_form_words(q, i),
                        q->forms[i].is_prefix ? "*" : "");
             between = " OR ";
         }
@@ -31,7 +31,7 @@ void match_append_any_form(struct buf *out, const struct search_query *q, const 
  */
 static void append_words(struct buf *out, const struct search_query *q, size_t form)
 {
-    for (struct slice rest = slice_of(query_words(q, form)); rest.p != NULL;) {
+    for (struct slice rest = slice_of(query_form_words(q, form)); rest.p != NULL;) {
         struct slice word = slice_split(rest, ' ', &rest);
         buf_printf(out, " \"%.*s\"%s", (int)word.n, word.p,
                    q->forms[form].is_prefix && rest.p == NULL ? "*" : "");

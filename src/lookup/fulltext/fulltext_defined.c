@@ -160,10 +160,10 @@ static void add_definitions(struct definition_query *a, const struct query_part 
         if (is_word && mark < RFC_SCORE_CLEAR && kind != RFC_KIND_RULE)
             d.offset = DEFINED_ANYWHERE;
         if (is_word && mark <= RFC_SCORE_HINT)
-            d.is_sure = false;
+            d.is_certain = false;
         cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
         scores_add_definition(a->scores, d);
-        a->scores->has_all_words |= d.is_sure;
+        a->scores->has_all_words |= d.is_certain;
         if (name->term_index < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
             a->scores->spellings[name->term_index] = (struct spelling){.text_count = 1};
     }
@@ -279,19 +279,19 @@ void definitions_find(struct fulltext *f, const struct search_query *q,
     struct definition_query a = {.index = f, .locations = places, .scores = out};
     if (q->quoted_terms != 0 || db_get_meta(&f->db, META_DEFINES) == 0)
         return;
-    for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.part_count < PARTS_MAX;) {
+    for (struct slice rest = slice_of(q->typed_text); rest.n > 0 && a.part_count < PARTS_MAX;) {
         struct query_part *p = &a.parts[a.part_count];
         uint32_t words = 0;
         *p = (struct query_part){.typed = slice_split(rest, ' ', &rest),
                                  .term_index = QUERY_TERMS_MAX};
         for (size_t i = 0; i < q->term_count; i++)
-            if (q->typed + q->terms[i].typed.offset == p->typed.p)
+            if (q->typed_text + q->terms[i].typed_span.offset == p->typed.p)
                 p->term_index = i;
         if (p->typed.n + 1 >= sizeof p->folded_words ||
             words_fold(p->typed, p->folded_words, &words) == 0)
             continue;
         /* A filler may be a name if it comes first or has a capital, as in "the From header". */
-        if (p->term_index < QUERY_TERMS_MAX || p->typed.p == q->typed ||
+        if (p->term_index < QUERY_TERMS_MAX || p->typed.p == q->typed_text ||
             !words_is_letter(*p->typed.p))
             a.part_count++;
     }

@@ -81,7 +81,7 @@ static unsigned find_terms_in(const struct search_query *q, struct slice text)
 {
     struct slice found;
     unsigned terms = 0;
-    for (unsigned more = 0; (more = query_find(q, &text, &found)) != 0;)
+    for (unsigned more = 0; (more = query_find_next_term(q, &text, &found)) != 0;)
         terms |= more;
     return terms;
 }
@@ -201,7 +201,7 @@ static bool is_boilerplate(const struct section_locator *l, const struct passage
 static bool opens_at_start(const struct score *score, const struct defined *defined)
 {
     return score->is_subject &&
-           (defined == NULL || (!defined->is_sure && defined->strength < RFC_SCORE_HEADING));
+           (defined == NULL || (!defined->is_certain && defined->strength < RFC_SCORE_HEADING));
 }
 
 static void fill_sections(struct section_locator *l, const struct score *score,
@@ -307,7 +307,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
      * Other texts may cite an RFC as "audio/ogg" although these words are never adjacent in its
      * text.
      */
-    const bool is_loosened = !match_is_expensive(q) && query_loosen(&loose);
+    const bool is_loosened = !match_is_expensive(q) && query_split_multiword_terms(&loose);
     for (size_t i = 0; i < count; i++)
         needs_passages[i] =
             is_loosened && scores[i].text_score == 0 && !is_bare_rfc_query(q, scores[i].rfc);
@@ -321,7 +321,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
         l.weights = needs_passages[i] ? equal : known->weights;
         scores[i].is_subject &= query_may_be_subject(q);
         const bool is_whole = is_bare_rfc_query(q, hits[i]->rfc);
-        fill_sections(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc),
+        fill_sections(&l, &scores[i], is_whole ? NULL : scores_find_definition(known, hits[i]->rfc),
                       hits[i]);
     }
     cards_batch_reads(f->cards, false);

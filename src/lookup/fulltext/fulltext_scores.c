@@ -379,7 +379,7 @@ static void select_best(struct scoring_pass *s, unsigned parts)
         (void)find_or_add_candidate(s, d->rfc);
     for (const struct defined *d = defined; d < end && db_can_continue(&s->index->db); d++) {
         const struct candidate *c = find_candidate(s, d->rfc);
-        if (d->is_sure && c != NULL)
+        if (d->is_certain && c != NULL)
             top_insert(&by_definition, c, c->total_score + (float)d->strength);
     }
     add_scores(s, &by_definition, &reported);

@@ -119,8 +119,8 @@ unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc)
     unsigned terms = 0;
     uint32_t number = 0;
     for (size_t i = 0; i < q->term_count && rfc >= RFC_BARE_MIN; i++)
-        if (text_is_digit(*query_words(q, i)) &&
-            text_parse_u32(slice_of(query_words(q, i)), rfc, &number) && number == rfc)
+        if (text_is_digit(*query_form_words(q, i)) &&
+            text_parse_u32(slice_of(query_form_words(q, i)), rfc, &number) && number == rfc)
             terms |= 1U << i;
     return terms;
 }
@@ -146,7 +146,7 @@ static double extend_phrase(const struct passage_scorer *ps, struct recent_match
     const int first = __builtin_ctz(terms);
     double phrase = sum_weights(ps->weights, terms);
     if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end_positions[first - 1] &&
-        c->word <= t->end_positions[first - 1] + ps->query->terms[first].gap)
+        c->word <= t->end_positions[first - 1] + ps->query->terms[first].skipped_word_count)
         phrase += t->phrase_weight[first - 1];
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
         t->end_positions[__builtin_ctz(rest)] = c->word + c->form->word_count;
@@ -222,7 +222,7 @@ static bool is_own_section_number(const struct passage_scorer *ps, const struct 
 {
     return c->column == TEXT_HEADINGS && !ps->asks_section && ps->number_terms == 0 &&
            p->section_key != 0 && c->word < end - p->word_counts[TEXT_TITLE] &&
-           text_is_digit(ps->query->pool[c->form->pool_offset]);
+           text_is_digit(ps->query->word_pool[c->form->pool_offset]);
 }
 
 /*
@@ -523,8 +523,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
         }
     if (count == 0 || ps.form_count == 0)
         return;
-    ps.asks_section = q->is_within_rfcs || strcasestr(q->typed, "section") != NULL ||
-                      strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
+    ps.asks_section = q->is_within_rfcs || strcasestr(q->typed_text, "section") != NULL ||
+                      strchr(q->typed_text, '#') != NULL || strstr(q->typed_text, "§") != NULL;
     buf_init(&match, MATCH_MAX);
     match_append_any_form(&match, q, forms);
     const char *expression = match_finish(f, &match);

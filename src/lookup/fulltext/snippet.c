@@ -165,7 +165,7 @@ static struct snippet_start next_start(const struct search_query *q, struct slic
         start.sentence_len--;
     for (;;) {
         const struct slice before = *sentence;
-        const unsigned terms = query_find(q, sentence, &found);
+        const unsigned terms = query_find_next_term(q, sentence, &found);
         if (terms == 0)
             return start;
         if (start.sentence_len == 0 && start.terms == 0 && found.p - start.pos > LEAD_BYTES) {

@@ -144,7 +144,7 @@ void spelling_check(struct fulltext *f, const struct search_query *q, size_t ter
 {
     const struct speller s = {f, scores->searched_rfcs.count};
     struct spelling *out = &scores->spellings[term];
-    const char *words = query_words(q, term);
+    const char *words = query_form_words(q, term);
     *out = (struct spelling){.text_count = use.text_count};
     if (q->terms[term].is_quoted || q->forms[term].is_prefix || strlen(words) + 1 >= SPELLING_SIZE)
         return;

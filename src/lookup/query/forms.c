@@ -18,14 +18,14 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
 {
     size_t size = strlen(words) + 1;
     unsigned length = 1;
-    if (q->form_count == QUERY_FORMS_MAX || size > sizeof q->pool - q->pool_bytes)
+    if (q->form_count == QUERY_FORMS_MAX || size > sizeof q->word_pool - q->pool_bytes)
         return;
     for (const char *p = words; *p != '\0'; p++)
         if (*p == ' ')
             length++;
     q->forms[q->form_count++] =
         (struct query_form){(uint16_t)q->pool_bytes, (uint16_t)terms, (uint8_t)length, is_prefix};
-    memcpy(q->pool + q->pool_bytes, words, size);
+    memcpy(q->word_pool + q->pool_bytes, words, size);
     q->pool_bytes += size;
 }
 
@@ -36,22 +36,22 @@ static void add_edited_form(struct search_query *q, unsigned terms, const char *
     char form[FORM_SIZE];
     (void)snprintf(form, sizeof form, "%.*s%s%s", (int)at, words, middle, words + at + cut);
     for (size_t i = 0; i < q->form_count; i++)
-        if (q->forms[i].terms == terms && strcmp(query_words(q, i), form) == 0)
+        if (q->forms[i].terms == terms && strcmp(query_form_words(q, i), form) == 0)
             return;
     query_add_form(q, form, terms, false);
 }
 
-static bool has_variants(const struct search_query *q, size_t term)
+static bool may_have_variants(const struct search_query *q, size_t term)
 {
     return !q->terms[term].is_quoted && !q->forms[term].is_prefix &&
-           strlen(query_words(q, term)) <= WORD_MAX;
+           strlen(query_form_words(q, term)) <= WORD_MAX;
 }
 
 /*
  * Adds the form without spaces: "email" for "e-mail", "TLS1.3" for "TLS 1.3". Digits are not
  * joined: "1.3" is not "13".
  */
-static void add_joined(struct search_query *q, unsigned terms, const char *words)
+static void add_joined_form(struct search_query *q, unsigned terms, const char *words)
 {
     char form[FORM_SIZE];
     size_t len = 0;
@@ -67,7 +67,7 @@ static void add_joined(struct search_query *q, unsigned terms, const char *words
  * Adds forms with the number set apart: "HTTP/3" for "http3", "TLS 1.3" for "TLSv1.3" and "tls13",
  * "UUID version 7" for "UUIDv7".
  */
-static void add_numbered(struct search_query *q, unsigned terms, const char *words)
+static void add_split_number_forms(struct search_query *q, unsigned terms, const char *words)
 {
     for (size_t i = 1; words[i] != '\0'; i++) {
         if (text_is_digit(words[i - 1]) && words_is_letter(words[i]))
@@ -88,9 +88,9 @@ static void add_numbered(struct search_query *q, unsigned terms, const char *wor
  * Adds the forms "172.16/12" and "172.16.0.0" for "172.16.0.0/12". Skips an address that begins
  * with 0, which would match too many texts.
  */
-static void add_address(struct search_query *q, size_t term)
+static void add_address_forms(struct search_query *q, size_t term)
 {
-    const char *words = query_words(q, term), *last = strrchr(words, ' ');
+    const char *words = query_form_words(q, term), *last = strrchr(words, ' ');
     if (q->forms[term].word_count != 5 || *words == '0' ||
         words[strspn(words, "0123456789 ")] != '\0')
         return;
@@ -134,7 +134,7 @@ static const char *const spellings[][2] = {
     {"isa", "iza"}, {"ise", "ize"},   {"isi", "izi"},    {"yse", "yze"},  {"our", "or"},
     {"tre", "ter"}, {"ence", "ense"}, {"lling", "ling"}, {"lled", "led"}, {"ogue", "og"}};
 
-static bool respell(const char *word, enum english from, char out[QUERY_BYTES_MAX + 1])
+static bool convert_spelling(const char *word, enum english from, char out[QUERY_BYTES_MAX + 1])
 {
     if (strlen(word) <= PART_MIN || strlen(word) > WORD_MAX || !is_one_word(word))
         return false;
@@ -152,32 +152,32 @@ static bool respell(const char *word, enum english from, char out[QUERY_BYTES_MA
 
 bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1])
 {
-    return respell(word, BRITISH, out);
+    return convert_spelling(word, BRITISH, out);
 }
 
 static void add_likely_variants(struct search_query *q, size_t term)
 {
-    const char *words = query_words(q, term);
+    const char *words = query_form_words(q, term);
     char other[QUERY_BYTES_MAX + 1];
-    add_joined(q, 1U << term, words);
+    add_joined_form(q, 1U << term, words);
     if (words_is_letter(*words))
-        add_numbered(q, 1U << term, words);
+        add_split_number_forms(q, 1U << term, words);
     else
-        add_address(q, term);
+        add_address_forms(q, term);
     add_plural_or_singular(q, 1U << term, words);
-    if (respell(words, BRITISH, other) || respell(words, AMERICAN, other))
+    if (convert_spelling(words, BRITISH, other) || convert_spelling(words, AMERICAN, other))
         add_edited_form(q, 1U << term, other, 0, 0, "");
-    if (q->terms[term].gap == 0 && term != 0 && has_variants(q, term - 1)) {
-        (void)snprintf(other, sizeof other, "%.*s %.*s", WORD_MAX, query_words(q, term - 1),
+    if (q->terms[term].skipped_word_count == 0 && term != 0 && may_have_variants(q, term - 1)) {
+        (void)snprintf(other, sizeof other, "%.*s %.*s", WORD_MAX, query_form_words(q, term - 1),
                        WORD_MAX, words);
-        add_joined(q, 3U << (term - 1), other);
+        add_joined_form(q, 3U << (term - 1), other);
     }
 }
 
 /* Adds each way to split a word in two, so that "jsonpatch" finds "JSON Patch". */
-static void add_splits(struct search_query *q, size_t term)
+static void add_split_forms(struct search_query *q, size_t term)
 {
-    const char *words = query_words(q, term);
+    const char *words = query_form_words(q, term);
     for (size_t i = PART_MIN; is_one_word(words) && i + PART_MIN <= strlen(words); i++)
         add_edited_form(q, 1U << term, words, i, 0, " ");
 }
@@ -185,24 +185,24 @@ static void add_splits(struct search_query *q, size_t term)
 void query_add_variants(struct search_query *q)
 {
     for (size_t i = 0; i < q->term_count; i++)
-        if (has_variants(q, i))
+        if (may_have_variants(q, i))
             add_likely_variants(q, i);
     /* A word has many splits, so they come last and get the room that is left. */
     for (size_t i = 0; i < q->term_count; i++)
-        if (has_variants(q, i))
-            add_splits(q, i);
+        if (may_have_variants(q, i))
+            add_split_forms(q, i);
 }
 
 void query_stem(struct search_query *q)
 {
     static const char *const endings[] = {"ing", "ed", "es", "e", "s", ""};
     for (size_t i = 0; i < q->term_count; i++) {
-        char *words = q->pool + q->forms[i].pool_offset;
+        char *words = q->word_pool + q->forms[i].pool_offset;
         size_t k = 0;
         while (!ends_with(words, endings[k]))
             k++;
         const size_t len = strlen(words) - strlen(endings[k]);
-        if (has_variants(q, i) && is_one_word(words) && len >= STEM_MIN) {
+        if (may_have_variants(q, i) && is_one_word(words) && len >= STEM_MIN) {
             words[len] = '\0';
             q->forms[i].is_prefix = true;
         }

@@ -25,7 +25,7 @@ static const char after_how[] = "|big|large|long|many|much|often|small|";
 static const char amounts[] =
     "|default|largest|length|limit|longest|max|maximum|minimum|size|smallest|";
 
-static bool is_listed(const char *list, const char *words)
+static bool is_in_word_list(const char *list, const char *words)
 {
     char wanted[QUERY_BYTES_MAX + 3];
     (void)snprintf(wanted, sizeof wanted, "|%s|", words);
@@ -78,7 +78,8 @@ static bool is_capitals(struct slice text, bool is_first)
 
 static bool is_filler(const char *words, struct slice text, bool is_first)
 {
-    return is_listed(fillers, words) && (!is_capitals(text, is_first) || strcmp(words, "rfc") == 0);
+    return is_in_word_list(fillers, words) &&
+           (!is_capitals(text, is_first) || strcmp(words, "rfc") == 0);
 }
 
 static bool is_prefix(struct slice text, const char *words)
@@ -88,10 +89,10 @@ static bool is_prefix(struct slice text, const char *words)
     return text.p[text.n - 1] == '*' && strlen(space == NULL ? words : space + 1) >= PREFIX_MIN;
 }
 
-/* Is it a word that asks for an amount only in a question? */
+/* Does the word ask for an amount, provided that the query is a question? */
 static bool asks_amount_in_question(const char *words, bool follows_how)
 {
-    return is_listed(follows_how ? "|short|" : "|highest|lowest|shortest|", words);
+    return is_in_word_list(follows_how ? "|short|" : "|highest|lowest|shortest|", words);
 }
 
 static void parse_terms(struct search_query *q, const struct query_piece *pieces, size_t count,
@@ -103,17 +104,17 @@ static void parse_terms(struct search_query *q, const struct query_piece *pieces
         uint32_t length = 0;
         struct slice text = p->is_quoted ? p->text : without_possessive(p->text);
         size_t len = words_fold(text, words, &length);
-        if (len == 0 || p->is_name)
+        if (len == 0 || p->is_reference)
             continue;
         words[len - 1] = '\0';
         bool has_star = is_prefix(text, words);
         const bool is_first = p == pieces;
         const bool follows_how = !is_first && user_text_equals(p[-1].text, "how");
-        const bool is_how_much = follows_how && is_listed(after_how, words);
-        if (is_how_much || is_listed(amounts, words))
+        const bool is_how_much = follows_how && is_in_word_list(after_how, words);
+        if (is_how_much || is_in_word_list(amounts, words))
             q->asks_amount = true;
         if (is_first && count >= QUESTION_WORDS_MIN && !p->is_quoted)
-            q->is_question = is_listed(question_words, words) && !is_capitals(text, true);
+            q->is_question = is_in_word_list(question_words, words) && !is_capitals(text, true);
         else if (q->is_question && asks_amount_in_question(words, follows_how))
             q->asks_amount = true;
 
@@ -136,7 +137,7 @@ static void parse_terms(struct search_query *q, const struct query_piece *pieces
         query_add_form(q, words, 1U << q->term_count, has_star);
         if (p->is_quoted)
             q->quoted_terms |= 1U << q->term_count;
-        const struct query_span typed = {(uint16_t)(text.p - q->typed), (uint16_t)text.n};
+        const struct query_span typed = {(uint16_t)(text.p - q->typed_text), (uint16_t)text.n};
         q->terms[q->term_count++] = (struct query_term){typed, (uint8_t)gap, p->is_quoted};
         gap = 0;
     }
@@ -150,13 +151,13 @@ enum di_err query_parse(struct slice typed, struct search_query *out)
     memset(out, 0, sizeof *out);
     if (typed.n > QUERY_BYTES_MAX || text_sanitise(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
         return DI_LIMIT;
-    memcpy(out->typed, clean, strlen(clean));
-    for (struct slice rest = slice_of(out->typed); rest.n > 0 && count < PIECES_MAX;) {
+    memcpy(out->typed_text, clean, strlen(clean));
+    for (struct slice rest = slice_of(out->typed_text); rest.n > 0 && count < PIECES_MAX;) {
         pieces[count] = next_piece(&rest);
         if (pieces[count].text.n > 0)
             count++;
     }
-    query_read_names(out, pieces, count);
+    query_parse_references(out, pieces, count);
     parse_terms(out, pieces, count, false);
     if (out->term_count == 0 && out->rfc_count == 0)
         parse_terms(out, pieces, count, true);
@@ -172,7 +173,7 @@ bool query_is_empty(const struct search_query *q)
 bool query_may_be_subject(const struct search_query *q)
 {
     return q->term_count > 0 && !q->is_question && q->quoted_terms == 0 && !q->is_within_rfcs &&
-           !text_is_digit(*query_words(q, 0)) && strchr(q->typed, '_') == NULL;
+           !text_is_digit(*query_form_words(q, 0)) && strchr(q->typed_text, '_') == NULL;
 }
 
 bool query_is_location(const struct search_query *q)
@@ -186,19 +187,19 @@ bool query_is_location(const struct search_query *q)
  * Replaces each span by its text, unless that is NULL, and parses the query again. The spans are in
  * ascending order.
  */
-static bool rewrite(struct search_query *q, const struct query_span *spans,
-                    const char *const *texts, size_t count)
+static bool replace_spans(struct search_query *q, const struct query_span *spans,
+                          const char *const *texts, size_t count)
 {
     char typed[QUERY_BYTES_MAX + 1];
     size_t len = 0, from = 0;
     for (size_t i = 0; i < count && len < sizeof typed; i++)
         if (texts[i] != NULL) {
             len += (size_t)snprintf(typed + len, sizeof typed - len, "%.*s%s",
-                                    (int)(spans[i].offset - from), q->typed + from, texts[i]);
+                                    (int)(spans[i].offset - from), q->typed_text + from, texts[i]);
             from = spans[i].offset + spans[i].len;
         }
     if (len < sizeof typed)
-        len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed + from);
+        len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed_text + from);
     return len < sizeof typed && query_parse((struct slice){typed, len}, q) == DI_OK;
 }
 
@@ -210,40 +211,41 @@ bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t co
         return false;
     for (size_t i = 0; i < count; i++)
         len += (size_t)snprintf(names + len, sizeof names - len, " rfc%u", rfcs[i]);
-    return rewrite(q, &q->series_typed, (const char *[]){names + 1}, 1);
+    return replace_spans(q, &q->series_span, (const char *[]){names + 1}, 1);
 }
 
-bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX])
+bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_TERMS_MAX])
 {
     struct query_span spans[QUERY_TERMS_MAX];
     for (size_t i = 0; i < q->term_count; i++)
-        spans[i] = q->terms[i].typed;
-    return rewrite(q, spans, texts, q->term_count);
+        spans[i] = q->terms[i].typed_span;
+    return replace_spans(q, spans, texts, q->term_count);
 }
 
-bool query_drop_ok(struct search_query *q)
+bool query_drop_word_ok(struct search_query *q)
 {
     for (size_t i = 0; i < q->term_count && q->is_question && q->term_count > 1; i++) {
-        struct query_span word = q->terms[i].typed;
-        const char *ok = q->typed + word.offset;
-        if (word.offset < 3 || ok[-1] != ' ' || !is_listed("|ok|okay|", query_words(q, i)))
+        struct query_span word = q->terms[i].typed_span;
+        const char *ok = q->typed_text + word.offset;
+        if (word.offset < 3 || ok[-1] != ' ' ||
+            !is_in_word_list("|ok|okay|", query_form_words(q, i)))
             continue;
         word = (struct query_span){(uint16_t)(word.offset - 1), (uint16_t)(word.len + 1)};
         /* In "200 ok" and "an OK" the word names a reply, so it stays. */
         if (!text_is_digit(ok[-2]) && (ok[1] == 'k' || strncmp(ok - 3, "it ", 3) == 0))
-            return rewrite(q, &word, (const char *[]){""}, 1);
+            return replace_spans(q, &word, (const char *[]){""}, 1);
     }
     return false;
 }
 
-bool query_loosen(struct search_query *q)
+bool query_split_multiword_terms(struct search_query *q)
 {
     const char *texts[QUERY_TERMS_MAX] = {0};
     bool has_joined = false;
     for (size_t i = 0; i < q->term_count; i++)
         if (q->forms[i].word_count > 1 && !q->terms[i].is_quoted) {
-            texts[i] = query_words(q, i);
+            texts[i] = query_form_words(q, i);
             has_joined = true;
         }
-    return has_joined && query_replace(q, texts);
+    return has_joined && query_replace_terms(q, texts);
 }

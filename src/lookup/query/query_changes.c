@@ -16,13 +16,13 @@ static const char allowed_words[] =
     "|list|made|main|major|of|over|relative|replacement|rfc|rfcs|s|show|since|successor|summary|the"
     "|there|to|was|were|what|whats|which|with|";
 
-bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *later)
+bool query_asks_for_changes(const struct search_query *q, uint32_t *old, uint32_t *later)
 {
     char words[QUERY_BYTES_MAX + 1], word[QUERY_BYTES_MAX + 3];
     uint32_t rfcs[3] = {0}, length = 0;
     size_t count = 0;
     bool has_change = false;
-    struct slice rest = {words, words_fold(slice_of(q->typed), words, &length)};
+    struct slice rest = {words, words_fold(slice_of(q->typed_text), words, &length)};
     while (rest.n > 0 && count < 3) {
         struct slice text = slice_split(rest, ' ', &rest), digits = text;
         uint32_t rfc = 0;

@@ -39,7 +39,7 @@ static unsigned match_terms(const struct search_query *q, const char *folded, si
     unsigned terms = 0;
     for (size_t i = 0; i < q->form_count; i++) {
         const struct query_form *form = &q->forms[i];
-        const char *words = query_words(q, i);
+        const char *words = query_form_words(q, i);
         struct slice rest = from;
         if (may_begin(words, folded, len) && match_words(words, form->is_prefix, &rest)) {
             terms |= form->terms;
@@ -50,7 +50,7 @@ static unsigned match_terms(const struct search_query *q, const char *folded, si
     return terms;
 }
 
-unsigned query_find(const struct search_query *q, struct slice *rest, struct slice *found)
+unsigned query_find_next_term(const struct search_query *q, struct slice *rest, struct slice *found)
 {
     while (rest->n > 0) {
         struct slice near = {rest->p, DI_MIN(rest->n, (size_t)QUERY_BYTES_MAX)};

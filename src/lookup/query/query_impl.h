@@ -8,10 +8,10 @@
 struct query_piece {
     struct slice text;
     bool is_quoted;
-    bool is_name; /* the piece names an RFC or a section, so it is not a search term */
+    bool is_reference; /* the piece names an RFC or a section, so it is not a search term */
 };
 
-/* Finds the RFCs, the section and the series that the pieces name (query_names.c). */
-void query_read_names(struct search_query *q, struct query_piece *pieces, size_t count);
+/* Finds the RFCs, the section and the series that the pieces name (query_references.c). */
+void query_parse_references(struct search_query *q, struct query_piece *pieces, size_t count);
 
 #endif

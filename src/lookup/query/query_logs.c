@@ -37,10 +37,11 @@ static bool is_joining_char(const char *term, size_t at)
 
 bool query_split_log_terms(struct search_query *q)
 {
-    char typed[sizeof q->typed];
-    memcpy(typed, q->typed, sizeof typed);
+    char typed[sizeof q->typed_text];
+    memcpy(typed, q->typed_text, sizeof typed);
     for (size_t i = 0; i < q->term_count && q->rfc_count == 0 && q->quoted_terms == 0; i++) {
-        char *term = typed + q->terms[i].typed.offset, *end = term + q->terms[i].typed.len;
+        char *term = typed + q->terms[i].typed_span.offset,
+             *end = term + q->terms[i].typed_span.len;
         char *word = term + strspn(term, "(["), *parameters = strchr(word, ';');
         const size_t at = strcspn(word, "/=:-#(");
         if (word + at + 1 >= end)
@@ -54,5 +55,6 @@ bool query_split_log_terms(struct search_query *q)
             break;
         }
     }
-    return strcmp(typed, q->typed) != 0 && query_parse(slice_trim(slice_of(typed)), q) == DI_OK;
+    return strcmp(typed, q->typed_text) != 0 &&
+           query_parse(slice_trim(slice_of(typed)), q) == DI_OK;
 }

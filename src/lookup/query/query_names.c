@@ -62,9 +62,9 @@ static void add_location(struct search_query *q, const struct rfc_location *loca
  * Parses a query that is a list of RFCs, such as "9110, 9111" or "9110-9112". Small numbers, as in
  * "401 403", do not count.
  */
-static bool read_list(struct search_query *q)
+static bool parse_rfc_list(struct search_query *q)
 {
-    struct slice rest = slice_of(q->typed), word;
+    struct slice rest = slice_of(q->typed_text), word;
     struct rfc_range range;
     enum rfc_set_part part = RFC_SET_END;
     if (has_byte(rest, '"') || has_byte(rest, '#'))
@@ -108,10 +108,10 @@ static size_t parse_section_name(const struct query_piece *p, size_t left, bool 
     return 0;
 }
 
-static void mark_names(struct query_piece *first, size_t count)
+static void mark_references(struct query_piece *first, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        first[i].is_name = true;
+        first[i].is_reference = true;
 }
 
 /* A bare number is an RFC if it comes first and a section follows: "9110 section 8.3". */
@@ -125,15 +125,16 @@ static void read_number_and_section(struct search_query *q, struct query_piece *
     used = parse_section_name(p + 1, count - 1, false, q->anchor);
     if (used > 0) {
         add_rfc(q, rfc);
-        mark_names(p, 1 + used);
+        mark_references(p, 1 + used);
     }
 }
 
 static void read_section_of_rfc(struct search_query *q, struct query_piece *pieces, size_t count)
 {
     for (size_t i = 0; i < count && q->anchor[0] == '\0'; i++) {
-        const bool is_bare = i > 0 && i + 1 == count && pieces[i - 1].is_name; /* "rfc 9110 8.3" */
-        mark_names(pieces + i, parse_section_name(pieces + i, count - i, is_bare, q->anchor));
+        const bool is_bare =
+            i > 0 && i + 1 == count && pieces[i - 1].is_reference; /* "rfc 9110 8.3" */
+        mark_references(pieces + i, parse_section_name(pieces + i, count - i, is_bare, q->anchor));
     }
 }
 
@@ -151,13 +152,13 @@ static void read_series(struct search_query *q, const struct query_piece *p, siz
             q->series = location.series;
             q->series_number = location.series_number;
         }
-        q->series_typed = (struct query_span){(uint16_t)(text.p - q->typed), (uint16_t)text.n};
+        q->series_span = (struct query_span){(uint16_t)(text.p - q->typed_text), (uint16_t)text.n};
     }
 }
 
-void query_read_names(struct search_query *q, struct query_piece *pieces, size_t count)
+void query_parse_references(struct search_query *q, struct query_piece *pieces, size_t count)
 {
-    const struct slice all = slice_of(q->typed);
+    const struct slice all = slice_of(q->typed_text);
     struct rfc_location location;
     if (count == 0)
         return;
@@ -166,15 +167,15 @@ void query_read_names(struct search_query *q, struct query_piece *pieces, size_t
         strchr(location.anchor, ' ') == NULL) {
         add_location(q, &location);
         q->is_within_rfcs = location.anchor[0] != '\0';
-        mark_names(pieces,
-                   q->is_within_rfcs ? count : 0); /* "3478" stays a term: it is a port, too */
+        mark_references(pieces,
+                        q->is_within_rfcs ? count : 0); /* "3478" stays a term: it is a port, too */
         return;
     }
-    if (read_list(q))
-        mark_names(pieces, count);
+    if (parse_rfc_list(q))
+        mark_references(pieces, count);
     for (size_t i = 0; i < count; i++)
-        if (!pieces[i].is_quoted && !pieces[i].is_name) {
-            mark_names(pieces + i, parse_rfc_name(q, pieces + i, count - i));
+        if (!pieces[i].is_quoted && !pieces[i].is_reference) {
+            mark_references(pieces + i, parse_rfc_name(q, pieces + i, count - i));
             read_series(q, pieces + i, count - i);
         }
     if (q->rfc_count == 0)

@@ -28,7 +28,7 @@
 #define NAME_TEXTS_HALF 5
 
 /*
- * A definition with is_sure set, in a current RFC, gets this base score and so ranks first. The
+ * A definition with is_certain set, in a current RFC, gets this base score and so ranks first. The
  * weights order several such definitions.
  */
 #define DEFINED_SCORE 200.0
@@ -57,7 +57,7 @@ bool scores_add(struct scores *s, struct score score)
     return true;
 }
 
-const struct defined *scores_definition(const struct scores *s, uint32_t rfc)
+const struct defined *scores_find_definition(const struct scores *s, uint32_t rfc)
 {
     for (size_t i = 0; i < s->definition_count; i++)
         if (s->defined[i].rfc == rfc)
@@ -67,14 +67,14 @@ const struct defined *scores_definition(const struct scores *s, uint32_t rfc)
 
 static bool is_better_definition(const struct defined *d, const struct defined *old)
 {
-    if (d->is_sure != old->is_sure)
-        return d->is_sure;
+    if (d->is_certain != old->is_certain)
+        return d->is_certain;
     return d->strength > old->strength;
 }
 
 void scores_add_definition(struct scores *s, struct defined d)
 {
-    const struct defined *old = scores_definition(s, d.rfc);
+    const struct defined *old = scores_find_definition(s, d.rfc);
     if (old == NULL && s->definition_count < DEFINED_MAX)
         s->defined[s->definition_count++] = d;
     else if (old != NULL && is_better_definition(&d, old))
@@ -84,7 +84,7 @@ void scores_add_definition(struct scores *s, struct defined d)
 /* ---- spelling -------------------------------------------------------------------------------- */
 
 /* Returns the proposed spelling that occurs in the most texts; NULL if the term stays as typed. */
-static const char *agreed_spelling(const struct scores *libraries, size_t count, size_t term)
+static const char *choose_spelling(const struct scores *libraries, size_t count, size_t term)
 {
     const struct spelling *best = NULL;
     for (size_t i = 0; i < count; i++) {
@@ -103,11 +103,12 @@ enum respell_result rank_respell(const struct scores *libraries, size_t count,
     const char *texts[QUERY_TERMS_MAX] = {0};
     enum respell_result respelt = RESPELL_NONE;
     for (size_t i = 0; i < q->term_count; i++) {
-        texts[i] = q->terms[i].is_quoted ? NULL : agreed_spelling(libraries, count, i);
+        texts[i] = q->terms[i].is_quoted ? NULL : choose_spelling(libraries, count, i);
         if (texts[i] != NULL && respelt != RESPELL_LETTERS)
-            respelt = strcmp(texts[i], query_words(q, i)) == 0 ? RESPELL_SPACING : RESPELL_LETTERS;
+            respelt =
+                strcmp(texts[i], query_form_words(q, i)) == 0 ? RESPELL_SPACING : RESPELL_LETTERS;
     }
-    return respelt != RESPELL_NONE && query_replace(q, texts) ? respelt : RESPELL_NONE;
+    return respelt != RESPELL_NONE && query_replace_terms(q, texts) ? respelt : RESPELL_NONE;
 }
 
 /* ---- adding up ------------------------------------------------------------------------------- */
@@ -147,9 +148,9 @@ struct score_parts {
     struct defined defined; /* all zero: the RFC has no definition */
 };
 
-struct tally {
+struct score_totals {
     const struct scores *libraries;
-    size_t count;
+    size_t library_count;
     struct number_set rfcs;
     struct score_parts *sums; /* in the order of rfcs */
     double weights[QUERY_TERMS_MAX];
@@ -168,12 +169,12 @@ static size_t first_holder(const struct scores *libraries, size_t before, uint32
 }
 
 /* Counts the texts of a library that no earlier one holds. */
-static size_t count_new(const struct scores *libraries, size_t i)
+static size_t count_new_texts(const struct scores *libraries, size_t i)
 {
     size_t count = 0, holder = i;
     for (size_t k = 0; k < libraries[i].searched_rfcs.count; k++) {
         const uint32_t rfc = libraries[i].searched_rfcs.numbers[k];
-        /* Trying the previous text's holder first avoids most searches through a thousand peers. */
+        /* Try the previous text's holder first, to avoid searching up to a thousand peers. */
         if (holder == i || !number_set_has(&libraries[holder].searched_rfcs, rfc))
             holder = first_holder(libraries, i, rfc);
         if (holder == i)
@@ -182,9 +183,9 @@ static size_t count_new(const struct scores *libraries, size_t i)
     return count;
 }
 
-/* Adds that share of the citations to the RFC and to all that have replaced it. */
-static void add_citations(struct tally *t, const struct lineage *lineage, const struct score *s,
-                          double share)
+/* Adds this share of the citations to the RFC and to all its successors. */
+static void add_citations(struct score_totals *t, const struct lineage *lineage,
+                          const struct score *s, double share)
 {
     struct number_set successors = {0};
     struct citation_counts part = {.with_all_terms =
@@ -203,14 +204,14 @@ static void add_citations(struct tally *t, const struct lineage *lineage, const 
  * A text that several libraries hold must count only once, so a library's citations are scaled by
  * the share of its texts that are new. The term weights are the mean over those texts.
  */
-static void add_up(struct tally *t, const struct ranking *r)
+static void sum_library_scores(struct score_totals *t, const struct ranking *r)
 {
     double sum_of_weights = 0;
-    for (size_t i = 0; i < t->count; i++) {
+    for (size_t i = 0; i < t->library_count; i++) {
         const struct scores *l = &t->libraries[i];
         if (l->searched_rfcs.count == 0)
             continue;
-        double texts = (double)count_new(t->libraries, i),
+        double texts = (double)count_new_texts(t->libraries, i),
                share = texts / (double)l->searched_rfcs.count;
         for (size_t k = 0; k < r->query->term_count; k++) {
             t->weights[k] += texts * l->weights[k] + FALLBACK_WEIGHT;
@@ -220,8 +221,8 @@ static void add_up(struct tally *t, const struct ranking *r)
             struct score_parts *sum = &t->sums[number_set_lower_bound(&t->rfcs, s->rfc)];
             if (first_holder(t->libraries, i, s->rfc) == i)
                 sum->text_score = s->text_score / 1000.0;
-            if (sum->defined.rfc == 0 && scores_definition(l, s->rfc) != NULL)
-                sum->defined = *scores_definition(l, s->rfc);
+            if (sum->defined.rfc == 0 && scores_find_definition(l, s->rfc) != NULL)
+                sum->defined = *scores_find_definition(l, s->rfc);
             sum->cited_count += share * s->cited_count;
             add_citations(t, r->lineage, s, share);
         }
@@ -240,7 +241,7 @@ static int compare_scores(const void *a, const void *b)
     return 0;
 }
 
-static bool matches(const struct search_query *q, uint32_t rfc, const struct score_parts *sum)
+static bool is_match(const struct search_query *q, uint32_t rfc, const struct score_parts *sum)
 {
     if (query_names_rfc(q, rfc))
         return sum->text_score > 0 || query_is_location(q) || q->anchor[0] != '\0';
@@ -248,7 +249,7 @@ static bool matches(const struct search_query *q, uint32_t rfc, const struct sco
      * RFC 791 does not contain "IPv4", but other texts cite it with that word. A quoted term must
      * be in the text itself.
      */
-    return !q->is_within_rfcs && (sum->text_score > 0 || sum->defined.is_sure ||
+    return !q->is_within_rfcs && (sum->text_score > 0 || sum->defined.is_certain ||
                                   (sum->citations.with_all_terms > 0 && q->quoted_terms == 0));
 }
 
@@ -265,7 +266,7 @@ static double citation_bonus(const struct search_query *q, const struct score_pa
     return fmax(bonus, (NAME_TEXT_SCORE - sum->text_score) * by_all / (by_all + NAME_TEXTS_HALF));
 }
 
-static double total_score(const struct tally *t, const struct ranking *r, size_t i)
+static double total_score(const struct score_totals *t, const struct ranking *r, size_t i)
 {
     const struct score_parts *sum = &t->sums[i];
     if (query_is_location(r->query) && query_names_rfc(r->query, t->rfcs.numbers[i]))
@@ -275,60 +276,61 @@ static double total_score(const struct tally *t, const struct ranking *r, size_t
     const double score =
         sum->text_score + lift + rank_citation_score(r->query, t->weights, &sum->citations) +
         CITED_WEIGHT * log1p(sum->cited_count) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
-    if (!sum->defined.is_sure || is_obsolete)
+    if (!sum->defined.is_certain || is_obsolete)
         return score + PLAIN_WORD_WEIGHT * sum->defined.strength;
     return DEFINED_SCORE + DEFINED_STRENGTH_WEIGHT * sum->defined.strength +
            DEFINED_CITED_WEIGHT * log1p(sum->cited_count) + DEFINED_SEARCH_WEIGHT * score;
 }
 
 /*
- * If an obsolete RFC was not named, ranks its successors just above it if they match about as well.
+ * Ranks an obsolete RFC's successors just above it if they match about as well, unless the query
+ * names that RFC.
  */
 static void promote_successors(struct ranking *r, const struct ranked_rfc *old)
 {
     struct rfc_relatives successors = {0};
     char number[16];
     (void)snprintf(number, sizeof number, "%u", old->rfc);
-    if (!query_names_rfc(r->query, old->rfc) && strstr(r->query->typed, number) == NULL)
+    if (!query_names_rfc(r->query, old->rfc) && strstr(r->query->typed_text, number) == NULL)
         lineage_list_current(r->lineage, old->rfc, &successors);
-    for (struct ranked_rfc *h = r->best; successors.count > 0 && h < r->best + r->count; h++)
+    for (struct ranked_rfc *h = r->ranked; successors.count > 0 && h < r->ranked + r->count; h++)
         if (h->text_score > SUCCESSOR_SHARE * old->text_score &&
             rfc_relatives_has(&successors, h->rfc))
             h->score = fmax(h->score, old->score + h->score / NAMED_SCORE);
 }
 
-static void rank_matches(const struct tally *t, struct ranking *r)
+static void rank_matches(const struct score_totals *t, struct ranking *r)
 {
     for (size_t i = 0; i < t->rfcs.count; i++) {
         uint32_t rfc = t->rfcs.numbers[i];
         const struct score_parts *sum = &t->sums[i];
-        size_t holder = first_holder(t->libraries, t->count, rfc);
-        if (holder < t->count && matches(r->query, rfc, sum) &&
+        size_t holder = first_holder(t->libraries, t->library_count, rfc);
+        if (holder < t->library_count && is_match(r->query, rfc, sum) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
-            r->best[r->count++] = (struct ranked_rfc){
+            r->ranked[r->count++] = (struct ranked_rfc){
                 .rfc = rfc,
                 .score = total_score(t, r, i),
                 .text_score = sum->text_score,
-                .library = holder,
-                .is_definition = sum->defined.is_sure,
+                .library_index = holder,
+                .is_definition = sum->defined.is_certain,
                 .is_usual_name = rank_is_usual_name(&sum->citations, sum->cited_count),
             };
     }
     for (size_t i = 0; i < r->count; i++)
-        promote_successors(r, &r->best[i]);
-    qsort(r->best, r->count, sizeof *r->best, compare_scores);
+        promote_successors(r, &r->ranked[i]);
+    qsort(r->ranked, r->count, sizeof *r->ranked, compare_scores);
     /* For "404", the definition of the status code ranks above RFC 404. */
-    if (r->count > 1 && r->best[1].is_definition && query_is_location(r->query) &&
-        query_names_rfc(r->query, r->best[0].rfc) && !r->names_standard) {
-        const struct ranked_rfc named = r->best[0];
-        r->best[0] = r->best[1];
-        r->best[1] = named;
+    if (r->count > 1 && r->ranked[1].is_definition && query_is_location(r->query) &&
+        query_names_rfc(r->query, r->ranked[0].rfc) && !r->names_standard) {
+        const struct ranked_rfc named = r->ranked[0];
+        r->ranked[0] = r->ranked[1];
+        r->ranked[1] = named;
     }
 }
 
-enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r)
+enum di_err rank_rfcs(const struct scores *libraries, size_t count, struct ranking *r)
 {
-    struct tally t = {.libraries = libraries, .count = count};
+    struct score_totals t = {.libraries = libraries, .library_count = count};
     r->count = 0;
     r->has_all_words = false;
     for (size_t i = 0; i < r->query->rfc_count; i++)
@@ -344,10 +346,10 @@ enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r
         }
     }
     t.sums = calloc(t.rfcs.count + 1, sizeof *t.sums);
-    r->best = calloc(t.rfcs.count + 1, sizeof *r->best);
-    bool has_room = t.sums != NULL && r->best != NULL && !t.rfcs.has_failed;
+    r->ranked = calloc(t.rfcs.count + 1, sizeof *r->ranked);
+    bool has_room = t.sums != NULL && r->ranked != NULL && !t.rfcs.has_failed;
     if (has_room) {
-        add_up(&t, r);
+        sum_library_scores(&t, r);
         rank_matches(&t, r);
     }
     free(t.sums);

@@ -55,9 +55,9 @@ static void add_matching_updaters(struct search_results *r, const struct ranking
     size_t at = 0;
     while (at < s->update_count && s->updates[at].is_change)
         at++;
-    for (const struct ranked_rfc *u = ranking->best; u < ranking->best + ranking->count; u++) {
+    for (const struct ranked_rfc *u = ranking->ranked; u < ranking->ranked + ranking->count; u++) {
         const bool is_near = r->query.term_count >= RULE_TERMS_MIN &&
-                             u->text_score >= NEAR_SHARE * ranking->best[hit_index].text_score;
+                             u->text_score >= NEAR_SHARE * ranking->ranked[hit_index].text_score;
         if (!is_near || !rfc_relatives_has(&r->hits[hit_index].updaters, u->rfc))
             continue;
         if (best == NULL || u->text_score > best->text_score)
@@ -73,7 +73,7 @@ static int count_terms(const struct search_query *q, const char *title)
 {
     struct slice rest = slice_of(title), found;
     unsigned terms = 0;
-    for (unsigned more = 0; (more = query_find(q, &rest, &found)) != 0;)
+    for (unsigned more = 0; (more = query_find_next_term(q, &rest, &found)) != 0;)
         terms |= more;
     return __builtin_popcount(terms);
 }
@@ -131,9 +131,9 @@ void hit_updates_apply(struct search_results *r, const struct ranking *ranking)
         return;
     for (size_t i = 0; i < r->count; i++)
         add_matching_updaters(r, ranking, i);
-    const bool is_name = ranking->best[0].is_definition || ranking->best[0].is_usual_name;
+    const bool is_name = ranking->ranked[0].is_definition || ranking->ranked[0].is_usual_name;
     if (r->query.term_count >= RULE_TERMS_MIN && !is_name)
-        promote_updaters(r, ranking->best);
+        promote_updaters(r, ranking->ranked);
 }
 
 bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])

@@ -85,7 +85,7 @@ void search_json_scores(struct buf *out, const struct scores *s)
         return;
     json_array_begin(out, "definitions");
     for (const struct defined *d = s->defined; d < s->defined + s->definition_count; d++)
-        json_numbers(out, NULL, (uint32_t[]){d->rfc, d->strength, d->is_sure}, 3);
+        json_numbers(out, NULL, (uint32_t[]){d->rfc, d->strength, d->is_certain}, 3);
     json_array_end(out);
 }
 
@@ -156,7 +156,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
 void search_json_correction(struct buf *out, const struct search_results *r)
 {
     if (r->is_corrected)
-        json_text(out, "corrected", r->query.typed);
+        json_text(out, "corrected", r->query.typed_text);
 }
 
 static void write_updates(struct buf *out, const struct hit_section *s)
@@ -225,7 +225,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
 void search_json_results(struct buf *out, const struct search_query *q,
                          const struct search_results *r)
 {
-    json_text(out, "query", q->typed);
+    json_text(out, "query", q->typed_text);
     search_json_correction(out, r);
     json_bool(out, "all_words", r->has_all_words);
     json_array_begin(out, "hits");

@@ -150,7 +150,8 @@ static enum di_err write_results(const struct page_request *v, const struct page
                                  struct buf *out)
 {
     const struct search_query *q = &v->search.query;
-    const bool is_series = q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0';
+    const bool is_series =
+        q->series != RFC_SERIES_NONE && q->typed_text[q->series_span.len] == '\0';
     const enum di_err err = is_series ? series_page(v, source, out) : DI_NOT_FOUND;
     return err == DI_NOT_FOUND ? search_page(v, source, out) : err;
 }
@@ -269,7 +270,7 @@ static void redirect_to_location(const struct search_query *q, struct wire_fault
 static bool search_within(uint32_t rfc, struct search_query *q)
 {
     char typed[2 * QUERY_BYTES_MAX];
-    (void)snprintf(typed, sizeof typed, "RFC %u %s", rfc, q->typed);
+    (void)snprintf(typed, sizeof typed, "RFC %u %s", rfc, q->typed_text);
     return query_parse(slice_of(typed), q) == DI_OK;
 }
 
@@ -301,11 +302,11 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
         return true;
     if (v->within_rfc != 0 && !search_within(v->within_rfc, &v->search.query))
         wire_fault_set(fault, 414, "'q' is too long");
-    else if (v->route->write == write_results && q->typed[0] == '\0')
+    else if (v->route->write == write_results && q->typed_text[0] == '\0')
         wire_fault_set(fault, 302, "./");
     else if (v->route->write == write_results && query_is_location(q) && q->rfc_count == 1)
         redirect_to_location(q, fault);
-    else if (q->typed[0] == '\0')
+    else if (q->typed_text[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");
     return true;
 }

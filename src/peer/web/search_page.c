@@ -12,7 +12,7 @@
 static void put_highlighted(struct buf *out, const struct search_query *q, const char *text)
 {
     struct slice rest = slice_of(text), found;
-    while (query_find(q, &rest, &found) != 0) {
+    while (query_find_next_term(q, &rest, &found) != 0) {
         html_printf(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n,
                     found.p);
         text = found.p + found.n;
@@ -97,7 +97,7 @@ static void put_hit(struct buf *out, const struct search_query *q, const struct 
 static void put_search_link(struct buf *out, const struct search_request *r, const char *text)
 {
     html_printf(out, "<a href=\"search?q=");
-    html_url_component(out, slice_of(r->query.typed));
+    html_url_component(out, slice_of(r->query.typed_text));
     html_printf(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
 }
 
@@ -126,9 +126,9 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
     struct lookup_gaps gaps;
     char title[QUERY_BYTES_MAX + 32];
     enum di_err err = lookup_search(source->lookup, &v->search, &results, &gaps);
-    (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
+    (void)snprintf(title, sizeof title, "%s - RFC search", q->typed_text);
     const struct site_page page = {
-        .title = title, .root_path = "./", .query = q->typed, .is_front_page = true};
+        .title = title, .root_path = "./", .query = q->typed_text, .is_front_page = true};
     site_begin(out, &page);
     html_printf(out, "<main id=\"main\"><h1>Results</h1>\n");
     site_write_search_box(out, &page);

@@ -250,7 +250,7 @@ unsigned reader_find(const struct reader *r, size_t line, size_t from, struct rf
              line + 1 < r->text->count ? l[1].text : "");
 
     const unsigned terms =
-        query_find(&r->query, &(struct slice){two_lines, strlen(two_lines)}, &found);
+        query_find_next_term(&r->query, &(struct slice){two_lines, strlen(two_lines)}, &found);
 
     if (terms == 0)
         return 0;
@@ -302,9 +302,9 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
     r->query = *q;
     query_stem(&r->query);
     while (snippet.n > 0)
-        shown |= query_find(&r->query, &snippet, &found);
+        shown |= query_find_next_term(&r->query, &snippet, &found);
     r->term_mask = shown != 0 ? shown : UINT_MAX;
-    (void)text_sanitise(r->search, sizeof(r->search), slice_of(q->typed));
+    (void)text_sanitise(r->search, sizeof(r->search), slice_of(q->typed_text));
     for (size_t line = 0; line < r->text->count; line++) {
         const unsigned terms = matching_terms(r, line) & r->term_mask;
 
@@ -316,9 +316,9 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
         if (is_better_term(lines[i], lines[best]))
             best = i;
     r->term_mask = 1U << best;
-    (void)text_sanitise(
-        r->search, sizeof(r->search),
-        (struct slice){q->typed + q->terms[best].typed.offset, q->terms[best].typed.len});
+    (void)text_sanitise(r->search, sizeof(r->search),
+                        (struct slice){q->typed_text + q->terms[best].typed_span.offset,
+                                       q->terms[best].typed_span.len});
 }
 
 void reader_show_hit(struct reader *r, const struct search_query *q, const char *context)

@@ -35,7 +35,8 @@ static const char *visible_part(const struct hits *h, const struct hit_section *
     const char *text = s->snippet + s->best_sentence.offset;
     struct slice rest = slice_of(text), found;
 
-    if (query_find(&h->status.results.query, &rest, &found) == 0 || rest.p - text <= cells)
+    if (query_find_next_term(&h->status.results.query, &rest, &found) == 0 ||
+        rest.p - text <= cells)
         return text;
     while (found.p - text > LEAD_MAX) {
         const char *space = strchr(text, ' ');
@@ -126,7 +127,7 @@ static void draw_highlighted(const struct hits *h, int y, int x, unsigned style,
     if (y >= h->body.y + h->body.h || w <= 0)
         return;
     draw_text(y, x, w, style, text);
-    while (query_find(&h->status.results.query, &rest, &found) != 0) {
+    while (query_find_next_term(&h->status.results.query, &rest, &found) != 0) {
         snprintf(part, sizeof(part), "%.*s", (int)(found.p - text), text);
 
         int before = text_cells(part);
@@ -248,7 +249,7 @@ static void draw_header(const struct hits *h, struct rect r)
     struct fitted_line p = {0};
 
     fitted_line_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s",
-                    (int)text_fit(h->query.typed, r.w / 2), h->query.typed);
+                    (int)text_fit(h->query.typed_text, r.w / 2), h->query.typed_text);
     if (results->count > 0 && h->status.note[0] != '\0')
         fitted_line_add(&p, 6, STYLE_BUSY, "%s", h->status.note);
     if (results->count > 0)

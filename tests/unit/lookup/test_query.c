@@ -20,7 +20,7 @@ static void assert_read_as(const char *typed, const char *expected)
         buf_printf(&out, "%s%u", rfc_series_text(q.series), q.series_number);
     buf_append_char(&out, ':');
     for (size_t i = 0; i < q.term_count; i++)
-        buf_printf(&out, "%s%s", i > 0 ? "|" : "", query_words(&q, i));
+        buf_printf(&out, "%s%s", i > 0 ? "|" : "", query_form_words(&q, i));
     buf_append(&out, "", 1);
     if (strcmp(buf_bytes(&out), expected) != 0)
         fail_msg("`%s` is read as `%s`, not `%s`", typed, buf_bytes(&out), expected);
@@ -54,8 +54,8 @@ TEST(a_question_loses_its_ok_unless_that_is_a_reply)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct search_query q;
         assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
-        assert_int_equal(query_drop_ok(&q), cases[i][1] != NULL);
-        assert_string_equal(q.typed, cases[i][1] != NULL ? cases[i][1] : cases[i][0]);
+        assert_int_equal(query_drop_word_ok(&q), cases[i][1] != NULL);
+        assert_string_equal(q.typed_text, cases[i][1] != NULL ? cases[i][1] : cases[i][0]);
     }
 }
 
@@ -73,7 +73,7 @@ TEST(only_what_a_log_has_joined_is_parted)
         struct search_query q;
         assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
         assert_int_equal(query_split_log_terms(&q), cases[i][1] != NULL);
-        assert_string_equal(q.typed, cases[i][cases[i][1] != NULL]);
+        assert_string_equal(q.typed_text, cases[i][cases[i][1] != NULL]);
     }
 }
 
@@ -113,7 +113,7 @@ TEST(a_series_gives_way_to_its_rfcs)
     struct search_query q;
     assert_int_equal(query_parse(SLICE("may in BCP 14?"), &q), DI_OK);
     assert_true(query_expand_series(&q, (const uint32_t[]){2119, 8174}, 2));
-    assert_read_as(q.typed, "2119,8174:may");
+    assert_read_as(q.typed_text, "2119,8174:may");
     assert_true(q.is_within_rfcs && !query_is_location(&q));
 }
 

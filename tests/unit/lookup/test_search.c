@@ -258,7 +258,7 @@ TEST_WITH(one_wrong_letter_is_corrected_and_told, shelf_setup, shelf_teardown)
     shelf_rfc(*state, 1, "One", "", BODY("Lantern oil needs authorization.", ""));
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_finds(*state, cases[i][0], "1");
-        assert_string_equal(last_results.query.typed, cases[i][1]);
+        assert_string_equal(last_results.query.typed_text, cases[i][1]);
         assert_true(last_results.is_corrected && !last_results.has_all_words);
     }
     assert_string_equal(last_results.remark, "searched for: rfc 1 authorization");
@@ -545,10 +545,10 @@ TEST(a_text_that_two_libraries_hold_counts_once)
                                (struct score){.rfc = 77,
                                               .cited_count = 90,
                                               .citations.with_all_terms = 50})); /* nobody has it */
-        assert_int_equal(rank(libraries, i + 1, &r), DI_OK);
-        assert_true(r.count == 1 && r.best[0].rfc == 3 && r.best[0].library == 0);
-        scores[i] = r.best[0].score;
-        free(r.best);
+        assert_int_equal(rank_rfcs(libraries, i + 1, &r), DI_OK);
+        assert_true(r.count == 1 && r.ranked[0].rfc == 3 && r.ranked[0].library_index == 0);
+        scores[i] = r.ranked[0].score;
+        free(r.ranked);
     }
     assert_memory_equal(&scores[0], &scores[1], sizeof scores[0]);
     scores_fini(&libraries[0]);
@@ -563,7 +563,7 @@ TEST(a_word_that_one_library_knows_is_not_corrected)
     libraries[2].spellings[0].text_count = 1;
     assert_int_equal(rank_respell(libraries, 3, &q), RESPELL_NONE);
     assert_int_equal(rank_respell(libraries, 2, &q), RESPELL_LETTERS);
-    assert_string_equal(q.typed, "tzar");
+    assert_string_equal(q.typed_text, "tzar");
 }
 
 /* The members and the limit of 5,000 are those of 59a7c775. */

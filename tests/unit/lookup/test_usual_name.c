@@ -19,10 +19,10 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
     assert_int_equal(query_parse(slice_of(words), &results.query), DI_OK);
     assert_true(number_set_parse(&library.searched_rfcs, SLICE("1-2")));
     assert_true(scores_add(&library, one) && scores_add(&library, two));
-    assert_int_equal(rank(&library, 1, &ranking), DI_OK);
+    assert_int_equal(rank_rfcs(&library, 1, &ranking), DI_OK);
     assert_int_equal(ranking.count, 2);
     for (size_t i = 0; i < 2; i++) {
-        hits[i].rfc = ranking.best[i].rfc;
+        hits[i].rfc = ranking.ranked[i].rfc;
         if (is_update && hits[i].rfc == 1) {
             hits[i].updaters = (struct rfc_relatives){.rfcs = {2}, .count = 1};
             hit_insert_update(hits[i].sections, 0,
@@ -30,7 +30,7 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
         }
     }
     hit_updates_apply(&results, &ranking);
-    free(ranking.best);
+    free(ranking.ranked);
     scores_fini(&library);
     return hits[0].rfc;
 }

@@ -25,21 +25,21 @@ struct query_span {
 };
 
 struct query_term {
-    struct query_span typed;
-    /* The number of skipped words, such as "the", between the previous term and this one. */
-    uint8_t gap;
+    struct query_span typed_span;
+    /* Words such as "the" that were skipped between the previous term and this one. */
+    uint8_t skipped_word_count;
     bool is_quoted;
 };
 
 struct query_form {
-    uint16_t pool_offset; /* the offset of the form's words in the query's pool; see query_words */
+    uint16_t pool_offset; /* where the form's words start in word_pool */
     uint16_t terms; /* the set of terms that the form matches: "keepalive" has "keep" and "alive" */
-    uint8_t word_count; /* in words */
-    bool is_prefix;     /* the last word also matches longer words */
+    uint8_t word_count;
+    bool is_prefix; /* the last word also matches longer words */
 };
 
 struct search_query {
-    char typed[QUERY_BYTES_MAX + 1];
+    char typed_text[QUERY_BYTES_MAX + 1];
     struct query_term terms[QUERY_TERMS_MAX]; /* without words such as "the" and "how" */
     size_t term_count;
     unsigned quoted_terms; /* the set of quoted terms, which a text must contain */
@@ -48,30 +48,30 @@ struct search_query {
     bool asks_amount;      /* the query asks for a quantity, as with "how long" or "maximum" */
     struct query_form forms[QUERY_FORMS_MAX]; /* the first term_count are the terms as typed */
     size_t form_count;
-    char pool[8 * QUERY_BYTES_MAX];
+    char word_pool[8 * QUERY_BYTES_MAX];
     size_t pool_bytes;
 
     uint32_t rfcs[QUERY_RFCS_MAX]; /* the RFCs that the query names */
     size_t rfc_count;
     /*
-     * Only the named RFCs are searched. It is false for a single number: other hits then follow
-     * that RFC.
+     * Only the named RFCs are searched. False for a query that is a single number: that RFC then
+     * ranks first, followed by other hits.
      */
     bool is_within_rfcs;
     char anchor[RFC_ANCHOR_SIZE]; /* the named section of rfcs[0]; "": none */
     enum rfc_series
         series; /* the series that the query names, such as BCP; see query_expand_series */
     uint32_t series_number;
-    struct query_span series_typed;
+    struct query_span series_span;
 };
 
 /* DI_LIMIT: the text is longer than QUERY_BYTES_MAX. */
 enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
 
 /* Returns the words of a form, folded and separated by single spaces. */
-static inline const char *query_words(const struct search_query *q, size_t form)
+static inline const char *query_form_words(const struct search_query *q, size_t form)
 {
-    return q->pool + q->forms[form].pool_offset;
+    return q->word_pool + q->forms[form].pool_offset;
 }
 
 /* Does the query have neither a term nor an RFC? */
@@ -88,7 +88,7 @@ bool query_may_be_subject(const struct search_query *q);
  * Does the query only ask what has changed since an RFC? *later is 0 unless the query names two
  * RFCs.
  */
-bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *later);
+bool query_asks_for_changes(const struct search_query *q, uint32_t *old, uint32_t *later);
 
 /*
  * The functions below rewrite q. They return false and leave q unchanged if it would become too
@@ -98,24 +98,25 @@ bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *l
 /* Replaces the name of a series, such as "BCP 14", by these RFCs. */
 bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t count);
 /* Replaces the terms with these texts. A term whose text is NULL is kept. */
-bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
+bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
 /*
  * Splits terms that were pasted from logs: "udp/53", "53/udp", "status=503", "550-5.7.1", "#5.1.1".
  * Drops the parameters after "text/html;". Returns false if the query has no such term.
  */
 bool query_split_log_terms(struct search_query *q);
 /* Drops the "ok" from a question such as "is it ok to". Also returns false if there is none. */
-bool query_drop_ok(struct search_query *q);
+bool query_drop_word_ok(struct search_query *q);
 /*
  * Makes each word a separate term, so that "audio/ogg" also finds "ogg audio". Returns false if no
  * term has several words.
  */
-bool query_loosen(struct search_query *q);
+bool query_split_multiword_terms(struct search_query *q);
 
 /*
  * Finds the next occurrence of a term in *rest, and advances *rest past it. Returns the terms that
  * match there, or 0 at the end. Used to highlight the words in a result.
  */
-unsigned query_find(const struct search_query *q, struct slice *rest, struct slice *found);
+unsigned query_find_next_term(const struct search_query *q, struct slice *rest,
+                              struct slice *found);
 
 #endif

@@ -54,7 +54,7 @@ struct defined {
     uint32_t rfc;
     uint32_t strength; /* how clearly the text marks the definition (rfc/extract/definitions.h) */
     uint32_t offset; /* the byte offset in the text, or DEFINED_ANYWHERE; not sent to other peers */
-    bool is_sure;    /* false: the query is a plain word, and may ask for more than a definition */
+    bool is_certain; /* false: the query is a plain word, and may ask for more than a definition */
 };
 
 /* One library's scores for a query. A zeroed struct is an empty result. */
@@ -64,7 +64,7 @@ struct scores {
     size_t count, cap;
     bool has_all_words; /* some text has every term as it was typed */
     bool has_passages;  /* the passages of the best RFCs were scored; not sent to other peers */
-    /* For each term; a rare term weighs more. The sum is 1, or 0 if a peer has sent no weights. */
+    /* One per term, higher for rare terms. They add up to 1, or to 0 if a peer sent none. */
     double weights[QUERY_TERMS_MAX];
     struct spelling spellings[QUERY_TERMS_MAX];
     struct defined defined[DEFINED_MAX]; /* at most one for each RFC */
@@ -77,7 +77,7 @@ bool scores_add(struct scores *s, struct score score);
 /* Adds a definition if there is room. If the RFC already has one, keeps the better of the two. */
 void scores_add_definition(struct scores *s, struct defined d);
 /* Returns the definition that was found in that RFC, or NULL. */
-const struct defined *scores_definition(const struct scores *s, uint32_t rfc);
+const struct defined *scores_find_definition(const struct scores *s, uint32_t rfc);
 
 /* Does the status mean the standards track, or a best current practice? */
 static inline bool status_is_standard(enum rfc_status status)
@@ -99,7 +99,10 @@ enum respell_result rank_respell(const struct scores *libraries, size_t count,
 /* Returns the part of a score that comes from the words with which other texts cite the RFC. */
 double rank_citation_score(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
                            const struct citation_counts *called);
-/* Do enough of the `cited` texts that cite an RFC use the whole query next to the citation? */
+/*
+ * Is the query the RFC's usual name? True if enough of the `cited` texts that cite the RFC have the
+ * whole query next to the citation.
+ */
 bool rank_is_usual_name(const struct citation_counts *called, double cited);
 void rank_add_citations(struct citation_counts *to, const struct citation_counts *more);
 #define RANK_OBSOLETE_COST 4.0
@@ -107,8 +110,8 @@ void rank_add_citations(struct citation_counts *to, const struct citation_counts
 struct ranked_rfc {
     uint32_t rfc;
     double score;
-    double text_score; /* the part of the score that comes from the RFC's best section */
-    size_t library;    /* the index of the first library that holds the RFC */
+    double text_score;    /* the part of the score that comes from the RFC's best section */
+    size_t library_index; /* the index of the first library that holds the RFC */
     bool is_definition;
     bool is_usual_name; /* see rank_is_usual_name */
 };
@@ -123,12 +126,13 @@ struct ranking {
      */
     bool names_standard;
 
-    struct ranked_rfc *best; /* the result, best first; the caller frees it */
+    struct ranked_rfc *ranked; /* the result, best first; the caller frees it */
     size_t count;
     bool has_all_words; /* some text contains all terms */
 };
 
 /* Ranks the RFCs that these libraries hold. DI_NOMEM. */
-enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r) DI_MUST_CHECK;
+enum di_err rank_rfcs(const struct scores *libraries, size_t count, struct ranking *r)
+    DI_MUST_CHECK;
 
 #endif

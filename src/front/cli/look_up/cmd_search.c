@@ -156,7 +156,7 @@ static enum di_err run_search(struct lookup_session *session, void *arg)
     char what[QUERY_BYTES_MAX + 32];
     enum di_err err = lookup_search(session->lookup, &s->request, &results, &gaps);
     if (err == DI_OK && signals_exit_code() == 0) {
-        (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
+        (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed_text);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
             s->exit_code =

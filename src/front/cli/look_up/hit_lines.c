@@ -53,7 +53,7 @@ static void append_highlighted(struct row_writer *s, enum output_style style, st
     struct slice found;
 
     for (const char *from = text.p, *end = text.p + text.n; from < end; from = text.p) {
-        const bool is_found = query_find(s->query, &text, &found) != 0;
+        const bool is_found = query_find_next_term(s->query, &text, &found) != 0;
 
         output_styled(s->out, style,
                       (struct slice){from, (size_t)((is_found ? found.p : end) - from)});
