@@ -30,8 +30,8 @@ enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, 
 {
     struct rfc_info info = {0};
     const enum di_err err = lookup_find_info(c, later, true, &info);
-    const bool is_direct = number_set_has(&info.lists[INFO_OBSOLETES], old) ||
-                           number_set_has(&to->lists[INFO_OBSOLETED_BY], later);
+    const bool is_direct = number_set_has(&info.related_rfcs[INFO_OBSOLETES], old) ||
+                           number_set_has(&to->related_rfcs[INFO_OBSOLETED_BY], later);
     const size_t count = to->changes.count;
     add_change_section(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_POSSIBLE,
                        &to->changes);
@@ -42,8 +42,8 @@ enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, 
 
 enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info)
 {
-    const struct number_set *later = &info->lists[INFO_OBSOLETED_BY];
-    const struct number_set *earlier = &info->lists[INFO_OBSOLETES];
+    const struct number_set *later = &info->related_rfcs[INFO_OBSOLETED_BY];
+    const struct number_set *earlier = &info->related_rfcs[INFO_OBSOLETES];
     enum di_err err = DI_OK;
     for (size_t i = 0; i < later->count && i < INFO_CHANGES_MAX && err == DI_OK; i++)
         err = lookup_find_changes(c, info->card.rfc, later->numbers[i], info);

@@ -25,7 +25,7 @@ static enum di_err add_sections_and_references(struct rfc_info *info, const stru
     for (size_t i = 0; i < t->reference_count; i++) {
         const struct rfc_reference *r = &t->references[i];
         if (r->rfc != 0 && r->rfc != t->rfc)
-            (void)number_set_add(&info->lists[reference_lists[r->kind]], r->rfc);
+            (void)number_set_add(&info->related_rfcs[reference_lists[r->kind]], r->rfc);
     }
     return DI_OK;
 }
@@ -45,7 +45,7 @@ enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out)
     out->card.status = RFC_STATUS_UNKNOWN;
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < out->card.relatives[r].count; i++)
-            (void)number_set_add(&out->lists[r], out->card.relatives[r].rfcs[i]);
+            (void)number_set_add(&out->related_rfcs[r], out->card.relatives[r].rfcs[i]);
     if (err == DI_OK)
         err = rfc_text_new(number, bytes, &t);
     if (err == DI_OK)
@@ -93,10 +93,10 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
 {
     (void)cards_get(s->cards, rfc, &info->card);
     info->absence = cards_absence(s->cards, rfc);
-    info->has_index = cards_index_date_s(s->cards) != 0;
+    info->has_rfc_index = cards_index_date_s(s->cards) != 0;
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < info->card.relatives[r].count; i++) {
-            (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
+            (void)number_set_add(&info->related_rfcs[r], info->card.relatives[r].rfcs[i]);
             info->is_unchecked |=
                 cards_is_card_unchecked(s->cards, info->card.relatives[r].rfcs[i]);
         }
@@ -106,7 +106,7 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
         cards_is_card_unchecked(s->cards, rfc) ||
         (s->is_trusting && uses_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
-        fulltext_list_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
+        fulltext_list_citers(s->fulltext, rfc, &info->related_rfcs[INFO_CITED_BY]);
     if (s->skips_text)
         return DI_OK;
     return read_text(s->second_library != NULL ? s->second_library->cards : s->cards, info);
@@ -128,7 +128,7 @@ static void merge_info(const struct search_sources *s, struct rfc_info *info,
         bool is_from_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
         bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
         if (l != INFO_CURRENT && !is_decided && !(is_from_text && own.has_text))
-            number_set_add_all(&info->lists[l], &theirs->lists[l]);
+            number_set_add_all(&info->related_rfcs[l], &theirs->related_rfcs[l]);
     }
     if (!own.has_text && theirs->has_text) {
         info->has_text = true;
@@ -156,14 +156,15 @@ static size_t count_known_items(const struct rfc_info *info)
         count++;
     count += info->erratum_count;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        count += info->lists[l].count;
+        count += info->related_rfcs[l].count;
     return count;
 }
 
 static void add_successors(struct rfc_info *info, const struct lineage *lineage)
 {
-    lineage_list_direct(lineage, info->card.rfc, LINEAGE_LATER, &info->lists[INFO_OBSOLETED_BY]);
-    lineage_find_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
+    lineage_list_direct(lineage, info->card.rfc, LINEAGE_LATER,
+                        &info->related_rfcs[INFO_OBSOLETED_BY]);
+    lineage_find_current(lineage, info->card.rfc, &info->related_rfcs[INFO_CURRENT]);
 }
 
 static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
@@ -197,15 +198,15 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
             merge_info(s, info, &theirs, is_index_signed);
         else
             p->state = REMOTE_SILENT;
-        info->has_index |= p->state == REMOTE_RESPONDED && p->holdings.index_date_s != 0;
+        info->has_rfc_index |= p->state == REMOTE_RESPONDED && p->holdings.index_date_s != 0;
         rfc_info_fini(&theirs);
     }
-    struct number_set own_current = info->lists[INFO_CURRENT];
-    info->lists[INFO_CURRENT] = (struct number_set){0};
+    struct number_set own_current = info->related_rfcs[INFO_CURRENT];
+    info->related_rfcs[INFO_CURRENT] = (struct number_set){0};
     add_successors(info, lineage);
     bool has_more = count_known_items(info) != local_items;
     for (size_t i = 0; i < own_current.count; i++)
-        has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.numbers[i]);
+        has_more |= !number_set_has(&info->related_rfcs[INFO_CURRENT], own_current.numbers[i]);
     info->is_unchecked |= has_more && s->is_trusting;
     number_set_fini(&own_current);
     number_set_fini(&held);
@@ -230,8 +231,8 @@ enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
     lineage_fini(&lineage);
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
-        is_known |= out->lists[l].count > 0;
-        if (out->lists[l].has_failed)
+        is_known |= out->related_rfcs[l].count > 0;
+        if (out->related_rfcs[l].has_failed)
             err = DI_NOMEM;
     }
     /*

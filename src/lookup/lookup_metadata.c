@@ -128,7 +128,8 @@ static bool add_card(void *arg, const struct card_brief *card)
 
 static bool is_requested(const struct briefs_query *q, uint32_t rfc)
 {
-    return q->rfcs != NULL ? number_set_has(q->rfcs, rfc) : rfc >= q->first && rfc <= q->last;
+    return q->rfcs != NULL ? number_set_has(q->rfcs, rfc)
+                           : rfc >= q->first_rfc && rfc <= q->last_rfc;
 }
 
 /* Adds the lineage steps from these RFCs to their current successors. */
@@ -159,11 +160,12 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
     else
         add_successors(b, cards_lineage(cards), q);
     if (rfcs == NULL) {
-        cards_each(cards, q->first, q->last, add_card, b);
-        cards_list_updated(cards, q->first, q->last, &b->updated);
+        cards_each(cards, q->first_rfc, q->last_rfc, add_card, b);
+        cards_list_updated(cards, q->first_rfc, q->last_rfc, &b->updated_rfcs);
     } else if (rfcs->count > 0) {
         cards_each_of(cards, rfcs, add_card, b);
-        cards_list_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1], &b->updated);
+        cards_list_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1],
+                           &b->updated_rfcs);
     }
     b->index_date_s = cards_index_date_s(cards);
     number_set_fini(&parts);

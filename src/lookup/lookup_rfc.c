@@ -75,7 +75,8 @@ static enum di_err query_citers(struct lookup *c, void *arg)
         err = lookup_build_index(c, l);
     c->gap_flags->is_index_incomplete = lookup_has_unsearched_texts(l, c->remote);
     if (err == DI_OK && l->sources.fulltext != NULL)
-        fulltext_list_citers(l->sources.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+        fulltext_list_citers(l->sources.fulltext, info->card.rfc,
+                             &info->related_rfcs[INFO_CITED_BY]);
     return err;
 }
 
@@ -108,26 +109,26 @@ static void add_relatives(struct number_set *to, const struct rfc_relatives *mor
 static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
 {
     struct rfc_info *info = &doc->info;
-    struct number_set *lists = info->lists;
+    struct number_set *lists = info->related_rfcs;
     enum di_err err = DI_OK;
     if (doc->info_err != DI_OK)
         return DI_OK;
-    if (!info->has_index && c->remote != NULL && (doc->loaded_parts & LOOKUP_NOTES) == 0) {
+    if (!info->has_rfc_index && c->remote != NULL && (doc->loaded_parts & LOOKUP_NOTES) == 0) {
         doc->loaded_parts |= LOOKUP_NOTES;
         err = add_notes(c, doc);
     }
-    if (!info->has_index && doc->notes.has_index) {
+    if (!info->has_rfc_index && doc->notes.has_index) {
         number_set_fini(&lists[INFO_CURRENT]);
         add_relatives(&lists[INFO_CURRENT], &doc->notes.current);
         add_relatives(&lists[INFO_UPDATED_BY], &doc->notes.updated_by);
-        info->has_index = true;
+        info->has_rfc_index = true;
         info->is_unchecked |= c->is_trusting;
     }
     const size_t successors = lists[INFO_OBSOLETED_BY].count + lists[INFO_CURRENT].count;
-    info->has_index &= info->card.year != 0;
+    info->has_rfc_index &= info->card.year != 0;
     info->standing =
-        rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_index);
-    lookup_record_standing(c, info->standing, info->has_index);
+        rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_rfc_index);
+    lookup_record_standing(c, info->standing, info->has_rfc_index);
     return err;
 }
 

@@ -214,8 +214,8 @@ static enum di_err search_changes(struct lookup *c, const struct search_request 
     if (err == DI_OK && later != 0)
         err = lookup_find_changes(c, old, later, &info);
     /* For an indirect successor, fall back on the changes that the direct successors list. */
-    const bool is_indirect = number_set_has(&info.lists[INFO_CURRENT], later) &&
-                             !number_set_has(&info.lists[INFO_OBSOLETED_BY], later);
+    const bool is_indirect = number_set_has(&info.related_rfcs[INFO_CURRENT], later) &&
+                             !number_set_has(&info.related_rfcs[INFO_OBSOLETED_BY], later);
     if (err == DI_OK && info.changes.count == 0 && (later == 0 || is_indirect))
         err = lookup_add_changes(c, &info);
     if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)

@@ -104,7 +104,7 @@ static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 
 static void refresh_briefs(struct search_worker *l)
 {
-    const struct briefs_query all = {.first = 1, .last = RFC_NUMBER_MAX};
+    const struct briefs_query all = {.first_rfc = 1, .last_rfc = RFC_NUMBER_MAX};
     struct lookup_config cfg = make_lookup_config(l);
     struct lookup *c = NULL;
     struct briefs b = {0};

@@ -240,7 +240,7 @@ static void write_grammar(struct tool_result *a)
 static void write_info(struct tool_result *a, const struct rfc_info *info)
 {
     const struct rfc_card *card = &info->card;
-    const struct number_set *lists = info->lists;
+    const struct number_set *lists = info->related_rfcs;
     if (card->series != RFC_SERIES_NONE)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
     write_rfc_list(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].numbers,

@@ -13,7 +13,7 @@ void briefs_fini(struct briefs *b)
 {
     free(b->items);
     lineage_fini(&b->lineage);
-    number_set_fini(&b->updated);
+    number_set_fini(&b->updated_rfcs);
     *b = (struct briefs){0};
 }
 
@@ -39,7 +39,8 @@ struct brief briefs_get(const struct briefs *b, uint32_t rfc)
 
 enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc)
 {
-    return rfc_standing_of(lineage_is_obsolete(&b->lineage, rfc), number_set_has(&b->updated, rfc),
+    return rfc_standing_of(lineage_is_obsolete(&b->lineage, rfc),
+                           number_set_has(&b->updated_rfcs, rfc),
                            b->index_date_s != 0 && briefs_get(b, rfc).year != 0);
 }
 
@@ -65,7 +66,7 @@ void briefs_add(struct briefs *b, struct brief brief)
 void briefs_add_standings(struct briefs *b, const struct briefs *more)
 {
     lineage_add_all(&b->lineage, &more->lineage);
-    number_set_add_all(&b->updated, &more->updated);
+    number_set_add_all(&b->updated_rfcs, &more->updated_rfcs);
     if (b->index_date_s == 0)
         b->index_date_s = more->index_date_s;
 }

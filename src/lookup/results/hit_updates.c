@@ -8,10 +8,10 @@
 
 #include <stdio.h>
 
-#define RULE_TERMS_MIN 3 /* a shorter query, like "CDS record", asks for a thing, not a rule */
-/* Terms in an updater's title; a single one may be just the protocol's name. */
+#define RULE_TERMS_MIN 3 /* shorter queries ("CDS record") ask for a thing, not a rule */
+/* Query terms needed in an updater's title; a single one may be just the protocol's name. */
 #define TITLE_TERMS_MIN 2
-#define NEAR_SHARE 0.8 /* an updater is named if it has this share of the hit's text score */
+#define NEAR_SHARE 0.8 /* an updater is listed if it has this share of the hit's text score */
 /* An updater that changes the hit's section moves up if its text score leads by at least this. */
 #define CHANGE_LEAD (-1.0)
 #define TITLE_LEAD 0.5 /* the lead that an updater needs if only its title fits the query better */
@@ -79,8 +79,8 @@ static int count_terms(const struct search_query *q, const char *title)
 }
 
 /*
- * Does `later` change the rule that the query has found in `hit`? lead: its text score minus the
- * hit's.
+ * Does `later` change the rule that the query found in `hit`? `lead` is the text score of `later`
+ * minus that of `hit`.
  */
 static bool changes_rule(const struct search_query *q, const struct search_hit *later,
                          const struct search_hit *hit, double lead)

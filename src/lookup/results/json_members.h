@@ -29,7 +29,7 @@ static inline struct slice text_at(const json_t *object, const char *key)
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
-/* Replaces *to if the parsed list is longer, since it then comes from a better-informed library. */
+/* Replaces *to if the parsed list is longer, since a longer list is more complete. */
 static inline void read_relatives(const json_t *list, struct rfc_relatives *to)
 {
     struct rfc_relatives r = {0};
@@ -50,7 +50,7 @@ static inline void write_index_date(struct buf *out, int64_t date_s)
         json_text(out, "index_date", date);
 }
 
-/* Replaces *date_s if the response has a newer index date. */
+/* Replaces the given date if the response has a newer index date. */
 static inline void read_index_date(const json_t *root, int64_t *date_s)
 {
     int64_t parsed_s = 0;

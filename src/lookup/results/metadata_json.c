@@ -42,11 +42,11 @@ static void read_card(const json_t *root, struct rfc_card *card)
     card->series = rfc_series_parse(text_at(root, "also"), &card->series_number);
 }
 
-void search_json_info(struct buf *out, const struct rfc_info *info)
+void search_json_write_info(struct buf *out, const struct rfc_info *info)
 {
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        json_numbers(out, list_keys[l], info->lists[l].numbers, info->lists[l].count);
+        json_numbers(out, list_keys[l], info->related_rfcs[l].numbers, info->related_rfcs[l].count);
     json_text(out, "standing", rfc_standing_word(info->standing));
     if (info->is_unchecked)
         json_bool(out, "unchecked", true);
@@ -92,7 +92,7 @@ static void read_sections(const json_t *list, struct rfc_info *info)
     }
 }
 
-static enum rfc_erratum_state read_state(const json_t *erratum)
+static enum rfc_erratum_state read_erratum_state(const json_t *erratum)
 {
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
         if (slice_equal(text_at(erratum, "state"), slice_of(rfc_erratum_state_word(state))))
@@ -109,7 +109,7 @@ static void read_errata(const json_t *list, struct rfc_info *info)
         struct info_erratum *e = &info->errata[info->erratum_count++];
         e->id = READ_NUMBER(from, "id", UINT32_MAX);
         e->is_technical = slice_equal(text_at(from, "type"), SLICE("technical"));
-        e->state = read_state(from);
+        e->state = read_erratum_state(from);
         READ_TEXT(from, "section", e->section);
     }
 }
@@ -123,7 +123,7 @@ bool search_json_read_info(struct slice json, struct rfc_info *out)
         const json_t *list = json_object_get(root, list_keys[l]);
         for (size_t i = 0, last = 0; i < json_array_size(list); i++) {
             uint32_t rfc = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
-            if (rfc > last && number_set_add(&out->lists[l], rfc))
+            if (rfc > last && number_set_add(&out->related_rfcs[l], rfc))
                 last = rfc;
         }
     }
@@ -142,7 +142,7 @@ bool search_json_read_info(struct slice json, struct rfc_info *out)
 void rfc_info_fini(struct rfc_info *info)
 {
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        number_set_fini(&info->lists[l]);
+        number_set_fini(&info->related_rfcs[l]);
     free(info->sections);
     free(info->errata);
     memset(info, 0, sizeof *info);
@@ -150,7 +150,7 @@ void rfc_info_fini(struct rfc_info *info)
 
 /* ---- briefs and notes ------------------------------------------------------------------------ */
 
-void search_json_briefs(struct buf *out, const struct briefs *b)
+void search_json_write_briefs(struct buf *out, const struct briefs *b)
 {
     json_array_begin(out, "cards");
     for (const struct brief *c = b->items; c != NULL && c < b->items + b->count; c++) {
@@ -164,7 +164,7 @@ void search_json_briefs(struct buf *out, const struct briefs *b)
     write_successors(out, &b->lineage);
     write_index_date(out, b->index_date_s);
     buf_append_str(out, ",\"updated\":\"");
-    number_set_format(&b->updated, out);
+    number_set_format(&b->updated_rfcs, out);
     buf_append_char(out, '"');
 }
 
@@ -189,13 +189,13 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
     struct number_set updated = {0};
     if (number_set_parse(&updated, text_at(root, "updated")))
         read_index_date(root, &to->index_date_s);
-    number_set_add_all(&to->updated, &updated);
+    number_set_add_all(&to->updated_rfcs, &updated);
     number_set_fini(&updated);
     json_decref(root);
     return is_good;
 }
 
-void search_json_notes(struct buf *out, const struct rfc_notes *n)
+void search_json_write_notes(struct buf *out, const struct rfc_notes *n)
 {
     json_u64(out, "year", n->year);
     json_text(out, "status", rfc_status_text(n->status));
@@ -237,7 +237,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
         const json_t *from = json_array_get(errata, i);
         const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
                                       .rfc = rfc,
-                                      .state = read_state(from),
+                                      .state = read_erratum_state(from),
                                       .is_technical =
                                           slice_equal(text_at(from, "type"), SLICE("technical")),
                                       .section = text_at(from, "section").p,

@@ -29,7 +29,7 @@ void holdings_fini(struct holdings *h)
     *h = (struct holdings){0};
 }
 
-void search_json_holdings(struct buf *out, const struct holdings *h)
+void search_json_write_holdings(struct buf *out, const struct holdings *h)
 {
     json_bool(out, "indexing", h->is_indexing);
     write_index_date(out, h->index_date_s);
@@ -65,7 +65,7 @@ static void write_score(struct buf *out, const struct score *s)
     json_numbers(out, NULL, row, count);
 }
 
-void search_json_scores(struct buf *out, const struct scores *s)
+void search_json_write_scores(struct buf *out, const struct scores *s)
 {
     json_bool(out, "all_words", s->has_all_words);
     json_array_begin(out, "terms");
@@ -137,7 +137,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
     out->has_all_words = READ_FLAG(root, "all_words");
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
         read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
-        /* An older peer sends no terms; if it has all words, none is corrected. */
+        /* An older peer sends no terms. If it found all words, none of them is corrected. */
         if (terms == NULL)
             out->spellings[i].text_count = out->has_all_words ? 1 : 0;
     }
@@ -153,7 +153,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
 
 /* ---- hits ------------------------------------------------------------------------------------ */
 
-void search_json_correction(struct buf *out, const struct search_results *r)
+void search_json_write_correction(struct buf *out, const struct search_results *r)
 {
     if (r->is_corrected)
         json_text(out, "corrected", r->query.typed_text);
@@ -186,7 +186,7 @@ static void read_updates(const json_t *list, struct hit_section *s)
     }
 }
 
-void search_json_hit(struct buf *out, const struct search_hit *hit)
+void search_json_write_hit(struct buf *out, const struct search_hit *hit)
 {
     json_u64(out, "rfc", hit->rfc);
     json_text(out, "title", hit->title);
@@ -222,16 +222,16 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
         json_bool(out, "unchecked", true);
 }
 
-void search_json_results(struct buf *out, const struct search_query *q,
-                         const struct search_results *r)
+void search_json_write_results(struct buf *out, const struct search_query *q,
+                               const struct search_results *r)
 {
     json_text(out, "query", q->typed_text);
-    search_json_correction(out, r);
+    search_json_write_correction(out, r);
     json_bool(out, "all_words", r->has_all_words);
     json_array_begin(out, "hits");
     for (size_t i = 0; i < r->count; i++) {
         json_object_begin(out, NULL);
-        search_json_hit(out, &r->hits[i]);
+        search_json_write_hit(out, &r->hits[i]);
         if (r->hits[i].updaters.count > 0)
             json_numbers(out, "updaters", r->hits[i].updaters.rfcs, r->hits[i].updaters.count);
         json_object_end(out);
@@ -255,7 +255,7 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         const json_t *best = json_object_get(member, "best");
         const uint32_t bytes = (uint32_t)strlen(s->snippet),
                        at = number_of(json_array_get(best, 0), bytes);
-        /* Otherwise the offset may split a UTF-8 character. */
+        /* Require a word boundary, since another offset may split a UTF-8 character. */
         if (at == 0 || s->snippet[at - 1] == ' ')
             s->best_sentence = (struct query_span){
                 (uint16_t)at, (uint16_t)number_of(json_array_get(best, 1), bytes - at)};

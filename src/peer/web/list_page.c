@@ -70,8 +70,9 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct page_source 
     number_set_fini(&all);
     if (err != DI_OK)
         return err;
-    err = lookup_briefs(source->lookup, &(struct briefs_query){.first = 1, .last = RFC_NUMBER_MAX},
-                        &briefs, &s->gaps);
+    err = lookup_briefs(source->lookup,
+                        &(struct briefs_query){.first_rfc = 1, .last_rfc = RFC_NUMBER_MAX}, &briefs,
+                        &s->gaps);
     for (struct listing_entry *b = s->entries; b < s->entries + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;

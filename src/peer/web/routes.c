@@ -39,7 +39,7 @@ static enum di_err write_holdings(const struct page_request *v, const struct pag
     (void)v;
     const enum di_err err = lookup_holdings(source->lookup, &held);
     json_object_begin(out, NULL);
-    search_json_holdings(out, &held);
+    search_json_write_holdings(out, &held);
     end_object(out);
     holdings_fini(&held);
     return err;
@@ -52,7 +52,7 @@ static enum di_err write_scores(const struct page_request *v, const struct page_
     const enum di_err err =
         lookup_scores(source->lookup, &v->search.query, v->accepts_proposals, &scores);
     json_object_begin(out, NULL);
-    search_json_scores(out, &scores);
+    search_json_write_scores(out, &scores);
     end_object(out);
     scores_fini(&scores);
     return err;
@@ -69,7 +69,7 @@ static enum di_err write_search(const struct page_request *v, const struct page_
             : lookup_search(source->lookup, &v->search, &results, &gaps);
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);
-    search_json_results(out, &v->search.query, &results);
+    search_json_write_results(out, &v->search.query, &results);
     write_gaps(out, &gaps);
     end_object(out);
     free(results.hits);
@@ -82,7 +82,7 @@ static enum di_err write_info(const struct page_request *v, const struct page_so
     const struct lookup_rfc *doc = source->doc;
     const enum di_err err = lookup_open(source->lookup, LOOKUP_CONTENTS, source->doc);
     json_object_begin(out, NULL);
-    search_json_info(out, &doc->info);
+    search_json_write_info(out, &doc->info);
     write_gaps(out, &doc->gaps);
     end_object(out);
     if (err != DI_OK)
@@ -98,13 +98,13 @@ static enum di_err write_cards(const struct page_request *v, const struct page_s
     const struct briefs_query q = {.series = v->series,
                                    .series_number = v->series_number,
                                    .rfcs = v->rfcs.count > 0 ? &v->rfcs : NULL,
-                                   .first = v->first,
-                                   .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
+                                   .first_rfc = v->first,
+                                   .last_rfc = v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
     struct lookup_gaps gaps;
     const enum di_err err = lookup_briefs(source->lookup, &q, &briefs, &gaps);
     json_object_begin(out, NULL);
-    search_json_briefs(out, &briefs);
+    search_json_write_briefs(out, &briefs);
     end_object(out);
     briefs_fini(&briefs);
     return err;
@@ -116,7 +116,7 @@ static enum di_err write_notes(const struct page_request *v, const struct page_s
     const enum di_err err = lookup_open(source->lookup, LOOKUP_NOTES, source->doc);
     (void)v;
     json_object_begin(out, NULL);
-    search_json_notes(out, &source->doc->notes);
+    search_json_write_notes(out, &source->doc->notes);
     end_object(out);
     return err;
 }

@@ -37,8 +37,8 @@ void tooltips_init(struct tooltips *c, const struct page_source *source,
 
     *c = (struct tooltips){0};
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
-        for (size_t i = 0; i < info->lists[lists[k]].count; i++)
-            add_rfc(c, info->lists[lists[k]].numbers[i]);
+        for (size_t i = 0; i < info->related_rfcs[lists[k]].count; i++)
+            add_rfc(c, info->related_rfcs[lists[k]].numbers[i]);
     for (size_t i = 0; t != NULL && i < t->link_count; i++)
         add_rfc(c, t->links[i].rfc);
     if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)

@@ -223,7 +223,7 @@ TEST_WITH(the_index_of_the_second_library_tells_of_a_text_in_the_first, shelf_se
         *state, (struct lookup_config){.second_library = ((struct shelf *)other)->library});
     assert_int_equal(lookup_open(c, LOOKUP_CONTENTS | LOOKUP_NOTES, &doc), DI_OK);
     assert_true(doc.info.has_text && doc.info.erratum_count == 1 && doc.notes.errata_count == 1);
-    assert_true(doc.info.lists[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
+    assert_true(doc.info.related_rfcs[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
     lookup_close(&doc);
     lookup_free(c);
     assert_int_equal(shelf_teardown(&other), 0);
@@ -321,8 +321,8 @@ enum di_err __wrap_oneshot_page(struct oneshot *a, const struct addr *peer, stru
     if (slice_equal(path, SLICE("/notes/1.json"))) {
         struct rfc_erratum e = {88, 1, RFC_ERRATUM_VERIFIED, true, "1", "Carp", "Pike", "", "", ""};
         json_object_begin(out, NULL);
-        search_json_notes(out,
-                          &(struct rfc_notes){.has_errata = true, .errata = &e, .errata_count = 1});
+        search_json_write_notes(
+            out, &(struct rfc_notes){.has_errata = true, .errata = &e, .errata_count = 1});
         json_object_end(out);
     }
     return out->len > 0 ? DI_OK : DI_NOT_FOUND;

@@ -590,7 +590,7 @@ TEST(scores_and_hits_pass_to_and_from_earlier_peers)
                                                  .text_score = SCORE_TEXT_MAX,
                                                  .cited_count = 4,
                                                  .citations.with_all_terms = 3}));
-    search_json_scores(&json, &ours);
+    search_json_write_scores(&json, &ours);
     buf_append(&json, "", 1);
     assert_non_null(strstr(buf_bytes(&json), "\"scores\":[[7,5000,3,4,"));
     buf_fini(&json);

@@ -27,8 +27,8 @@ struct search_results {
 #define HIT_UPDATES_SIZE 176
 
 /*
- * Writes a line about the section's updates whose is_change equals the argument, such as "See also
- * RFC 8463#5, which updates this RFC". Without such updates, writes "" and returns false.
+ * Describes the section's updates that match is_change in one line, such as "See also RFC 8463#5,
+ * which updates this RFC". If there are none, writes "" and returns false.
  */
 bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE]);
 
@@ -62,15 +62,15 @@ struct info_changes {
 
 /* All strings are clean (text_sanitise). */
 struct rfc_info {
-    struct rfc_card card; /* the related RFCs are complete only in `lists` */
-    struct number_set lists[INFO_LIST_COUNT];
+    struct rfc_card card; /* its relatives may be incomplete; use related_rfcs */
+    struct number_set related_rfcs[INFO_LIST_COUNT];
     bool has_text;     /* false: sections and references are not known */
     bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
     bool is_truncated; /* the text is too long: later sections and references are missing */
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     enum rfc_absence absence;
     struct info_changes changes;
-    bool has_index; /* the related RFCs come from a complete rfc-index.txt */
+    bool has_rfc_index; /* the related RFCs come from a complete rfc-index.txt */
     enum rfc_standing standing;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];

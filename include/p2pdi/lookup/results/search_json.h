@@ -20,18 +20,19 @@ struct holdings {
 };
 void holdings_fini(struct holdings *h);
 
-void search_json_holdings(struct buf *out, const struct holdings *h);
-void search_json_scores(struct buf *out, const struct scores *s);
-void search_json_correction(struct buf *out, const struct search_results *r);
-void search_json_hit(struct buf *out, const struct search_hit *hit);
-void search_json_results(struct buf *out, const struct search_query *q,
-                         const struct search_results *r);
-void search_json_info(struct buf *out, const struct rfc_info *info);
-void search_json_briefs(struct buf *out, const struct briefs *b);
-void search_json_notes(struct buf *out, const struct rfc_notes *n);
+void search_json_write_holdings(struct buf *out, const struct holdings *h);
+void search_json_write_scores(struct buf *out, const struct scores *s);
+void search_json_write_correction(struct buf *out, const struct search_results *r);
+void search_json_write_hit(struct buf *out, const struct search_hit *hit);
+void search_json_write_results(struct buf *out, const struct search_query *q,
+                               const struct search_results *r);
+void search_json_write_info(struct buf *out, const struct rfc_info *info);
+void search_json_write_briefs(struct buf *out, const struct briefs *b);
+void search_json_write_notes(struct buf *out, const struct rfc_notes *n);
 
 bool search_json_read_holdings(struct slice json, struct holdings *out);
-bool search_json_read_scores(struct slice json, struct scores *out); /* does not set held */
+/* leaves searched_rfcs unset */
+bool search_json_read_scores(struct slice json, struct scores *out);
 bool search_json_read_results(struct slice json, struct search_results *out);
 bool search_json_read_info(struct slice json, struct rfc_info *out);
 /* These two fill in what is missing from *to. */

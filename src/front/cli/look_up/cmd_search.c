@@ -83,8 +83,8 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
     for (size_t i = 0; i < r->count; i++) {
         if (e->json) {
             event_json_begin(&out, "hit", events_since_start_us(e));
-            search_json_hit(&out, &r->hits[i]);
-            search_json_correction(&out, r);
+            search_json_write_hit(&out, &r->hits[i]);
+            search_json_write_correction(&out, r);
             event_json_end(&out);
         } else {
             buf_append_str(&out, i > 0 ? "\n" : "");
