@@ -5,20 +5,20 @@
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
  * The following exceptions define the lock order:
  *
- *    planning        is acquired with no other lock held. Held while a job, a resumed queue or an
- *                    undo plans downloads, and while peer_cancel_downloads cancels them. Those
- *                    steps also write files.
- *    decode_lock     of queries is also acquired with no other lock held, so the two never nest.
- *                    Held while a long index is decoded and merged into the other modules.
- *    copies          is held during an entire check of the copies, which calls the other modules.
- *    saved_queue     is held while the queue's file is written.
- *    seeker          precedes the lock of downloads.
- *    companion_sync  precedes the lock of companions. So does its store_lock, which is held while
- *                    a downloaded companion is checked and written.
- *    notify_lock     of neighbours precedes the locks of registrar, neighbours and downloads.
- *    registrar       precedes the locks of rs_client, the listener and the route table.
- *    neighbours      precedes the lock of the route table.
- *    client_env      is last. Held during the event callback, which must not call the peer.
+ *     planning_lock   is acquired with no other lock held. Held while a job, a resumed queue or an
+ *                     undo plans downloads, and while peer_cancel_downloads cancels them. Those
+ *                     steps also write files.
+ *     decode_lock     of queries is also acquired with no other lock held, so the two never nest.
+ *                     Held while a long index is decoded and merged into the other modules.
+ *     copies          is held during an entire check of the copies, which calls the other modules.
+ *     saved_queue     is held while the queue's file is written.
+ *     seeker          precedes the lock of downloads.
+ *     companion_sync  precedes the lock of companions. So does its store_lock, which is held while
+ *                     a downloaded companion is checked and written.
+ *     notify_lock     of neighbours precedes the locks of registrar, neighbours and downloads.
+ *     registrar       precedes the locks of rs_client, the listener and the route table.
+ *     neighbours      precedes the lock of the route table.
+ *     client_env      is last. Held during the event callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PEER_IMPL_H
 #define P2PDI_PEER_PEER_IMPL_H
@@ -66,7 +66,7 @@ struct peer {
     struct get_context get_context;
 
     _Atomic(peer_queue_fn *) on_queue;
-    bool is_finished; /* peer_finish has been called */
+    bool is_finished;
     _Atomic(bool)
         has_warned_unregistered; /* peer_wait_peers has warned that others cannot see this peer */
     /* Counts the two steps that PEER_EV_LIBRARY waits for: scanning and listening. */

@@ -118,7 +118,7 @@ static void on_planned(void *arg)
     char line[40];
 
     peer_status(task_proc()->peer, &now);
-    (void)snprintf(line, sizeof(line), "planned %zu", now.pending);
+    (void)snprintf(line, sizeof(line), "planned %zu", now.pending_count);
     on_log(arg, LOG_INFO, line);
 }
 
@@ -303,7 +303,7 @@ static void mirror_misses(struct host *h, const char *text)
     struct mirror_status now;
 
     peer_mirror_status(h->proc->peer, &now);
-    play_expect_number((double)now.silent_peers, text);
+    play_expect_number((double)now.silent_peer_count, text);
 }
 
 static int count_matches(const struct buf *texts, const char *part)

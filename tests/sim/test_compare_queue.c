@@ -159,7 +159,7 @@ static struct numbers list_queue(struct peer_status *status)
 
         downloads_list(peer_modules(peer).downloads, 1, UINT32_MAX, &queue);
         peer_status(peer, status);
-        if (status->pending == queue.count || w.now_us >= until_us)
+        if (status->pending_count == queue.count || w.now_us >= until_us)
             return queue;
         numbers_fini(&queue);
     }
@@ -188,7 +188,7 @@ static void compare_queue(void)
     }
     seeded_sort_lines(&real);
     EXPECT(seeded_same_lines("the queue and the library", &real, &plain));
-    EXPECT(seeded_same_number("pending", (int64_t)status.pending, (int64_t)queue.count));
+    EXPECT(seeded_same_number("pending", (int64_t)status.pending_count, (int64_t)queue.count));
     EXPECT(seeded_same_number("paused", status.load.paused != 0, model.is_paused));
     EXPECT(seeded_same_number("down_limit", (int64_t)status.load.down_limit_bps, model.down_rate));
     EXPECT(seeded_same_number("up_limit", (int64_t)status.load.up_limit_bps, model.up_rate));
@@ -257,7 +257,8 @@ static void scene(void)
     scene_sleep(5 * MINUTE);
     compare_queue();
     peer_status(peer, &status);
-    EXPECT(seeded_same_number("the length of the queue at the end", (int64_t)status.pending, 0));
+    EXPECT(
+        seeded_same_number("the length of the queue at the end", (int64_t)status.pending_count, 0));
 }
 
 COMPARISON(the_downloads_follow_the_commands, 20, scene)

@@ -127,7 +127,7 @@ static bool converge(struct proc *p)
     if (peer_pquery(p->peer, CALL_US) != DI_OK)
         return false;
     peer_status(p->peer, &status);
-    if (status.peers < w.hosts - 2) {
+    if (status.peer_count < w.hosts - 2) {
         p->doing = "waiting for the others";
         return false;
     }

@@ -7,24 +7,24 @@
 #define MIRROR_RANGES_MAX 5
 
 struct mirror_status {
-    size_t held, pending;
+    size_t held_count, pending_count;
     bool is_paused, is_library_away;
     bool uses_signed_list; /* the mirror follows a signed list, or waits for one */
-    uint64_t serial;       /* serial number of the trusted list, or 0 if there is none */
+    uint64_t list_serial;  /* serial number of the trusted list, or 0 if there is none */
     bool has_response;     /* at least one peer has reported what it holds */
     /* Some peers have not been asked for their indexes yet, or are still responding. */
-    bool has_unqueried;
-    size_t silent_peers; /* peers that were queried, but have never sent their indexes */
+    bool has_unqueried_peers;
+    size_t silent_peer_count; /* peers that were queried, but have never sent their indexes */
     /*
      * The mirror is scanning or downloading. Of the fields below, only missing_companions is then
      * set.
      */
     bool is_busy;
 
-    bool needs_tunnel; /* --tunnel would help one of the silent peers */
-    size_t skipped;    /* generated demo documents on offer, which a mirror ignores */
-    size_t missing;    /* RFCs that are offered or in the trusted list, but not held */
-    struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of missing RFCs */
+    bool needs_tunnel;         /* --tunnel would help one of the silent peers */
+    size_t skipped_demo_count; /* generated demo documents on offer, which a mirror ignores */
+    size_t missing_count;      /* RFCs that are offered or in the trusted list, but not held */
+    struct rfc_range missing_ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of missing RFCs */
     size_t range_count;          /* total number of missing ranges; may exceed MIRROR_RANGES_MAX */
     unsigned missing_companions; /* bit 1 << c is set for each missing companion c */
 };

@@ -29,7 +29,7 @@ static void stop_downloads(struct peer *peer)
     struct peer_status status;
 
     peer_status(peer, &status);
-    if (status.is_syncing || status.pending > 0) {
+    if (status.is_syncing || status.pending_count > 0) {
         peer_sync_end(peer);
         peer_pause(peer, true);
     }
@@ -53,7 +53,7 @@ static bool wait_until_idle(struct peer *peer)
          * Other scripts keep serving while this peer has idle connections to them. A stopped download
          * may leave a new idle connection at any time.
          */
-        peer_close_idle(peer);
+        peer_close_idle_connections(peer);
         if (before.running_count > 0 || uploads.started_count > before.started_count)
             busy_us = now_us;
         if (now_us - busy_us >= IDLE_TIMEOUT_S * CLOCK_US_PER_S)

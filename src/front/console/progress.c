@@ -211,8 +211,8 @@ static void draw(struct progress *p)
     if (running.resumed.bytes > p->resumed.bytes && running.resumed.bytes > shown)
         p->resumed = running.resumed;
     /* A document that is being stored is neither finished nor pending, so keep the largest sum. */
-    if (finished + status.pending > p->total_count)
-        p->total_count = finished + status.pending;
+    if (finished + status.pending_count > p->total_count)
+        p->total_count = finished + status.pending_count;
     struct progress_state state = {.finished_count = finished,
                                    .total_count = p->total_count,
                                    .received = running.received,

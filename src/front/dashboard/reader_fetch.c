@@ -192,7 +192,7 @@ static void fetch_main(void *arg)
 
     peer_status(peer, &status);
     /* Move the RFC to the front of the queue, or else give it its own connection. */
-    get.is_serial = !peer_promote(peer, range.first) && status.pending > 0;
+    get.is_serial = !peer_promote_download(peer, range.first) && status.pending_count > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.no_holder_count > 0)
         find_other_formats(t, &copies);

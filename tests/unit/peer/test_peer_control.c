@@ -160,7 +160,7 @@ TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)
         wait_until(&g, pending, HOLDERS);
         wait_until(&g, lacking, 0);
         for (uint32_t i = 0; i <= HOLDERS; i++)
-            assert_int_equal(peer_promote(g.node.peer, 500 + i), i < HOLDERS);
+            assert_int_equal(peer_promote_download(g.node.peer, 500 + i), i < HOLDERS);
         peer_pause(g.node.peer, false);
         finish(&g, HOLDERS);
         node_stop(&g.node);

@@ -212,11 +212,11 @@ TEST_WITH(thousands_are_cancelled_by_one_call, world_setup, world_teardown)
     a.keeps_index = true;
     node_start(&n, &world);
     assert_int_equal(thread_start(&thread, "get", get, &g), DI_OK);
-    for (; status.pending < 4000; (void)poll(NULL, 0, 5))
+    for (; status.pending_count < 4000; (void)poll(NULL, 0, 5))
         peer_status(n.peer, &status);
     assert_int_equal(peer_cancel_downloads(n.peer, dropped, 2000, &(bool){false}), 2000);
     peer_status(n.peer, &status);
-    assert_int_equal(status.pending, 2000);
+    assert_int_equal(status.pending_count, 2000);
     assert_int_equal(node_seen(&n, PEER_EV_DROPPED, 0, &last), 2000);
     assert_int_equal(last.ev.count, 2000); /* so that a screen can tell them from a single one */
     assert_int_equal(node_drop(&n, 1, UINT32_MAX), 2000);

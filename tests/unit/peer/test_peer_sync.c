@@ -64,14 +64,14 @@ TEST_WITH(after_sync_new_documents_are_known_but_not_downloaded, world_setup, wo
     peer_sync_end(b.peer);
     assert_false(status_of(&b).is_syncing);
     node_write(&a, 2, 2, 2000);
-    WAIT_UNTIL(status_of(&b).documents >= 3);
-    assert_int_equal(status_of(&b).held, 1);
-    assert_int_equal(status_of(&b).pending, 1);
+    WAIT_UNTIL(status_of(&b).document_count >= 3);
+    assert_int_equal(status_of(&b).held_count, 1);
+    assert_int_equal(status_of(&b).pending_count, 1);
     assert_int_equal(node_seen(&b, PEER_EV_START, 2, NULL), 0);
     /* A document that sync had wanted is given up like any other. */
     fake_stop(&stalls);
     node_wait(&b, PEER_EV_FAILED, 86, 1);
-    WAIT_UNTIL(status_of(&b).pending == 0);
+    WAIT_UNTIL(status_of(&b).pending_count == 0);
     node_fini(&b);
     node_fini(&a);
 }

@@ -73,7 +73,9 @@ enum cli_exit setup_peer_open(const struct cmd_context *w, peer_event_fn *on_eve
 enum cli_exit setup_peer_open_private(const struct cmd_context *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct events *e) DI_MUST_CHECK;
-/* Like setup_peer_open, but the caller calls peer_announce itself after further preparation. */
+/*
+ * Like setup_peer_open, but the caller calls peer_emit_listening itself after further preparation.
+ */
 enum cli_exit setup_peer_open_unannounced(const struct cmd_context *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                           struct events *e) DI_MUST_CHECK;

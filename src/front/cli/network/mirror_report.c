@@ -30,12 +30,12 @@ static const char *plural_suffix(size_t count)
 static void append_missing(struct buf *out, const struct mirror_status *s)
 {
     const char *gap = " ";
-    if (s->missing > 0) {
-        buf_printf(out, " %zu RFC%s (", s->missing, plural_suffix(s->missing));
+    if (s->missing_count > 0) {
+        buf_printf(out, " %zu RFC%s (", s->missing_count, plural_suffix(s->missing_count));
         for (size_t i = 0; i < s->range_count && i < MIRROR_RANGES_MAX; i++) {
-            buf_printf(out, "%s%u", i > 0 ? ", " : "", s->ranges[i].first);
-            if (s->ranges[i].last != s->ranges[i].first)
-                buf_printf(out, "-%u", s->ranges[i].last);
+            buf_printf(out, "%s%u", i > 0 ? ", " : "", s->missing_ranges[i].first);
+            if (s->missing_ranges[i].last != s->missing_ranges[i].first)
+                buf_printf(out, "-%u", s->missing_ranges[i].last);
         }
         buf_append_str(out, s->range_count > MIRROR_RANGES_MAX ? " and more)" : ")");
         gap = " and ";
@@ -50,9 +50,9 @@ static void append_missing(struct buf *out, const struct mirror_status *s)
 
 static void append_skipped(struct buf *out, const struct mirror_status *s)
 {
-    if (s->skipped > 0)
-        buf_printf(out, "; skipped %zu generated sample document%s", s->skipped,
-                   plural_suffix(s->skipped));
+    if (s->skipped_demo_count > 0)
+        buf_printf(out, "; skipped %zu generated sample document%s", s->skipped_demo_count,
+                   plural_suffix(s->skipped_demo_count));
 }
 
 /*
@@ -69,40 +69,40 @@ static enum mirror_phase describe_mirror(const struct mirror_status *s, bool acc
         buf_append_str(out, "is waiting for its library to become available");
         return PHASE_INCOMPLETE;
     }
-    if (s->is_paused && s->pending > 0) {
-        buf_printf(out, "still has %zu RFC%s to download, but is paused", s->pending,
-                   plural_suffix(s->pending));
+    if (s->is_paused && s->pending_count > 0) {
+        buf_printf(out, "still has %zu RFC%s to download, but is paused", s->pending_count,
+                   plural_suffix(s->pending_count));
         return PHASE_INCOMPLETE;
     }
-    if (s->is_busy || (s->has_unqueried && (needs_peers || s->serial == 0))) {
-        if (s->pending > 0)
-            buf_printf(out, "still has %zu RFC%s to download", s->pending,
-                       plural_suffix(s->pending));
+    if (s->is_busy || (s->has_unqueried_peers && (needs_peers || s->list_serial == 0))) {
+        if (s->pending_count > 0)
+            buf_printf(out, "still has %zu RFC%s to download", s->pending_count,
+                       plural_suffix(s->pending_count));
         else
             buf_append_str(out, "is checking which RFCs are available");
         return PHASE_WORKING;
     }
-    sums_format_date(s->serial, date);
-    if (s->uses_signed_list && s->serial == 0) {
+    sums_format_date(s->list_serial, date);
+    if (s->uses_signed_list && s->list_serial == 0) {
         buf_append_str(out, "is waiting for a signed list, but no reachable peer has one");
-    } else if (s->missing > 0 || s->missing_companions != 0) {
+    } else if (s->missing_count > 0 || s->missing_companions != 0) {
         buf_append_str(out, "is still missing");
         append_missing(out, s);
         if (!needs_peers)
             buf_printf(out, " from the signed list dated %s", date);
-    } else if (needs_peers && s->silent_peers > 0) {
-        buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent_peers,
-                   plural_suffix(s->silent_peers), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
-    } else if (needs_peers && (!s->has_response || s->held == 0)) {
+    } else if (needs_peers && s->silent_peer_count > 0) {
+        buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent_peer_count,
+                   plural_suffix(s->silent_peer_count), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+    } else if (needs_peers && (!s->has_response || s->held_count == 0)) {
         buf_printf(out, "has %zu RFC%s and is waiting for a peer that offers RFCs as text files",
-                   s->held, plural_suffix(s->held));
+                   s->held_count, plural_suffix(s->held_count));
         append_skipped(out, s);
     } else {
         if (needs_peers)
             buf_append_str(out, "has everything that the peers offer");
         else
             buf_printf(out, "has everything in the signed list dated %s", date);
-        buf_printf(out, ": %zu RFC%s", s->held, plural_suffix(s->held));
+        buf_printf(out, ": %zu RFC%s", s->held_count, plural_suffix(s->held_count));
         append_skipped(out, s);
         return PHASE_COMPLETE;
     }
@@ -122,8 +122,8 @@ static void print_status(const struct mirror_report *r, const struct mirror_stat
     buf_init(&line, EVENTS_RESULT_MAX);
     event_json_begin(&line, "mirror", events_since_start_us(r->events));
     json_bool(&line, "has_all", phase == PHASE_COMPLETE);
-    json_u64(&line, "held", s->held);
-    json_u64(&line, "lacking", s->pending + s->missing);
+    json_u64(&line, "held", s->held_count);
+    json_u64(&line, "lacking", s->pending_count + s->missing_count);
     json_text(&line, "what", sentence);
     event_json_end(&line);
     events_print_result(r->events, &line);
@@ -176,9 +176,9 @@ static void queue_report_main(void *arg)
         if (s.is_library_away)
             (void)snprintf(sentence, sizeof(sentence),
                            "waiting for the library to become available");
-        else if (s.pending > 0)
-            (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s", s.pending,
-                           plural_suffix(s.pending),
+        else if (s.pending_count > 0)
+            (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s",
+                           s.pending_count, plural_suffix(s.pending_count),
                            s.load.paused != 0 ? "; downloads are paused" : "");
         save_status(r, sentence, saved);
     }
@@ -206,7 +206,7 @@ static void mirror_report_main(void *arg)
         const bool should_report = is_steady || (phase == PHASE_WORKING && is_due);
 
         (void)text_sanitise(seen, sizeof(seen), sentence);
-        if (is_steady || s.pending > 0 || is_due)
+        if (is_steady || s.pending_count > 0 || is_due)
             save_status(r, seen, saved);
         if (buf_status(&text) == DI_OK && strcmp(seen, reported) != 0 && should_report) {
             print_status(r, &s, phase, seen);
