@@ -159,7 +159,7 @@ static void run_queue(void *text)
 
 static void run_repair(void *text)
 {
-    const struct get_request all = {.all = true, .origin = GET_REPAIR};
+    const struct get_request all = {.wants_all = true, .origin = GET_REPAIR};
     struct peer_result result = {0};
     char line[80];
 

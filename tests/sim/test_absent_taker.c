@@ -26,7 +26,7 @@ static void download_the_rest(void *arg)
 static int64_t time_download(int has_left)
 {
     struct rfc_range wanted = {1, WANTED};
-    const struct get_request get = {.ranges = &wanted, .count = 1, .origin = GET_SCRIPT};
+    const struct get_request get = {.ranges = &wanted, .range_count = 1, .origin = GET_SCRIPT};
     struct peer_result result;
 
     scene_start_server();

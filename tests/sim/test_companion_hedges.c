@@ -194,7 +194,9 @@ static int64_t get_beside(int latecomer)
     start_holder(HOLDER, SLOW_RATE, 2);
     struct get g = {
         .peer = scene_join(PEER, (struct peer_config){.is_manual = latecomer == FAST_BUT_MANUAL}),
-        .what = {.all = true, .has_from = latecomer == FAST_BUT_FROM, .from = scene_addr(HOLDER)},
+        .what = {.wants_all = true,
+                 .has_from = latecomer == FAST_BUT_FROM,
+                 .from = scene_addr(HOLDER)},
     };
     EXPECT(thread_start(&g.thread, "get", run_get, &g) == DI_OK);
     const int64_t begun_us = scene_await(PEER, HOLDER, "GET Companion");

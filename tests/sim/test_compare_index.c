@@ -149,7 +149,7 @@ static void compare_library(void)
 
 static void learn(struct peer *p)
 {
-    const struct get_request all = {.all = true, .origin = GET_SCRIPT};
+    const struct get_request all = {.wants_all = true, .origin = GET_SCRIPT};
     struct peer_result result;
     const int way = seeded_between(1, 5);
 

@@ -152,10 +152,10 @@ static void type_something(void)
 }
 
 /* Lists the queue at a moment when no RFC is between the queue and the library. */
-static struct numbers list_queue(struct peer_status *status)
+static struct rfc_numbers list_queue(struct peer_status *status)
 {
     for (const int64_t until_us = w.now_us + SETTLE_US;; scene_sleep(10 * MS)) {
-        struct numbers queue = {0};
+        struct rfc_numbers queue = {0};
 
         downloads_list(peer_modules(peer).downloads, 1, UINT32_MAX, &queue);
         peer_status(peer, status);
@@ -169,15 +169,15 @@ static void compare_queue(void)
 {
     struct buf real, plain;
     struct peer_status status;
-    const struct numbers queue = list_queue(&status);
+    const struct rfc_numbers queue = list_queue(&status);
     char path[32];
 
     buf_init(&real, SIZE_MAX);
     buf_init(&plain, SIZE_MAX);
     /* A number that nobody offers stays during a pause, and until all peers have answered. */
     for (size_t i = 0; i < queue.count; i++)
-        if (queue.n[i] > RFCS || count_holders((int)queue.n[i]) > 0)
-            buf_printf(&real, "RFC %02u is queued\n", queue.n[i]);
+        if (queue.items[i] > RFCS || count_holders((int)queue.items[i]) > 0)
+            buf_printf(&real, "RFC %02u is queued\n", queue.items[i]);
     EACH_RFC(rfc)
     {
         (void)snprintf(path, sizeof(path), "/lib/rfc%d.txt", rfc);

@@ -230,7 +230,7 @@ static void compare_finished(void)
 
 static void get_range(void *range)
 {
-    const struct get_request get = {.ranges = range, .count = 1, .origin = GET_SCRIPT};
+    const struct get_request get = {.ranges = range, .range_count = 1, .origin = GET_SCRIPT};
     struct peer_result result;
 
     EXPECT(peer_get(peer, &get, &result) == DI_OK);

@@ -219,8 +219,8 @@ static void run_get(void *arg)
     const struct receiver *r = arg;
     struct peer_result result;
 
-    EXPECT(peer_get(r->peer, &(struct get_request){.all = true, .origin = GET_SCRIPT}, &result) ==
-           DI_OK);
+    EXPECT(peer_get(r->peer, &(struct get_request){.wants_all = true, .origin = GET_SCRIPT},
+                    &result) == DI_OK);
     EXPECT(result.done > 0 && result.failed == 0 && result.missing_companions == 0);
     finished++;
     end_us = w.now_us;

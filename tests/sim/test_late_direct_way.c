@@ -122,7 +122,8 @@ static void count_tunnel_bytes(const struct sock *from, int kind, const void *by
 
 static int64_t download(int rfcs)
 {
-    const struct get_request what = {.ranges = &(struct rfc_range){1, (uint32_t)rfcs}, .count = 1};
+    const struct get_request what = {.ranges = &(struct rfc_range){1, (uint32_t)rfcs},
+                                     .range_count = 1};
     struct peer *p = start_team(rfcs);
     const int64_t start_us = w.now_us;
     struct peer_result result;

@@ -91,8 +91,8 @@ static void get_all(void *peer)
 {
     struct peer_result result = {0};
 
-    EXPECT(peer_get(peer, &(struct get_request){.all = true, .origin = GET_SCRIPT}, &result) ==
-           DI_OK);
+    EXPECT(peer_get(peer, &(struct get_request){.wants_all = true, .origin = GET_SCRIPT},
+                    &result) == DI_OK);
 }
 
 static void begin_get_all(struct peer *p)

@@ -53,12 +53,14 @@ static void get(struct proc *p, const struct get_request *what)
 static void get_some(struct proc *p)
 {
     struct rfc_range ranges[2] = {draw_range(), draw_range()};
-    struct get_request what = {
-        .ranges = ranges, .count = 1 + chance(300), .is_serial = chance(150), .origin = GET_SCRIPT};
+    struct get_request what = {.ranges = ranges,
+                               .range_count = 1 + chance(300),
+                               .is_serial = chance(150),
+                               .origin = GET_SCRIPT};
 
     if (chance(400)) {
-        what.count = 0;
-        what.all = true;
+        what.range_count = 0;
+        what.wants_all = true;
     } else if (chance(150) && p->contacts > 0) {
         what.has_from = true;
         what.from = p->contact[prng_below(&w.prng, p->contacts)].addr;
@@ -117,7 +119,7 @@ static void act(struct proc *p)
 /* Does this peer know all others, and has it all documents? */
 static bool converge(struct proc *p)
 {
-    struct get_request all = {.all = true, .origin = GET_SCRIPT};
+    struct get_request all = {.wants_all = true, .origin = GET_SCRIPT};
     struct peer_status status;
 
     p->doing = "register";

@@ -271,7 +271,7 @@ static void get_one(void *arg)
     struct proc *p = arg;
     const uint32_t rfc = RFC_FIRST + (uint32_t)prng_below(&w.prng, w.rfcs);
     const struct rfc_range range = {rfc, rfc};
-    const struct get_request what = {.ranges = &range, .count = 1};
+    const struct get_request what = {.ranges = &range, .range_count = 1};
     struct peer_result result = {0};
     int64_t begun_us = w.now_us;
 

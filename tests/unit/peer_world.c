@@ -187,7 +187,7 @@ uint64_t node_cookie(struct node *n)
 struct peer_result node_get(struct node *n, uint32_t rfc, const struct addr *from)
 {
     struct rfc_range range = {rfc, rfc};
-    struct get_request what = {.ranges = &range, .count = 1, .has_from = from != NULL};
+    struct get_request what = {.ranges = &range, .range_count = 1, .has_from = from != NULL};
     struct peer_result result;
     if (from != NULL)
         what.from = *from;
@@ -197,7 +197,7 @@ struct peer_result node_get(struct node *n, uint32_t rfc, const struct addr *fro
 
 struct peer_result node_get_all(struct node *n)
 {
-    struct get_request what = {.all = true};
+    struct get_request what = {.wants_all = true};
     struct peer_result result;
     assert_int_equal(peer_get(n->peer, &what, &result), DI_OK);
     return result;

@@ -160,7 +160,7 @@ static void check_differing_editions(const struct exit_status_input *g,
 
 static bool is_single_rfc(const struct get_request *get)
 {
-    return !get->all && get->count == 1 && get->ranges[0].first == get->ranges[0].last;
+    return !get->wants_all && get->range_count == 1 && get->ranges[0].first == get->ranges[0].last;
 }
 
 /* Was any peer unreachable only because its server had no free tunnel? */
@@ -190,7 +190,7 @@ static bool has_found_nothing(const struct exit_status_input *g)
         return false;
     if (r->failed > 0)
         return true;
-    if (g->request->all || r->cancelled || silent->unresponsive.count > 0 ||
+    if (g->request->wants_all || r->cancelled || silent->unresponsive.count > 0 ||
         silent->firewalled.rfcs.count > 0)
         return false;
     if (g->snapshot->list.unlisted.count > 0 &&
@@ -548,12 +548,12 @@ static const char *explain_no_downloads(const struct exit_status_input *g)
 {
     const bool trusts = g->snapshot->list.is_on;
 
-    if (is_single_rfc(g->request) || (!g->request->all && !trusts))
+    if (is_single_rfc(g->request) || (!g->request->wants_all && !trusts))
         return "the library already has everything that you requested";
     if (trusts && g->request->has_from)
         return "the library already has every signed file that the specified peer offers";
     if (trusts)
-        return g->request->all
+        return g->request->wants_all
                    ? "the library already has everything on the signed list"
                    : "the library already has all requested RFCs that are on the signed list";
     if (g->request->has_from)
@@ -616,7 +616,7 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
     v->line_count = 0;
     if (is_given_up)
         check_downloads(g, v);
-    else if (is_alone && g->request->all)
+    else if (is_alone && g->request->wants_all)
         add_failure(v, CLI_EXIT_RS, "cannot download from other peers", g->no_server_problem->why,
                     g->no_server_problem->hint);
     else if (is_alone && end->first_absent != 0)

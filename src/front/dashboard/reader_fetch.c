@@ -184,8 +184,11 @@ static void fetch_main(void *arg)
     struct fetch_slot *t = arg;
     struct peer *peer = t->owner->peer;
     struct rfc_range range = {t->status.rfc, t->status.rfc};
-    struct get_request get = {
-        .ranges = &range, .count = 1, .origin = GET_DASHBOARD, .on_planned = on_planned, .arg = t};
+    struct get_request get = {.ranges = &range,
+                              .range_count = 1,
+                              .origin = GET_DASHBOARD,
+                              .on_planned = on_planned,
+                              .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
     struct other_formats copies = {.rfc = t->status.rfc};

@@ -85,14 +85,14 @@ void catalog_count(struct catalog *c, struct catalog_counts *out)
 {
     (void)lock_and_expire(c);
     *out = (struct catalog_counts){
-        .documents = rfc_index_document_count(c->index),
-        .entries = rfc_index_entry_count(c->index),
-        .owned = rfc_index_own_count(c->index),
+        .document_count = rfc_index_document_count(c->index),
+        .entry_count = rfc_index_entry_count(c->index),
+        .held_count = rfc_index_own_count(c->index),
     };
     lock_release(&c->lock);
 }
 
-bool catalog_has(struct catalog *c, uint32_t rfc)
+bool catalog_is_held(struct catalog *c, uint32_t rfc)
 {
     lock_acquire(&c->lock);
     bool has = rfc_index_has_own(c->index, rfc);
@@ -112,7 +112,7 @@ static void own_changed_locked(struct catalog *c)
     cond_broadcast(&c->owned_changed);
 }
 
-void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
+void catalog_put_own(struct catalog *c, const struct rfc_entry *e)
 {
     (void)lock_and_expire(c);
     enum di_err err = rfc_index_put_own(c->index, e);
@@ -126,7 +126,7 @@ void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
     c->events.changed(c->events.arg);
 }
 
-void catalog_own_drop(struct catalog *c, uint32_t rfc)
+void catalog_drop_own(struct catalog *c, uint32_t rfc)
 {
     lock_acquire(&c->lock);
     rfc_index_drop_own(c->index, rfc);
@@ -135,7 +135,7 @@ void catalog_own_drop(struct catalog *c, uint32_t rfc)
     c->events.changed(c->events.arg);
 }
 
-enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us)
+enum di_err catalog_wait_held_count(struct catalog *c, size_t n, int64_t deadline_us)
 {
     enum di_err err = DI_OK;
     lock_acquire(&c->lock);
@@ -230,7 +230,7 @@ void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
     c->events.changed(c->events.arg);
 }
 
-enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *whole)
+enum di_err catalog_put_full_index(struct catalog *c, const struct rfc_full_index *whole)
 {
     const int64_t now_us = lock_and_expire(c);
     const enum di_err err = rfc_index_put_full(c->index, whole, now_us);
@@ -249,8 +249,8 @@ bool catalog_has_digest(struct catalog *c, const struct sha256 *digest)
     return has;
 }
 
-enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
-                           const struct sha256 *digest)
+enum di_err catalog_put_by_digest(struct catalog *c, const struct addr *holder,
+                                  const struct sha256 *digest)
 {
     const int64_t now_us = lock_and_expire(c);
     const enum di_err err = rfc_index_put_by_digest(c->index, holder, digest, now_us);
@@ -268,7 +268,7 @@ size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_
     return count;
 }
 
-void catalog_renew(struct catalog *c, const struct addr *holder)
+void catalog_renew_holder(struct catalog *c, const struct addr *holder)
 {
     int64_t now_us = lock_and_expire(c);
     rfc_index_renew(c->index, holder, now_us);
@@ -340,8 +340,8 @@ bool catalog_walk_since(struct catalog *c, enum rfc_scope scope, struct slice si
     return known;
 }
 
-void catalog_find(struct catalog *c, uint32_t rfc,
-                  bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+void catalog_walk_rfc(struct catalog *c, uint32_t rfc,
+                      bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     int64_t now_us = lock_and_expire(c);
     rfc_index_find(c->index, rfc, now_us, visit, arg);
@@ -360,5 +360,5 @@ static bool copy_first_title(void *arg, const struct rfc_entry *e)
 void catalog_title(struct catalog *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     out[0] = '\0';
-    catalog_find(c, rfc, copy_first_title, out);
+    catalog_walk_rfc(c, rfc, copy_first_title, out);
 }

@@ -17,12 +17,12 @@
 
 #define BATCH_SIZE ((size_t)256)
 
-void numbers_add(struct numbers *s, uint32_t n)
+void numbers_add(struct rfc_numbers *s, uint32_t n)
 {
     if (s->err != DI_OK)
         return;
-    if (ARRAY_ROOM(s->n, s->count, s->cap))
-        s->n[s->count++] = n;
+    if (ARRAY_ROOM(s->items, s->count, s->cap))
+        s->items[s->count++] = n;
     else
         s->err = DI_NOMEM;
 }
@@ -35,74 +35,74 @@ int numbers_compare(const void *a, const void *b)
     return *x < *y ? -1 : 1;
 }
 
-enum di_err numbers_sort(struct numbers *s)
+enum di_err numbers_sort(struct rfc_numbers *s)
 {
     size_t kept = 0;
     if (s->count > 0)
-        qsort(s->n, s->count, sizeof(*s->n), numbers_compare);
+        qsort(s->items, s->count, sizeof(*s->items), numbers_compare);
     for (size_t i = 0; i < s->count; i++)
-        if (kept == 0 || s->n[kept - 1] != s->n[i])
-            s->n[kept++] = s->n[i];
+        if (kept == 0 || s->items[kept - 1] != s->items[i])
+            s->items[kept++] = s->items[i];
     s->count = kept;
     return s->err;
 }
 
-enum di_err numbers_copy_sorted(const struct numbers *s, struct numbers *out)
+enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out)
 {
     for (size_t i = 0; i < s->count; i++)
-        numbers_add(out, s->n[i]);
+        numbers_add(out, s->items[i]);
     return numbers_sort(out);
 }
 
-bool numbers_contains(const struct numbers *sorted, uint32_t n)
+bool numbers_contains(const struct rfc_numbers *sorted, uint32_t n)
 {
     return sorted->count > 0 &&
-           bsearch(&n, sorted->n, sorted->count, sizeof(n), numbers_compare) != NULL;
+           bsearch(&n, sorted->items, sorted->count, sizeof(n), numbers_compare) != NULL;
 }
 
-void numbers_remove(struct numbers *s, const struct numbers *excluded)
+void numbers_remove(struct rfc_numbers *s, const struct rfc_numbers *excluded)
 {
     size_t kept = 0;
     for (size_t i = 0; i < s->count; i++)
-        if (!numbers_contains(excluded, s->n[i]))
-            s->n[kept++] = s->n[i];
+        if (!numbers_contains(excluded, s->items[i]))
+            s->items[kept++] = s->items[i];
     s->count = kept;
 }
 
-size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max)
+size_t numbers_ranges(const struct rfc_numbers *sorted, struct rfc_range *out, size_t max)
 {
     size_t count = 0;
     uint32_t first = 0;
     for (size_t i = 0; i < sorted->count; i++) {
-        const bool begins_range = i == 0 || sorted->n[i] != sorted->n[i - 1] + 1;
+        const bool begins_range = i == 0 || sorted->items[i] != sorted->items[i - 1] + 1;
         if (begins_range) {
-            first = sorted->n[i];
+            first = sorted->items[i];
             count++;
         }
         if (count <= max)
-            out[count - 1] = (struct rfc_range){first, sorted->n[i]};
+            out[count - 1] = (struct rfc_range){first, sorted->items[i]};
     }
     return count;
 }
 
-void numbers_fini(struct numbers *s)
+void numbers_fini(struct rfc_numbers *s)
 {
-    free(s->n);
-    *s = (struct numbers){0};
+    free(s->items);
+    *s = (struct rfc_numbers){0};
 }
 
 /* ---- documents ------------------------------------------------------------------------------- */
 
-static bool ends_with(const struct numbers *s, uint32_t n)
+static bool ends_with(const struct rfc_numbers *s, uint32_t n)
 {
-    return s->count > 0 && s->n[s->count - 1] == n;
+    return s->count > 0 && s->items[s->count - 1] == n;
 }
 
 /* The state of an index walk that collects the missing RFCs in a range. */
-struct selection {
-    struct numbers *numbers; /* the result; NULL if the walk only counts */
+struct range_walk {
+    struct rfc_numbers *numbers; /* the result; NULL if the walk only counts */
     uint32_t first, last;
-    const struct addr *from; /* count only what this holder offers; NULL: any holder */
+    const struct addr *only_holder; /* count only what this holder offers; NULL: any holder */
     uint32_t
         last_own_rfc; /* the last visited RFC that we hold; our row precedes those of other holders */
     uint32_t last_seen_rfc; /* the RFC of the last accepted row, so that each RFC counts once */
@@ -111,10 +111,10 @@ struct selection {
 
 static bool select_row(void *arg, const struct rfc_entry *e)
 {
-    struct selection *s = arg;
+    struct range_walk *s = arg;
     if (e->rfc > s->last)
         return false;
-    const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
+    const bool is_holder_allowed = s->only_holder == NULL || addr_equal(s->only_holder, &e->holder);
     if (e->is_own)
         s->last_own_rfc = e->rfc;
     else if (!is_holder_allowed || !trust_allows(e->rfc, &e->sha256))
@@ -131,55 +131,55 @@ static bool select_row(void *arg, const struct rfc_entry *e)
     return s->numbers->err == DI_OK;
 }
 
-enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
-                         struct numbers *out)
+enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t last,
+                                   const struct addr *from, struct rfc_numbers *out)
 {
-    struct selection s = {.numbers = out, .first = first, .last = last, .from = from};
+    struct range_walk s = {.numbers = out, .first = first, .last = last, .only_holder = from};
     catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);
     return out->err;
 }
 
 bool select_is_available(struct catalog *c, uint32_t rfc)
 {
-    struct selection s = {.first = rfc, .last = rfc};
-    catalog_find(c, rfc, select_row, &s);
+    struct range_walk s = {.first = rfc, .last = rfc};
+    catalog_walk_rfc(c, rfc, select_row, &s);
     return s.known_count > 0;
 }
 
-bool select_includes(const struct get_request *request, uint32_t rfc)
+bool select_request_includes(const struct get_request *request, uint32_t rfc)
 {
-    for (size_t i = 0; i < request->count; i++)
+    for (size_t i = 0; i < request->range_count; i++)
         if (rfc >= request->ranges[i].first && rfc <= request->ranges[i].last)
             return true;
-    return request->all;
+    return request->wants_all;
 }
 
 struct held_walk {
     const struct get_request *request;
-    struct numbers *numbers;
+    struct rfc_numbers *numbers;
 };
 
 static bool collect_held(void *arg, const struct rfc_entry *e)
 {
     const struct held_walk *h = arg;
-    if (e->format == 0 && select_includes(h->request, e->rfc))
+    if (e->format == 0 && select_request_includes(h->request, e->rfc))
         numbers_add(h->numbers, e->rfc);
     return true;
 }
 
-void select_held(struct catalog *c, const struct get_request *request, struct numbers *out)
+void select_held(struct catalog *c, const struct get_request *request, struct rfc_numbers *out)
 {
     catalog_walk(c, RFC_SCOPE_OWN, NULL, collect_held, &(struct held_walk){request, out});
 }
 
-bool select_is_final(struct catalog *c, const struct get_request *request)
+bool select_is_rfc_set_final(struct catalog *c, const struct get_request *request)
 {
-    if (request->all)
+    if (request->wants_all)
         return false;
-    for (size_t i = 0; i < request->count; i++) {
-        struct selection s = {.first = request->ranges[i].first,
-                              .last = request->ranges[i].last,
-                              .from = request->has_from ? &request->from : NULL};
+    for (size_t i = 0; i < request->range_count; i++) {
+        struct range_walk s = {.first = request->ranges[i].first,
+                               .last = request->ranges[i].last,
+                               .only_holder = request->has_from ? &request->from : NULL};
         if (s.first == s.last)
             continue;
         catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);
@@ -190,16 +190,16 @@ bool select_is_final(struct catalog *c, const struct get_request *request)
 }
 
 enum di_err select_wanted(struct catalog *c, const struct get_request *request, bool known_only,
-                          struct numbers *out)
+                          struct rfc_numbers *out)
 {
     const struct addr *from = request->has_from ? &request->from : NULL;
-    if (request->all)
-        return select_known(c, 1, WIRE_RFC_MAX, from, out);
-    for (size_t i = 0; i < request->count && out->err == DI_OK; i++) {
+    if (request->wants_all)
+        return select_offered_missing(c, 1, WIRE_RFC_MAX, from, out);
+    for (size_t i = 0; i < request->range_count && out->err == DI_OK; i++) {
         const struct rfc_range *r = &request->ranges[i];
         if (known_only || r->first != r->last)
-            select_known(c, r->first, r->last, from, out);
-        else if (!catalog_has(c, r->first) && trust_allows(r->first, NULL))
+            select_offered_missing(c, r->first, r->last, from, out);
+        else if (!catalog_is_held(c, r->first) && trust_allows(r->first, NULL))
             numbers_add(out, r->first);
     }
     return out->err;
@@ -207,7 +207,7 @@ enum di_err select_wanted(struct catalog *c, const struct get_request *request, 
 
 struct untrusted_walk {
     const struct get_request *request;
-    struct numbers *numbers;
+    struct rfc_numbers *numbers;
     /* The last visited RFC that we hold, or that has a trusted edition on offer. */
     uint32_t last_allowed_rfc;
 };
@@ -218,9 +218,9 @@ static bool collect_untrusted(void *arg, const struct rfc_entry *e)
     if (e->rfc == r->last_allowed_rfc)
         return true;
 
-    struct numbers *to = r->numbers;
+    struct rfc_numbers *to = r->numbers;
     const bool is_added = ends_with(to, e->rfc);
-    const bool is_wanted_text = e->format == 0 && select_includes(r->request, e->rfc);
+    const bool is_wanted_text = e->format == 0 && select_request_includes(r->request, e->rfc);
     const bool is_other_holder =
         !e->is_own && r->request->has_from && !addr_equal(&e->holder, &r->request->from);
     if (!is_wanted_text || is_other_holder)
@@ -235,13 +235,13 @@ static bool collect_untrusted(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-void select_untrusted(struct catalog *c, const struct get_request *request, struct numbers *out)
+void select_untrusted(struct catalog *c, const struct get_request *request, struct rfc_numbers *out)
 {
     catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_untrusted,
                  &(struct untrusted_walk){request, out, 0});
 }
 
-bool select_trusts_holds(void)
+bool select_may_skip_by_summary(void)
 {
     return !trust_is_on();
 }
@@ -260,14 +260,14 @@ static bool copy_title(void *arg, const struct rfc_entry *e)
     return text_sanitise(s->title, RFC_TITLE_SIZE, slice_of(e->title)) == 0;
 }
 
-void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
-                  char out[RFC_TITLE_SIZE])
+void select_copy_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
+                       char out[RFC_TITLE_SIZE])
 {
     char placeholder[sizeof "RFC 4294967295"];
     (void)snprintf(placeholder, sizeof placeholder, "RFC %" PRIu32, rfc);
     out[0] = '\0';
     if (!trust_is_on())
-        catalog_find(c, rfc, copy_title, &(struct title_search){edition, out});
+        catalog_walk_rfc(c, rfc, copy_title, &(struct title_search){edition, out});
     if (strcmp(out, placeholder) == 0)
         out[0] = '\0';
 }
@@ -277,7 +277,8 @@ bool select_accepts_unlisted(void)
     return trust_is_on() && !trust_is_strict();
 }
 
-void select_listed(struct catalog *c, const struct get_request *request, struct numbers *out)
+void select_missing_in_signed_list(struct catalog *c, const struct get_request *request,
+                                   struct rfc_numbers *out)
 {
     if (!trust_is_on())
         return;
@@ -286,7 +287,8 @@ void select_listed(struct catalog *c, const struct get_request *request, struct 
         return;
     for (size_t i = 0; i < list->count; i++) {
         const uint32_t file = list->entries[i].file_number;
-        if (file < SUMS_COMPANION(0) && select_includes(request, file) && !catalog_has(c, file))
+        if (file < SUMS_COMPANION(0) && select_request_includes(request, file) &&
+            !catalog_is_held(c, file))
             numbers_add(out, file);
     }
     sums_unref(list);
@@ -300,12 +302,14 @@ struct holding holding_from_entry(const struct rfc_entry *e)
         .rfc = e->rfc, .holder = e->holder, .size_bytes = e->size_bytes, .sha256 = e->sha256};
 }
 
-bool numbers_next_batch(const struct numbers *all, struct numbers *batch)
+bool numbers_next_batch(const struct rfc_numbers *all, struct rfc_numbers *batch)
 {
-    const size_t done = batch->n != NULL ? (size_t)(batch->n - all->n) + batch->count : 0;
+    const size_t done =
+        batch->items != NULL ? (size_t)(batch->items - all->items) + batch->count : 0;
     if (done == all->count)
         return false;
-    *batch = (struct numbers){.n = all->n + done, .count = DI_MIN(all->count - done, BATCH_SIZE)};
+    *batch = (struct rfc_numbers){.items = all->items + done,
+                                  .count = DI_MIN(all->count - done, BATCH_SIZE)};
     return true;
 }
 
@@ -328,12 +332,12 @@ static bool collect_offer(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-enum di_err select_offers(struct catalog *c, const struct numbers *rfcs, struct holding **out,
+enum di_err select_offers(struct catalog *c, const struct rfc_numbers *rfcs, struct holding **out,
                           size_t *count)
 {
     struct offer_list found = {0};
     for (size_t i = 0; i < rfcs->count; i++)
-        catalog_find(c, rfcs->n[i], collect_offer, &found);
+        catalog_walk_rfc(c, rfcs->items[i], collect_offer, &found);
     if (found.err != DI_OK) {
         free(found.offers);
         return found.err;

@@ -77,8 +77,8 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     t->candidates[t->count++] = (struct candidate){
         .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_bit_rot = doc->has_rotted};
     library_doc_unref(doc);
-    enum di_err err =
-        select_offers(parts->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
+    enum di_err err = select_offers(
+        parts->catalog, &(struct rfc_numbers){.items = &rfc, .count = 1}, &offers, &count);
     if (err == DI_OK)
         add_offers(t, env, offers, neighbours_filter(parts->neighbours, offers, count));
     free(offers);
@@ -202,7 +202,7 @@ enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_e
     enum di_err err = write_part(t, env->library, &part);
     if (err != DI_OK)
         return err;
-    select_title(parts->catalog, t->rfc, &t->candidates[t->winner].sha256, title);
+    select_copy_title(parts->catalog, t->rfc, &t->candidates[t->winner].sha256, title);
     lock_init(&r.lock);
     cond_init(&r.ended);
     library_publish(env->library, part, title, on_published, &r);

@@ -56,7 +56,7 @@ size_t neighbours_progress(struct neighbours *n)
     if (downloads_pending(n->parts.downloads) == 0)
         return NO_DOWNLOAD;
     catalog_count(n->parts.catalog, &counts);
-    return counts.owned;
+    return counts.held_count;
 }
 
 static bool is_always_asked_locked(const struct neighbours *n, const struct neighbour *e,

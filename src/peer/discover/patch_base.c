@@ -27,7 +27,7 @@ static size_t count_own(const struct queries *q)
     struct catalog_counts n;
 
     catalog_count(q->catalog, &n);
-    return n.owned;
+    return n.held_count;
 }
 
 void query_write_base(const struct queries *q, struct buf *table)

@@ -35,10 +35,11 @@ struct policy_search {
      * false, it discovers which documents exist, for a job that requests a range or everything.
      */
     bool can_give_up;
-    bool hurries_firewalled;   /* use a short connect timeout for firewalled peers */
-    struct numbers probe_rfcs; /* the documents to query individually; if empty, request indexes */
-    const struct addr *only;   /* the only peer to ask, or NULL */
-    int64_t since_us;          /* responses from before this time do not count */
+    bool hurries_firewalled; /* use a short connect timeout for firewalled peers */
+    struct rfc_numbers
+        probe_rfcs;          /* the documents to query individually; if empty, request indexes */
+    const struct addr *only; /* the only peer to ask, or NULL */
+    int64_t since_us;        /* responses from before this time do not count */
 
     enum policy_step last_step;
     bool has_retried, has_listed;

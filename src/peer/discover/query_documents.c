@@ -40,12 +40,15 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
  * close a connection after any response. The remaining requests then use a new connection.
  */
 static enum di_err probe_documents(struct queries *q, const struct addr *peer,
-                                   const struct numbers *rfcs, const struct call_limits *limits,
+                                   const struct rfc_numbers *rfcs, const struct call_limits *limits,
                                    struct neighbour_request *claim)
 {
     struct peer_env *env = q->env;
-    struct doc_probe rest = {
-        .rfcs = rfcs->n, .count = rfcs->count, .prefix_bytes = 1, .on_found = on_found, .arg = q};
+    struct doc_probe rest = {.rfcs = rfcs->items,
+                             .count = rfcs->count,
+                             .prefix_bytes = 1,
+                             .on_found = on_found,
+                             .arg = q};
     int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
     int64_t deadline_us = now_us + response_timeout_us(limits, claim);
     struct client *c = downloads_take_idle_conn(q->downloads, peer);
@@ -87,7 +90,7 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
  * index is too long, or if another thread is asking the peer.
  */
 static bool request_short_index(struct queries *q, const struct addr *peer,
-                                const struct numbers *rfcs, int64_t first_us)
+                                const struct rfc_numbers *rfcs, int64_t first_us)
 {
     struct query query = {.scope = RFC_SCOPE_OWN, .limits = purpose_limits(q->env, ASK_FEW)};
     query.limits.first_byte_deadline_us = clock_mono_us() + first_us;
@@ -98,7 +101,7 @@ static bool request_short_index(struct queries *q, const struct addr *peer,
 
 void query_documents(struct queries *q, const struct addr *peer, const struct query *query)
 {
-    const struct numbers *rfcs = query->probe_rfcs;
+    const struct rfc_numbers *rfcs = query->probe_rfcs;
     const struct call_limits *limits = &query->limits;
     enum di_err err = DI_PROTOCOL;
     struct neighbour_request claim = {.hurries_firewalled = limits->has_short_firewall_timeout,

@@ -54,10 +54,10 @@ static bool *find_pending_locked(struct waits *s, const struct get_wait *w, uint
     lock_assert_held(&s->lock);
     if (w->pending_count == 0)
         return NULL;
-    const uint32_t *at = bsearch(&rfc, w->rfcs.n, w->rfcs.count, sizeof(rfc), numbers_compare);
+    const uint32_t *at = bsearch(&rfc, w->rfcs.items, w->rfcs.count, sizeof(rfc), numbers_compare);
     if (at == NULL)
         return NULL;
-    bool *is_pending = &w->is_pending[at - w->rfcs.n];
+    bool *is_pending = &w->is_pending[at - w->rfcs.items];
     return *is_pending ? is_pending : NULL;
 }
 
@@ -114,14 +114,14 @@ void waits_skip(struct waits *s, uint32_t rfc)
     lock_release(&s->lock);
 }
 
-void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
+void waits_cancel(struct waits *s, const struct rfc_numbers *rfcs, bool all)
 {
     lock_acquire(&s->lock);
     if (all)
         s->cancel_count++;
     for (struct get_wait *w = s->list; w != NULL; w = w->next) {
         for (size_t i = 0; i < rfcs->count; i++) {
-            if (finish_one_locked(s, w, rfcs->n[i])) {
+            if (finish_one_locked(s, w, rfcs->items[i])) {
                 w->result.cancelled = true;
                 w->result.is_all_cancelled = all;
             }
@@ -197,19 +197,19 @@ void waits_add(struct waits *s, struct get_wait *w)
  * Merges the ascending RFC numbers of `w` and `more` into `rfcs`. Sets is_pending[i] if rfcs[i] is
  * still awaited, which is true for all of `more`.
  */
-static void merge_locked(const struct get_wait *w, const struct numbers *more, uint32_t *rfcs,
+static void merge_locked(const struct get_wait *w, const struct rfc_numbers *more, uint32_t *rfcs,
                          bool *is_pending)
 {
     size_t old = 0, added = 0;
     for (size_t i = 0; i < w->rfcs.count + more->count; i++) {
-        const bool is_old_next =
-            old < w->rfcs.count && (added == more->count || w->rfcs.n[old] < more->n[added]);
+        const bool is_old_next = old < w->rfcs.count &&
+                                 (added == more->count || w->rfcs.items[old] < more->items[added]);
         if (is_old_next) {
-            rfcs[i] = w->rfcs.n[old];
+            rfcs[i] = w->rfcs.items[old];
             is_pending[i] = w->is_pending[old];
             old++;
         } else {
-            rfcs[i] = more->n[added];
+            rfcs[i] = more->items[added];
             is_pending[i] = true;
             added++;
         }
@@ -217,19 +217,19 @@ static void merge_locked(const struct get_wait *w, const struct numbers *more, u
 }
 
 enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
-                         const struct numbers *more)
+                         const struct rfc_numbers *more)
 {
     size_t count = w->rfcs.count + more->count;
-    struct numbers all = {
-        .n = malloc((count + 1) * sizeof(*all.n)), .count = count, .cap = count + 1};
+    struct rfc_numbers all = {
+        .items = malloc((count + 1) * sizeof(*all.items)), .count = count, .cap = count + 1};
     bool *is_pending = malloc((count + 1) * sizeof(*is_pending));
-    if (all.n == NULL || is_pending == NULL) {
+    if (all.items == NULL || is_pending == NULL) {
         numbers_fini(&all);
         free(is_pending);
         return DI_NOMEM;
     }
     lock_acquire(&s->lock);
-    merge_locked(w, more, all.n, is_pending);
+    merge_locked(w, more, all.items, is_pending);
     wait_fini(w);
     w->pool = pool;
     w->rfcs = all;

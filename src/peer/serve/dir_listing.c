@@ -49,7 +49,7 @@ enum di_err dir_listing_write(const struct serve *s, struct buf *out, struct sha
     const struct site_page page = {
         .title = "All files", .root_path = "../", .can_be_crawled = true};
     struct library *lib = s->env->library;
-    struct numbers own = {0};
+    struct rfc_numbers own = {0};
     if (lib == NULL)
         return DI_BUSY;
     catalog_walk(s->catalog, RFC_SCOPE_OWN, meta->version, add_number, &own);
@@ -60,7 +60,7 @@ enum di_err dir_listing_write(const struct serve *s, struct buf *out, struct sha
                      "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
     write_companion_rows(out, lib);
     for (size_t i = 0; i < own.count; i++)
-        write_file_rows(out, lib, own.n[i]);
+        write_file_rows(out, lib, own.items[i]);
     html_printf(out, "</table></main>\n");
     site_end(out, &page);
     shared_body_set_headers(meta, out, HTML_POLICY);

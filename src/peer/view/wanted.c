@@ -31,7 +31,7 @@ static void add_size_locked(struct peer_view *v, uint32_t rfc, uint64_t index_by
 }
 
 /* Adds up the sizes of the wanted documents, and marks them in the index. wanted must be sorted. */
-static void sum_wanted(struct peer_view *v, const struct numbers *wanted)
+static void sum_wanted(struct peer_view *v, const struct rfc_numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
     size_t at = 0;
@@ -40,20 +40,20 @@ static void sum_wanted(struct peer_view *v, const struct numbers *wanted)
     lock_acquire(&v->lock);
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_rfc *r = rows_at(rows, i);
-        while (at < wanted->count && wanted->n[at] < r->rfc)
-            add_size_locked(v, wanted->n[at++], 0);
-        bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
+        while (at < wanted->count && wanted->items[at] < r->rfc)
+            add_size_locked(v, wanted->items[at++], 0);
+        bool is_wanted = at < wanted->count && wanted->items[at] == r->rfc;
         if (is_wanted)
-            add_size_locked(v, wanted->n[at++], r->size_bytes);
+            add_size_locked(v, wanted->items[at++], r->size_bytes);
         mark_wanted(rows, i, is_wanted);
     }
     while (at < wanted->count)
-        add_size_locked(v, wanted->n[at++], 0);
+        add_size_locked(v, wanted->items[at++], 0);
     lock_release(&v->lock);
 }
 
 /* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */
-static void sync_queue(struct peer_view *v, const struct numbers *wanted,
+static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
                        const struct sched_queued *list, size_t count, int64_t listed_us)
 {
     uint32_t position = 0;
@@ -78,7 +78,7 @@ static void sync_queue(struct peer_view *v, const struct numbers *wanted,
 
 void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
 {
-    struct numbers wanted = {0};
+    struct rfc_numbers wanted = {0};
     if (pending == 0 && !v->was_pending)
         return;
     if (!rows_is_scan_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))

@@ -48,15 +48,15 @@ static bool add_card(void *local, const struct card_brief *card)
 static enum di_err listing_fill(struct rfc_listing *s, const struct page_source *source)
 {
     struct number_set local = {0}, all = {0};
-    struct numbers elsewhere = {0};
+    struct rfc_numbers elsewhere = {0};
     struct briefs briefs = {0};
     catalog_walk(source->catalog, RFC_SCOPE_OWN, NULL, add_own, &local);
-    enum di_err err = select_known(source->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
+    enum di_err err = select_offered_missing(source->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
     if (err == DI_OK && source->has_second_library)
         err = lookup_cards(source->lookup, NULL, add_card, &local);
     number_set_add_all(&all, &local);
     for (size_t i = 0; i < elsewhere.count; i++)
-        (void)number_set_add(&all, elsewhere.n[i]);
+        (void)number_set_add(&all, elsewhere.items[i]);
     *s = (struct rfc_listing){.local_count = local.count};
     if (err == DI_OK &&
         (all.has_failed || (s->entries = calloc(all.count + 1, sizeof *s->entries)) == NULL))

@@ -40,7 +40,7 @@ static bool others_have_more(struct writer *w)
         w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
     catalog_count(w->deps->catalog, &n);
-    return n.documents > n.owned;
+    return n.document_count > n.held_count;
 }
 
 static void trace(void *arg, bool received, const struct addr *remote, const char *bytes,
@@ -74,8 +74,8 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
 {
     const struct writer *w = arg;
     struct holding *all = NULL;
-    enum di_err err =
-        select_offers(w->deps->catalog, &(struct numbers){.n = &rfc, .count = 1}, &all, count);
+    enum di_err err = select_offers(w->deps->catalog,
+                                    &(struct rfc_numbers){.items = &rfc, .count = 1}, &all, count);
     if (err == DI_OK && (*rows = calloc(*count + 1, sizeof **rows)) == NULL)
         err = DI_NOMEM;
     for (size_t i = 0; err == DI_OK && i < *count; i++)

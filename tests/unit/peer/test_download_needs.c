@@ -61,7 +61,7 @@ static int stop(void **state)
 static struct downloads *want_document(void)
 {
     struct downloads *d = peer_modules(node.peer).downloads;
-    struct numbers rfcs = {0};
+    struct rfc_numbers rfcs = {0};
     struct pool *pool = NULL;
     assert_int_equal(downloads_count_idle(d), SIZE_MAX);
     numbers_add(&rfcs, RFC);

@@ -409,7 +409,7 @@ ANSWER_TEST(many_documents_are_looked_up_one_by_one_only_if_the_index_is_long)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct get_request what = {.ranges = &(struct rfc_range){8601, 8620},
-                                         .count = 1,
+                                         .range_count = 1,
                                          .has_from = true,
                                          .from = holder.addr};
         struct peer_result result;

@@ -80,7 +80,7 @@ static void wait_until(struct getting *g, size_t (*count)(struct peer *p), size_
 TEST_WITH(pauses_keep_the_bytes_and_the_holder, world_setup, world_teardown)
 {
     struct fake chosen, other;
-    struct getting g = {.what = {.all = true, .has_from = true}};
+    struct getting g = {.what = {.wants_all = true, .has_from = true}};
 
     fake_start_at(&chosen, &world, FAKE_STALLS, 1000, 500, 5, SIZE);
     fake_start(&other, &world, FAKE_HONEST, 500, 5, SIZE);
@@ -109,7 +109,7 @@ TEST_WITH(a_running_transfer_follows_a_new_limit, world_setup, world_teardown)
 {
     for (int up = 0; up < 2; up++) {
         struct node holder;
-        struct getting g = {.what.all = true};
+        struct getting g = {.what.wants_all = true};
 
         node_init(&holder, "holder");
         node_write(&holder, 500, 5, SIZE);
@@ -147,7 +147,7 @@ TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)
     for (uint32_t i = 0; i < HOLDERS; i++)
         fake_start(&holders[i], &world, FAKE_HONEST, 500 + i, 5, 10000);
     for (int serial = 0; serial < 2; serial++) {
-        struct getting g = {.what = {.all = true, .is_serial = serial}};
+        struct getting g = {.what = {.wants_all = true, .is_serial = serial}};
         uint32_t next = 500 + HOLDERS;
 
         node_init(&g.node, "n");

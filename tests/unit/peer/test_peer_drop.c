@@ -70,7 +70,7 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
     struct fake a;
     struct node n;
     struct thread thread = {0};
-    struct getting g = {.node = &n, .what = {.ranges = &range, .count = 1}};
+    struct getting g = {.node = &n, .what = {.ranges = &range, .range_count = 1}};
 
     node_init(&n, "n");
     n.compress = PEER_COMPRESS_NEVER;
@@ -135,7 +135,7 @@ TEST_WITH(other_requests_on_the_connection_of_a_cancelled_one_succeed, world_set
     static const struct rfc_range all = {501, 508};
     struct node holder, n;
     struct thread thread = {0};
-    struct getting g = {.node = &n, .what = {.ranges = &all, .count = 1}};
+    struct getting g = {.node = &n, .what = {.ranges = &all, .range_count = 1}};
 
     node_init(&holder, "holder");
     node_init(&n, "n");
@@ -174,7 +174,7 @@ TEST_WITH(all_downloads_can_be_cancelled_at_once, world_setup, world_teardown)
     struct fake a;
     struct node n;
     struct thread thread = {0};
-    struct getting g = {.node = &n, .what = {.all = true}};
+    struct getting g = {.node = &n, .what = {.wants_all = true}};
 
     node_init(&n, "n");
     n.compress = PEER_COMPRESS_NEVER;
@@ -203,7 +203,7 @@ TEST_WITH(thousands_are_cancelled_by_one_call, world_setup, world_teardown)
     struct node n;
     struct seen last;
     struct thread thread = {0};
-    struct getting g = {.node = &n, .what = {.ranges = wanted, .count = 4000}};
+    struct getting g = {.node = &n, .what = {.ranges = wanted, .range_count = 4000}};
 
     for (uint32_t i = 0; i < 4000; i++)
         wanted[i] = dropped[i / 2] = (struct rfc_range){1000 + i, 1000 + i};

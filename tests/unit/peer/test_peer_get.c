@@ -142,7 +142,7 @@ TEST_WITH(a_document_does_not_wait_for_an_index, world_setup, world_teardown)
     struct peer_result r;
     assert_int_equal(node_get(&b, 89, NULL).no_holder_count,
                      1); /* nor does the news that nobody has it */
-    assert_int_equal(peer_get(b.peer, &(struct get_request){.ranges = &few, .count = 1}, &r),
+    assert_int_equal(peer_get(b.peer, &(struct get_request){.ranges = &few, .range_count = 1}, &r),
                      DI_OK);
     assert_int_equal(r.done, 1);
     assert_int_equal(r.failed, 0);
@@ -158,7 +158,7 @@ static void get_until_cancelled(void *arg)
 {
     struct node *n = arg;
     struct peer_result r;
-    assert_int_equal(peer_get(n->peer, &(struct get_request){.all = true}, &r), DI_CANCELLED);
+    assert_int_equal(peer_get(n->peer, &(struct get_request){.wants_all = true}, &r), DI_CANCELLED);
 }
 
 TEST_WITH(a_get_that_is_interrupted_while_it_asks_says_so, world_setup, world_teardown)
@@ -194,7 +194,7 @@ TEST_WITH(serial_get_keeps_the_order, world_setup, world_teardown)
     node_start(&b, &world);
     node_join(&a);
     assert_int_equal(peer_wait_rfcs(a.peer, 5, WORLD_WAIT_US), DI_OK);
-    struct get_request what = {.ranges = ranges, .count = 5, .is_serial = true};
+    struct get_request what = {.ranges = ranges, .range_count = 5, .is_serial = true};
     struct peer_result r;
     assert_int_equal(peer_get(b.peer, &what, &r), DI_OK);
     assert_int_equal(r.done, 5);

@@ -71,7 +71,7 @@ static void expect(uint32_t rfc, bool known)
     while (is != known) {
         assert_true(clock_mono_us() < deadline_us);
         is = false;
-        catalog_find(peer_modules(poller.peer).catalog, rfc, note_entry, &is);
+        catalog_walk_rfc(peer_modules(poller.peer).catalog, rfc, note_entry, &is);
         clock_retry_sleep();
     }
 }

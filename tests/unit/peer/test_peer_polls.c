@@ -64,7 +64,7 @@ enum di_err __wrap_waiters_add(struct waiters *w, struct server_token token, int
 {
     uint32_t rfc = atomic_exchange(&dropped_before_waiting, 0);
     if (rfc != 0)
-        catalog_own_drop(peer_modules(node.peer).catalog, rfc);
+        catalog_drop_own(peer_modules(node.peer).catalog, rfc);
     return __real_waiters_add(w, token, deadline_us, request);
 }
 

@@ -144,8 +144,9 @@ static void get_index(struct node *n)
 {
     const struct rfc_range some = {1, 300};
     struct peer_result result;
-    assert_int_equal(peer_get(n->peer, &(struct get_request){.ranges = &some, .count = 1}, &result),
-                     DI_OK);
+    assert_int_equal(
+        peer_get(n->peer, &(struct get_request){.ranges = &some, .range_count = 1}, &result),
+        DI_OK);
     assert_int_equal(result.done, 300);
 }
 

@@ -225,7 +225,7 @@ RS_TEST(a_server_that_is_not_there_is_an_error_and_tried_again)
     assert_int_equal(node_seen(&a, PEER_EV_ERROR, 0, &ev), 1);
     assert_non_null(strstr(ev.why, "connection refused"));
     struct rfc_range r = {1, 1};
-    struct get_request what = {.ranges = &r, .count = 1};
+    struct get_request what = {.ranges = &r, .range_count = 1};
     struct peer_result result;
     assert_int_equal(peer_get(a.peer, &what, &result), DI_REFUSED);
     assert_int_equal(node_seen(&a, PEER_EV_COMPLETE, 0, NULL), 1);
@@ -270,7 +270,7 @@ static enum di_err end_call(struct call *c)
 static enum di_err wait_get(void)
 {
     struct rfc_range r = {85, 85};
-    struct get_request what = {.ranges = &r, .count = 1};
+    struct get_request what = {.ranges = &r, .range_count = 1};
     struct peer_result result;
     return peer_get(a.peer, &what, &result);
 }

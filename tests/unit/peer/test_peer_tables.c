@@ -187,7 +187,7 @@ TABLES_TEST(an_index_of_more_than_32_mib_is_refused)
     node_start(&n, &world);
     const struct rfc_range many = {1, 1000};
     const struct get_request what = {
-        .ranges = &many, .count = 1, .has_from = true, .from = liar.addr};
+        .ranges = &many, .range_count = 1, .has_from = true, .from = liar.addr};
     struct peer_result r;
     assert_int_equal(peer_get(n.peer, &what, &r), DI_OK);
     assert_int_equal(r.silent_count, 1);

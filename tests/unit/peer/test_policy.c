@@ -20,7 +20,7 @@ static struct policy_search search_of(unsigned kind)
 {
     return (struct policy_search){.can_give_up = kind & SEEKER,
                                   .hurries_firewalled = kind & HURRIES,
-                                  .probe_rfcs = {.n = rfcs, .count = kind & FEW ? 2 : 0},
+                                  .probe_rfcs = {.items = rfcs, .count = kind & FEW ? 2 : 0},
                                   .only = kind & ONLY ? &holder : NULL};
 }
 

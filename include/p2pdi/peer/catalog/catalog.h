@@ -12,7 +12,7 @@
 struct catalog;
 
 struct catalog_counts {
-    size_t documents, entries, owned;
+    size_t document_count, entry_count, held_count;
 };
 
 /* The catalog's callbacks, which are called without its lock. */
@@ -27,16 +27,16 @@ void catalog_free(struct catalog *c);
 void catalog_count(struct catalog *c, struct catalog_counts *out);
 /* Are there so many entries that a full walk is slow? Lock-free. */
 bool catalog_is_large(const struct catalog *c);
-bool catalog_has(struct catalog *c, uint32_t rfc);
+bool catalog_is_held(struct catalog *c, uint32_t rfc);
 /* Records that this peer holds the document of `e`; e->own must be set. */
-void catalog_own_put(struct catalog *c, const struct rfc_entry *e);
+void catalog_put_own(struct catalog *c, const struct rfc_entry *e);
 /* Records that this peer no longer holds the document. */
-void catalog_own_drop(struct catalog *c, uint32_t rfc);
+void catalog_drop_own(struct catalog *c, uint32_t rfc);
 /*
  * Waits until this peer holds `n` documents. Returns DI_TIMEOUT at the deadline, and DI_CANCELLED
  * if the peer is stopping.
  */
-enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err catalog_wait_held_count(struct catalog *c, size_t n, int64_t deadline_us) DI_MUST_CHECK;
 /* Reports that the first scan of the library is over, so all of this peer's documents are known. */
 void catalog_on_scanned(struct catalog *c);
 bool catalog_is_scanned(const struct catalog *c);
@@ -53,21 +53,22 @@ void catalog_wake(struct catalog *c);
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full);
 /*
  * Adds rows from `holder`, and sets accepted[i] if row i was accepted. A row about a third peer is
- * ignored if that peer has contradicted it. Returns DI_LIMIT if the index is full, and a row about
- * `holder` itself was dropped.
+ * ignored if that peer has contradicted it. Returns DI_LIMIT if a row about `holder` itself was
+ * dropped because the index is full.
  */
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
                               const struct addr *holder, bool *accepted) DI_MUST_CHECK;
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
-/* These work like the functions of rfc_index.h with the same names. */
-enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *whole) DI_MUST_CHECK;
+/* Thread-safe wrappers for the corresponding functions of rfc_index.h. */
+enum di_err catalog_put_full_index(struct catalog *c, const struct rfc_full_index *whole)
+    DI_MUST_CHECK;
 bool catalog_has_digest(struct catalog *c, const struct sha256 *digest);
-enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
-                           const struct sha256 *digest) DI_MUST_CHECK;
+enum di_err catalog_put_by_digest(struct catalog *c, const struct addr *holder,
+                                  const struct sha256 *digest) DI_MUST_CHECK;
 size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_t first,
                            struct rfc_entry *out, size_t max);
 /* Restarts the TTL of all rows of a holder that has reported no change. */
-void catalog_renew(struct catalog *c, const struct addr *holder);
+void catalog_renew_holder(struct catalog *c, const struct addr *holder);
 void catalog_drop_holder(struct catalog *c, const struct addr *holder);
 /* Translates the error of a request to a holder into the scheduler's reason for a failure. */
 enum sched_why catalog_failure_reason(enum di_err err);
@@ -88,8 +89,8 @@ bool catalog_walk_since(struct catalog *c, enum rfc_scope scope, struct slice si
                         char version[CHANGES_VERSION_SIZE],
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
 /* Works like catalog_walk, but visits only the rows of one RFC. */
-void catalog_find(struct catalog *c, uint32_t rfc,
-                  bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
+void catalog_walk_rfc(struct catalog *c, uint32_t rfc,
+                      bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
 /* Copies the RFC's title from the first row that has one, or else an empty string. */
 void catalog_title(struct catalog *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 

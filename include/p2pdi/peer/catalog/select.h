@@ -17,8 +17,8 @@ struct holding {
     struct addr holder;
     uint64_t size_bytes;
     struct sha256 sha256;
-    uint32_t holder_id; /* the holder's peer id at the server, or 0 if unknown */
-    bool is_fresh;      /* the holder acquired the document since we last queried it */
+    uint32_t holder_id;     /* the holder's peer id at the server, or 0 if unknown */
+    bool is_newly_acquired; /* the holder acquired the document since we last queried it */
 };
 struct holding holding_from_entry(const struct rfc_entry *e);
 
@@ -39,10 +39,10 @@ struct get_request {
      * no known peer offers it.
      */
     const struct rfc_range *ranges;
-    size_t count;
-    bool all; /* all known documents that are not in the library ("all", "missing") */
+    size_t range_count;
+    bool wants_all; /* all known documents that are not in the library ("all", "missing") */
     bool has_from;
-    struct addr from; /* with has_from: the only peer to download from */
+    struct addr from; /* the only peer to download from, if has_from is set */
     bool is_serial;
     enum get_origin origin;
     /*
@@ -60,77 +60,81 @@ struct get_request {
 };
 
 /* A growing array of RFC numbers. A zeroed struct is an empty array. */
-struct numbers {
-    uint32_t *n;
+struct rfc_numbers {
+    uint32_t *items;
     size_t count, cap;
     enum di_err err;
 };
-void numbers_fini(struct numbers *s);
+void numbers_fini(struct rfc_numbers *s);
 /* Appends a number. Sets s->err if out of memory. */
-void numbers_add(struct numbers *s, uint32_t n);
+void numbers_add(struct rfc_numbers *s, uint32_t n);
 /* Compares two uint32_t, for qsort and bsearch. */
 int numbers_compare(const void *a, const void *b);
 /* Removes the numbers in `excluded`, which must be sorted. */
-void numbers_remove(struct numbers *s, const struct numbers *excluded);
-bool numbers_contains(const struct numbers *sorted, uint32_t n);
+void numbers_remove(struct rfc_numbers *s, const struct rfc_numbers *excluded);
+bool numbers_contains(const struct rfc_numbers *sorted, uint32_t n);
 /* Sorts the numbers, and removes duplicates. Returns s->err. */
-enum di_err numbers_sort(struct numbers *s);
+enum di_err numbers_sort(struct rfc_numbers *s);
 /* Copies s to `out`, which must be empty, sorted and without duplicates. Fails with DI_NOMEM. */
-enum di_err numbers_copy_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
-/* Joins ascending numbers into ranges. Writes the first max, and returns how many there are. */
-size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max);
+enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out) DI_MUST_CHECK;
+/*
+ * Joins ascending numbers into ranges. Writes up to `max` ranges, and returns their total number.
+ */
+size_t numbers_ranges(const struct rfc_numbers *sorted, struct rfc_range *out, size_t max);
 /*
  * Adds the documents from first to last that other peers offer and that are not in the library. If
  * `from` is not NULL, only that peer's offers count.
  */
-enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
-                         struct numbers *out);
+enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t last,
+                                   const struct addr *from, struct rfc_numbers *out);
 /* Is the RFC in the library, or does another peer offer it? */
 bool select_is_available(struct catalog *c, uint32_t rfc);
 /* Does the request include this document? */
-bool select_includes(const struct get_request *request, uint32_t rfc);
+bool select_request_includes(const struct get_request *request, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */
-void select_held(struct catalog *c, const struct get_request *request, struct numbers *out);
+void select_held(struct catalog *c, const struct get_request *request, struct rfc_numbers *out);
 /*
  * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? This is true of
  * single numbers, and of ranges whose numbers are all held or offered. With `from`, only that
  * peer's offers count.
  */
-bool select_is_final(struct catalog *c, const struct get_request *request);
+bool select_is_rfc_set_final(struct catalog *c, const struct get_request *request);
 /*
  * Adds the missing documents that the request selects, in request order. With known_only, skips the
  * single numbers that no known peer offers.
  */
 enum di_err select_wanted(struct catalog *c, const struct get_request *request, bool known_only,
-                          struct numbers *out) DI_MUST_CHECK;
+                          struct rfc_numbers *out) DI_MUST_CHECK;
 /*
  * Adds the requested, missing documents that peers offer only in editions that the signed list does
  * not allow.
  */
-void select_untrusted(struct catalog *c, const struct get_request *request, struct numbers *out);
+void select_untrusted(struct catalog *c, const struct get_request *request,
+                      struct rfc_numbers *out);
 /* Adds the requested, missing documents that are in the signed list, in ascending order. */
-void select_listed(struct catalog *c, const struct get_request *request, struct numbers *out);
+void select_missing_in_signed_list(struct catalog *c, const struct get_request *request,
+                                   struct rfc_numbers *out);
 /*
  * Advances *batch, which must start zeroed, to the next slice of `all`. Returns false at the end.
  * Batches are needed because the offers of hundreds of holders for a whole library would not fit in
  * memory.
  */
-bool numbers_next_batch(const struct numbers *all, struct numbers *batch);
+bool numbers_next_batch(const struct rfc_numbers *all, struct rfc_numbers *batch);
 /* Allocates an array of all offers for `rfcs`, which must be sorted. Fails with DI_NOMEM. */
-enum di_err select_offers(struct catalog *c, const struct numbers *rfcs, struct holding **out,
+enum di_err select_offers(struct catalog *c, const struct rfc_numbers *rfcs, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
 
 /*
  * May a job skip a silent peer if the server's summary of its library (the Holds value) shows
  * nothing new? Not under --trust, because the summary is unsigned.
  */
-bool select_trusts_holds(void);
+bool select_may_skip_by_summary(void);
 /*
  * Copies the title that peers list for this edition, to be stored with a download. The result is
  * empty if they list only "RFC N", and under --trust, because titles are unsigned.
  */
-void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
-                  char out[RFC_TITLE_SIZE]);
+void select_copy_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
+                       char out[RFC_TITLE_SIZE]);
 /* Does this peer follow a signed list, but also accept unlisted RFCs? */
 bool select_accepts_unlisted(void);
 

@@ -18,8 +18,8 @@ static bool is_new_hash_confirmed(struct peer *peer, const struct survey_entry *
     int for_new = -(int)rot->new_offer_count, for_cached = -(int)rot->cached_offer_count;
 
     if (peer == NULL ||
-        select_offers(peer_modules(peer).catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers,
-                      &count) != DI_OK)
+        select_offers(peer_modules(peer).catalog, &(struct rfc_numbers){.items = &rfc, .count = 1},
+                      &offers, &count) != DI_OK)
         return false;
     for (size_t i = 0; i < count; i++) {
         if (sha256_equal(&offers[i].sha256, &f->sha256))
