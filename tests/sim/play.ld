@@ -3,4 +3,4 @@
 -Wl,--wrap=downloads_serial_pool -Wl,--wrap=waits_extend -Wl,--wrap=neighbours_list_missed
 -Wl,--wrap=copies_check -Wl,--wrap=queue_file_save -Wl,--wrap=library_is_away -Wl,--wrap=seeker_start_round
 -Wl,--wrap=library_part_append -Wl,--wrap=library_part_open -Wl,--wrap=disk_flush -Wl,--wrap=hash_file
--Wl,--wrap=sock_connect -Wl,--wrap=select_offers -Wl,--wrap=companion_sync_get -Wl,--wrap=tunnels_add
+-Wl,--wrap=sock_connect -Wl,--wrap=select_offers -Wl,--wrap=companion_sync_download -Wl,--wrap=tunnels_add

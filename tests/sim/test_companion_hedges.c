@@ -77,7 +77,7 @@ static struct companion_sync *start_hedge(uint64_t rate, int day)
 /* Waits for the end of the downloads. Returns the time since the last request to HOLDER. */
 static int64_t await_errata(struct companion_sync *sync)
 {
-    EXPECT(companion_sync_get(sync, NULL, NULL) == 0);
+    EXPECT(companion_sync_download(sync, NULL, NULL) == 0);
     EXPECT(file_stat("/lib/errata.json", &(struct stat){0}) == 0);
     return clock_mono_us() - scene_last(PEER, HOLDER, REQUEST);
 }

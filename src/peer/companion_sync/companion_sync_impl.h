@@ -13,9 +13,9 @@ struct companion_offer {
     struct addr holder;
     /* The offered edition. All zero if this slot is free, or after its download has begun. */
     struct companion_edition edition;
-    unsigned failures, lost_hedges;
-    int64_t retry_us;                       /* the holder's offers are ignored until this time */
-    int64_t hedge_us;                       /* the holder gets no hedged request before this time */
+    unsigned failure_count, lost_hedge_count;
+    int64_t retry_at_us;                    /* the holder's offers are ignored until this time */
+    int64_t next_hedge_us;                  /* the holder gets no hedged request before this time */
     enum di_err err;                        /* the result of the last download from the holder */
     struct companion_edition tried_edition; /* the edition that the last download expected */
 };
@@ -25,8 +25,8 @@ struct download_lane {
     struct companion_sync *sync;
     struct download_lane *other_lane;
     struct thread thread;
-    bool is_needed; /* a download is in progress, and its edition has not arrived */
-    bool is_hedge;  /* it must outrun the other thread's download, which began earlier */
+    bool is_active; /* a download is in progress, and its edition has not arrived */
+    bool is_hedge;  /* a hedged request, which must outrun the other thread's download */
     enum companion companion;
     struct companion_edition edition;
     struct addr holder;
@@ -46,14 +46,15 @@ struct companion_sync {
     struct download_lane lanes[COMPANION_LANES];
     int64_t next_hedge_us;
     struct companion_offer offers[COMPANION_COUNT][OFFERS_MAX];
-    struct companion_edition newest[COMPANION_COUNT]; /* the newest of all offers so far */
-    bool is_following;
-    size_t waiting_jobs;     /* blocked calls of companion_sync_get */
-    size_t seeking_jobs;     /* those of them that are looking for faster holders */
-    unsigned list_downloads; /* downloads of signed lists in progress */
-    int64_t next_list_us;    /* when a further download of the signed list may begin */
+    struct companion_edition newest_offered[COMPANION_COUNT]; /* the newest of all offers so far */
+    bool is_auto_download_on;
+    size_t waiting_jobs;           /* blocked calls of companion_sync_download */
+    size_t seeking_jobs;           /* waiting calls that are looking for faster holders */
+    unsigned list_download_count;  /* downloads of signed lists in progress */
+    int64_t next_list_download_us; /* when a further download of the signed list may begin */
     bool has_future_offer[COMPANION_COUNT];
-    struct addr last_holder; /* delivered the last file, and is preferred among equal offers */
+    /* the holder of the last file received; preferred if offers are equal */
+    struct addr last_holder;
     struct sha256 logged_causes[LOGGED_CAUSES_MAX];
     size_t logged_count;
     uint64_t logged_serial; /* serial of the signed list under which logged_causes was filled */

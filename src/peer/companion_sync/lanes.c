@@ -16,13 +16,9 @@
 
 /* The delay before a failed holder is retried. It doubles with each failure. */
 #define RETRY_US (15 * CLOCK_US_PER_S)
-/*
- * Time allowed for TCP to speed up after the response head, on top of the time that the head took.
- */
+/* Time allowed for TCP slow start after the response head, in addition to the head's own delay. */
 #define WARM_UP_US (100 * CLOCK_US_PER_MS)
-/*
- * A download is hedged after it has been measured for this long, if at least twice as long remains.
- */
+/* How long a download is measured before it may be hedged. At least twice that must remain. */
 #define MEASURE_US CLOCK_US_PER_S
 #define HEDGE_SPEEDUP 3 /* a hedge must be on course to finish this many times faster */
 /* The pause after a lost hedge, as a multiple of its duration. It limits the wasted bytes. */
@@ -39,10 +35,10 @@
  * Returns the newest offer of the first companion whose local copy is outdated, and sets *c to that
  * companion. Returns NULL if there is no such offer, or if no downloads are wanted.
  */
-static struct companion_offer *find_due_locked(struct companion_sync *t, enum companion *c)
+static struct companion_offer *find_due_offer_locked(struct companion_sync *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
-    const bool is_wanted = t->is_following || t->waiting_jobs > 0;
+    const bool is_wanted = t->is_auto_download_on || t->waiting_jobs > 0;
     if (!is_wanted || stop_is_requested(&t->env->stop) || library_is_away(t->env->library))
         return NULL;
     for (*c = 0; *c < COMPANION_COUNT; ++*c) {
@@ -75,14 +71,14 @@ static double remaining_us(const struct download_lane *l, int64_t now_us)
     return share > 0 ? (double)(now_us - l->measure_from_us) * (1 - share) / share : HUGE_VAL;
 }
 
-static bool is_measured(const struct download_lane *l, int64_t now_us)
+static bool is_rate_measured(const struct download_lane *l, int64_t now_us)
 {
     return now_us >= l->measure_from_us + MEASURE_US;
 }
 
 /* Returns the offer with which to hedge the download `first`, or NULL if no hedge is due. */
-static struct companion_offer *find_hedge_locked(struct companion_sync *t,
-                                                 const struct download_lane *first)
+static struct companion_offer *find_hedge_offer_locked(struct companion_sync *t,
+                                                       const struct download_lane *first)
 {
     const int64_t now_us = clock_mono_us(), relayed_us = t->env->relay_asked_us;
     const double down_rate = (double)STATS_GET(&t->env->stats, down_limit_bytes) / CLOCK_US_PER_S;
@@ -90,12 +86,12 @@ static struct companion_offer *find_hedge_locked(struct companion_sync *t,
     struct companion_offer *offers = t->offers[first->companion], *best = NULL;
     if (now_us < t->next_hedge_us || (relayed_us != 0 && now_us < relayed_us + CHAINED_US))
         return NULL;
-    if (!is_measured(first, now_us) ||
+    if (!is_rate_measured(first, now_us) ||
         remaining_us(first, now_us) < DI_MAX(HEDGE_SPEEDUP * fastest_us, 2.0 * MEASURE_US))
         return NULL;
     for (struct companion_offer *o = offers; o < offers + OFFERS_MAX; o++)
-        if (!companion_is_newer(first->edition, o->edition) && o->hedge_us <= now_us &&
-            (best == NULL || o->hedge_us < best->hedge_us))
+        if (!companion_is_newer(first->edition, o->edition) && o->next_hedge_us <= now_us &&
+            (best == NULL || o->next_hedge_us < best->next_hedge_us))
             best = o;
     return best;
 }
@@ -110,7 +106,7 @@ static void on_head(void *arg, const struct wire_response *head)
     const bool joins_chain = head->relayed_len > 0 && head->location.p != NULL;
     lock_acquire(&t->lock);
     l->measure_from_us = now_us + WARM_UP_US + (now_us - l->begun_us);
-    if (l->size_bytes > 0) { /* the download starts again */
+    if (l->size_bytes > 0) { /* a second head: the download has restarted */
         l->measure_from_us = now_us + WARM_UP_US;
         l->received_bytes = 0;
     }
@@ -125,7 +121,7 @@ static void on_head(void *arg, const struct wire_response *head)
 static bool has_hedge_lost_locked(const struct download_lane *l, int64_t now_us)
 {
     return l->is_hedge && l->size_bytes > 0 && now_us > l->measure_from_us &&
-           is_measured(l->other_lane, now_us) &&
+           is_rate_measured(l->other_lane, now_us) &&
            HEDGE_SPEEDUP * remaining_us(l, now_us) > remaining_us(l->other_lane, now_us);
 }
 
@@ -136,7 +132,7 @@ static bool on_bytes(void *arg, size_t count)
     lock_acquire(&l->sync->lock);
     l->received_bytes += count;
     l->total_bytes += count;
-    const bool continues = l->is_needed && !has_hedge_lost_locked(l, clock_mono_us());
+    const bool continues = l->is_active && !has_hedge_lost_locked(l, clock_mono_us());
     lock_release(&l->sync->lock);
     return continues;
 }
@@ -168,7 +164,7 @@ static enum di_err download_and_store(struct download_lane *l, bool is_hedge, en
         log_write(LOG_INFO, "downloaded %s (dated %.10s) from %s", name, date, from);
     } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
         lock_acquire(&t->lock);
-        const bool is_minor = l->is_hedge || !l->is_needed || (is_refusal(err) && err == last_err);
+        const bool is_minor = l->is_hedge || !l->is_active || (is_refusal(err) && err == last_err);
         lock_release(&t->lock);
         log_write(is_minor ? LOG_DEBUG : LOG_WARN, "cannot update %s from %s: %s", name, from,
                   why != NULL ? why : di_err_text(err));
@@ -182,19 +178,20 @@ static void download_offer_locked(struct download_lane *l, struct companion_offe
 {
     struct companion_sync *t = l->sync;
     const struct companion_offer taken = *o;
-    const bool is_hedge = l->other_lane->is_needed;
+    const bool is_hedge = l->other_lane->is_active;
     struct companion_file local;
     /* The offer counts as failed until its edition has arrived. */
     o->edition = (struct companion_edition){0};
-    o->retry_us = INT64_MAX;
-    l->is_needed = true;
+    o->retry_at_us = INT64_MAX;
+    l->is_active = true;
     l->is_hedge = is_hedge;
     l->companion = c;
     l->edition = taken.edition;
     l->holder = l->sender = taken.holder;
     l->size_bytes = l->received_bytes = 0;
     l->begun_us = clock_mono_us();
-    l->measure_from_us = l->begun_us + MEASURE_US; /* until the head arrives */
+    /* provisional, until the response head arrives */
+    l->measure_from_us = l->begun_us + MEASURE_US;
     if (!is_hedge)
         t->next_hedge_us = 0;
     cond_broadcast(&t->changed);
@@ -207,26 +204,26 @@ static void download_offer_locked(struct download_lane *l, struct companion_offe
     o->err = err;
     o->tried_edition = taken.edition;
     if (!companion_is_newer(taken.edition, local.edition)) {
-        o->retry_us = o->hedge_us = 0;
-        o->failures = o->lost_hedges = 0;
+        o->retry_at_us = o->next_hedge_us = 0;
+        o->failure_count = o->lost_hedge_count = 0;
     } else if (is_hedge && (err == DI_CANCELLED || err == DI_TIMEOUT)) {
         /* The holder was only slow, and may still be needed. Its pause quadruples with each loss. */
         *o = taken;
-        o->hedge_us = now_us + (MEASURE_US << 2 * taken.lost_hedges);
-        o->lost_hedges = DI_MIN(taken.lost_hedges + 1, DOUBLINGS_MAX);
+        o->next_hedge_us = now_us + (MEASURE_US << 2 * taken.lost_hedge_count);
+        o->lost_hedge_count = DI_MIN(taken.lost_hedge_count + 1, DOUBLINGS_MAX);
         if (err == DI_CANCELLED)
             t->next_hedge_us = now_us + HEDGE_BACKOFF_FACTOR * (now_us - l->begun_us);
     } else {
-        o->retry_us = now_us + (RETRY_US << taken.failures);
-        /* The quick retries of companion_sync_retry_lost must not add up to a pause of hours. */
-        if (!is_refusal(err) || l->begun_us >= taken.retry_us)
-            o->failures = DI_MIN(taken.failures + 1, DOUBLINGS_MAX);
+        o->retry_at_us = now_us + (RETRY_US << taken.failure_count);
+        /* The quick retries of companion_sync_retry_failed_holders must not add up to a pause of hours. */
+        if (!is_refusal(err) || l->begun_us >= taken.retry_at_us)
+            o->failure_count = DI_MIN(taken.failure_count + 1, DOUBLINGS_MAX);
     }
     if (err == DI_OK)
         t->last_holder = taken.holder;
     if (l->other_lane->companion == c && !companion_is_newer(l->other_lane->edition, local.edition))
-        l->other_lane->is_needed = false;
-    l->is_needed = l->other_lane->is_hedge = false;
+        l->other_lane->is_active = false;
+    l->is_active = l->other_lane->is_hedge = false;
     cond_broadcast(&t->changed);
 }
 
@@ -239,11 +236,12 @@ static void lane_thread(void *arg)
     lock_acquire(&t->lock);
     while (!stop_is_requested(&t->env->stop)) {
         enum companion c = l->other_lane->companion;
-        struct companion_offer *o =
-            l->other_lane->is_needed ? find_hedge_locked(t, l->other_lane) : find_due_locked(t, &c);
+        struct companion_offer *o = l->other_lane->is_active
+                                        ? find_hedge_offer_locked(t, l->other_lane)
+                                        : find_due_offer_locked(t, &c);
         if (o != NULL)
             download_offer_locked(l, o, c);
-        else if (l->other_lane->is_needed)
+        else if (l->other_lane->is_active)
             (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + WARM_UP_US);
         else
             cond_wait(&t->changed, &t->lock);
@@ -254,12 +252,12 @@ static void lane_thread(void *arg)
 bool lanes_are_busy_locked(struct companion_sync *t)
 {
     enum companion c = COMPANION_INDEX;
-    return t->lanes[0].is_needed || t->lanes[1].is_needed || find_due_locked(t, &c) != NULL;
+    return t->lanes[0].is_active || t->lanes[1].is_active || find_due_offer_locked(t, &c) != NULL;
 }
 
 bool lanes_start_locked(struct companion_sync *t)
 {
-    if (t->lanes[0].is_needed || t->lanes[1].is_needed)
+    if (t->lanes[0].is_active || t->lanes[1].is_active)
         return true;
     if (!lanes_are_busy_locked(t))
         return false;
@@ -279,13 +277,13 @@ struct companion_progress companion_sync_progress(struct companion_sync *t)
     for (size_t i = 0; i < COMPANION_LANES; i++) {
         const struct download_lane *l = &t->lanes[i];
         p.senders[i] = (struct companion_sender){l->sender, l->total_bytes};
-        if (l->is_needed && (ahead == NULL || fraction_done(l) > fraction_done(ahead)))
+        if (l->is_active && (ahead == NULL || fraction_done(l) > fraction_done(ahead)))
             ahead = l;
     }
     if (ahead != NULL) {
         p.name = companion_name(ahead->companion);
         p.size_bytes = ahead->size_bytes;
-        /* received_bytes includes the heads */
+        /* received_bytes includes the response heads, so cap it. */
         p.received_bytes = DI_MIN(ahead->received_bytes, p.size_bytes);
     }
     lock_release(&t->lock);
