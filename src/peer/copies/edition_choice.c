@@ -18,8 +18,8 @@
  * A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
  * process that shares our library does no harm: one vote for our edition is left out either way.
  */
-bool edition_choice_is_twin(const struct peer_env *env, const struct holding *h,
-                            const struct sha256 *own, bool *seen)
+bool edition_choice_is_same_library(const struct peer_env *env, const struct holding *h,
+                                    const struct sha256 *own, bool *seen)
 {
     if (*seen || h->holder.port != env->cfg.twin_port || !sha256_equal(&h->sha256, own))
         return false;
@@ -48,7 +48,7 @@ static void add_offers(struct edition_choice *t, const struct peer_env *env, str
         qsort(offers, count, sizeof(*offers), compare_by_edition);
     for (const struct holding *h = offers; h < offers + count; h++) {
         if (sha256_equal(&h->sha256, &own->sha256)) {
-            if (!edition_choice_is_twin(env, h, &own->sha256, &has_twin))
+            if (!edition_choice_is_same_library(env, h, &own->sha256, &has_twin))
                 candidate_add_holder(own, &h->holder);
             continue;
         }
@@ -58,14 +58,14 @@ static void add_offers(struct edition_choice *t, const struct peer_env *env, str
         const bool is_last_of_edition =
             h + 1 == offers + count || compare_by_edition(h, h + 1) != 0;
         if (is_last_of_edition) {
-            t->count = candidates_add(t->candidates, t->count, &other);
+            t->candidate_count = candidates_add(t->candidates, t->candidate_count, &other);
             other = (struct candidate){0};
         }
     }
 }
 
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_parts *parts, uint32_t rfc)
+                                const struct copies_deps *parts, uint32_t rfc)
 {
     const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
     struct holding *offers = NULL;
@@ -74,7 +74,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     *t = (struct edition_choice){.rfc = rfc};
     if (doc == NULL)
         return DI_OK;
-    t->candidates[t->count++] = (struct candidate){
+    t->candidates[t->candidate_count++] = (struct candidate){
         .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_bit_rot = doc->has_rotted};
     library_doc_unref(doc);
     enum di_err err = select_offers(
@@ -87,7 +87,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
 
 void edition_choice_fini(struct edition_choice *t)
 {
-    for (size_t i = 0; i < t->count; i++)
+    for (size_t i = 0; i < t->candidate_count; i++)
         buf_fini(&t->texts[i].body);
 }
 
@@ -95,7 +95,7 @@ void edition_choice_fini(struct edition_choice *t)
 
 /* Loads and analyses the text of one candidate. If that fails, the candidate cannot win. */
 static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
-                              const struct copies_parts *parts, size_t which)
+                              const struct copies_deps *parts, size_t which)
 {
     struct candidate *c = &t->candidates[which];
     struct fetched_text *text = &t->texts[which];
@@ -103,7 +103,7 @@ static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
                                        : texts_fetch(env, parts, t->rfc, c, text);
 
     if (err == DI_OK) {
-        verdict_examine(t->candidates, t->count, which, buf_slice(&text->body));
+        verdict_examine(t->candidates, t->candidate_count, which, buf_slice(&text->body));
         return true;
     }
     c->holder_count = 0;
@@ -114,29 +114,30 @@ static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
 }
 
 static size_t find_winner(struct edition_choice *t, struct peer_env *env,
-                          const struct copies_parts *parts,
+                          const struct copies_deps *parts,
                           size_t (*choose)(const struct candidate *all, size_t count))
 {
     size_t chosen = 0;
 
-    while ((chosen = choose(t->candidates, t->count)) != 0 && !t->texts[chosen].has_arrived)
+    while ((chosen = choose(t->candidates, t->candidate_count)) != 0 &&
+           !t->texts[chosen].has_arrived)
         (void)examine_candidate(t, env, parts, chosen);
     return chosen;
 }
 
 void edition_choice_run(struct edition_choice *t, struct peer_env *env,
-                        const struct copies_parts *parts, bool may_lose_content)
+                        const struct copies_deps *parts, bool may_lose_content)
 {
     if (t->candidates[0].size_bytes <= VERDICT_TEXT_MAX && !examine_candidate(t, env, parts, 0))
         return;
-    t->winner = find_winner(t, env, parts, verdict_choose);
+    t->winner_index = find_winner(t, env, parts, verdict_choose);
     if (t->candidates[0].evidence.flaw == FLAW_NONE)
         return;
     const size_t lossless = find_winner(t, env, parts, verdict_choose_lossless);
-    const bool is_outvoted = lossless == 0 || t->candidates[t->winner].holder_count >
+    const bool is_outvoted = lossless == 0 || t->candidates[t->winner_index].holder_count >
                                                   t->candidates[lossless].holder_count;
     if (!may_lose_content || !is_outvoted)
-        t->winner = lossless;
+        t->winner_index = lossless;
 }
 
 /* ---- replacing ------------------------------------------------------------------------------- */
@@ -160,7 +161,7 @@ static void on_published(void *arg, enum di_err err, const char *backup_path)
     if (err == DI_OK)
         emit(r->env, (struct peer_event){.kind = PEER_EV_REPLACED,
                                          .rfc = t->rfc,
-                                         .addr = t->texts[t->winner].from,
+                                         .addr = t->texts[t->winner_index].from,
                                          .flaw = t->candidates[0].evidence.flaw,
                                          .what = backup_path});
     lock_acquire(&r->lock);
@@ -170,10 +171,10 @@ static void on_published(void *arg, enum di_err err, const char *backup_path)
     lock_release(&r->lock);
 }
 
-static enum di_err write_part(const struct edition_choice *t, struct library *lib,
-                              struct library_part **out)
+static enum di_err write_partial_file(const struct edition_choice *t, struct library *lib,
+                                      struct library_part **out)
 {
-    const struct candidate *c = &t->candidates[t->winner];
+    const struct candidate *c = &t->candidates[t->winner_index];
     uint64_t have = 0;
 
     enum di_err err = library_part_open(lib, t->rfc, &c->sha256, c->size_bytes, out, &have);
@@ -182,27 +183,27 @@ static enum di_err write_part(const struct edition_choice *t, struct library *li
     if (have > 0)
         err = library_part_reset(*out);
     if (err == DI_OK)
-        err =
-            library_part_append(*out, buf_bytes(&t->texts[t->winner].body), (size_t)c->size_bytes);
+        err = library_part_append(*out, buf_bytes(&t->texts[t->winner_index].body),
+                                  (size_t)c->size_bytes);
     if (err == DI_OK)
         err = library_part_verify(*out);
-    library_part_set_date(*out, t->texts[t->winner].date_s);
+    library_part_set_date(*out, t->texts[t->winner_index].date_s);
     if (err != DI_OK)
         library_part_discard(*out);
     return err;
 }
 
 enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
-                                   const struct copies_parts *parts)
+                                   const struct copies_deps *parts)
 {
     struct pending_replacement r = {.choice = t, .env = env};
     struct library_part *part = NULL;
     char title[RFC_TITLE_SIZE];
 
-    enum di_err err = write_part(t, env->library, &part);
+    enum di_err err = write_partial_file(t, env->library, &part);
     if (err != DI_OK)
         return err;
-    select_copy_title(parts->catalog, t->rfc, &t->candidates[t->winner].sha256, title);
+    select_copy_title(parts->catalog, t->rfc, &t->candidates[t->winner_index].sha256, title);
     lock_init(&r.lock);
     cond_init(&r.ended);
     library_publish(env->library, part, title, on_published, &r);

@@ -8,42 +8,42 @@
 struct edition_choice {
     uint32_t rfc;
     struct candidate candidates[VERDICT_CANDIDATES_MAX];
-    size_t count;
+    size_t candidate_count;
     /* Set by edition_choice_run: */
     struct fetched_text texts[VERDICT_CANDIDATES_MAX];
-    size_t winner;
+    size_t winner_index;
     bool is_undecided;   /* a required text could not be read or fetched */
-    size_t failed_index; /* with is_undecided: the index of that text */
-    enum di_err err;     /* with is_undecided: the error */
+    size_t failed_index; /* index of that text, if is_undecided is set */
+    enum di_err err;     /* the error, if is_undecided is set */
 };
 
 /*
- * Is the holder our twin, that is, another process that serves our own library
- * (peer_config.twin_port)? Its vote would count our copy twice. *seen records that the twin was
- * found for this document, so that at most one holder matches.
+ * Is the holder another process that serves our own library (peer_config.same_library_port)? Its
+ * vote would count our copy twice. *seen records that this process was found for this document, so
+ * that at most one holder matches.
  */
-bool edition_choice_is_twin(const struct peer_env *env, const struct holding *h,
-                            const struct sha256 *own, bool *seen);
+bool edition_choice_is_same_library(const struct peer_env *env, const struct holding *h,
+                                    const struct sha256 *own, bool *seen);
 /*
- * Lists the known editions of the RFC in t->candidates. t->count is 0 if we have no copy. May fail
- * with DI_NOMEM.
+ * Lists the known editions of the RFC in t->candidates; none if we have no copy. May fail with
+ * DI_NOMEM.
  */
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_parts *parts, uint32_t rfc) DI_MUST_CHECK;
+                                const struct copies_deps *parts, uint32_t rfc) DI_MUST_CHECK;
 void edition_choice_fini(struct edition_choice *t);
 /*
- * Reads and fetches texts until the best edition is known, and sets t->winner. An edition beats a
- * flawed copy only if it has all of that copy's content, unless may_lose_content is set and another
- * edition has more holders.
+ * Reads and fetches texts until the best edition is known, and sets t->winner_index. An edition
+ * beats a flawed copy only if it has all of that copy's content, unless may_lose_content is set and
+ * another edition has more holders.
  */
 void edition_choice_run(struct edition_choice *t, struct peer_env *env,
-                        const struct copies_parts *parts, bool may_lose_content);
+                        const struct copies_deps *parts, bool may_lose_content);
 /*
  * Replaces our copy with the winning edition, waits until the file is safely on disk, and emits
  * PEER_EV_REPLACED. Fails with a disk error, or with DI_IN_USE if another process is storing the
  * same edition.
  */
 enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
-                                   const struct copies_parts *parts) DI_MUST_CHECK;
+                                   const struct copies_deps *parts) DI_MUST_CHECK;
 
 #endif

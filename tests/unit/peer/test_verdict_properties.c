@@ -195,7 +195,7 @@ enum di_err __wrap_texts_read_own(struct peer_env *env, uint32_t rfc, const stru
     return buf_status(out);
 }
 
-enum di_err __wrap_texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
+enum di_err __wrap_texts_fetch(struct peer_env *env, const struct copies_deps *with, uint32_t rfc,
                                const struct candidate *c, struct fetched_text *out)
 {
     (void)with;
@@ -219,21 +219,21 @@ static void play_mirror(const struct candidate *all)
     struct candidate local = all[0];
 
     for (size_t arrived = 2; arrived <= edition_count; arrived++) {
-        struct edition_choice t = {.candidates = {local}, .count = 1};
+        struct edition_choice t = {.candidates = {local}, .candidate_count = 1};
         t.candidates[0].holder_count = 0;
         for (size_t i = 1; i < arrived; i++) {
             if (find(&all[i]) == find(&local))
                 t.candidates[0].holder_count = all[i].holder_count;
             else
-                t.candidates[t.count++] = all[i];
+                t.candidates[t.candidate_count++] = all[i];
         }
         edition_choice_run(&t, NULL, NULL, false);
         counts.trials++;
-        (void)check_original_is_sound(t.candidates, t.count);
-        if (t.winner != 0 && t.candidates[0].evidence.flaw != FLAW_NONE) {
-            require(contains(find(&t.candidates[t.winner]), find(&local)),
+        (void)check_original_is_sound(t.candidates, t.candidate_count);
+        if (t.winner_index != 0 && t.candidates[0].evidence.flaw != FLAW_NONE) {
+            require(contains(find(&t.candidates[t.winner_index]), find(&local)),
                     "a replacement loses content");
-            local = find(&t.candidates[t.winner])->offered;
+            local = find(&t.candidates[t.winner_index])->offered;
             counts.replaced++;
         }
         edition_choice_fini(&t);
