@@ -60,7 +60,7 @@ struct peer {
     struct downloads *downloads;
     struct companion_sync *companion_sync;
     struct neighbours *neighbours;
-    struct queries queries;
+    struct query_context queries;
     struct seeker *seeker;
     struct copies *copies;
     struct get_context get_context;

@@ -43,7 +43,7 @@ bool peer_walk_search_peers(struct peer *p,
     }
     registrar_want_full_lists(p->registrar);
     /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
-    (void)purpose_ask_servers(&p->queries, LIST_FOR_READER);
+    (void)purpose_query_servers(&p->queries, LIST_FOR_READER);
     neighbours_walk(p->neighbours, visit_if_listed, &h);
     return !h.has_skipped;
 }

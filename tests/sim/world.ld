@@ -23,7 +23,7 @@
 -Wl,--wrap=warn_short_body -Wl,--wrap=warn_bad_sha256 -Wl,--wrap=warn_bad_response
 -Wl,--wrap=library_part_verify -Wl,--wrap=peer_index_register -Wl,--wrap=peer_index_renew
 -Wl,--wrap=random_cookie -Wl,--wrap=downloads_holder_gone -Wl,--wrap=waits_on_failed
--Wl,--wrap=net_stream_close -Wl,--wrap=neighbours_filter
+-Wl,--wrap=net_stream_close -Wl,--wrap=neighbours_filter_offers
 -Wl,--wrap=catalog_drop_holder
 -Wl,-u,__wrap_write -Wl,-u,__wrap_uname -Wl,-u,__wrap_library_part_verify
 -Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source_address

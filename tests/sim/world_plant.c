@@ -30,8 +30,8 @@ uint64_t __real_random_cookie(void);
 uint64_t __wrap_random_cookie(void);
 void __real_downloads_holder_gone(struct downloads *d, const struct addr *holder);
 void __wrap_downloads_holder_gone(struct downloads *d, const struct addr *holder);
-size_t __real_neighbours_filter(struct neighbours *n, struct holding *offers, size_t count);
-size_t __wrap_neighbours_filter(struct neighbours *n, struct holding *offers, size_t count);
+size_t __real_neighbours_filter_offers(struct neighbours *n, struct holding *offers, size_t count);
+size_t __wrap_neighbours_filter_offers(struct neighbours *n, struct holding *offers, size_t count);
 void __real_catalog_drop_holder(struct catalog *c, const struct addr *holder);
 void __wrap_catalog_drop_holder(struct catalog *c, const struct addr *holder);
 void __real_waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
@@ -86,9 +86,9 @@ void __wrap_downloads_holder_gone(struct downloads *d, const struct addr *holder
         __real_downloads_holder_gone(d, holder);
 }
 
-size_t __wrap_neighbours_filter(struct neighbours *n, struct holding *offers, size_t count)
+size_t __wrap_neighbours_filter_offers(struct neighbours *n, struct holding *offers, size_t count)
 {
-    return w.cfg->plant == PLANT_STALE ? count : __real_neighbours_filter(n, offers, count);
+    return w.cfg->plant == PLANT_STALE ? count : __real_neighbours_filter_offers(n, offers, count);
 }
 
 void __wrap_catalog_drop_holder(struct catalog *c, const struct addr *holder)

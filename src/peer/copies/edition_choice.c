@@ -80,7 +80,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     enum di_err err = select_offers(
         parts->catalog, &(struct rfc_numbers){.items = &rfc, .count = 1}, &offers, &count);
     if (err == DI_OK)
-        add_offers(t, env, offers, neighbours_filter(parts->neighbours, offers, count));
+        add_offers(t, env, offers, neighbours_filter_offers(parts->neighbours, offers, count));
     free(offers);
     return err;
 }

@@ -15,17 +15,17 @@
  *    DI_LIMIT       The catalog is full, and has dropped rows about the sender.
  *    DI_NOT_FOUND   The index has only RFC numbers, for unknown editions. Request full rows.
  */
-enum di_err merge_response(struct queries *q, const struct addr *from, bool own,
+enum di_err merge_response(struct query_context *q, const struct addr *from, bool own,
                            struct reply *reply, size_t *rows) DI_MUST_CHECK;
 
 /*
  * Records that the peer has the same index as another one, and sets *rows to its number of texts.
  * Errors: DI_NOT_FOUND if the catalog has no rows with this digest, DI_NOMEM.
  */
-enum di_err merge_digest(struct queries *q, const struct addr *from, const struct sha256 *digest,
-                         size_t *rows) DI_MUST_CHECK;
+enum di_err merge_digest(struct query_context *q, const struct addr *from,
+                         const struct sha256 *digest, size_t *rows) DI_MUST_CHECK;
 
 /* Merges one row, which row->holder has just sent about a document of its own. */
-void merge_document(struct queries *q, struct wire_index_row *row);
+void merge_document(struct query_context *q, struct wire_index_row *row);
 
 #endif

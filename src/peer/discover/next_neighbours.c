@@ -14,10 +14,7 @@ struct query_candidate {
     int64_t asked_us;
 };
 
-/*
- * Sorts the neighbours that are always queried first, and the others by the time of their last
- * query.
- */
+/* Orders the always-queried neighbours first, and then the least recently queried. */
 static int compare_by_last_query(const void *a, const void *b)
 {
     const struct query_candidate *x = a, *y = b;
@@ -30,9 +27,9 @@ static int compare_by_last_query(const void *a, const void *b)
 
 static bool matches_selector(const struct neighbour *e, const struct peer_selector *selector)
 {
-    if (selector->only != NULL)
-        return addr_equal(selector->only, &e->addr);
-    if (neighbour_is_latecomer(e, selector->get_us))
+    if (selector->only_peer != NULL)
+        return addr_equal(selector->only_peer, &e->addr);
+    if (neighbour_is_latecomer(e, selector->job_start_us))
         return false;
     switch (selector->kind) {
     case PEER_SELECTOR_NOT_POLLED:
@@ -50,7 +47,7 @@ static bool matches_selector(const struct neighbour *e, const struct peer_select
     }
 }
 
-size_t neighbours_progress(struct neighbours *n)
+size_t neighbours_own_download_progress(struct neighbours *n)
 {
     struct catalog_counts counts;
     if (downloads_pending(n->parts.downloads) == 0)
@@ -64,16 +61,16 @@ static bool is_always_asked_locked(const struct neighbours *n, const struct neig
 {
     if (e->is_partner || e->is_user_named || e->has_untried_tunnel)
         return true;
-    const bool is_newcomer = e->asked_us == 0 || e->had_short_timeout;
+    const bool is_newcomer = e->last_asked_us == 0 || e->had_short_timeout;
     return selector->includes_newcomers && is_newcomer && HASH_COUNT(n->table) <= CLASS_MAX;
 }
 
 /*
  * Allocates an array of the *count usable neighbours that match `selector`. NULL if out of memory.
  */
-static struct query_candidate *collect_locked(struct neighbours *n,
-                                              const struct peer_selector *selector, size_t progress,
-                                              size_t *count)
+static struct query_candidate *collect_candidates_locked(struct neighbours *n,
+                                                         const struct peer_selector *selector,
+                                                         size_t progress, size_t *count)
 {
     struct query_candidate *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     *count = 0;
@@ -85,19 +82,19 @@ static struct query_candidate *collect_locked(struct neighbours *n,
             all[(*count)++] =
                 (struct query_candidate){.addr = e->addr,
                                          .is_always_asked = is_always_asked_locked(n, e, selector),
-                                         .asked_us = e->asked_us};
+                                         .asked_us = e->last_asked_us};
     return all;
 }
 
 enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *selector,
                             struct addr **out, size_t *count)
 {
-    const size_t progress = neighbours_progress(n);
+    const size_t progress = neighbours_own_download_progress(n);
     size_t found = 0;
     *out = NULL;
     *count = 0;
     lock_acquire(&n->lock);
-    struct query_candidate *all = collect_locked(n, selector, progress, &found);
+    struct query_candidate *all = collect_candidates_locked(n, selector, progress, &found);
     lock_release(&n->lock);
     if (all == NULL)
         return DI_NOMEM;
@@ -117,7 +114,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *se
     return DI_OK;
 }
 
-bool neighbours_exceed_class(struct neighbours *n)
+bool neighbours_exceed_classroom_size(struct neighbours *n)
 {
     return neighbours_active_count(n) > CLASS_MAX;
 }
@@ -126,11 +123,11 @@ static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e
                           int64_t get_us)
 {
     const bool is_being_asked = neighbour_is_being_asked(e);
-    if (e->asked_us < since_us && e->last_alive_us < since_us && !is_being_asked)
+    if (e->last_asked_us < since_us && e->last_alive_us < since_us && !is_being_asked)
         s->any_unqueried = true;
-    const bool is_due = !neighbour_is_current(e, get_us) && !neighbour_has_failed(e);
+    const bool is_due = !neighbour_has_current_index(e, get_us) && !neighbour_has_failed(e);
     if (is_due && is_being_asked)
-        s->any_first_index = true;
+        s->any_index_pending = true;
     else if (is_due && get_us != 0)
         s->any_unqueried = true;
     if (e->has_untried_tunnel)
@@ -141,7 +138,7 @@ static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e
     /*
      * A listed peer that refuses connections has exited. The server's list will show if it returns.
      */
-    const bool has_exited = e->is_listed && e->outcome == DI_REFUSED;
+    const bool has_exited = e->is_listed && e->last_outcome == DI_REFUSED;
     if (e->last_alive_us != 0 && !has_exited)
         s->any_absent = true;
     if (is_being_asked && e->row.tunnel.tag != 0)
@@ -153,9 +150,9 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, const struct su
     struct neighbours_survey s = {0};
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
-        if (neighbour_is_usable(e) && !neighbour_is_latecomer(e, terms->get_us) &&
-            (terms->only == NULL || addr_equal(terms->only, &e->addr)))
-            add_to_survey(&s, e, terms->since_us, terms->needs_indexes ? terms->get_us : 0);
+        if (neighbour_is_usable(e) && !neighbour_is_latecomer(e, terms->job_start_us) &&
+            (terms->only_peer == NULL || addr_equal(terms->only_peer, &e->addr)))
+            add_to_survey(&s, e, terms->since_us, terms->needs_indexes ? terms->job_start_us : 0);
     lock_release(&n->lock);
     return s;
 }

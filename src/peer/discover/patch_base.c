@@ -22,7 +22,7 @@ static bool write_row(void *table, const struct rfc_entry *e)
     return buf_status(table) == DI_OK;
 }
 
-static size_t count_own(const struct queries *q)
+static size_t count_own_documents(const struct query_context *q)
 {
     struct catalog_counts n;
 
@@ -30,17 +30,17 @@ static size_t count_own(const struct queries *q)
     return n.held_count;
 }
 
-void query_write_base(const struct queries *q, struct buf *table)
+void query_write_patch_base(const struct query_context *q, struct buf *table)
 {
     if (!catalog_is_scanned(q->catalog)) {
         state_index_load(q->env->cfg.state_root, q->env->cfg.library, table);
-    } else if (wire_index_is_long(count_own(q))) {
+    } else if (wire_index_is_long(count_own_documents(q))) {
         wire_index_header_format(table);
         catalog_walk(q->catalog, RFC_SCOPE_OWN, NULL, write_row, table);
     }
 }
 
-void query_save_base(struct queries *q)
+void query_save_patch_base(struct query_context *q)
 {
     char version[CHANGES_VERSION_SIZE];
     struct buf table;
@@ -52,18 +52,19 @@ void query_save_base(struct queries *q)
     catalog_version(q->catalog, RFC_SCOPE_OWN, version);
     if (strcmp(version, q->saved_version) != 0) {
         memcpy(q->saved_version, version, sizeof(version));
-        q->saved_rows = count_own(q);
-        query_write_base(q, &table);
+        q->saved_row_count = count_own_documents(q);
+        query_write_patch_base(q, &table);
         state_index_save(q->env->cfg.state_root, q->env->cfg.library, &table);
     }
     lock_release(&q->save_lock);
     buf_fini(&table);
 }
 
-void query_save_grown_base(struct queries *q)
+void query_save_patch_base_if_grown(struct query_context *q)
 {
-    const size_t saved = q->saved_rows;
+    const size_t saved = q->saved_row_count;
 
-    if (count_own(q) > saved + saved / GROWTH_DIVISOR && downloads_pending(q->downloads) == 0)
-        query_save_base(q);
+    if (count_own_documents(q) > saved + saved / GROWTH_DIVISOR &&
+        downloads_pending(q->downloads) == 0)
+        query_save_patch_base(q);
 }

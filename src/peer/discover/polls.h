@@ -15,7 +15,7 @@
 
 struct polls;
 
-enum di_err polls_new(struct queries *queries, struct polls **out) DI_MUST_CHECK;
+enum di_err polls_new(struct query_context *queries, struct polls **out) DI_MUST_CHECK;
 void polls_free(struct polls *p);
 /*
  * Keeps long polls of wait_s seconds open to the partners and to the peers that the user has named,
@@ -23,7 +23,7 @@ void polls_free(struct polls *p);
  * too much CPU time; the next call restarts it.
  */
 void polls_maintain(struct polls *p, unsigned wait_s);
-/* With `on`, ends all polls and blocks new ones until a call without `on`. Any thread. */
+/* If `on`, ends all polls, and blocks new ones until called with `on` false. Any thread. */
 void polls_suspend(struct polls *p, bool on);
 /* Ends all polls, and joins their threads. */
 void polls_end(struct polls *p);

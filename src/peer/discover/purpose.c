@@ -10,21 +10,21 @@
 struct purpose_params {
     enum timeout_kind total_timeout; /* the timeout for the complete response */
     /*
-     * The timeout for the response's first bytes. Without has_first, total_timeout applies, unless
-     * the peer's last response suggests another value (query.c, query_documents.c).
+     * The timeout for the response's first bytes. If unset, total_timeout applies, unless the
+     * peer's last response suggests another value (query.c, query_documents.c).
      */
     enum timeout_kind first_byte_timeout;
-    bool has_first;
+    bool has_first_byte_timeout;
     bool is_quick_try, hurries_firewalled; /* as in struct call_limits */
     enum urgency urgency; /* how long to wait for more servers after the first response */
     enum peer_selector_kind selector_kind;
-    enum turn turn;
+    enum turn_policy turn;
     size_t max_others; /* the limit on neighbours beyond the long-polled ones */
     size_t rows_max;
 };
 
 #define WHOLE(wait) .total_timeout = WAIT_##wait
-#define FIRST(wait) .has_first = true, .first_byte_timeout = WAIT_##wait
+#define FIRST(wait) .has_first_byte_timeout = true, .first_byte_timeout = WAIT_##wait
 #define WHOM(kind, count) .selector_kind = PEER_SELECTOR_##kind, .max_others = (count)
 
 /* clang-format off */
@@ -87,7 +87,7 @@ static const struct purpose_params params_by_purpose[] = {
 };
 /* clang-format on */
 
-struct query purpose_query(enum purpose purpose, int64_t now_us)
+struct query purpose_make_query(enum query_purpose purpose, int64_t now_us)
 {
     const struct purpose_params *row = &params_by_purpose[purpose];
     struct query query = {.selector = {.kind = row->selector_kind, .max_others = row->max_others},
@@ -99,14 +99,14 @@ struct query purpose_query(enum purpose purpose, int64_t now_us)
                                      .has_short_firewall_timeout = row->hurries_firewalled,
                                      .urgency = row->urgency}};
 
-    if (row->has_first)
+    if (row->has_first_byte_timeout)
         query.limits.first_byte_deadline_us = now_us + timeout_scaled(row->first_byte_timeout);
     return query;
 }
 
-struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose)
+struct call_limits purpose_limits(const struct peer_env *env, enum query_purpose purpose)
 {
-    struct call_limits limits = purpose_query(purpose, clock_mono_us()).limits;
+    struct call_limits limits = purpose_make_query(purpose, clock_mono_us()).limits;
 
     limits.waker = env->stop.waker;
     return limits;

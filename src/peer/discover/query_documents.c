@@ -25,12 +25,12 @@ static int64_t response_timeout_us(const struct call_limits *limits,
 {
     if (limits->first_byte_deadline_us != 0)
         return limits->first_byte_deadline_us - claim->asked_us;
-    return timeout_scaled(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
+    return timeout_scaled(claim->was_unreachable ? WAIT_CALL : WAIT_PROMPT);
 }
 
-static void on_found(void *arg, struct wire_index_row *row, struct slice head)
+static void on_document_found(void *arg, struct wire_index_row *row, struct slice head)
 {
-    struct queries *q = arg;
+    struct query_context *q = arg;
     (void)head;
     merge_document(q, row);
 }
@@ -39,7 +39,7 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
  * Asks the peer for each document of `rfcs`. An idle connection may have closed, and a peer may
  * close a connection after any response. The remaining requests then use a new connection.
  */
-static enum di_err probe_documents(struct queries *q, const struct addr *peer,
+static enum di_err probe_documents(struct query_context *q, const struct addr *peer,
                                    const struct rfc_numbers *rfcs, const struct call_limits *limits,
                                    struct neighbour_request *claim)
 {
@@ -47,9 +47,9 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
     struct doc_probe rest = {.rfcs = rfcs->items,
                              .count = rfcs->count,
                              .prefix_bytes = 1,
-                             .on_found = on_found,
+                             .on_found = on_document_found,
                              .arg = q};
-    int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
+    int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_timeout_us;
     int64_t deadline_us = now_us + response_timeout_us(limits, claim);
     struct client *c = downloads_take_idle_conn(q->downloads, peer);
     bool is_new = false;
@@ -89,32 +89,32 @@ static enum di_err probe_documents(struct queries *q, const struct addr *peer,
  * Asks for the peer's index, unless it has over twice as many rows as `rfcs`. Returns false if the
  * index is too long, or if another thread is asking the peer.
  */
-static bool request_short_index(struct queries *q, const struct addr *peer,
+static bool request_short_index(struct query_context *q, const struct addr *peer,
                                 const struct rfc_numbers *rfcs, int64_t first_us)
 {
     struct query query = {.scope = RFC_SCOPE_OWN, .limits = purpose_limits(q->env, ASK_FEW)};
     query.limits.first_byte_deadline_us = clock_mono_us() + first_us;
     query.limits.rows_max = 2 * rfcs->count;
-    const enum di_err err = query_in_turn(q, peer, &query);
+    const enum di_err err = query_one_in_turn(q, peer, &query);
     return err != DI_LIMIT && err != DI_IN_USE;
 }
 
-void query_documents(struct queries *q, const struct addr *peer, const struct query *query)
+void query_documents(struct query_context *q, const struct addr *peer, const struct query *query)
 {
     const struct rfc_numbers *rfcs = query->probe_rfcs;
     const struct call_limits *limits = &query->limits;
     enum di_err err = DI_PROTOCOL;
     struct neighbour_request claim = {.hurries_firewalled = limits->has_short_firewall_timeout,
-                                      .get_us = query->get_us};
+                                      .job_start_us = query->job_start_us};
     if (!originals_is_original(q->env->client_env.originals, peer)) {
-        if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
+        if (neighbours_probe_begin(q->neighbours, peer, &claim) != DI_OK)
             return;
-        const bool prefers_index = rfcs->count >= PREFER_INDEX_MIN && !claim.was_unreached;
+        const bool prefers_index = rfcs->count >= PREFER_INDEX_MIN && !claim.was_unreachable;
         if (prefers_index &&
             request_short_index(q, peer, rfcs, response_timeout_us(limits, &claim)))
             return;
         err = probe_documents(q, peer, rfcs, limits, &claim);
-        neighbours_lookup_end(q->neighbours, peer, err, &claim);
+        neighbours_probe_end(q->neighbours, peer, err, &claim);
     }
     /*
      * The peer does not support per-document queries, or disconnects when it cannot read a
@@ -123,6 +123,6 @@ void query_documents(struct queries *q, const struct addr *peer, const struct qu
     if (err == DI_PROTOCOL || (err == DI_CLOSED && claim.has_accepted)) {
         const struct query for_index = {.scope = RFC_SCOPE_OWN,
                                         .limits = purpose_limits(q->env, ASK_NAMED)};
-        (void)query_in_turn(q, peer, &for_index);
+        (void)query_one_in_turn(q, peer, &for_index);
     }
 }

@@ -5,6 +5,6 @@
 #include "p2pdi/peer/discover/query.h"
 
 /* Asks the peer which of query->probe_rfcs it holds. Records the outcome in the neighbour table. */
-void query_documents(struct queries *q, const struct addr *peer, const struct query *query);
+void query_documents(struct query_context *q, const struct addr *peer, const struct query *query);
 
 #endif

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 struct parallel_query {
-    struct queries *queries;
+    struct query_context *queries;
     const struct query *query;
     int64_t start_us;
     struct addr *peers;
@@ -43,7 +43,7 @@ static void query_index(struct parallel_query *a, const struct addr *peer,
 {
     if (clock_mono_us() >= query->limits.deadline_us)
         return;
-    const enum di_err err = query_in_turn(a->queries, peer, query);
+    const enum di_err err = query_one_in_turn(a->queries, peer, query);
     /* DI_IN_USE is not a failure: another thread is querying the peer, and merges the response. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
@@ -76,7 +76,7 @@ static void wait_for_responses(void *arg)
         a->query->while_waiting(a->query->arg, seen);
 }
 
-enum di_err query_many(struct queries *q, const struct query *query)
+enum di_err query_many(struct query_context *q, const struct query *query)
 {
     struct parallel_query a = {.queries = q, .query = query, .start_us = clock_mono_us()};
     enum di_err err = neighbours_list(q->neighbours, &query->selector, &a.peers, &a.count);
@@ -90,12 +90,12 @@ enum di_err query_many(struct queries *q, const struct query *query)
     free(a.peers);
     if (stop_is_requested(&q->env->stop))
         return DI_CANCELLED;
-    query_save_grown_base(q);
+    query_save_patch_base_if_grown(q);
     const bool have_all_failed = a.count > 0 && a.failed_count == a.count;
     return have_all_failed ? (enum di_err)a.first_error : DI_OK;
 }
 
-enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose)
+enum di_err purpose_query_servers(struct query_context *q, enum query_purpose purpose)
 {
     const struct call_limits limits = purpose_limits(q->env, purpose);
 

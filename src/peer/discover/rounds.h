@@ -14,18 +14,18 @@ struct polls;
 
 /* State carried from one round to the next. */
 struct rounds {
-    struct queries *queries;
+    struct query_context *queries;
     struct polls *polls;
 
     int64_t pause_us; /* the pause between rounds while no caller waits for documents */
     char catalog_version[CHANGES_VERSION_SIZE]; /* the catalog's version after the last round */
-    int64_t listed_us;    /* when a round last asked the server for its list of peers */
-    int64_t ttls_due_us;  /* when a dashboard needs the next full peer list */
+    int64_t last_list_query_us; /* when a round last asked the server for its list of peers */
+    int64_t ttls_due_us;        /* when a dashboard needs the next full peer list */
     bool is_list_current; /* long polls have kept the list of peers current since the last round */
     bool is_rs_silent;    /* the server did not respond, and this has been reported */
-    int64_t unavailable_since_us; /* since when some document has had no holder, or 0 */
-    int64_t search_since_us; /* earlier responses did not cover all documents without a holder */
-    struct sync_backoff retry;
+    int64_t unavailable_since_us; /* when some document was first left without a holder, or 0 */
+    int64_t search_since_us; /* responses older than this do not cover all unavailable documents */
+    struct sync_backoff sync_backoff;
 };
 
 /* Runs one round of queries. Returns whether the next round is due at once. */
@@ -38,12 +38,12 @@ void rounds_find_more_holders(struct rounds *r);
 /* Are there too many peers for a long poll to their server? */
 bool rounds_is_large_swarm(const struct rounds *r);
 /* Sets r->ttls_due_us, as if a full peer list had just arrived. */
-void rounds_schedule_ttls(struct rounds *r);
+void rounds_schedule_ttl_refresh(struct rounds *r);
 /* Fetches a full peer list with current TTLs. Returns whether peers have joined or left. */
 bool rounds_renew_ttls(struct rounds *r);
 /* Call this when the list of peers has changed. Sync then retries missing documents at once. */
 void rounds_on_new_list(struct rounds *r);
 /* While sync is on, queues all missing documents that other peers hold. */
-void rounds_want_missing(struct rounds *r);
+void rounds_queue_missing(struct rounds *r);
 
 #endif

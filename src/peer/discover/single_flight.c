@@ -22,23 +22,23 @@
 
 static void begin_request_locked(struct neighbour *e, struct neighbour_request *out)
 {
-    out->was_unreached = neighbour_was_unreached(e) && !e->has_untried_tunnel;
+    out->was_unreachable = neighbour_was_unreachable(e) && !e->has_untried_tunnel;
     e->has_untried_tunnel = false;
     if (!neighbour_is_firewalled(e))
         out->hurries_firewalled = false;
     if (!out->hurries_firewalled)
-        out->connect_us = policy_connect_us(e);
+        out->connect_timeout_us = policy_connect_timeout_us(e);
     else if (e->had_short_timeout) /* a retry with too short a timeout would only load the server */
-        out->connect_us = 0;
+        out->connect_timeout_us = 0;
     else if (e->is_tunnelled)
-        out->connect_us = timeout_scaled(WAIT_QUICK);
+        out->connect_timeout_us = timeout_scaled(WAIT_QUICK);
     else
-        out->connect_us = timeout_for_urgency(NULL, URGENCY_NONE);
-    out->accepts_have = e->is_listed && wire_can_send_have(e->row.version);
-    out->previous_asked_us = e->asked_us;
-    e->asked_us = out->asked_us = clock_mono_us();
+        out->connect_timeout_us = timeout_for_urgency(NULL, URGENCY_NONE);
+    out->accepts_have_field = e->is_listed && wire_can_send_have(e->row.version);
+    out->previous_asked_us = e->last_asked_us;
+    e->last_asked_us = out->asked_us = clock_mono_us();
     /* A delta cannot restore rows that have expired, or that expire before it arrives. */
-    if (e->asked_us - e->responded_us >= (RFC_TTL_S - EXPIRY_MARGIN_S) * CLOCK_US_PER_S)
+    if (e->last_asked_us - e->responded_us >= (RFC_TTL_S - EXPIRY_MARGIN_S) * CLOCK_US_PER_S)
         e->index_version[0] = '\0';
     memcpy(out->since_version, e->index_version, sizeof(out->since_version));
 }
@@ -51,7 +51,7 @@ static void end_request_locked(struct neighbours *n, struct neighbour *e, enum d
     lock_assert_held(&n->lock);
     if (outcome == DI_OK || outcome == DI_BUSY) {
         e->last_alive_us = now_us;
-    } else if (claim->has_responded && e->outcome == DI_OK) {
+    } else if (claim->has_responded && e->last_outcome == DI_OK) {
         /*
          * The response stalled one timeout ago. Do not count this as a sign of life twice in a row,
          * or a neighbour could keep a job waiting for ever.
@@ -60,15 +60,15 @@ static void end_request_locked(struct neighbours *n, struct neighbour *e, enum d
     }
     if (outcome == DI_OK) {
         if (neighbour_has_failed(e) || e->first_response_us == 0 || e->index_state == INDEX_ASKING)
-            e->arrived_us = now_us;
+            e->became_responsive_us = now_us;
         if (e->first_response_us == 0)
             e->first_response_us = now_us;
         n->last_response_us = now_us;
-        e->is_awaited = false;
+        e->has_logged_wait = false;
     }
-    e->outcome = outcome;
+    e->last_outcome = outcome;
     e->is_tunnelled = net_route_is_tunnel(&e->addr);
-    e->has_accepted = claim->has_accepted && !e->is_tunnelled;
+    e->has_accepted_connection = claim->has_accepted && !e->is_tunnelled;
     e->had_short_timeout = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
                            claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }
@@ -77,23 +77,24 @@ static void end_request_locked(struct neighbours *n, struct neighbour *e, enum d
  * Does a thread that waits for another thread's request still need to ask the neighbour itself?
  * `before` is the neighbour's outcome when the wait began.
  */
-static bool wants_turn(const struct neighbour *e, enum turn turn, enum di_err before,
-                       int64_t get_us)
+static bool still_needs_request(const struct neighbour *e, enum turn_policy turn,
+                                enum di_err before, int64_t get_us)
 {
     if (turn == TURN_IF_NEW)
         return neighbour_is_new(e);
     if (turn == TURN_IF_MISSED)
-        return neighbour_is_missed(e, get_us) && (e->outcome == DI_OK || e->outcome == before);
+        return neighbour_is_missed(e, get_us) &&
+               (e->last_outcome == DI_OK || e->last_outcome == before);
     return turn == TURN_ALWAYS;
 }
 
-static int64_t turn_deadline_us(const struct neighbour *e, enum turn turn,
+static int64_t turn_deadline_us(const struct neighbour *e, enum turn_policy turn,
                                 const struct call_limits *limits, int64_t get_us)
 {
     if (turn != TURN_IF_MISSED)
         return limits->deadline_us;
     /* A first index may take minutes on a slow network. The other thread has its own timeouts. */
-    if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->outcome) &&
+    if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->last_outcome) &&
         !neighbour_is_latecomer(e, get_us))
         return INT64_MAX;
     return limits->first_byte_deadline_us != 0 ? limits->first_byte_deadline_us
@@ -101,15 +102,15 @@ static int64_t turn_deadline_us(const struct neighbour *e, enum turn turn,
 }
 
 /* Waits until no other thread asks the neighbour. Returns false if the caller should not ask. */
-static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum turn turn,
+static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum turn_policy turn,
                               const struct call_limits *limits, int64_t get_us)
 {
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e == NULL || !neighbour_is_being_asked(e))
         return true;
-    const enum di_err before = e->outcome;
+    const enum di_err before = e->last_outcome;
     int64_t until_us = turn_deadline_us(e, turn, limits, get_us);
-    while (e != NULL && neighbour_is_usable(e) && wants_turn(e, turn, before, get_us)) {
+    while (e != NULL && neighbour_is_usable(e) && still_needs_request(e, turn, before, get_us)) {
         if (!neighbour_is_being_asked(e))
             return true;
         /*
@@ -120,19 +121,20 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
             n->env->client_env.list_total_bytes > 0)
             until_us = DI_MAX(until_us, clock_mono_us() + timeout_scaled(WAIT_WORK));
         if (stop_is_requested(&n->env->stop) ||
-            !timeout_cond_wait(&n->unclaimed, &n->lock, until_us))
+            !timeout_cond_wait(&n->request_ended, &n->lock, until_us))
             break;
         e = neighbours_find_locked(n, a);
     }
     return false;
 }
 
-enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum turn turn,
-                             const struct call_limits *limits, struct neighbour_request *out)
+enum di_err neighbours_claim_request(struct neighbours *n, const struct addr *a,
+                                     enum turn_policy turn, const struct call_limits *limits,
+                                     struct neighbour_request *out)
 {
     enum di_err err = DI_OK;
     lock_acquire(&n->lock);
-    const bool has_turn = await_turn_locked(n, a, turn, limits, out->get_us);
+    const bool has_turn = await_turn_locked(n, a, turn, limits, out->job_start_us);
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e == NULL || !neighbour_is_usable(e)) {
         err = DI_ACCESS;
@@ -150,21 +152,21 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum tu
 static void record_index_stats(struct neighbour *e, enum di_err outcome,
                                const struct neighbour_request *claim, size_t progress)
 {
-    const bool has_grown = claim->is_full_index && claim->rows > e->rows;
+    const bool has_grown = claim->is_full_index && claim->row_count > e->row_count;
     /*
      * After a failure, another program may be listening at this address, so try long polls again.
      */
     if (outcome != DI_OK || claim->supports_long_poll)
-        e->ignored_polls = 0;
+        e->ignored_poll_count = 0;
     else if (claim->is_poll_ignored && !has_grown)
-        e->ignored_polls++;
+        e->ignored_poll_count++;
     if (claim->is_full_index)
-        e->rows = claim->rows;
+        e->row_count = claim->row_count;
     else
-        e->rows += claim->rows;
-    e->is_behind = policy_is_behind(e->rows, progress);
+        e->row_count += claim->row_count;
+    e->is_lagging = policy_is_lagging(e->row_count, progress);
     if (e->index_state == INDEX_ASKING)
-        e->first_rows = claim->rows;
+        e->first_index_row_count = claim->row_count;
 }
 
 /* Lets other threads ask the neighbour again. Frees `e` if the neighbour has left meanwhile. */
@@ -175,8 +177,8 @@ static void release_claim_locked(struct neighbours *n, struct neighbour *e, enum
                          slice_of(e->index_state == INDEX_LAPSED ? "" : claim->since_version));
     e->index_state = policy_next_index_state(
         e->index_state, outcome == DI_OK ? INDEX_ON_RESPONSE : INDEX_ON_NO_RESPONSE);
-    neighbours_release_locked(n, e);
-    cond_broadcast(&n->unclaimed);
+    neighbours_remove_if_unused_locked(n, e);
+    cond_broadcast(&n->request_ended);
 }
 
 static void log_failure(const struct addr *a, enum di_err outcome)
@@ -187,27 +189,27 @@ static void log_failure(const struct addr *a, enum di_err outcome)
               name, di_err_text(outcome));
 }
 
-void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err outcome,
-                        const struct neighbour_request *claim)
+void neighbours_release_request(struct neighbours *n, const struct addr *a, enum di_err outcome,
+                                const struct neighbour_request *claim)
 {
     bool was_new = false, has_failed = false, is_back = false, has_left = false;
     bool is_reached_again = false;
-    const size_t progress = neighbours_progress(n);
+    const size_t progress = neighbours_own_download_progress(n);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
-            is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
-            is_reached_again = outcome == DI_OK && neighbour_was_unreached(e);
-            has_failed = outcome != DI_OK && outcome != e->outcome;
+            is_back = outcome == DI_OK && e->last_outcome == DI_REFUSED;
+            is_reached_again = outcome == DI_OK && neighbour_was_unreachable(e);
+            has_failed = outcome != DI_OK && outcome != e->last_outcome;
             record_index_stats(e, outcome, claim, progress);
             end_request_locked(n, e, outcome, claim);
             if (outcome == DI_OK)
                 e->responded_us = e->last_alive_us;
         } else if (claim->is_cancelled) {
             /* A search that relied on this cancelled request must send its own. */
-            e->asked_us = claim->previous_asked_us;
+            e->last_asked_us = claim->previous_asked_us;
         }
         has_left = !e->is_listed && !e->is_user_named;
         release_claim_locked(n, e, outcome, claim);
@@ -226,8 +228,8 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
         neighbours_notify(n);
 }
 
-enum di_err neighbours_lookup_begin(struct neighbours *n, const struct addr *a,
-                                    struct neighbour_request *out)
+enum di_err neighbours_probe_begin(struct neighbours *n, const struct addr *a,
+                                   struct neighbour_request *out)
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
@@ -238,8 +240,8 @@ enum di_err neighbours_lookup_begin(struct neighbours *n, const struct addr *a,
     return is_usable ? DI_OK : DI_ACCESS;
 }
 
-void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_err outcome,
-                           const struct neighbour_request *claim)
+void neighbours_probe_end(struct neighbours *n, const struct addr *a, enum di_err outcome,
+                          const struct neighbour_request *claim)
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
@@ -253,8 +255,8 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
          */
         if (outcome == DI_OK)
             e->last_alive_us = claim->asked_us;
-        if (outcome == DI_OK && claim->get_us != 0)
-            e->probed_for_job_us = claim->get_us;
+        if (outcome == DI_OK && claim->job_start_us != 0)
+            e->probed_for_job_us = claim->job_start_us;
     }
     lock_release(&n->lock);
     if (has_left)
@@ -273,7 +275,7 @@ bool neighbours_may_poll(struct neighbours *n, const struct addr *a)
     enum { IGNORED_POLLS_MAX = 3 };
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, a);
-    const bool may = e != NULL && e->ignored_polls < IGNORED_POLLS_MAX;
+    const bool may = e != NULL && e->ignored_poll_count < IGNORED_POLLS_MAX;
     lock_release(&n->lock);
     return may;
 }
@@ -282,7 +284,7 @@ int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool p
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
-    int64_t asked_us = e != NULL ? e->asked_us : 0;
+    int64_t asked_us = e != NULL ? e->last_asked_us : 0;
     if (e != NULL)
         e->is_polled = polled;
     lock_release(&n->lock);
@@ -305,7 +307,7 @@ size_t neighbours_list_queried(struct neighbours *n, const struct addr *only,
         if (!matches_filter(e, only) || (only == NULL && !has_outcome))
             continue;
         enum sched_why why =
-            e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_failure_reason(e->outcome);
+            e->last_outcome == DI_OK ? SCHED_NOT_FOUND : catalog_failure_reason(e->last_outcome);
         if (only != NULL && !neighbour_is_usable(e))
             why = SCHED_UNREACHABLE;
         if (count < max)
@@ -325,11 +327,12 @@ struct sched_attempt *neighbours_list_unanswered(struct neighbours *n, int64_t s
     for (const struct neighbour *e = n->table; e != NULL && out != NULL; e = e->hh.next) {
         /* A peer that the user has named stays in the table after the server has dropped it. */
         const bool has_left = !e->is_listed && e->row.peer_id != 0;
-        if (e->outcome == DI_OK && e->last_alive_us >= since_us)
+        if (e->last_outcome == DI_OK && e->last_alive_us >= since_us)
             ++*answered;
-        else if (neighbour_is_usable(e) && e->asked_us != 0 && !has_left)
+        else if (neighbour_is_usable(e) && e->last_asked_us != 0 && !has_left)
             out[(*count)++] = (struct sched_attempt){
-                e->addr, e->outcome == DI_OK ? SCHED_TIMEOUT : catalog_failure_reason(e->outcome)};
+                e->addr,
+                e->last_outcome == DI_OK ? SCHED_TIMEOUT : catalog_failure_reason(e->last_outcome)};
     }
     lock_release(&n->lock);
     return out;
@@ -371,7 +374,7 @@ size_t neighbours_list_silent(struct neighbours *n, const struct addr *only,
             continue;
         if (count < max)
             out[count] = (struct sched_attempt){.holder = e->addr,
-                                                .why = catalog_failure_reason(e->outcome)};
+                                                .why = catalog_failure_reason(e->last_outcome)};
         count++;
     }
     lock_release(&n->lock);
@@ -386,8 +389,8 @@ static void warn_waiting(const struct addr *a, enum di_err outcome, int64_t left
               di_err_text(outcome), (int)(left_us / CLOCK_US_PER_S) + 1);
 }
 
-bool neighbours_may_respond(struct neighbours *n, const struct addr *only, int64_t since_us,
-                            int64_t get_us)
+bool neighbours_may_respond_soon(struct neighbours *n, const struct addr *only, int64_t since_us,
+                                 int64_t job_start_us)
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
     const bool is_online = rs_client_survey(n->parts.rs).is_any_responsive;
@@ -396,25 +399,26 @@ bool neighbours_may_respond(struct neighbours *n, const struct addr *only, int64
     lock_acquire(&n->lock);
     int64_t newest_us = since_us;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
-        if (!neighbour_is_latecomer(e, get_us))
+        if (!neighbour_is_latecomer(e, job_start_us))
             newest_us = DI_MAX(newest_us, e->first_response_us);
     for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        const int64_t usual_us = policy_await_until_us(e, since_us, n->last_response_us, is_online);
-        const int64_t tunnel_us = policy_await_tunnel_until_us(e, since_us, newest_us);
+        const int64_t usual_us =
+            policy_failed_peer_deadline_us(e, since_us, n->last_response_us, is_online);
+        const int64_t tunnel_us = policy_tunnel_deadline_us(e, since_us, newest_us);
         int64_t left = DI_MAX(usual_us, tunnel_us) - now_us;
-        if (left <= 0 || !neighbour_is_usable(e) || neighbour_is_latecomer(e, get_us) ||
+        if (left <= 0 || !neighbour_is_usable(e) || neighbour_is_latecomer(e, job_start_us) ||
             !matches_filter(e, only))
             continue;
         any = true;
-        if (e->is_awaited || now_us - since_us < timeout_scaled(WAIT_REPORT_AWAITED))
+        if (e->has_logged_wait || now_us - since_us < timeout_scaled(WAIT_REPORT_AWAITED))
             continue;
-        e->is_awaited = true;
+        e->has_logged_wait = true;
         awaited = *e;
         left_us = left;
     }
     lock_release(&n->lock);
     if (left_us > 0)
-        warn_waiting(&awaited.addr, awaited.outcome, left_us);
+        warn_waiting(&awaited.addr, awaited.last_outcome, left_us);
     return any;
 }
 
@@ -437,23 +441,24 @@ static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder,
         if (e->is_partner || sends_index)
             any = true;
         if (sends_index)
-            first_us = DI_MIN(first_us, e->asked_us);
+            first_us = DI_MIN(first_us, e->last_asked_us);
         /* In a swarm, long round trips come from saturated links, so an index gets no extra time. */
         const bool is_in_swarm = sends_index && n->active_count >= SCHED_LARGE_SWARM_MIN;
         if (!is_in_swarm && !neighbour_is_firewalled(e))
-            last_us = DI_MAX(last_us, e->asked_us);
+            last_us = DI_MAX(last_us, e->last_asked_us);
     }
     lock_release(&n->lock);
     int64_t until_us = 0;
     if (any)
-        until_us = policy_await_others_until_us(first_us, heard_us, start_us);
+        until_us = policy_vote_deadline_us(first_us, heard_us, start_us);
     if (last_us != 0)
         until_us = DI_MAX(until_us, last_us + timeout_for_urgency(&n->env->client_env.rtt,
                                                                   URGENCY_EXTRA_RESULTS));
     return until_us;
 }
 
-void neighbours_await_responses(struct neighbours *n, const struct addr *holder, int64_t start_us)
+void neighbours_await_first_indexes(struct neighbours *n, const struct addr *holder,
+                                    int64_t start_us)
 {
     uint64_t event_count = neighbours_event_count(n);
     while (clock_mono_us() < vote_deadline_us(n, holder, start_us) &&

@@ -9,14 +9,14 @@
 #include "p2pdi/common/client/client.h"
 #include <stdio.h>
 
-/* ld: -Wl,--wrap=policy_await_others_until_us,--wrap=client_request */
+/* ld: -Wl,--wrap=policy_vote_deadline_us,--wrap=client_request */
 
 #define RFC 8595
 
-__typeof__(policy_await_others_until_us) __wrap_policy_await_others_until_us;
+__typeof__(policy_vote_deadline_us) __wrap_policy_vote_deadline_us;
 
 /* All holders get the time that they need, however slow the machine is. */
-int64_t __wrap_policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t start_us)
+int64_t __wrap_policy_vote_deadline_us(int64_t asked_us, int64_t heard_us, int64_t start_us)
 {
     (void)asked_us;
     (void)heard_us;

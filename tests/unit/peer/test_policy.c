@@ -21,15 +21,15 @@ static struct policy_search search_of(unsigned kind)
     return (struct policy_search){.can_give_up = kind & SEEKER,
                                   .hurries_firewalled = kind & HURRIES,
                                   .probe_rfcs = {.items = rfcs, .count = kind & FEW ? 2 : 0},
-                                  .only = kind & ONLY ? &holder : NULL};
+                                  .only_peer = kind & ONLY ? &holder : NULL};
 }
 
 static struct policy_input facts_of(unsigned is)
 {
-    return (struct policy_input){.has_missing = !(is & FOUND),
+    return (struct policy_input){.has_missing_rfcs = !(is & FOUND),
                                  .neighbours = {.any_unqueried = is & UNASKED,
                                                 .any_failed = is & FAILED,
-                                                .any_first_index = is & FIRST_INDEX},
+                                                .any_index_pending = is & FIRST_INDEX},
                                  .needs_firewalled = is & WALLED,
                                  .may_respond = is & MAY_ANSWER};
 }
@@ -91,7 +91,7 @@ TEST(a_search_takes_these_steps)
         struct policy_search s = search_of(searches[i].kind);
         for (size_t k = 0; searches[i].steps[k].step != POLICY_BEGIN; k++) {
             const struct policy_input facts = facts_of(searches[i].steps[k].facts);
-            if (policy_next(&s, &facts) != searches[i].steps[k].step)
+            if (policy_next_step(&s, &facts) != searches[i].steps[k].step)
                 fail_msg("%s: step %zu is %d", searches[i].name, k + 1, s.last_step);
         }
     }
@@ -116,14 +116,14 @@ TEST(a_step_asks_these_neighbours)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct policy_search s = search_of(rows[i].kind);
         s.last_step = rows[i].step;
-        const struct query q = policy_query(&s, NOW);
+        const struct query q = policy_make_query(&s, NOW);
         assert_int_equal(q.selector.kind, rows[i].whom);
-        assert_ptr_equal(q.selector.only, s.only);
+        assert_ptr_equal(q.selector.only_peer, s.only_peer);
         assert_ptr_equal(q.probe_rfcs, rows[i].kind & FEW ? &s.probe_rfcs : NULL);
         assert_int_equal(q.limits.first_byte_deadline_us != 0, rows[i].is_brief);
     }
-    assert_int_equal(policy_query_updates(1, false, NOW).selector.max_others, 1);
-    assert_true(policy_query_updates(SIZE_MAX, false, NOW).selector.max_others < 100);
+    assert_int_equal(policy_make_update_query(1, false, NOW).selector.max_others, 1);
+    assert_true(policy_make_update_query(SIZE_MAX, false, NOW).selector.max_others < 100);
 }
 
 TEST(a_neighbour_that_failed_is_awaited_so_long)
@@ -144,11 +144,11 @@ TEST(a_neighbour_that_failed_is_awaited_so_long)
         {DI_TIMEOUT, false, false, false, OUTAGE},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        const struct neighbour e = {.outcome = rows[i].outcome,
+        const struct neighbour e = {.last_outcome = rows[i].outcome,
                                     .index_state =
                                         rows[i].was_reached ? INDEX_KNOWN : INDEX_UNKNOWN};
         int64_t others_us = rows[i].others_answer ? NOW + S : 0;
-        int64_t us = policy_await_until_us(&e, NOW, others_us, rows[i].is_online) - NOW;
+        int64_t us = policy_failed_peer_deadline_us(&e, NOW, others_us, rows[i].is_online) - NOW;
         enum wait wait = us <= 0                 ? NOT
                          : us < SCHED_OUTAGE_US  ? BRIEFLY
                          : us == SCHED_OUTAGE_US ? OUTAGE
@@ -156,17 +156,17 @@ TEST(a_neighbour_that_failed_is_awaited_so_long)
         assert_int_equal(wait, rows[i].wait);
     }
     const struct neighbour heard = {
-        .outcome = DI_TIMEOUT, .is_user_named = true, .last_alive_us = NOW + S};
-    assert_int_equal(policy_await_until_us(&heard, NOW, NOW + 2 * S, true),
+        .last_outcome = DI_TIMEOUT, .is_user_named = true, .last_alive_us = NOW + S};
+    assert_int_equal(policy_failed_peer_deadline_us(&heard, NOW, NOW + 2 * S, true),
                      NOW + S + SCHED_OUTAGE_US);
 }
 
 TEST(only_the_first_documents_wait_for_a_slow_neighbour)
 {
-    assert_int_equal(policy_await_others_until_us(NOW, NOW + S, NOW + S), NOW + 4 * S);
-    assert_true(policy_await_others_until_us(NOW, NOW + S, NOW + 6 * S) < NOW + 6 * S);
+    assert_int_equal(policy_vote_deadline_us(NOW, NOW + S, NOW + S), NOW + 4 * S);
+    assert_true(policy_vote_deadline_us(NOW, NOW + S, NOW + 6 * S) < NOW + 6 * S);
     /* A neighbour that comes later than the holder gets its moment, too. */
-    assert_true(policy_await_others_until_us(NOW, NOW - 60 * S, NOW) > NOW);
+    assert_true(policy_vote_deadline_us(NOW, NOW - 60 * S, NOW) > NOW);
 }
 
 TEST(an_index_counts_until_its_peer_leaves)
@@ -193,18 +193,18 @@ TEST(an_index_counts_until_its_peer_leaves)
 TEST(pauses_grow_while_nothing_happens)
 {
     struct sync_backoff sync = {0};
-    assert_int_equal(policy_pause_us(2 * S, true, false), 4 * S);
-    assert_int_equal(policy_pause_us(8 * S, false, false), ROUND_EVERY_US);
-    assert_true(policy_pause_us(NOW, true, false) < policy_pause_us(NOW, true, true));
+    assert_int_equal(policy_round_pause_us(2 * S, true, false), 4 * S);
+    assert_int_equal(policy_round_pause_us(8 * S, false, false), ROUND_EVERY_US);
+    assert_true(policy_round_pause_us(NOW, true, false) < policy_round_pause_us(NOW, true, true));
 
-    assert_false(policy_sync_is_due(&sync, 0, 0, NOW));
-    assert_true(policy_sync_is_due(&sync, 3, 0, NOW));
+    assert_false(policy_is_sync_retry_due(&sync, 0, 0, NOW));
+    assert_true(policy_is_sync_retry_due(&sync, 3, 0, NOW));
     int64_t first_us = sync.pause_us;
-    assert_false(policy_sync_is_due(&sync, 3, 0, NOW + first_us - 1));
-    assert_true(policy_sync_is_due(&sync, 3, 0, NOW + first_us));
+    assert_false(policy_is_sync_retry_due(&sync, 3, 0, NOW + first_us - 1));
+    assert_true(policy_is_sync_retry_due(&sync, 3, 0, NOW + first_us));
     assert_int_equal(sync.pause_us, 2 * first_us);
-    assert_false(policy_sync_is_due(&sync, 2, 0, NOW + first_us)); /* one is only listed */
-    assert_true(policy_sync_is_due(&sync, 2, 1, NOW + first_us));  /* one has come */
+    assert_false(policy_is_sync_retry_due(&sync, 2, 0, NOW + first_us)); /* one is only listed */
+    assert_true(policy_is_sync_retry_due(&sync, 2, 1, NOW + first_us));  /* one has come */
 }
 
 /* ---- partners -------------------------------------------------------------------------------- */
@@ -219,15 +219,15 @@ static void choose_in_class(uint32_t self, enum oddity odd, struct prng *prng, u
     struct neighbour all[CLASS + 1] = {0}, *table = NULL;
 
     for (uint32_t id = 1; id <= CLASS; id++) {
-        all[id] =
-            (struct neighbour){.addr = holder,
-                               .row.peer_id = id,
-                               .is_listed = id != self,
-                               .poll_rank = (uint32_t)prng_next(prng),
-                               .outcome = id == ODD && odd == HAS_FAILED ? DI_TIMEOUT : DI_OK,
-                               .first_rows = id == ODD && odd == IS_FIRST_HOLDER ? 600 : id % 3,
-                               .is_behind = id == ODD && odd == IS_BEHIND,
-                               .hh.next = table};
+        all[id] = (struct neighbour){
+            .addr = holder,
+            .row.peer_id = id,
+            .is_listed = id != self,
+            .poll_rank = (uint32_t)prng_next(prng),
+            .last_outcome = id == ODD && odd == HAS_FAILED ? DI_TIMEOUT : DI_OK,
+            .first_index_row_count = id == ODD && odd == IS_FIRST_HOLDER ? 600 : id % 3,
+            .is_lagging = id == ODD && odd == IS_BEHIND,
+            .hh.next = table};
         table = &all[id];
         policy_choose_partners(table, self, 100);
     }
@@ -262,7 +262,7 @@ TEST(a_peer_of_the_smallest_class_polls_three_receivers_and_at_most_the_first_ho
         all[i] = (struct neighbour){.addr = holder,
                                     .row.peer_id = i + 1,
                                     .is_listed = true,
-                                    .first_rows = i == 0 ? 600 : 0,
+                                    .first_index_row_count = i == 0 ? 600 : 0,
                                     .hh.next = table};
         table = &all[i];
     }
@@ -274,10 +274,10 @@ TEST(a_peer_of_the_smallest_class_polls_three_receivers_and_at_most_the_first_ho
 
 TEST(a_neighbour_is_behind_only_in_a_download_that_is_well_under_way)
 {
-    assert_true(policy_is_behind(60, 300));
-    assert_false(policy_is_behind(200, 300));
-    assert_false(policy_is_behind(0, 5));
-    assert_false(policy_is_behind(0, NO_DOWNLOAD));
+    assert_true(policy_is_lagging(60, 300));
+    assert_false(policy_is_lagging(200, 300));
+    assert_false(policy_is_lagging(0, 5));
+    assert_false(policy_is_lagging(0, NO_DOWNLOAD));
 }
 
 TEST(peers_without_an_id_do_not_all_poll_the_same)

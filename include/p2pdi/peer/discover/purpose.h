@@ -8,7 +8,7 @@
 #include "p2pdi/peer/discover/query.h"
 
 /* Why a request is sent. LIST_* asks the servers for peers; ASK_* asks peers what they hold. */
-enum purpose {
+enum query_purpose {
     LIST_TO_JOIN,
     LIST_IN_OUTAGE,
     LIST_FOR_SEARCH,
@@ -42,10 +42,10 @@ enum purpose {
 };
 
 /* Returns the query for one of the ASK_* purposes. Its timeouts count from now_us. Pure. */
-struct query purpose_query(enum purpose purpose, int64_t now_us);
+struct query purpose_make_query(enum query_purpose purpose, int64_t now_us);
 /* Returns the limits for a request that starts now. Stopping the peer cancels the request. */
-struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose);
+struct call_limits purpose_limits(const struct peer_env *env, enum query_purpose purpose);
 /* Asks the servers for peers, with the timeouts of a LIST_* purpose, and updates the neighbours. */
-enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose);
+enum di_err purpose_query_servers(struct query_context *q, enum query_purpose purpose);
 
 #endif
