@@ -164,8 +164,8 @@ static void run_repair(void *text)
     char line[80];
 
     EXPECT(peer_get(task_proc()->peer, &all, &result) == DI_OK);
-    (void)snprintf(line, sizeof(line), "repaired done=%zu failed=%zu silent=%zu", result.done,
-                   result.failed, result.silent_count);
+    (void)snprintf(line, sizeof(line), "repaired done=%zu failed=%zu silent=%zu", result.done_count,
+                   result.failed_count, result.silent_peer_count);
     on_log(text, LOG_INFO, line);
     end_command(CLI_EXIT_OK);
 }

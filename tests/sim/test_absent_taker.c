@@ -42,7 +42,7 @@ static int64_t time_download(int has_left)
     (void)task_start(task_proc(), "other", download_the_rest, NULL);
     const int64_t start_us = w.now_us;
 
-    EXPECT(peer_get(p, &get, &result) == DI_OK && result.done == WANTED);
+    EXPECT(peer_get(p, &get, &result) == DI_OK && result.done_count == WANTED);
     EXPECT(scene_last(HOLDER, PEER, "302 Found") != 0);
     EXPECT(scene_last(PEER, HOLDER, "Redirect: no") != 0);
     return w.now_us - start_us;

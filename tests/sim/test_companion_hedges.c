@@ -212,7 +212,7 @@ static int64_t get_beside(int latecomer)
         scene_stop_peer(OTHER);
     }
     thread_join(&g.thread);
-    EXPECT(g.result.missing_companions == 0);
+    EXPECT(g.result.missing_companion_mask == 0);
     return clock_mono_us() - begun_us;
 }
 

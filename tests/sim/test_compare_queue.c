@@ -157,7 +157,7 @@ static struct rfc_numbers list_queue(struct peer_status *status)
     for (const int64_t until_us = w.now_us + SETTLE_US;; scene_sleep(10 * MS)) {
         struct rfc_numbers queue = {0};
 
-        downloads_list(peer_modules(peer).downloads, 1, UINT32_MAX, &queue);
+        downloads_list_wanted(peer_modules(peer).downloads, 1, UINT32_MAX, &queue);
         peer_status(peer, status);
         if (status->pending_count == queue.count || w.now_us >= until_us)
             return queue;

@@ -221,7 +221,7 @@ static void run_get(void *arg)
 
     EXPECT(peer_get(r->peer, &(struct get_request){.wants_all = true, .origin = GET_SCRIPT},
                     &result) == DI_OK);
-    EXPECT(result.done > 0 && result.failed == 0 && result.missing_companions == 0);
+    EXPECT(result.done_count > 0 && result.failed_count == 0 && result.missing_companion_mask == 0);
     finished++;
     end_us = w.now_us;
 }

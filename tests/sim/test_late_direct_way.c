@@ -130,7 +130,7 @@ static int64_t download(int rfcs)
 
     record = w.tap;
     w.tap = count_tunnel_bytes;
-    EXPECT(peer_get(p, &what, &result) == DI_OK && result.done == (size_t)rfcs);
+    EXPECT(peer_get(p, &what, &result) == DI_OK && result.done_count == (size_t)rfcs);
     EXPECT(tunnel_bytes > 0 && tunnel_bytes < (lost + 1) * UP_RATE);
     EXPECT(w.now_us - start_us < 12 * SECOND);
     return 0;

@@ -43,8 +43,8 @@ static void get(struct proc *p, const struct get_request *what)
 
     enum di_err err = peer_get(p->peer, what, &result);
 
-    CHECK(p->is_ghost || result.failed <= p->failed_events - before,
-          "host %u: %zu downloads failed, %u with a reason", p->host->at, result.failed,
+    CHECK(p->is_ghost || result.failed_count <= p->failed_events - before,
+          "host %u: %zu downloads failed, %u with a reason", p->host->at, result.failed_count,
           p->failed_events - before);
     CHECK(p->is_ghost || err != DI_CANCELLED || p->stop, "host %u: get ended for no reason",
           p->host->at);

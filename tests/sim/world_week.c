@@ -276,10 +276,10 @@ static void get_one(void *arg)
     int64_t begun_us = w.now_us;
 
     (void)!peer_get(p->peer, &what, &result);
-    if (result.done > 0)
+    if (result.done_count > 0)
         world_tell("host %u got RFC %u in %.3f s", p->host->at, rfc,
                    (double)(w.now_us - begun_us) / (double)SECOND);
-    CHECK(result.done == 0 || w.now_us - begun_us < PROMPT_US || p->is_ghost,
+    CHECK(result.done_count == 0 || w.now_us - begun_us < PROMPT_US || p->is_ghost,
           "host %u had to wait for RFC %u", p->host->at, rfc);
 }
 

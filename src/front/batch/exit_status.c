@@ -185,12 +185,12 @@ static bool has_found_nothing(const struct exit_status_input *g)
     const struct peer_result *r = &g->snapshot->result;
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
 
-    if (g->snapshot->has_wanted || r->no_holder_count < r->failed ||
+    if (g->snapshot->has_wanted || r->no_holder_count < r->failed_count ||
         was_server_out_of_tunnels(silent))
         return false;
-    if (r->failed > 0)
+    if (r->failed_count > 0)
         return true;
-    if (g->request->wants_all || r->cancelled || silent->unresponsive.count > 0 ||
+    if (g->request->wants_all || r->has_cancelled_docs || silent->unresponsive.count > 0 ||
         silent->firewalled.rfcs.count > 0)
         return false;
     if (g->snapshot->list.unlisted.count > 0 &&
@@ -207,7 +207,7 @@ static void report_nothing_found(const struct exit_status_input *g, struct exit_
     struct phrase hint = {"p2pdi ls"};
     const char *why = "no reachable peer has the requested RFCs in text format";
 
-    if (g->request->has_from && g->snapshot->result.silent_count > 0)
+    if (g->request->has_from && g->snapshot->result.silent_peer_count > 0)
         why = "the specified peer is not responding";
     else if (g->request->has_from)
         why = "the specified peer does not have the requested RFCs in text format";
@@ -225,8 +225,9 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
     const struct peer_result *r = &g->snapshot->result;
     const struct silent_peers *silent = &g->snapshot->gaps.silent;
     const struct phrase hint = peers_hint(g, would_tunnel_help(silent));
-    const struct phrase what = phrase("%zu of %zu RFCs failed (%s)", r->failed, r->failed + r->done,
-                                      format_ranges(r->missing, r->missing_count).text);
+    const struct phrase what =
+        phrase("%zu of %zu RFCs failed (%s)", r->failed_count, r->failed_count + r->done_count,
+               format_ranges(r->missing_ranges, r->missing_range_count).text);
 
     if (r->mismatch_count > 0)
         add_failure(v, CLI_EXIT_MISMATCH, what.text, di_err_text(DI_MISMATCH),
@@ -257,7 +258,7 @@ static void check_downloads(const struct exit_status_input *g, struct exit_statu
         v->failure_code = CLI_EXIT_INCOMPLETE;
     else if (has_found_nothing(g))
         report_nothing_found(g, v);
-    else if (g->snapshot->result.failed > 0)
+    else if (g->snapshot->result.failed_count > 0)
         report_failed_downloads(g, v);
 }
 
@@ -276,9 +277,9 @@ static void check_missing_listed_rfcs(const struct exit_status_input *g,
                                       struct exit_status_result *v)
 {
     const struct rfc_summary *missing = &g->snapshot->list.missing;
-    const bool are_named_as_failed = missing->count <= g->snapshot->result.failed;
+    const bool are_named_as_failed = missing->count <= g->snapshot->result.failed_count;
 
-    if (g->request->has_from || g->snapshot->result.cancelled || are_named_as_failed)
+    if (g->request->has_from || g->snapshot->result.has_cancelled_docs || are_named_as_failed)
         return;
     const char *them = missing->count == 1 ? "it" : "them";
     const struct phrase what =
@@ -292,7 +293,7 @@ static void check_missing_listed_rfcs(const struct exit_status_input *g,
 static void check_companions(const struct exit_status_input *g, struct exit_status_result *v)
 {
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        if ((g->snapshot->result.missing_companions & 1U << c) == 0 || g->request->has_from)
+        if ((g->snapshot->result.missing_companion_mask & 1U << c) == 0 || g->request->has_from)
             continue;
         if ((g->snapshot->list.companions & 1U << c) != 0)
             add_incomplete(v, phrase("%s is missing", companion_name(c)).text,
@@ -320,14 +321,15 @@ static void check_local_copies(const struct exit_status_input *g, struct exit_st
 {
     const struct peer_result *r = &g->snapshot->result;
 
-    if (r->last_flawed != 0)
+    if (r->last_flawed_rfc != 0)
         add_incomplete(
-            v, phrase("the local copy of RFC %" PRIu32 " is still damaged", r->last_flawed).text,
+            v,
+            phrase("the local copy of RFC %" PRIu32 " is still damaged", r->last_flawed_rfc).text,
             "the correct edition could not be saved",
             HINT_VERBATIM "p2pdi verify (with the same options)");
-    else if (r->last_undecided != 0)
+    else if (r->last_undecided_rfc != 0)
         add_incomplete(
-            v, phrase("cannot check the local copy of RFC %" PRIu32, r->last_undecided).text,
+            v, phrase("cannot check the local copy of RFC %" PRIu32, r->last_undecided_rfc).text,
             "a peer offers a different edition, but it could not be downloaded", HINT_RETRY);
 }
 
@@ -340,7 +342,7 @@ static void check_local_copies(const struct exit_status_input *g, struct exit_st
 static bool has_all_listed_files(const struct exit_status_input *g)
 {
     return g->snapshot->list.is_strict && g->snapshot->list.is_complete &&
-           g->snapshot->result.missing_companions == 0;
+           g->snapshot->result.missing_companion_mask == 0;
 }
 
 /*
@@ -436,7 +438,7 @@ static void check_dead_peers(const struct exit_status_input *g, struct exit_stat
 
     if (count == 0)
         return;
-    const bool are_named_as_failed = stranded->count <= g->snapshot->result.failed;
+    const bool are_named_as_failed = stranded->count <= g->snapshot->result.failed_count;
     const struct phrase dead = format_dead_peers(&g->snapshot->gaps.dead_example, count);
     const struct phrase missing =
         phrase("%s (%s) because all known holders are dead", format_missing_count(stranded).text,
@@ -468,7 +470,7 @@ static void report_harmless_no_response(const struct exit_status_input *g,
     const char *advice =
         needs_tunnel ? " (if that peer is running, it needs --tunnel to serve files)" : "";
 
-    if (g->snapshot->result.failed > g->snapshot->result.no_holder_count)
+    if (g->snapshot->result.failed_count > g->snapshot->result.no_holder_count)
         return;
     add_message(
         v, EXIT_STATUS_INFO,
@@ -558,7 +560,7 @@ static const char *explain_no_downloads(const struct exit_status_input *g)
                    : "the library already has all requested RFCs that are on the signed list";
     if (g->request->has_from)
         return "the library already has every RFC that the specified peer offers in text format";
-    if (g->snapshot->is_any_offered || g->snapshot->result.silent_count > 0)
+    if (g->snapshot->is_any_offered || g->snapshot->result.silent_peer_count > 0)
         return "the library already has everything that other peers offer";
     if (g->snapshot->peers == 0)
         return "no other peer is active";
@@ -589,7 +591,7 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
         check_dead_peers(g, v);
         check_firewalled_peers(g, v);
         check_unneeded_peers(g, v);
-    } else if (r->failed > 0) {
+    } else if (r->failed_count > 0) {
         report_unresponsive_servers(g, v);
     }
     check_truncated_copies(g, v);
@@ -599,7 +601,8 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
             v, EXIT_STATUS_NOTICE,
             "no server is responding, so an older peer list was used; other peers may have more "
             "RFCs");
-    else if (v->failure_code == CLI_EXIT_OK && !v->is_incomplete && r->done + r->replaced == 0)
+    else if (v->failure_code == CLI_EXIT_OK && !v->is_incomplete &&
+             r->done_count + r->replaced_count == 0)
         add_message(v, EXIT_STATUS_INFO,
                     phrase("nothing to download: %s", explain_no_downloads(g)).text);
 }
@@ -607,8 +610,8 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
 void exit_status_derive(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct get_snapshot *end = g->snapshot;
-    const bool is_given_up =
-        end->result.is_all_cancelled || (end->result.cancelled && end->result.done == 0);
+    const bool is_given_up = end->result.is_all_cancelled ||
+                             (end->result.has_cancelled_docs && end->result.done_count == 0);
     const bool is_alone = end->gaps.has_no_server && end->peers == 0;
 
     v->failure_code = CLI_EXIT_OK;
@@ -628,5 +631,6 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
                     HINT_VERBATIM "run `p2pdi sign` on the signer's machine");
     else
         run_all_checks(g, v);
-    v->is_ok = v->failure_code == CLI_EXIT_OK && !v->is_incomplete && !end->result.cancelled;
+    v->is_ok =
+        v->failure_code == CLI_EXIT_OK && !v->is_incomplete && !end->result.has_cancelled_docs;
 }

@@ -149,7 +149,7 @@ static bool add_running_transfer(void *arg, const struct peer_transfer *t)
     struct running_totals *running = arg;
     if (t->is_done)
         return true;
-    add_to_sum(&running->received, t->have_bytes, t->size_bytes);
+    add_to_sum(&running->received, t->stored_bytes, t->size_bytes);
     add_to_sum(&running->resumed, t->resumed_bytes, t->size_bytes);
     running->holder = t->holder;
     return true;

@@ -138,8 +138,8 @@ static void explain_result_locked(struct fetch_slot *t, const struct peer_result
     size_t size = sizeof(t->status.why);
 
     lock_assert_held(&t->owner->lock);
-    if (r->failed == 0) {
-        snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
+    if (r->failed_count == 0) {
+        snprintf(why, size, "%s", r->has_cancelled_docs ? "The download was cancelled." : "");
     } else if (r->local_error_count > 0) {
         snprintf(why, size, "This RFC could not be saved%s%s.",
                  t->save_error[0] != '\0' ? ": " : "", t->save_error);
@@ -264,7 +264,7 @@ static bool visit_transfer(void *arg, const struct peer_transfer *t)
     out->is_receiving = true;
     out->from = t->holder;
     out->size_bytes = t->size_bytes;
-    out->have_bytes = t->have_bytes;
+    out->have_bytes = t->stored_bytes;
     return false;
 }
 
@@ -290,7 +290,7 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
 
     if (peer_is_paused(peer))
         return "Downloads are paused. Press P to resume them.";
-    struct sched_queued *queue = downloads_queue(peer_modules(peer).downloads, &count);
+    struct sched_queued *queue = downloads_list_queue(peer_modules(peer).downloads, &count);
     for (size_t i = 0; i < count; i++)
         if (queue[i].rfc == rfc && (!is_receiving || queue[i].wait == SCHED_WAIT_SILENT))
             found = sentences[queue[i].wait];

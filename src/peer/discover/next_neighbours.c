@@ -50,7 +50,7 @@ static bool matches_selector(const struct neighbour *e, const struct peer_select
 size_t neighbours_own_download_progress(struct neighbours *n)
 {
     struct catalog_counts counts;
-    if (downloads_pending(n->parts.downloads) == 0)
+    if (downloads_pending_count(n->parts.downloads) == 0)
         return NO_DOWNLOAD;
     catalog_count(n->parts.catalog, &counts);
     return counts.held_count;

@@ -65,6 +65,6 @@ void query_save_patch_base_if_grown(struct query_context *q)
     const size_t saved = q->saved_row_count;
 
     if (count_own_documents(q) > saved + saved / GROWTH_DIVISOR &&
-        downloads_pending(q->downloads) == 0)
+        downloads_pending_count(q->downloads) == 0)
         query_save_patch_base(q);
 }

@@ -22,9 +22,9 @@ struct body {
 
     /* The remaining fields are valid only for a compressed body. */
     const struct compressed *dictionary; /* borrowed from the session; NULL: the body needs none */
-    struct buf received;                 /* the compressed bytes that have been received */
-    size_t decoded_bytes; /* number of compressed bytes that were fed to the decoder */
-    size_t length;        /* length of the whole compressed body */
+    struct buf compressed_buf;           /* the compressed bytes that have been received */
+    size_t decoder_input_bytes; /* number of compressed bytes that were fed to the decoder */
+    size_t compressed_len;      /* length of the whole compressed body */
     int64_t start_us;
     struct decoder *decoder; /* the streaming decoder; NULL until one is needed */
     bool is_decoded_at_once; /* the whole body was decompressed in a single call */
@@ -32,7 +32,7 @@ struct body {
 
 /* Prepares to receive the body of a response whose head has been checked. */
 void body_begin(struct body *b, struct transfer *t, const struct wire_response *head);
-enum di_err body_add(struct body *b, const char *bytes, size_t len) DI_MUST_CHECK;
+enum di_err body_append(struct body *b, const char *bytes, size_t len) DI_MUST_CHECK;
 /* Stores the received part of a truncated body, so that another holder can send the rest. */
 enum di_err body_end_truncated(struct body *b) DI_MUST_CHECK;
 /* Ends a body whose bytes have all arrived. Returns DI_PROTOCOL if its zstd frame is incomplete. */

@@ -1,6 +1,6 @@
 /*
- * Manages the compression dictionary that a session names in its requests (PROTOCOL.md,
- * "Dictionaries"). A session keeps the dictionary with which it began. To change the dictionary the
+ * Manages the compression dictionary that a session specifies in its requests (PROTOCOL.md,
+ * "Dictionaries"). A session keeps the dictionary that it started with. To switch dictionaries, the
  * session ends, and the next session reuses the connection. Runs on the session's thread.
  */
 #ifndef P2PDI_DOWNLOAD_DICTIONARY_H
@@ -19,8 +19,8 @@ void dictionary_begin(struct session *s);
  */
 void dictionary_end(struct session *s);
 /*
- * Adds the session's dictionary to the request. Without a dictionary, a large download indicates
- * that it would accept one.
+ * Adds the session's dictionary to the request. If the session has none and the download is large,
+ * the request asks the holder to offer one.
  */
 void dictionary_add_to_request(const struct session *s, struct wire_request *q);
 /*

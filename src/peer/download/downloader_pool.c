@@ -80,7 +80,7 @@ static void run_session_locked(struct session *s)
     struct client *idle_conn = idle_conns_take(&d->idle_conns, &s->holder);
     cond_signal(&s->pool->work_cond); /* there may be work for the next thread */
     lock_release(&d->lock);
-    fetch_run(s, &idle_conn);
+    fetch_session_run(s, &idle_conn);
     downloads_put_idle_conn(d, idle_conn);
     lock_acquire(&d->lock);
 }
@@ -93,7 +93,7 @@ static void download_thread(void *arg)
 
     lock_acquire(&d->lock);
     while (!pool->should_stop) {
-        struct session s = {.pool = pool, .owner = d, .body = &body, .epoch = d->epoch};
+        struct session s = {.pool = pool, .owner = d, .body = &body, .epoch = d->session_epoch};
         int64_t retry_us = INT64_MAX;
         if (pool->threads_busy < pool_thread_limit_locked(pool) &&
             sched_conn_open(pool->sched, clock_mono_us(), &s.holder, &s.conn_id, &retry_us) ==
@@ -111,7 +111,7 @@ static void download_thread(void *arg)
              * Wake the threads that poll other peers. They get the lock only after this thread has
              * looked for new work, so they see whether it is really idle.
              */
-            cond_broadcast(&d->poll_demand);
+            cond_broadcast(&d->poll_demand_cond);
         } else {
             wait_for_work_locked(pool, retry_us, &body);
         }
@@ -169,7 +169,7 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
     return DI_OK;
 }
 
-enum di_err downloads_pool(struct downloads *d, struct pool **out)
+enum di_err downloads_get_common_pool(struct downloads *d, struct pool **out)
 {
     enum di_err err = DI_OK;
     lock_acquire(&d->lock);
@@ -180,7 +180,7 @@ enum di_err downloads_pool(struct downloads *d, struct pool **out)
     return err;
 }
 
-enum di_err downloads_serial_pool(struct downloads *d, struct pool **out)
+enum di_err downloads_serial_pool_new(struct downloads *d, struct pool **out)
 {
     lock_acquire(&d->lock);
     enum di_err err = pool_new_locked(d, 1, true, out);
@@ -188,7 +188,7 @@ enum di_err downloads_serial_pool(struct downloads *d, struct pool **out)
     return err;
 }
 
-void downloads_serial_pool_end(struct downloads *d, struct pool *pool)
+void downloads_serial_pool_free(struct downloads *d, struct pool *pool)
 {
     pool_stop(pool);
     lock_acquire(&d->lock);
@@ -198,7 +198,7 @@ void downloads_serial_pool_end(struct downloads *d, struct pool *pool)
             &d->pools->work_cond); /* another thread must take over expiring idle connections */
     lock_release(&d->lock);
     pool_free(pool);
-    downloads_close_unused(d);
+    downloads_trim_idle_conns(d);
 }
 
 void downloads_stop(struct downloads *d)

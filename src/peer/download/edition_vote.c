@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /* Has the user restricted the document to a single holder? */
-static bool has_named_holder(struct session *s, const struct transfer *t)
+static bool is_pinned_to_holder(struct session *s, const struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
     bool is_named = !sched_allows_any_holder(s->pool->sched, s->conn_id, t->request.id);
@@ -42,7 +42,7 @@ bool edition_vote_is_won(struct session *s, const struct transfer *t)
     struct downloads *d = s->owner;
     struct candidate all[VERDICT_CANDIDATES_MAX];
 
-    if (has_named_holder(s, t))
+    if (is_pinned_to_holder(s, t))
         return true;
     if (trust_is_on() && trust_check(t->request.rfc, &t->request.edition) == TRUST_OK)
         return true;

@@ -53,12 +53,12 @@ static bool is_holder_usable(const struct session *s)
 }
 
 /* Is it time to send more requests? `window` requests were in flight after the last refill. */
-static bool should_refill(const struct session *s, size_t window)
+static bool should_refill_window(const struct session *s, size_t window)
 {
     if (session_has_stale_tunnel(s) || s->is_switching_dictionary)
         return false;
     /* A large window is refilled in batches, since each message wakes threads on both sides. */
-    return s->is_far || window <= SMALL_WINDOW_MAX || s->count <= window / 2;
+    return s->has_long_rtt || window <= SMALL_WINDOW_MAX || s->in_flight_count <= window / 2;
 }
 
 /*
@@ -67,7 +67,8 @@ static bool should_refill(const struct session *s, size_t window)
  */
 static enum di_err reconnect(struct session *s)
 {
-    if (!s->may_reconnect || s->count == 0 || session_is_aborted(s) || !is_holder_usable(s))
+    if (!s->may_reconnect || s->in_flight_count == 0 || session_is_aborted(s) ||
+        !is_holder_usable(s))
         return DI_CLOSED;
     const enum di_err err = open_connection(s);
     if (err != DI_OK)
@@ -81,11 +82,11 @@ static enum di_err fetch_documents(struct session *s)
     enum di_err err = DI_OK;
     size_t window = 0;
     while (err == DI_OK) {
-        if (should_refill(s, window)) {
+        if (should_refill_window(s, window)) {
             err = requests_fill_window(s);
-            window = s->count;
+            window = s->in_flight_count;
         }
-        if (err == DI_OK && s->count == 0)
+        if (err == DI_OK && s->in_flight_count == 0)
             break;
         if (err == DI_OK)
             err = responses_receive(s);
@@ -95,12 +96,12 @@ static enum di_err fetch_documents(struct session *s)
     return err;
 }
 
-void fetch_run(struct session *s, struct client **idle_conn)
+void fetch_session_run(struct session *s, struct client **idle_conn)
 {
     s->body->session = s;
     enum di_err err = reuse_or_connect(s, idle_conn);
     if (err == DI_OK) {
-        session_connected(s);
+        session_on_connected(s);
         dictionary_begin(s);
         err = fetch_documents(s);
         if (err == DI_OK && s->is_switching_dictionary)
@@ -111,11 +112,12 @@ void fetch_run(struct session *s, struct client **idle_conn)
     /*
      * Only the oldest request can have failed. The holder had not started responding to the others.
      */
-    if (s->count > 0 && (s->in_flight[s->first]->is_range || !session_is_aborted(s)))
-        session_fail(s, session_pop(s), why, 0);
-    while (s->count > 0)
-        session_abandon(s, session_pop(s));
-    session_closed(s, why);
+    if (s->in_flight_count > 0 &&
+        (s->in_flight[s->in_flight_head]->is_range || !session_is_aborted(s)))
+        session_fail_transfer(s, session_pop_in_flight(s), why, 0);
+    while (s->in_flight_count > 0)
+        session_abandon_transfer(s, session_pop_in_flight(s));
+    session_on_closed(s, why);
     s->body->session = NULL;
     if (err == DI_OK)
         *idle_conn = s->client;

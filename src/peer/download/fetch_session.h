@@ -9,6 +9,6 @@
  * owner, holder, conn_id, epoch and body. Takes ownership of *idle_conn, which is an idle
  * connection to the holder or NULL. On return, *idle_conn is a reusable connection, or NULL.
  */
-void fetch_run(struct session *s, struct client **idle_conn);
+void fetch_session_run(struct session *s, struct client **idle_conn);
 
 #endif

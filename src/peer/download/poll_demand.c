@@ -9,17 +9,17 @@
 /* Could new offers from `peer`, or from any peer if it is NULL, give an idle thread work? */
 static bool needs_offers_locked(const struct pool *pool, const struct addr *peer)
 {
-    bool wants_all = pool->owner->wants_all;
-    /* Requested documents count, too, since a new holder may help with a slow request. */
+    bool wants_all = pool->owner->is_sync_on;
+    /* Documents in flight count too, since a new holder may help with a slow request. */
     if (peer == NULL)
         return wants_all || sched_pending(pool->sched) > 0;
     return (wants_all || sched_has_unrequested(pool->sched)) &&
            !sched_has_work_at(pool->sched, peer);
 }
 
-static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
+static size_t count_idle_threads_locked(struct downloads *d, const struct addr *peer)
 {
-    size_t threads = 0, pending = HASH_COUNT(d->publishing);
+    size_t threads = 0, pending = HASH_COUNT(d->publishing_docs);
     const struct pool *pool = NULL;
     lock_assert_held(&d->lock);
     DL_FOREACH (d->pools, pool) {
@@ -32,16 +32,16 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
 }
 
 /* Does one fast holder deliver everything? */
-static bool has_one_source_locked(const struct downloads *d)
+static bool has_dominant_holder_locked(const struct downloads *d)
 {
     return d->common_pool != NULL && !sched_should_poll(d->common_pool->sched);
 }
 
-size_t downloads_count_idle(struct downloads *d)
+size_t downloads_count_idle_threads(struct downloads *d)
 {
     lock_acquire(&d->lock);
-    size_t threads = count_idle_locked(d, NULL);
-    if (threads != SIZE_MAX && has_one_source_locked(d))
+    size_t threads = count_idle_threads_locked(d, NULL);
+    if (threads != SIZE_MAX && has_dominant_holder_locked(d))
         threads = 0;
     lock_release(&d->lock);
     return threads;
@@ -51,11 +51,11 @@ bool downloads_await_poll_demand(struct downloads *d, const struct addr *peer, i
                                  const _Atomic(bool) *cancelled)
 {
     lock_acquire(&d->lock);
-    while (!*cancelled && count_idle_locked(d, peer) == 0 &&
-           cond_wait_until(&d->poll_demand, &d->lock, until_us))
+    while (!*cancelled && count_idle_threads_locked(d, peer) == 0 &&
+           cond_wait_until(&d->poll_demand_cond, &d->lock, until_us))
         continue;
-    while (!*cancelled && has_one_source_locked(d) &&
-           cond_wait_until(&d->poll_demand, &d->lock, until_us + SCHED_POLL_DELAY_US))
+    while (!*cancelled && has_dominant_holder_locked(d) &&
+           cond_wait_until(&d->poll_demand_cond, &d->lock, until_us + SCHED_POLL_DELAY_US))
         continue;
     lock_release(&d->lock);
     return !*cancelled;
@@ -64,6 +64,6 @@ bool downloads_await_poll_demand(struct downloads *d, const struct addr *peer, i
 void downloads_wake_pollers(struct downloads *d)
 {
     lock_acquire(&d->lock);
-    cond_broadcast(&d->poll_demand);
+    cond_broadcast(&d->poll_demand_cond);
     lock_release(&d->lock);
 }

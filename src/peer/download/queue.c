@@ -12,7 +12,7 @@
  * Is the document counted for this pool? If several pools want a document, it counts for the pool
  * that has requested it, or else for the oldest pool.
  */
-static bool counts_for_locked(const struct pool *pool, uint32_t rfc)
+static bool is_counted_in_pool_locked(const struct pool *pool, uint32_t rfc)
 {
     const struct pool *best = NULL;
     for (const struct pool *p = pool->owner->pools; p != NULL; p = p->next)
@@ -21,7 +21,7 @@ static bool counts_for_locked(const struct pool *pool, uint32_t rfc)
     return best == pool && !is_publishing_locked(pool->owner, rfc);
 }
 
-static size_t count_locked(const struct pool *pool)
+static size_t count_wanted_locked(const struct pool *pool)
 {
     const size_t all = sched_pending(pool->sched);
     const bool is_only_pool = pool->owner->pools->next == NULL;
@@ -33,23 +33,23 @@ static size_t count_locked(const struct pool *pool)
         return all;
     sched_wanted(pool->sched, rfcs);
     for (size_t i = 0; i < all; i++)
-        if (counts_for_locked(pool, rfcs[i]))
+        if (is_counted_in_pool_locked(pool, rfcs[i]))
             count++;
     free(rfcs);
     return count;
 }
 
-size_t downloads_pending(struct downloads *d)
+size_t downloads_pending_count(struct downloads *d)
 {
     lock_acquire(&d->lock);
-    size_t pending = HASH_COUNT(d->publishing);
+    size_t pending = HASH_COUNT(d->publishing_docs);
     for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)
-        pending += count_locked(pool);
+        pending += count_wanted_locked(pool);
     lock_release(&d->lock);
     return pending;
 }
 
-size_t downloads_parked(struct downloads *d)
+size_t downloads_parked_count(struct downloads *d)
 {
     size_t parked = 0;
     lock_acquire(&d->lock);
@@ -63,7 +63,7 @@ size_t downloads_parked(struct downloads *d)
  * Writes the pool's wanted documents, except those that another pool lists, and returns how many.
  * `out` must have room for sched_pending() entries.
  */
-static size_t list_locked(const struct pool *pool, struct sched_queued *out)
+static size_t list_wanted_locked(const struct pool *pool, struct sched_queued *out)
 {
     const size_t pending = sched_pending(pool->sched);
     size_t count = 0;
@@ -71,13 +71,13 @@ static size_t list_locked(const struct pool *pool, struct sched_queued *out)
     for (size_t i = 0; i < pending; i++) {
         if (pool->owner->is_library_missing)
             out[i].wait = SCHED_WAIT_LIBRARY;
-        if (counts_for_locked(pool, out[i].rfc))
+        if (is_counted_in_pool_locked(pool, out[i].rfc))
             out[count++] = out[i];
     }
     return count;
 }
 
-struct sched_queued *downloads_queue(struct downloads *d, size_t *count)
+struct sched_queued *downloads_list_queue(struct downloads *d, size_t *count)
 {
     size_t room = 1;
     lock_acquire(&d->lock);
@@ -87,7 +87,7 @@ struct sched_queued *downloads_queue(struct downloads *d, size_t *count)
     *count = 0;
     if (all != NULL) {
         for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)
-            *count += list_locked(pool, all + *count);
+            *count += list_wanted_locked(pool, all + *count);
     }
     lock_release(&d->lock);
     return all;

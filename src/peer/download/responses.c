@@ -32,53 +32,53 @@
  * the deadline has passed, other holders are faster, or the response is no longer needed
  * (t->state).
  */
-static enum di_err check_wait(struct session *s, struct transfer *t, int64_t deadline_us)
+static enum di_err check_keep_waiting(struct session *s, struct transfer *t, int64_t deadline_us)
 {
     int64_t now_us = clock_mono_us();
     if (now_us >= deadline_us)
         return DI_TIMEOUT;
-    if (now_us >= s->late_check_us || t->ranges != NULL)
-        session_check(s, t);
-    if (s->is_late || t->state != TRANSFER_RUNNING)
+    if (now_us >= s->next_speed_check_us || t->range_store != NULL)
+        session_update_state(s, t);
+    if (s->is_holder_too_slow || t->state != TRANSFER_RUNNING)
         return DI_TIMEOUT;
     return DI_OK;
 }
 
-/* Returns the time at which a wait must be interrupted to call check_wait again. */
+/* Returns the time at which a wait must be interrupted to call check_keep_waiting again. */
 static int64_t next_check_us(const struct session *s, int64_t deadline_us)
 {
-    return DI_MIN(s->late_check_us, deadline_us);
+    return DI_MIN(s->next_speed_check_us, deadline_us);
 }
 
-static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_response *head)
+static enum di_err wait_for_head(struct session *s, struct transfer *t, struct wire_response *head)
 {
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
-    s->late_check_us = 0; /* check at once: the old time belonged to the previous request */
-    enum di_err err = check_wait(s, t, deadline_us);
+    s->next_speed_check_us = 0; /* check at once: the old time belonged to the previous request */
+    enum di_err err = check_keep_waiting(s, t, deadline_us);
     while (err == DI_OK) {
         err = client_read_head(s->client, head, next_check_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
-        err = check_wait(s, t, deadline_us);
+        err = check_keep_waiting(s, t, deadline_us);
     }
     return err;
 }
 
-static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t max,
-                              const char **bytes, size_t *len, int64_t deadline_us)
+static enum di_err wait_for_body_bytes(struct session *s, struct transfer *t, uint64_t max,
+                                       const char **bytes, size_t *len, int64_t deadline_us)
 {
     if (t->state != TRANSFER_RUNNING)
         return DI_TIMEOUT;
-    /* Leave a tunnel once the holder is directly reachable. The next connection gets the rest. */
+    /* Close the tunnel once the holder is directly reachable; a new connection gets the rest. */
     if (client_is_tunnel(s->client) &&
         net_stream_probe_direct(client_stream(s->client), &s->holder))
         return DI_CLOSED;
-    enum di_err err = check_wait(s, t, deadline_us);
+    enum di_err err = check_keep_waiting(s, t, deadline_us);
     while (err == DI_OK) {
         err = client_read_some(s->client, max, bytes, len, next_check_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
-        err = check_wait(s, t, deadline_us);
+        err = check_keep_waiting(s, t, deadline_us);
     }
     return err;
 }
@@ -104,7 +104,8 @@ static enum di_err receive_body(struct session *s, struct transfer *t, uint64_t 
     while (received < len) {
         const char *bytes = NULL;
         size_t got = 0;
-        enum di_err err = wait_bytes(s, t, len - received, &bytes, &got, deadline.deadline_us);
+        enum di_err err =
+            wait_for_body_bytes(s, t, len - received, &bytes, &got, deadline.deadline_us);
         if (err != DI_OK) {
             const enum di_err decode_err = body_end_truncated(s->body);
             if (decode_err != DI_OK)
@@ -112,7 +113,7 @@ static enum di_err receive_body(struct session *s, struct transfer *t, uint64_t 
             return err;
         }
         session_on_wire_bytes(s, got);
-        err = body_add(s->body, bytes, got);
+        err = body_append(s->body, bytes, got);
         if (err != DI_OK)
             return err;
         received += got;
@@ -126,9 +127,9 @@ static enum di_err receive_body(struct session *s, struct transfer *t, uint64_t 
 /* ---- handling one response ------------------------------------------------------------------- */
 
 /* Deletes the transfer's partial file, so that the next request starts at byte 0. */
-static void discard_stored(struct session *s, struct transfer *t)
+static void discard_partial_file(struct session *s, struct transfer *t)
 {
-    session_restart(s, t);
+    session_restart_transfer(s, t);
     library_part_discard(t->part);
     t->part = NULL;
 }
@@ -137,16 +138,16 @@ static void discard_stored(struct session *s, struct transfer *t)
 static void finish_from_ranges(struct session *s, struct transfer *t)
 {
     uint64_t taken_bytes = 0;
-    enum di_err err = library_part_append_ranges(t->part, t->ranges, &taken_bytes);
+    enum di_err err = library_part_append_ranges(t->part, t->range_store, &taken_bytes);
     body_reset(s->body); /* the compressed body is incomplete, so it must not be cached */
     t->wire_bytes += taken_bytes;
     t->is_resumed = true; /* several holders may be to blame for a digest mismatch */
-    session_progress(s, t, (size_t)taken_bytes);
+    session_on_progress(s, t, (size_t)taken_bytes);
     if (err != DI_OK) {
-        discard_stored(s, t);
-        session_fail(s, t, SCHED_SLOW, 0);
+        discard_partial_file(s, t);
+        session_fail_transfer(s, t, SCHED_SLOW, 0);
     } else if (!verify_document(s, t)) {
-        session_push(s, t);
+        session_push_in_flight(s, t);
     }
 }
 
@@ -154,10 +155,10 @@ static void finish_from_ranges(struct session *s, struct transfer *t)
  * Ends a transfer whose response is no longer needed. The connection is also closed, because the
  * rest of that response would precede the next one.
  */
-static enum di_err end_early(struct session *s, struct transfer *t)
+static enum di_err end_transfer_early(struct session *s, struct transfer *t)
 {
     if (t->state == TRANSFER_UNWANTED)
-        session_abandon(s, t);
+        session_abandon_transfer(s, t);
     else
         finish_from_ranges(s, t);
     s->may_reconnect = true;
@@ -178,24 +179,25 @@ static enum di_err receive_range(struct session *s, struct transfer *t,
  * Fails a transfer whose body was truncated or malformed, and logs any protocol error by the
  * holder. `stored_before` bytes of the document were stored before this response.
  */
-static void fail_body(struct session *s, struct transfer *t, const struct wire_response *head,
-                      uint64_t stored_before, enum di_err err)
+static void fail_incomplete_body(struct session *s, struct transfer *t,
+                                 const struct wire_response *head, uint64_t stored_before,
+                                 enum di_err err)
 {
     if (err == DI_PROTOCOL && s->body->is_compressed) {
         warn_bad_response(&s->holder,
                           "RFC %u: invalid compressed body: expected a single zstd frame that "
                           "decompresses to the size given in the index",
                           t->request.rfc);
-        discard_stored(s, t); /* the bytes that were decoded before the error may be wrong */
+        discard_partial_file(s, t); /* the bytes that were decoded before the error may be wrong */
     }
     /*
      * Any holder may leave in the middle of a body. Only a body that stops at the same byte as
      * before suggests a bug in the holder.
      */
-    const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->is_late);
+    const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->is_holder_too_slow);
     if (has_stopped && stored_before > 0 && t->next_offset == stored_before)
         warn_short_body(&s->holder, stored_before - head->range_first, head->content_length);
-    session_fail(s, t, session_failure_reason(s, err), 0);
+    session_fail_transfer(s, t, session_failure_reason(s, err), 0);
 }
 
 /*
@@ -213,22 +215,23 @@ static enum di_err end_document(struct session *s, struct transfer *t,
     if (err == DI_OK) {
         if (verify_document(s, t))
             return DI_OK;
-        session_push(s, t);
+        session_push_in_flight(s, t);
         return DI_CLOSED; /* a new connection repeats the request */
     }
     if (t->state != TRANSFER_RUNNING)
-        return end_early(s, t);
+        return end_transfer_early(s, t);
     if (err == DI_CLOSED && session_has_stale_tunnel(s)) {
-        session_abandon(s, t); /* leaving a tunnel is not the holder's fault */
+        session_abandon_transfer(s, t); /* leaving a tunnel is not the holder's fault */
         return err;
     }
 
-    const bool may_not_pipeline = err == DI_CLOSED && s->response_count == 1 && s->count > 0;
+    const bool may_not_pipeline =
+        err == DI_CLOSED && s->response_count == 1 && s->in_flight_count > 0;
     if (may_not_pipeline) {
         s->is_pipelining_off = true;
-        session_abandon(s, t);
+        session_abandon_transfer(s, t);
     } else {
-        fail_body(s, t, head, stored_before, err);
+        fail_incomplete_body(s, t, head, stored_before, err);
     }
     return err;
 }
@@ -241,7 +244,7 @@ static enum di_err receive_document(struct session *s, struct transfer *t,
     if (head->status == 200 && stored_before > 0) {
         enum di_err local_error = library_part_reset(t->part);
         t->is_resumed = false;
-        session_restart(s, t);
+        session_restart_transfer(s, t);
         if (local_error != DI_OK) {
             session_fail_local(s, t, local_error);
             return skip_body(s, head);
@@ -255,7 +258,7 @@ static enum di_err receive_document(struct session *s, struct transfer *t,
     return err;
 }
 
-static enum sched_why status_to_why(int status)
+static enum sched_why status_to_failure_reason(int status)
 {
     switch (status) {
     case 404:
@@ -292,7 +295,7 @@ static enum di_err receive_error_response(struct session *s, struct transfer *t,
     if (why == SCHED_ELSEWHERE)
         session_record_redirect(s, t, head->location);
     enum di_err err = skip_body(s, head);
-    session_fail(s, t, why, retry_us);
+    session_fail_transfer(s, t, why, retry_us);
     if (why == SCHED_ELSEWHERE || why == SCHED_BUSY)
         session_request_search(s);
     return err;
@@ -302,8 +305,8 @@ static enum di_err receive_error_response(struct session *s, struct transfer *t,
  * Does a compressed response cover the whole document, with a plausible length and a supported
  * encoding?
  */
-static bool is_valid_compressed(const struct session *s, const struct transfer *t,
-                                const struct wire_response *head)
+static bool is_valid_compressed_head(const struct session *s, const struct transfer *t,
+                                     const struct wire_response *head)
 {
     const bool can_decode =
         head->encoding == WIRE_ZSTD || (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL);
@@ -323,9 +326,9 @@ static enum di_err check_head(const struct session *s, const struct transfer *t,
         return warn_bad_response(&s->holder, "RFC %u: the %s field is missing", rfc,
                                  head->has_sha256 ? "Content-Length" : "SHA-256");
     if (t->is_range && head->status != 206)
-        return DI_PROTOCOL; /* a holder may ignore Range, but is then useless for a range */
+        return DI_PROTOCOL; /* a holder may ignore Range, but then it cannot serve this request */
     if (head->encoding != WIRE_IDENTITY) {
-        if (is_valid_compressed(s, t, head))
+        if (is_valid_compressed_head(s, t, head))
             return DI_OK;
         return warn_bad_response(&s->holder, "RFC %u: Content-Encoding does not match the request",
                                  rfc);
@@ -358,21 +361,21 @@ static void trace_response(struct session *s, const struct transfer *t, int stat
 enum di_err responses_receive(struct session *s)
 {
     struct wire_response head;
-    struct transfer *t = s->in_flight[s->first];
+    struct transfer *t = s->in_flight[s->in_flight_head];
     t->response_start_us = clock_mono_us();
-    enum di_err err = wait_head(s, t, &head);
+    enum di_err err = wait_for_head(s, t, &head);
     trace_response(s, t, err == DI_OK ? head.status : 0, err);
     if (err != DI_OK && t->state == TRANSFER_RUNNING)
         return err; /* the request stays in flight; the caller retries or fails it */
-    (void)session_pop(s);
+    (void)session_pop_in_flight(s);
     if (err != DI_OK)
-        return end_early(s, t);
+        return end_transfer_early(s, t);
     s->may_reconnect = true;
     s->response_count++;
     if (s->response_count > 1)
         s->is_pipelining_off = false;
     if (head.status != 200 && head.status != 206) {
-        const enum sched_why why = status_to_why(head.status);
+        const enum sched_why why = status_to_failure_reason(head.status);
         if (why == SCHED_PROTOCOL)
             warn_bad_response(&s->holder, "GET RFC returned status %d instead of 200 or 404",
                               head.status);

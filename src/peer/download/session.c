@@ -9,7 +9,7 @@
 
 enum sched_why session_failure_reason(const struct session *s, enum di_err err)
 {
-    return s->is_late ? SCHED_SLOW : catalog_failure_reason(err);
+    return s->is_holder_too_slow ? SCHED_SLOW : catalog_failure_reason(err);
 }
 
 bool session_has_stale_tunnel(const struct session *s)
@@ -17,16 +17,16 @@ bool session_has_stale_tunnel(const struct session *s)
     return client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
 }
 
-void session_connected(struct session *s)
+void session_on_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);
     sched_conn_up(s->pool->sched, s->conn_id);
-    s->is_far =
+    s->has_long_rtt =
         sched_conn_set_rtt(s->pool->sched, s->conn_id, client_rtt_us(s->client), clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
-void session_closed(struct session *s, enum sched_why why)
+void session_on_closed(struct session *s, enum sched_why why)
 {
     lock_acquire(&s->owner->lock);
     sched_conn_closed(s->pool->sched, s->conn_id, why, clock_mono_us());
@@ -41,7 +41,7 @@ bool session_next_request(struct session *s, struct sched_request *out)
     lock_acquire(&s->owner->lock);
     bool has_request = !s->pool->should_stop && !session_is_aborted(s) &&
                        sched_next(s->pool->sched, s->conn_id, clock_mono_us(), out);
-    s->pending_docs = sched_pending(s->pool->sched);
+    s->pending_doc_count = sched_pending(s->pool->sched);
     lock_release(&s->owner->lock);
     return has_request;
 }
@@ -53,7 +53,7 @@ static struct library_ranges *find_ranges_locked(struct pool *pool, const struct
     lock_assert_held(&pool->owner->lock);
     DL_FOREACH (pool->transfers, t)
         if (t->request.rfc == r->rfc && sha256_equal(&t->request.edition, &r->edition))
-            return library_ranges_ref(t->ranges);
+            return library_ranges_ref(t->range_store);
     return NULL;
 }
 
@@ -76,7 +76,7 @@ bool session_next_range(struct session *s, struct sched_request *out,
     return *ranges != NULL;
 }
 
-void session_skip(struct session *s, const struct sched_request *r)
+void session_skip_request(struct session *s, const struct sched_request *r)
 {
     lock_acquire(&s->owner->lock);
     if (sched_on_done(s->pool->sched, s->conn_id, r->id, clock_mono_us()))
@@ -85,13 +85,13 @@ void session_skip(struct session *s, const struct sched_request *r)
     downloads_on_available(s->owner, r->rfc);
 }
 
-void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
-                    uint64_t bytes)
+void session_cancel_request(struct session *s, const struct sched_request *r, enum di_err err,
+                            uint64_t bytes)
 {
     struct sched *sched = s->pool->sched;
     lock_acquire(&s->owner->lock);
-    const bool should_wait =
-        err == DI_IN_USE || survives_store_error(sched_get_options(sched, r->rfc).timeout, err);
+    const bool should_wait = err == DI_IN_USE || stays_wanted_after_store_error(
+                                                     sched_get_options(sched, r->rfc).timeout, err);
     lock_release(&s->owner->lock);
     if (should_wait)
         waits_on_stall(s->owner->deps.waits);
@@ -119,7 +119,7 @@ struct library_ranges *session_take_ranges(struct session *s, const struct sched
     lock_release(&s->owner->lock);
     if (t == NULL)
         return NULL;
-    struct library_ranges *ranges = t->ranges;
+    struct library_ranges *ranges = t->range_store;
     free(t);
     return ranges;
 }
@@ -131,7 +131,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
     if (t->next_offset > t->request.offset)
         sched_on_resumed(s->pool->sched, s->conn_id, t->request.id, t->next_offset);
     DL_APPEND(s->pool->transfers, t);
-    if (t->ranges != NULL || (s->is_far && s->count == 0))
+    if (t->range_store != NULL || (s->has_long_rtt && s->in_flight_count == 0))
         cond_signal(
             &s->pool->work_cond); /* an idle thread may fetch a range, or add a connection */
     lock_release(&s->owner->lock);
@@ -148,7 +148,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
 /* Have other holders sent, as ranges, all the bytes that the transfer is still missing? */
 static bool is_rest_received_locked(const struct session *s, const struct transfer *t)
 {
-    if (t->ranges == NULL || t->next_offset >= t->request.size_bytes)
+    if (t->range_store == NULL || t->next_offset >= t->request.size_bytes)
         return false;
     return t->next_offset >= sched_tail_offset(s->pool->sched, s->conn_id, t->request.id);
 }
@@ -165,22 +165,24 @@ static void update_state_locked(struct session *s, struct transfer *t)
         t->state = TRANSFER_RUNNING;
 }
 
-void session_check(struct session *s, struct transfer *t)
+void session_update_state(struct session *s, struct transfer *t)
 {
     int64_t now_us = clock_mono_us();
     lock_acquire(&s->owner->lock);
-    if (now_us >= s->late_check_us)
-        s->is_late = sched_is_late(s->pool->sched, s->conn_id, now_us, &s->late_check_us);
+    if (now_us >= s->next_speed_check_us)
+        s->is_holder_too_slow =
+            sched_is_late(s->pool->sched, s->conn_id, now_us, &s->next_speed_check_us);
     if (!s->should_yield)
         s->should_yield = sched_must_yield(s->pool->sched, s->conn_id, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
     else if (session_is_aborted(s))
-        s->is_late = true; /* ends the range request without counting a failure of the holder */
+        s->is_holder_too_slow =
+            true; /* ends the range request without counting a failure of the holder */
     lock_release(&s->owner->lock);
 }
 
-void session_progress(struct session *s, struct transfer *t, size_t bytes)
+void session_on_progress(struct session *s, struct transfer *t, size_t bytes)
 {
     lock_acquire(&s->owner->lock);
     t->is_tunnelled = client_is_tunnel(s->client);
@@ -213,7 +215,7 @@ void session_on_activity(struct session *s)
     lock_release(&s->owner->lock);
 }
 
-void session_restart(struct session *s, struct transfer *t)
+void session_restart_transfer(struct session *s, struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
     t->next_offset = 0;
@@ -232,7 +234,8 @@ static uint64_t close_part(struct transfer *t)
     return kept;
 }
 
-void session_fail(struct session *s, struct transfer *t, enum sched_why why, int64_t retry_after_us)
+void session_fail_transfer(struct session *s, struct transfer *t, enum sched_why why,
+                           int64_t retry_after_us)
 {
     if (t->is_range) {
         session_end_range(s, t, false);
@@ -264,8 +267,8 @@ void session_request_search(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_acquire(&d->lock);
-    bool was_redirected = d->is_redirected;
-    d->is_redirected = true;
+    bool was_redirected = d->has_busy_or_redirect;
+    d->has_busy_or_redirect = true;
     lock_release(&d->lock);
     if (!was_redirected)
         d->events.request_search(d->events.arg);
@@ -274,10 +277,10 @@ void session_request_search(struct session *s)
 void session_fail_local(struct session *s, struct transfer *t, enum di_err err)
 {
     emit_store_error(s->owner->env, err);
-    session_fail(s, t, SCHED_LOCAL, 0);
+    session_fail_transfer(s, t, SCHED_LOCAL, 0);
 }
 
-void session_abandon(struct session *s, struct transfer *t)
+void session_abandon_transfer(struct session *s, struct transfer *t)
 {
     struct transfer *unused = NULL;
     uint64_t kept = close_part(t);

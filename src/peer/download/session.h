@@ -23,7 +23,7 @@ struct session {
     struct body *body; /* stores the bodies of responses; borrowed from the thread */
     /* Ring buffer of the transfers in flight, oldest first. The responses arrive in this order. */
     struct transfer *in_flight[SESSION_WINDOW];
-    size_t first, count;
+    size_t in_flight_head, in_flight_count;
     /*
      * If the connection closes, the requests in flight are repeated over a new one, and the holder
      * is not blamed. Set once the connection has carried a response, or this side has ended it
@@ -36,34 +36,35 @@ struct session {
      * time. Closing with unread requests would cause a TCP reset, which loses the end of the body.
      */
     bool is_pipelining_off;
-    bool is_far;         /* long round trip, so more requests are kept in flight */
-    size_t pending_docs; /* documents that the pool wanted when the last request was chosen */
+    bool has_long_rtt;        /* long round trip, so more requests are kept in flight */
+    size_t pending_doc_count; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the compression dictionary that requests name, or NULL */
     bool is_fetching_dictionary;   /* this session downloads a dictionary for all sessions */
     /* The session ends to switch dictionaries, so it requests no more documents. */
     bool is_switching_dictionary;
     struct sha256 offered_dictionary; /* digest of the dictionary that the holder has offered */
-    bool is_late;          /* the session ends because other holders would deliver sooner */
-    int64_t late_check_us; /* when to ask the scheduler again whether the holder is too slow */
-    bool should_yield;     /* the session ends to make way for an urgent document */
+    bool is_holder_too_slow; /* the session ends because other holders would deliver sooner */
+    int64_t
+        next_speed_check_us; /* when to ask the scheduler again whether the holder is too slow */
+    bool should_yield;       /* the session ends to make way for an urgent document */
 };
 
 /* Has a pause, a lower rate limit or a more urgent document ended the session? */
 static inline bool session_is_aborted(const struct session *s)
 {
-    return s->should_yield || s->epoch != s->owner->epoch;
+    return s->should_yield || s->epoch != s->owner->session_epoch;
 }
 
-static inline void session_push(struct session *s, struct transfer *t)
+static inline void session_push_in_flight(struct session *s, struct transfer *t)
 {
-    s->in_flight[(s->first + s->count++) % SESSION_WINDOW] = t;
+    s->in_flight[(s->in_flight_head + s->in_flight_count++) % SESSION_WINDOW] = t;
 }
 
-static inline struct transfer *session_pop(struct session *s)
+static inline struct transfer *session_pop_in_flight(struct session *s)
 {
-    struct transfer *t = s->in_flight[s->first];
-    s->first = (s->first + 1) % SESSION_WINDOW;
-    s->count--;
+    struct transfer *t = s->in_flight[s->in_flight_head];
+    s->in_flight_head = (s->in_flight_head + 1) % SESSION_WINDOW;
+    s->in_flight_count--;
     return t;
 }
 
@@ -72,11 +73,11 @@ enum sched_why session_failure_reason(const struct session *s, enum di_err err);
 /* Is the connection a tunnel that should get no more requests? */
 bool session_has_stale_tunnel(const struct session *s);
 
-void session_connected(struct session *s);
+void session_on_connected(struct session *s);
 /*
  * Notifies the scheduler that the session has ended. `why` matters only if the connection failed.
  */
-void session_closed(struct session *s, enum sched_why why);
+void session_on_closed(struct session *s, enum sched_why why);
 
 /* ---- before a request is sent ---- */
 
@@ -89,13 +90,13 @@ bool session_next_request(struct session *s, struct sched_request *out);
 bool session_next_range(struct session *s, struct sched_request *out,
                         struct library_ranges **ranges);
 /* Ends a request without sending it, because the library has the document already. */
-void session_skip(struct session *s, const struct sched_request *r);
+void session_skip_request(struct session *s, const struct sched_request *r);
 /*
  * Ends a request without sending it, because opening the partial file has failed with `err`. If
  * `err` is DI_IN_USE, `bytes` is the size of that file.
  */
-void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
-                    uint64_t bytes);
+void session_cancel_request(struct session *s, const struct sched_request *r, enum di_err err,
+                            uint64_t bytes);
 /*
  * Returns the ranges left by a failed transfer of the same edition, or NULL. The caller owns them.
  */
@@ -106,7 +107,7 @@ void session_begin_transfer(struct session *s, struct transfer *t);
 /* ---- during a transfer ---- */
 
 /* Reports that the transfer has stored `bytes` more bytes, and updates t->state. */
-void session_progress(struct session *s, struct transfer *t, size_t bytes);
+void session_on_progress(struct session *s, struct transfer *t, size_t bytes);
 /* Reports the `Throttled` field of a response head. */
 void session_on_throttled(struct session *s, bool has_limit, bool is_throttled);
 /* Reports received bytes of a response, so that the scheduler can measure the holder's rate. */
@@ -114,12 +115,12 @@ void session_on_wire_bytes(struct session *s, size_t bytes);
 /* Reports that compressed bytes are arriving, even if none can be decoded and stored yet. */
 void session_on_activity(struct session *s);
 /*
- * Updates t->state and s->should_yield. Once s->late_check_us has passed, also asks the scheduler
- * whether the holder is too slow, which sets s->is_late and the next check time.
+ * Updates t->state and s->should_yield. Once s->next_speed_check_us has passed, also asks the scheduler
+ * whether the holder is too slow, which sets s->is_holder_too_slow and the next check time.
  */
-void session_check(struct session *s, struct transfer *t);
+void session_update_state(struct session *s, struct transfer *t);
 /* Resets the transfer to byte 0. The caller deletes the stored bytes. */
-void session_restart(struct session *s, struct transfer *t);
+void session_restart_transfer(struct session *s, struct transfer *t);
 /* Notifies the scheduler that the holder has redirected the request to the peer at `location`. */
 void session_record_redirect(struct session *s, const struct transfer *t, struct slice location);
 /* Asks for a search for more holders, because this holder is busy or has redirected. */
@@ -131,12 +132,12 @@ void session_request_search(struct session *s);
  * Ends the transfer as failed. With SCHED_BUSY and SCHED_ELSEWHERE, retry_after_us is the pause
  * before the holder is asked again.
  */
-void session_fail(struct session *s, struct transfer *t, enum sched_why why,
-                  int64_t retry_after_us);
+void session_fail_transfer(struct session *s, struct transfer *t, enum sched_why why,
+                           int64_t retry_after_us);
 /* Ends the transfer because this machine cannot store the document, and reports the error. */
 void session_fail_local(struct session *s, struct transfer *t, enum di_err err);
 /* Ends the transfer without blaming the holder: the document is unwanted, or the session ends. */
-void session_abandon(struct session *s, struct transfer *t);
+void session_abandon_transfer(struct session *s, struct transfer *t);
 /* Ends the transfer of a range. `is_complete` means that the whole range is stored. */
 void session_end_range(struct session *s, struct transfer *t, bool is_complete);
 

@@ -18,8 +18,8 @@ enum transfer_state {
 /*
  * One request for a document or a range. A large document can come from several holders. The main
  * transfer fetches the document from its start, and owns the partial file `part`. Other transfers,
- * with is_range set, fetch ranges from its end. All share `ranges`, which stores those bytes until
- * the main transfer reaches them.
+ * with is_range set, fetch ranges from its end. All share `range_store`, which holds those bytes
+ * until the main transfer reaches them.
  *
  * A transfer is used only by its session's thread, but downloads.lock guards the pool's transfer
  * lists, and the `next_offset` of each transfer in them. Range transfers are not in any list.
@@ -30,16 +30,17 @@ struct transfer {
     bool is_range;
     bool is_tunnelled;
     struct library_part *part;
-    struct library_ranges *ranges; /* ranges from other holders; NULL: cannot be split */
-    uint64_t next_offset;          /* the next byte to store, counted from the document's start */
+    struct library_ranges *range_store; /* ranges from other holders; NULL: cannot be split */
+    uint64_t next_offset; /* the next byte to store, counted from the document's start */
     enum transfer_state state;
     uint64_t received_bytes; /* bytes stored by this transfer */
     /* The atomic fields are also read by the dashboard threads. */
     _Atomic(uint64_t) wire_bytes; /* received bytes of the body, before decompression */
-    _Atomic(uint64_t) wire_size;  /* Content-Length of the response; 0 until its head has arrived */
+    _Atomic(uint64_t)
+        wire_total_bytes; /* Content-Length of the response; 0 until its head has arrived */
     _Atomic(int64_t) response_start_us; /* when the preceding responses ended; 0: not yet */
     _Atomic(int64_t) end_us;            /* when the document was complete; 0: not yet */
-    bool is_resumed; /* some bytes came from elsewhere: a mismatch is not this holder's fault */
+    bool is_resumed; /* has bytes from elsewhere, so a mismatch may not be this holder's fault */
     int64_t start_us;
     struct transfer *prev, *next;
 };
@@ -55,10 +56,10 @@ struct publishing_doc {
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);
 
 /*
- * Does a document stay wanted although storing it has failed with `err`? Only if it waits
- * indefinitely and the library's directory is missing, since the directory may reappear.
+ * Does a document stay wanted after storing it failed with `err`? Only if it has no timeout and the
+ * library's directory is missing, since the directory may reappear.
  */
-static inline bool survives_store_error(enum sched_timeout timeout, enum di_err err)
+static inline bool stays_wanted_after_store_error(enum sched_timeout timeout, enum di_err err)
 {
     return timeout >= SCHED_FOREVER && err == DI_NOT_FOUND;
 }
@@ -68,7 +69,8 @@ void transfer_free(struct downloads *d, struct transfer *t);
 void transfers_free(struct downloads *d, struct transfer *list);
 /*
  * Removes a failed transfer from the pool. Its stored ranges are kept for the next transfer of the
- * same edition. Useless transfers go into the list *unused; free them after releasing the lock.
+ * same edition. Transfers with nothing worth keeping are appended to *unused; free them after
+ * releasing the lock.
  */
 void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer **unused);
 /*

@@ -13,9 +13,9 @@ struct waits {
     struct peer_env *env;
 
     struct lock lock;
-    struct cond changed;
-    struct get_wait *list; /* the waiting jobs; `lock` guards this field and those below */
-    uint64_t cancel_count; /* times that the user has cancelled all downloads */
+    struct cond changed_cond;
+    struct get_wait *waiters; /* the waiting jobs; `lock` guards this field and those below */
+    uint64_t cancel_count;    /* times that the user has cancelled all downloads */
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out)
@@ -25,7 +25,7 @@ enum di_err waits_new(struct peer_env *env, struct waits **out)
         return DI_NOMEM;
     s->env = env;
     lock_init(&s->lock);
-    cond_init(&s->changed);
+    cond_init(&s->changed_cond);
     *out = s;
     return DI_OK;
 }
@@ -34,7 +34,7 @@ void waits_free(struct waits *s)
 {
     if (s == NULL)
         return;
-    cond_fini(&s->changed);
+    cond_fini(&s->changed_cond);
     lock_fini(&s->lock);
     free(s);
 }
@@ -42,14 +42,14 @@ void waits_free(struct waits *s)
 void waits_wake(struct waits *s)
 {
     lock_acquire(&s->lock);
-    cond_broadcast(&s->changed);
+    cond_broadcast(&s->changed_cond);
     lock_release(&s->lock);
 }
 
 /*
  * Returns a pointer to the RFC's pending flag in `w`, or NULL if `w` is not waiting for that RFC.
  */
-static bool *find_pending_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
+static bool *find_pending_flag_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
 {
     lock_assert_held(&s->lock);
     if (w->pending_count == 0)
@@ -65,32 +65,32 @@ bool waits_is_awaited(struct waits *s, const struct pool *pool, uint32_t rfc)
 {
     bool waits = false;
     lock_acquire(&s->lock);
-    for (const struct get_wait *w = s->list; w != NULL; w = w->next)
-        if ((pool == NULL || w->pool == pool) && find_pending_locked(s, w, rfc) != NULL)
+    for (const struct get_wait *w = s->waiters; w != NULL; w = w->next)
+        if ((pool == NULL || w->pool == pool) && find_pending_flag_locked(s, w, rfc) != NULL)
             waits = true;
     lock_release(&s->lock);
     return waits;
 }
 
 /* Ends the wait of `w` for the RFC. Returns false if `w` was not waiting for that RFC. */
-static bool finish_one_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
+static bool finish_rfc_wait_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
 {
-    bool *is_pending = find_pending_locked(s, w, rfc);
+    bool *is_pending = find_pending_flag_locked(s, w, rfc);
     if (is_pending == NULL)
         return false;
     *is_pending = false;
     w->pending_count--;
     if (w->pending_count == 0)
-        cond_broadcast(&s->changed);
+        cond_broadcast(&s->changed_cond);
     return true;
 }
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
 {
     lock_acquire(&s->lock);
-    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
-        if (finish_one_locked(s, w, rfc)) {
-            w->result.done++;
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next) {
+        if (finish_rfc_wait_locked(s, w, rfc)) {
+            w->result.done_count++;
             w->result.bytes += bytes;
         }
     }
@@ -100,17 +100,17 @@ void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
 void waits_on_voted(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
-    for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        if (find_pending_locked(s, w, rfc) != NULL)
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next)
+        if (find_pending_flag_locked(s, w, rfc) != NULL)
             w->result.voted_count++;
     lock_release(&s->lock);
 }
 
-void waits_skip(struct waits *s, uint32_t rfc)
+void waits_skip_rfc(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
-    for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        (void)finish_one_locked(s, w, rfc);
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next)
+        (void)finish_rfc_wait_locked(s, w, rfc);
     lock_release(&s->lock);
 }
 
@@ -119,10 +119,10 @@ void waits_cancel(struct waits *s, const struct rfc_numbers *rfcs, bool all)
     lock_acquire(&s->lock);
     if (all)
         s->cancel_count++;
-    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next) {
         for (size_t i = 0; i < rfcs->count; i++) {
-            if (finish_one_locked(s, w, rfcs->items[i])) {
-                w->result.cancelled = true;
+            if (finish_rfc_wait_locked(s, w, rfcs->items[i])) {
+                w->result.has_cancelled_docs = true;
                 w->result.is_all_cancelled = all;
             }
         }
@@ -133,9 +133,9 @@ void waits_cancel(struct waits *s, const struct rfc_numbers *rfcs, bool all)
 void waits_on_stall(struct waits *s)
 {
     lock_acquire(&s->lock);
-    for (struct get_wait *w = s->list; w != NULL; w = w->next)
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next)
         w->is_stalled = true;
-    cond_broadcast(&s->changed);
+    cond_broadcast(&s->changed_cond);
     lock_release(&s->lock);
 }
 
@@ -143,10 +143,10 @@ void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
                      struct download_failure why)
 {
     lock_acquire(&s->lock);
-    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
-        if ((pool == NULL || w->pool == pool) && finish_one_locked(s, w, rfc)) {
-            w->result.failed++;
-            numbers_add(&w->failed, rfc);
+    for (struct get_wait *w = s->waiters; w != NULL; w = w->next) {
+        if ((pool == NULL || w->pool == pool) && finish_rfc_wait_locked(s, w, rfc)) {
+            w->result.failed_count++;
+            numbers_add(&w->failed_rfcs, rfc);
             if (why.has_no_holder)
                 w->result.no_holder_count++;
             if (why.is_mismatch)
@@ -170,7 +170,7 @@ enum di_err waits_await(struct waits *s, struct get_wait *w)
         else if (w->is_stalled)
             err = DI_BUSY;
         else
-            cond_wait(&s->changed, &s->lock);
+            cond_wait(&s->changed_cond, &s->lock);
     }
     w->is_stalled = false;
     lock_release(&s->lock);
@@ -188,8 +188,8 @@ struct peer_result waits_result(struct waits *s, const struct get_wait *w)
 void waits_add(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);
-    w->next = s->list;
-    s->list = w;
+    w->next = s->waiters;
+    s->waiters = w;
     lock_release(&s->lock);
 }
 
@@ -197,8 +197,8 @@ void waits_add(struct waits *s, struct get_wait *w)
  * Merges the ascending RFC numbers of `w` and `more` into `rfcs`. Sets is_pending[i] if rfcs[i] is
  * still awaited, which is true for all of `more`.
  */
-static void merge_locked(const struct get_wait *w, const struct rfc_numbers *more, uint32_t *rfcs,
-                         bool *is_pending)
+static void merge_rfcs_locked(const struct get_wait *w, const struct rfc_numbers *more,
+                              uint32_t *rfcs, bool *is_pending)
 {
     size_t old = 0, added = 0;
     for (size_t i = 0; i < w->rfcs.count + more->count; i++) {
@@ -216,8 +216,8 @@ static void merge_locked(const struct get_wait *w, const struct rfc_numbers *mor
     }
 }
 
-enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
-                         const struct rfc_numbers *more)
+enum di_err waits_add_rfcs(struct waits *s, struct get_wait *w, struct pool *pool,
+                           const struct rfc_numbers *more)
 {
     size_t count = w->rfcs.count + more->count;
     struct rfc_numbers all = {
@@ -229,7 +229,7 @@ enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
         return DI_NOMEM;
     }
     lock_acquire(&s->lock);
-    merge_locked(w, more, all.items, is_pending);
+    merge_rfcs_locked(w, more, all.items, is_pending);
     wait_fini(w);
     w->pool = pool;
     w->rfcs = all;
@@ -250,7 +250,7 @@ bool waits_any_growing(struct waits *s)
 {
     bool is_growing = false;
     lock_acquire(&s->lock);
-    for (const struct get_wait *w = s->list; w != NULL; w = w->next)
+    for (const struct get_wait *w = s->waiters; w != NULL; w = w->next)
         if (w->is_growing)
             is_growing = true;
     lock_release(&s->lock);
@@ -264,17 +264,18 @@ void wait_fini(struct get_wait *w)
     w->is_pending = NULL;
 }
 
-void wait_fill_missing(struct get_wait *w)
+void wait_fill_missing_ranges(struct get_wait *w)
 {
-    (void)numbers_sort(&w->failed); /* if out of memory, the result lists fewer documents */
-    w->result.missing_count = numbers_ranges(&w->failed, w->result.missing, PEER_MISSING_MAX);
-    numbers_fini(&w->failed);
+    (void)numbers_sort(&w->failed_rfcs); /* if out of memory, the result lists fewer documents */
+    w->result.missing_range_count =
+        numbers_ranges(&w->failed_rfcs, w->result.missing_ranges, PEER_MISSING_MAX);
+    numbers_fini(&w->failed_rfcs);
 }
 
 void waits_remove(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);
-    struct get_wait **at = &s->list;
+    struct get_wait **at = &s->waiters;
     while (*at != NULL && *at != w)
         at = &(*at)->next;
     if (*at != NULL)

@@ -85,7 +85,7 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;
-    struct sched_queued *list = downloads_queue(peer_modules(p).downloads, &count);
+    struct sched_queued *list = downloads_list_queue(peer_modules(p).downloads, &count);
     for (size_t i = 0; i < count; i++)
         numbers_add(&wanted, list[i].rfc);
     if (list != NULL && numbers_sort(&wanted) == DI_OK) {

@@ -63,10 +63,11 @@ static struct downloads *want_document(void)
     struct downloads *d = peer_modules(node.peer).downloads;
     struct rfc_numbers rfcs = {0};
     struct pool *pool = NULL;
-    assert_int_equal(downloads_count_idle(d), SIZE_MAX);
+    assert_int_equal(downloads_count_idle_threads(d), SIZE_MAX);
     numbers_add(&rfcs, RFC);
-    assert_int_equal(downloads_pool(d, &pool), DI_OK);
-    assert_int_equal(downloads_plan(d, pool, &rfcs, &rfcs, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(downloads_get_common_pool(d, &pool), DI_OK);
+    assert_int_equal(downloads_enqueue_job(d, pool, &rfcs, &rfcs, &(struct sched_options){0}),
+                     DI_OK);
     numbers_fini(&rfcs);
     return d;
 }
@@ -75,7 +76,7 @@ static struct downloads *want_document(void)
 TEST_WITH(downloaders_that_have_not_begun_yet_are_idle, start, stop)
 {
     is_held = true;
-    assert_int_equal(downloads_count_idle(want_document()), THREADS);
+    assert_int_equal(downloads_count_idle_threads(want_document()), THREADS);
 }
 
 TEST_WITH(a_downloader_that_waits_for_an_answer_is_not_idle, start, stop)
@@ -84,7 +85,7 @@ TEST_WITH(a_downloader_that_waits_for_an_answer_is_not_idle, start, stop)
     int64_t deadline_us = clock_mono_us() + WORLD_WAIT_US;
     fake_start_at(&fake, &world, FAKE_STALLS, 10, RFC, 1, 3000);
     assert_int_equal(peer_sync(node.peer), DI_OK);
-    while (downloads_count_idle(peer_modules(node.peer).downloads) != THREADS - 1) {
+    while (downloads_count_idle_threads(peer_modules(node.peer).downloads) != THREADS - 1) {
         assert_true(clock_mono_us() < deadline_us);
         clock_retry_sleep();
     }

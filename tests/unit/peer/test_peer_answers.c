@@ -362,8 +362,8 @@ ANSWER_TEST(a_failed_download_says_what_the_holder_answered)
         assert_int_equal(peer_rfcquery(node.peer, &holder.addr, WORLD_WAIT_US), DI_OK);
         canned_say(&holder, WIRE_GET_RFC, cases[i].answer, NULL);
         struct peer_result result = node_get(&node, 8609, &holder.addr);
-        assert_int_equal(result.done, 0);
-        assert_int_equal(result.failed, 1);
+        assert_int_equal(result.done_count, 0);
+        assert_int_equal(result.failed_count, 1);
         assert_int_equal(node_seen(&node, PEER_EV_FAILED, 8609, &ev), i + 1);
         assert_int_equal(ev.ev.count, 1);
         if (ev.tried[0].why != cases[i].why)
@@ -388,7 +388,7 @@ ANSWER_TEST(a_busy_holder_is_asked_again)
         assert_int_equal(peer_rfcquery(node.peer, &holder.addr, WORLD_WAIT_US), DI_OK);
         canned_say(&holder, WIRE_GET_RFC, answers[i],
                    P "200 OK" E "SHA-256: " HELLO E "Content-Length: 5" E E "hello");
-        if (node_get(&node, 8609, &holder.addr).done != 1)
+        if (node_get(&node, 8609, &holder.addr).done_count != 1)
             fail_msg("not asked again after: %s", answers[i]);
         assert_int_equal(holder.asked[WIRE_GET_RFC], 2);
         (void)stop(state);
@@ -415,7 +415,7 @@ ANSWER_TEST(many_documents_are_looked_up_one_by_one_only_if_the_index_is_long)
         struct peer_result result;
         canned_say(&holder, WIRE_GET_INDEX, cases[i].index, NULL);
         assert_int_equal(peer_get(node.peer, &what, &result), DI_OK);
-        assert_int_equal(result.silent_count, 0);
+        assert_int_equal(result.silent_peer_count, 0);
         assert_true(holder.asked[WIRE_GET_INDEX] >= 1);
         assert_int_equal(holder.looks > 0, cases[i].is_long);
         (void)stop(state);

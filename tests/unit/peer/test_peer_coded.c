@@ -131,7 +131,7 @@ TEST_WITH(documents_travel_compressed_and_count_so, world_setup, world_teardown)
     node_init(&b, "b");
     node_start(&b, &world);
     struct peer_result r = node_get_all(&b);
-    assert_int_equal(r.done, 21);
+    assert_int_equal(r.done_count, 21);
     for (uint32_t i = 1; i <= 20; i++)
         assert_true(node_holds(&b, i, i, 1000 * i));
     assert_true(node_holds(&b, 8609, 1, SIZE));
@@ -155,7 +155,7 @@ TEST_WITH(without_compression_none_is_asked_for, world_setup, world_teardown)
     node_init(&n, "n");
     n.compress = PEER_COMPRESS_NEVER;
     node_start(&n, &world);
-    assert_int_equal(node_get(&n, 70, NULL).done, 1);
+    assert_int_equal(node_get(&n, 70, NULL).done_count, 1);
     assert_int_equal(f.zstd_asked, 0);
     assert_int_equal(node_seen(&n, PEER_EV_DONE, 70, &done), 1);
     assert_int_equal(done.ev.wire_bytes, done.ev.bytes);
@@ -173,7 +173,7 @@ TEST_WITH(a_compressed_document_is_sent_on_as_it_came, world_setup, world_teardo
     node_init(&b, "b");
     b.compress = PEER_COMPRESS_ALWAYS;
     node_start(&b, &world);
-    assert_int_equal(node_get(&b, 70, NULL).done, 1);
+    assert_int_equal(node_get(&b, 70, NULL).done_count, 1);
     assert_true(node_holds(&b, 70, 5, SIZE));
 
     /* The fake compresses at another level than a peer does, so that one can tell. */
@@ -248,7 +248,7 @@ TEST_WITH(a_compressed_body_that_is_not_the_document_is_refused, world_setup, wo
         node_init(&b, "b");
         node_start(&b, &world);
         struct peer_result r = node_get(&b, 78, &bad.addr);
-        assert_int_equal(r.failed, 1);
+        assert_int_equal(r.failed_count, 1);
         assert_int_equal(node_seen(&b, PEER_EV_FAILED, 78, &failed), 1);
         assert_int_equal(failed.ev.count, 1);
         if (failed.tried[0].why != SCHED_PROTOCOL && failed.tried[0].why != SCHED_MISMATCH)
@@ -279,10 +279,10 @@ TEST_WITH(no_memory_to_decompress_is_reported_and_no_fault_of_the_holder, world_
     node_init(&b, "b");
     node_start(&b, &world);
     atomic_store(&lacks_memory, true);
-    assert_int_equal(node_get(&b, 79, &f.addr).failed, 1);
+    assert_int_equal(node_get(&b, 79, &f.addr).failed_count, 1);
     atomic_store(&lacks_memory, false);
     assert_int_equal(node_seen(&b, PEER_EV_ERROR, 0, NULL), 1);
-    assert_int_equal(node_get(&b, 79, &f.addr).done, 1);
+    assert_int_equal(node_get(&b, 79, &f.addr).done_count, 1);
     node_fini(&b);
     fake_stop(&f);
 }

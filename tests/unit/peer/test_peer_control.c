@@ -38,13 +38,13 @@ static void finish(struct getting *g, size_t count)
     node_wait(&g->node, PEER_EV_DONE, 0, count);
     thread_join(&g->thread);
     assert_int_equal(g->err, DI_OK);
-    assert_int_equal(g->result.done, count);
+    assert_int_equal(g->result.done_count, count);
     assert_int_equal(node_seen(&g->node, PEER_EV_FAILED, 0, NULL), 0);
 }
 
 static bool count_one(void *arg, const struct peer_transfer *t)
 {
-    *(size_t *)arg += !t->is_done && t->have_bytes > 0;
+    *(size_t *)arg += !t->is_done && t->stored_bytes > 0;
     return true;
 }
 
@@ -58,7 +58,7 @@ static size_t receiving(struct peer *p)
 
 static size_t pending(struct peer *p)
 {
-    return downloads_pending(peer_modules(p).downloads);
+    return downloads_pending_count(peer_modules(p).downloads);
 }
 
 static size_t lacking(struct peer *p)

@@ -298,7 +298,7 @@ CROWD_TEST(a_document_is_found_although_no_partner_has_it)
     node_join(&holder);
     crowd_start(0);
     node_start(&n, &world);
-    assert_int_equal(node_get(&n, 8609, NULL).done, 1);
+    assert_int_equal(node_get(&n, 8609, NULL).done_count, 1);
     assert_true(node_holds(&n, 8609, 1, 30000));
     /* What nobody has is given up once all peers were asked. */
     assert_int_equal(node_get(&n, 8610, NULL).no_holder_count, 1);

@@ -27,7 +27,7 @@ static bool count_one(void *arg, const struct peer_transfer *t)
 
     if (!t->is_done) {
         u->count++;
-        u->have_bytes = t->have_bytes;
+        u->have_bytes = t->stored_bytes;
     }
     return true;
 }
@@ -86,7 +86,7 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
     assert_int_equal(node_drop(&n, 500, 500), 1);
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
-    assert_int_equal(g.result.done + g.result.failed, 0);
+    assert_int_equal(g.result.done_count + g.result.failed_count, 0);
     assert_int_equal(node_seen(&n, PEER_EV_DROPPED, 500, NULL), 1);
     while (look(&n).count > 0 && clock_mono_us() < dropped_us + PATIENCE_US)
         (void)poll(NULL, 0, 5);
@@ -94,7 +94,7 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
     assert_in_range(waited_us, 0, SOON_US);
 
     a.bytes = SIZE;
-    assert_int_equal(node_get(&n, 500, NULL).done, 1);
+    assert_int_equal(node_get(&n, 500, NULL).done_count, 1);
     assert_true(node_holds(&n, 500, 5, SIZE));
     assert_in_range(a.range_first, SIZE / 4, SIZE);
     assert_int_equal(node_seen(&n, PEER_EV_FAILED, 0, NULL), 0);
@@ -124,7 +124,7 @@ TEST_WITH(sync_does_not_want_a_cancelled_document, world_setup, world_teardown)
     node_wait(&n, PEER_EV_DONE, 501, 1);
     assert_int_equal(a.document_requests, requests);
     assert_int_equal(node_seen(&n, PEER_EV_DONE, 500, NULL), 0);
-    assert_int_equal(node_get(&n, 500, NULL).done, 1);
+    assert_int_equal(node_get(&n, 500, NULL).done_count, 1);
     node_fini(&n);
     fake_stop(&a);
     fake_stop(&b);
@@ -159,7 +159,7 @@ TEST_WITH(other_requests_on_the_connection_of_a_cancelled_one_succeed, world_set
     }
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
-    assert_int_equal(g.result.failed, 0);
+    assert_int_equal(g.result.failed_count, 0);
     /* A document that was complete when it was cancelled is kept. */
     assert_in_range(node_seen(&n, PEER_EV_DONE, 0, NULL), 8 - dropped, 8 - dropped + 1);
     for (uint32_t rfc = all.first + 1; rfc <= all.last; rfc += 2)
@@ -188,8 +188,8 @@ TEST_WITH(all_downloads_can_be_cancelled_at_once, world_setup, world_teardown)
     assert_int_equal(node_drop(&n, 1, UINT32_MAX), 1);
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
-    assert_true(g.result.cancelled);
-    assert_int_equal(g.result.done + g.result.failed, 0);
+    assert_true(g.result.has_cancelled_docs);
+    assert_int_equal(g.result.done_count + g.result.failed_count, 0);
     node_fini(&n);
     fake_stop(&a);
 }
@@ -221,7 +221,7 @@ TEST_WITH(thousands_are_cancelled_by_one_call, world_setup, world_teardown)
     assert_int_equal(last.ev.count, 2000); /* so that a screen can tell them from a single one */
     assert_int_equal(node_drop(&n, 1, UINT32_MAX), 2000);
     thread_join(&thread);
-    assert_int_equal(g.result.failed, 0);
+    assert_int_equal(g.result.failed_count, 0);
     a.keeps_index = false;
     node_fini(&n);
     fake_stop(&a);

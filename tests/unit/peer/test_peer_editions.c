@@ -40,7 +40,7 @@ TEST_WITH(the_most_common_edition_is_taken_whoever_answers_first, world_setup, w
         struct node b;
         node_init(&b, "b");
         node_start(&b, &world);
-        assert_int_equal(node_get(&b, RFC, NULL).done, 1);
+        assert_int_equal(node_get(&b, RFC, NULL).done_count, 1);
         assert_true(node_holds(&b, RFC, 2, 70000));
         node_fini(&b);
     }
@@ -57,7 +57,7 @@ TEST_WITH(a_rare_edition_is_taken_if_the_holders_of_the_others_lie, world_setup,
         fake_start(&liar[i], &world, FAKE_LIES, RFC, 2, 70000);
     node_init(&b, "b");
     node_start(&b, &world);
-    assert_int_equal(node_get(&b, RFC, NULL).done, 1);
+    assert_int_equal(node_get(&b, RFC, NULL).done_count, 1);
     assert_true(node_holds(&b, RFC, 1, 5000));
     assert_int_equal(honest.document_requests, 1); /* its bytes were kept from the first time */
     node_fini(&b);
@@ -75,7 +75,7 @@ TEST_WITH(a_named_holder_sends_its_own_edition, world_setup, world_teardown)
         fake_start(&other[i], &world, FAKE_HONEST, RFC, 2, 70000);
     node_init(&b, "b");
     node_start(&b, &world);
-    assert_int_equal(node_get(&b, RFC, &odd.addr).done, 1);
+    assert_int_equal(node_get(&b, RFC, &odd.addr).done_count, 1);
     assert_true(node_holds(&b, RFC, 1, 5000));
     node_fini(&b);
     for (size_t i = 0; i < 2; i++)
@@ -119,7 +119,7 @@ TEST_WITH(an_own_copy_is_not_compared_with_that_of_a_holder_that_has_left, world
     node_write(&b, RFC, 1, 5000);
     node_start(&b, &world);
     leaving.asker = &b;
-    assert_int_equal(node_get_all(&b).done, 0);
+    assert_int_equal(node_get_all(&b).done_count, 0);
     leaving.asker = NULL;
     node_fini(&b);
     for (size_t i = 0; i < 2; i++)

@@ -41,8 +41,8 @@ TEST_WITH(one_peer_gets_all_from_another, world_setup, world_teardown)
     assert_int_equal(peer_wait_rfcs(a.peer, 40, WORLD_WAIT_US), DI_OK);
 
     struct peer_result r = node_get_all(&b);
-    assert_int_equal(r.done, 39);
-    assert_int_equal(r.failed, 0);
+    assert_int_equal(r.done_count, 39);
+    assert_int_equal(r.failed_count, 0);
     assert_int_equal(node_seen(&b, PEER_EV_REGISTERED, 0, NULL), 1); /* get does that */
     for (uint32_t i = 0; i < 40; i++)
         assert_true(node_holds(&b, 8586 + i, i, 2000 + 3000 * i));
@@ -59,7 +59,7 @@ TEST_WITH(one_peer_gets_all_from_another, world_setup, world_teardown)
     assert_int_equal(peer_wait_rfcs(b.peer, 40, WORLD_WAIT_US), DI_OK);
     /* There is nothing more to get, which is reported, too. */
     r = node_get_all(&b);
-    assert_int_equal(r.done + r.failed, 0);
+    assert_int_equal(r.done_count + r.failed_count, 0);
     assert_int_equal(node_seen(&b, PEER_EV_COMPLETE, 0, NULL), 2);
     node_fini(&b);
     node_fini(&a);
@@ -77,8 +77,8 @@ TEST_WITH(documents_are_not_given_up_while_a_plan_is_made, world_setup, world_te
     node_join(&a);
     assert_int_equal(peer_wait_rfcs(a.peer, 400, WORLD_WAIT_US), DI_OK);
     struct peer_result r = node_get_all(&b);
-    assert_int_equal(r.failed, 0);
-    assert_int_equal(r.done, 400);
+    assert_int_equal(r.failed_count, 0);
+    assert_int_equal(r.done_count, 400);
     node_fini(&b);
     node_fini(&a);
 }
@@ -123,7 +123,7 @@ TEST_WITH(the_connection_that_brought_the_index_brings_documents, world_setup, w
     node_init(&b, "b");
     fake_start(&holder, &world, FAKE_HONEST, 87, 5, 50000);
     node_start(&b, &world);
-    assert_int_equal(node_get_all(&b).done, 1);
+    assert_int_equal(node_get_all(&b).done_count, 1);
     assert_int_not_equal(holder.index_port, 0);
     assert_int_equal(holder.document_port, holder.index_port);
     node_fini(&b);
@@ -144,11 +144,11 @@ TEST_WITH(a_document_does_not_wait_for_an_index, world_setup, world_teardown)
                      1); /* nor does the news that nobody has it */
     assert_int_equal(peer_get(b.peer, &(struct get_request){.ranges = &few, .range_count = 1}, &r),
                      DI_OK);
-    assert_int_equal(r.done, 1);
-    assert_int_equal(r.failed, 0);
+    assert_int_equal(r.done_count, 1);
+    assert_int_equal(r.failed_count, 0);
     assert_int_equal(holder.index_requests, 0);
-    assert_int_equal(node_get(&b, 88, &holder.addr).failed, 0);
-    assert_int_equal(node_get_all(&b).failed, 0); /* this one needs it */
+    assert_int_equal(node_get(&b, 88, &holder.addr).failed_count, 0);
+    assert_int_equal(node_get_all(&b).failed_count, 0); /* this one needs it */
     assert_true(holder.index_requests > 0);
     node_fini(&b);
     fake_stop(&holder);
@@ -197,7 +197,7 @@ TEST_WITH(serial_get_keeps_the_order, world_setup, world_teardown)
     struct get_request what = {.ranges = ranges, .range_count = 5, .is_serial = true};
     struct peer_result r;
     assert_int_equal(peer_get(b.peer, &what, &r), DI_OK);
-    assert_int_equal(r.done, 5);
+    assert_int_equal(r.done_count, 5);
     size_t at = 0;
     for (size_t i = 0; i < b.count; i++)
         if (b.seen[i].ev.kind == PEER_EV_START)
@@ -250,7 +250,7 @@ TEST_WITH(a_document_that_cannot_be_stored_is_not_started, world_setup, world_te
     part_path(&b, &honest, path);
     assert_int_equal(mkdir(path, 0700), 0); /* no file can be made there */
     node_start(&b, &world);
-    assert_int_equal(node_get(&b, 92, NULL).failed, 1);
+    assert_int_equal(node_get(&b, 92, NULL).failed_count, 1);
     assert_int_equal(node_seen(&b, PEER_EV_START, 92, NULL), 0);
     assert_int_equal(node_seen(&b, PEER_EV_FAILED, 92, &failed), 1);
     assert_true(was_tried(&failed, &honest.addr, SCHED_LOCAL));
@@ -269,7 +269,7 @@ TEST_WITH(a_failure_names_holders_with_wrong_answers, world_setup, world_teardow
     fake_start(&status, &world, FAKE_WRONG_STATUS, 82, 5, 1000);
     node_start(&b, &world);
     struct peer_result r = node_get(&b, 82, NULL);
-    assert_int_equal(r.failed, 1);
+    assert_int_equal(r.failed_count, 1);
     assert_int_equal(node_seen(&b, PEER_EV_FAILED, 82, &failed), 1);
     assert_true(was_tried(&failed, &status.addr, SCHED_PROTOCOL));
     assert_int_equal(rows.document_requests, 0);
@@ -287,7 +287,7 @@ TEST_WITH(only_the_named_holder_is_asked, world_setup, world_teardown)
     fake_start(&two, &world, FAKE_HONEST, 83, 5, 1000);
     node_start(&b, &world);
     struct peer_result r = node_get(&b, 83, &two.addr);
-    assert_int_equal(r.done, 1);
+    assert_int_equal(r.done_count, 1);
     assert_int_equal(one.document_requests, 0);
     assert_int_equal(two.document_requests, 1);
     node_fini(&b);

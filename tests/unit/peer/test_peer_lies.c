@@ -73,7 +73,7 @@ static void get_one(struct node *n)
 {
     int64_t start_us = clock_mono_us();
 
-    assert_int_equal(node_get(n, 500, NULL).done, 1);
+    assert_int_equal(node_get(n, 500, NULL).done_count, 1);
     assert_in_time(clock_mono_us() - start_us, SILENT_US);
 }
 
@@ -88,9 +88,9 @@ static void get_all(struct node *n)
 {
     struct peer_result r = node_get_all(n);
 
-    assert_int_equal(r.done, 1);
-    assert_int_equal(r.failed, 0);
-    assert_true(r.silent_count > 0);
+    assert_int_equal(r.done_count, 1);
+    assert_int_equal(r.failed_count, 0);
+    assert_true(r.silent_peer_count > 0);
 }
 
 LIES_TEST(get_all_finds_the_documents_among_silent_peers)
@@ -131,7 +131,7 @@ LIES_TEST(no_row_is_believed_of_a_table_with_an_error_at_its_end)
     node_init(&n, "n");
     node_start(&n, &world);
     assert_int_equal(peer_rfcquery(n.peer, &liar.addr, WORLD_WAIT_US), DI_PROTOCOL);
-    assert_int_equal(node_get(&n, 5, &liar.addr).failed, 1);
+    assert_int_equal(node_get(&n, 5, &liar.addr).failed_count, 1);
     assert_int_equal(liar.asked[WIRE_GET_RFC], 0);
     node_fini(&n);
     canned_stop(&liar);

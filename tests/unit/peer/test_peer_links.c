@@ -78,7 +78,7 @@ TEST(a_holder_that_answers_at_once_gets_a_second_connection)
     assert_int_equal(peer_register(a.peer, WORLD_WAIT_US), DI_OK);
     assert_int_equal(peer_wait_rfcs(a.peer, DOCUMENTS, WORLD_WAIT_US), DI_OK);
     until_us = clock_mono_us() + PATIENCE_US;
-    assert_int_equal(node_get_all(&b).done, DOCUMENTS);
+    assert_int_equal(node_get_all(&b).done_count, DOCUMENTS);
     lock_acquire(&lock);
     assert_true(links >= 2);
     lock_release(&lock);

@@ -56,7 +56,7 @@ static void wait_for_front(struct node *n, const struct fake *holder, size_t byt
 {
     assert_int_equal(peer_sync(n->peer), DI_OK);
     WAIT_UNTIL(holder->document_requests > 0 && last_transfer(n).wire_bytes >= holder->bytes &&
-               last_transfer(n).have_bytes >= bytes);
+               last_transfer(n).stored_bytes >= bytes);
 
     const size_t checks = late_checks;
 

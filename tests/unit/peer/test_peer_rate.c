@@ -33,8 +33,8 @@ static void get_all_with(uint64_t up_rate, uint64_t down_rate)
     double took_s = (double)(clock_mono_us() - start_us) / 1e6;
     double share = (double)(DOCUMENTS * DOCUMENT_SIZE) / (double)RATE / took_s;
 
-    assert_int_equal(r.done, DOCUMENTS);
-    assert_int_equal(r.failed, 0);
+    assert_int_equal(r.done_count, DOCUMENTS);
+    assert_int_equal(r.failed_count, 0);
     for (uint32_t i = 0; i < DOCUMENTS; i++)
         assert_true(node_holds(&b, 8600 + i, i, DOCUMENT_SIZE));
     print_message("%.1f%% of the limit in %.2f s\n", 100 * share, took_s);

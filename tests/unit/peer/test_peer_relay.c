@@ -147,7 +147,7 @@ static void get_index(struct node *n)
     assert_int_equal(
         peer_get(n->peer, &(struct get_request){.ranges = &some, .range_count = 1}, &result),
         DI_OK);
-    assert_int_equal(result.done, 300);
+    assert_int_equal(result.done_count, 300);
 }
 
 TEST_WITH(a_peer_passes_on_the_index_that_it_gets, world_setup, world_teardown)
@@ -385,7 +385,7 @@ TEST_WITH(a_companion_that_the_holder_has_dropped_comes_without_relaying, world_
     start_receiver(&a, "a");
 
     is_body_dropped = true;
-    assert_int_equal(node_get_all(&a).missing_companions, 0);
+    assert_int_equal(node_get_all(&a).missing_companion_mask, 0);
     is_body_dropped = false;
     assert_true(bodies_missed > 0);
     buf_fini(&index);
@@ -415,10 +415,10 @@ TEST_WITH(a_later_download_does_not_ask_for_a_dictionary_that_was_replaced, worl
     /* As after some minutes. */
     compressed_set_dictionary(a.peer->compressed, DICTIONARY_RECEIVED, NULL);
     lock_acquire(&a.peer->downloads->lock);
-    a.peer->downloads->next_dictionary_us = 0;
+    a.peer->downloads->next_dictionary_fetch_us = 0;
     lock_release(&a.peer->downloads->lock);
     give_dictionary(&holder, SLICE("the second dictionary"), second);
-    assert_int_equal(node_get_all(&a).done, DOCUMENTS - 300);
+    assert_int_equal(node_get_all(&a).done_count, DOCUMENTS - 300);
     struct compressed *got = compressed_dictionary(a.peer->compressed, DICTIONARY_RECEIVED);
     assert_non_null(got);
     assert_true(slice_equal(compressed_bytes(got), SLICE("the second dictionary")));
@@ -480,7 +480,7 @@ TEST_WITH(news_are_numbers_unless_they_need_more, world_setup, world_teardown)
     (void)await_news(&watcher, &other, 9, true);
 
     forget_trace(&watcher);
-    assert_int_equal(node_get(&other, 1, NULL).done, 1);
+    assert_int_equal(node_get(&other, 1, NULL).done_count, 1);
     assert_int_equal(await_news(&watcher, &other, 1, true), size);
     assert_false(has_traced(&watcher, "Delta: yes"));
 

@@ -73,7 +73,7 @@ TEST_WITH(a_peer_gets_a_document_that_is_found_late, world_setup, world_teardown
     start_held(&n, &t);
     node_init(&b, "b");
     node_start(&b, &world);
-    assert_int_equal(node_get(&b, 88, NULL).done, 1);
+    assert_int_equal(node_get(&b, 88, NULL).done_count, 1);
     thread_join(&t);
     node_fini(&b);
     node_fini(&n);

@@ -33,7 +33,7 @@ TEST_WITH(sync_reports_a_failure_once_and_tries_again, world_setup, world_teardo
     assert_in_range(holder.document_requests, 3, 100);
     assert_int_equal(node_seen(&n, PEER_EV_FAILED, 84, NULL), 1);
     /* A caller that waits for it is told. */
-    assert_int_equal(node_get(&n, 84, NULL).failed, 1);
+    assert_int_equal(node_get(&n, 84, NULL).failed_count, 1);
     assert_int_equal(node_seen(&n, PEER_EV_FAILED, 84, NULL), 2);
     holder.manner = FAKE_HONEST;
     node_wait(&n, PEER_EV_DONE, 84, 1);
@@ -58,7 +58,7 @@ TEST_WITH(after_sync_new_documents_are_known_but_not_downloaded, world_setup, wo
     assert_int_equal(peer_sync(b.peer), DI_OK);
     node_wait(&b, PEER_EV_DONE, 1, 1);
     WAIT_UNTIL(
-        (peer_walk_transfers(b.peer, take_transfer, &t), t.rfc == 86 && t.have_bytes >= 1000));
+        (peer_walk_transfers(b.peer, take_transfer, &t), t.rfc == 86 && t.stored_bytes >= 1000));
     assert_true(status_of(&b).is_syncing);
 
     peer_sync_end(b.peer);

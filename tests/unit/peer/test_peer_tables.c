@@ -190,7 +190,7 @@ TABLES_TEST(an_index_of_more_than_32_mib_is_refused)
         .ranges = &many, .range_count = 1, .has_from = true, .from = liar.addr};
     struct peer_result r;
     assert_int_equal(peer_get(n.peer, &what, &r), DI_OK);
-    assert_int_equal(r.silent_count, 1);
+    assert_int_equal(r.silent_peer_count, 1);
     assert_true(liar.asked[WIRE_GET_INDEX] > 0);
     assert_int_equal(liar.asked[WIRE_GET_RFC], 0);
     node_fini(&n);
