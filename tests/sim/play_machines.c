@@ -170,9 +170,9 @@ static void start_server(void *proc)
 static void start_peer(void *proc)
 {
     struct proc *p = proc;
-    struct peer_config cfg = {.listen = scene_addr((int)p->host->at),
+    struct peer_config cfg = {.listen_addr = scene_addr((int)p->host->at),
                               .library = "/lib",
-                              .state = &states[p->host->at],
+                              .state_dir = &states[p->host->at],
                               .state_root = "/state",
                               .compress = PEER_COMPRESS_NEVER,
                               .may_tunnel = true,
@@ -190,7 +190,7 @@ static void start_peer(void *proc)
     if (scene_has(options, "stateless"))
         cfg.state_root = NULL;
     if (scene_has(options, "moved"))
-        cfg.listen.port++;
+        cfg.listen_addr.port++;
     EXPECT(state_dir_open("/state", "peer", &states[p->host->at], why) == DI_OK);
     EXPECT(peer_start(&cfg, &p->peer, why) == DI_OK);
     EXPECT(scene_has(options, "unscanned") || peer_wait_scanned(p->peer) == DI_OK);

@@ -56,7 +56,8 @@ void play_on_event(void *arg, const struct peer_event *ev)
     if (ev->kind != PEER_EV_COMPLETE)
         return;
     (void)snprintf(line, sizeof(line), "complete %s files=%zu replaced=%zu differing=%zu dead=%zu",
-                   ev->ok ? "ok" : "bad", ev->files, ev->replaced, ev->differing, ev->dead);
+                   ev->ok ? "ok" : "bad", ev->files, ev->replaced_count, ev->differing_count,
+                   ev->dead_peer_count);
     on_log(arg, LOG_INFO, line);
     EXPECT((ev->elapsed_us > 0 || ev->files == 0) && ev->elapsed_us < 10 * MINUTE);
 }

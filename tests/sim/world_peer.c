@@ -166,9 +166,9 @@ void peer_main(void *arg)
     struct task *watcher;
     char why[256] = "";
     struct peer_config cfg = {
-        .listen = p->host->ip,
+        .listen_addr = p->host->ip,
         .library = "/lib",
-        .state = &state,
+        .state_dir = &state,
         .worker_count = (unsigned)between(1, 3),
         .download_threads = (unsigned)between(1, 4),
         .compress = (enum peer_compress)prng_below(&w.prng, 3),
@@ -180,7 +180,7 @@ void peer_main(void *arg)
 
     cfg.rs[0] = w.host[0].ip;
     cfg.rs[0].port = RS_PORT;
-    cfg.listen.port = chance(800) ? PEER_PORT : 0;
+    cfg.listen_addr.port = chance(800) ? PEER_PORT : 0;
     p->doing = "starting";
 
     enum di_err err = state_dir_open("/state", "peer", &state, why);

@@ -224,8 +224,8 @@ void rules_on_event(struct proc *p, const struct peer_event *ev)
         w.result->failed++;
         p->failed_events++;
         for (size_t i = 0; i < ev->count; i++)
-            CHECK(ev->tried[i].holder.port != 0, "host %u: RFC %u failed at nobody's", p->host->at,
-                  ev->rfc);
+            CHECK(ev->attempts[i].holder.port != 0, "host %u: RFC %u failed at nobody's",
+                  p->host->at, ev->rfc);
         break;
     case PEER_EV_ERROR:
         world_tell("host %u: %s: %s", p->host->at, ev->what, ev->why);

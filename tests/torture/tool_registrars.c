@@ -76,7 +76,7 @@ static void start(struct member *m, size_t i, uint16_t port, const char *root, u
     const struct peer_config cfg = {.rs = {addr_ipv4(127, 0, 0, 1, port)},
                                     .rs_count = 1,
                                     .library = "",
-                                    .state = &m->state,
+                                    .state_dir = &m->state,
                                     .seed = seed * COUNT_MAX + i + 1,
                                     .trace = on_trace,
                                     .arg = m};

@@ -68,8 +68,8 @@ static void on_event(void *arg, const struct peer_event *ev)
     assert_true(ARRAY_ROOM(n->seen, n->count, n->cap));
     struct seen *s = &n->seen[n->count++];
     *s = (struct seen){.ev = *ev};
-    for (size_t i = 0; ev->tried != NULL && i < ev->count && i < WORLD_TRIED; i++)
-        s->tried[i] = ev->tried[i];
+    for (size_t i = 0; ev->attempts != NULL && i < ev->count && i < WORLD_TRIED; i++)
+        s->tried[i] = ev->attempts[i];
     snprintf(s->what, sizeof(s->what), "%s", ev->what == NULL ? "" : ev->what);
     snprintf(s->why, sizeof(s->why), "%s", ev->why == NULL ? "" : ev->why);
     cond_broadcast(&n->cond);
@@ -141,9 +141,9 @@ void node_start(struct node *n, const struct world *w)
     struct peer_config cfg = {
         .rs = {w->rs_addr},
         .rs_count = 1,
-        .listen = any_port(),
+        .listen_addr = any_port(),
         .library = n->dir,
-        .state = &n->state,
+        .state_dir = &n->state,
         .worker_count = 2,
         .compress = n->compress,
         .up_rate = n->up_rate,

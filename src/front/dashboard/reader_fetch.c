@@ -63,8 +63,8 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
         for (size_t i = 0; i < t->status.tried_count; i++) {
             struct tui_tried_peer *to = &t->status.tried[i];
 
-            to->addr = ev->tried[i].holder;
-            snprintf(to->why, sizeof(to->why), "%s", sched_why_text(ev->tried[i].why));
+            to->addr = ev->attempts[i].holder;
+            snprintf(to->why, sizeof(to->why), "%s", sched_why_text(ev->attempts[i].why));
         }
     }
     lock_release(&f->lock);

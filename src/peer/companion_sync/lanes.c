@@ -80,7 +80,7 @@ static bool is_rate_measured(const struct download_lane *l, int64_t now_us)
 static struct companion_offer *find_hedge_offer_locked(struct companion_sync *t,
                                                        const struct download_lane *first)
 {
-    const int64_t now_us = clock_mono_us(), relayed_us = t->env->relay_asked_us;
+    const int64_t now_us = clock_mono_us(), relayed_us = t->env->last_relay_request_us;
     const double down_rate = (double)STATS_GET(&t->env->stats, down_limit_bytes) / CLOCK_US_PER_S;
     const double fastest_us = down_rate > 0 ? (double)first->size_bytes / down_rate : 0;
     struct companion_offer *offers = t->offers[first->companion], *best = NULL;

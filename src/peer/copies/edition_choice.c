@@ -15,13 +15,13 @@
 /* ---- the candidates -------------------------------------------------------------------------- */
 
 /*
- * A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
+ * A peer on another machine may have same_library_port and our edition, too. Mistaking that peer for the
  * process that shares our library does no harm: one vote for our edition is left out either way.
  */
 bool edition_choice_is_same_library(const struct peer_env *env, const struct holding *h,
                                     const struct sha256 *own, bool *seen)
 {
-    if (*seen || h->holder.port != env->cfg.twin_port || !sha256_equal(&h->sha256, own))
+    if (*seen || h->holder.port != env->cfg.same_library_port || !sha256_equal(&h->sha256, own))
         return false;
     *seen = true;
     return true;

@@ -40,7 +40,7 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     if (err == DI_OK)
         err = originals_new(true, &env->client_env.originals);
     for (size_t i = 0; i < cfg->rs_count && err == DI_OK; i++)
-        originals_record(env->client_env.originals, &cfg->rs[i], cfg->is_classic);
+        originals_record(env->client_env.originals, &cfg->rs[i], cfg->uses_classic_protocol);
     if (env->library_dir == NULL)
         return DI_NOMEM;
     return err;
@@ -86,15 +86,15 @@ void emit(struct peer_env *env, struct peer_event ev)
      * Scripts expect PEER_EV_LISTENING as the first event. The library's thread may report
      * PEER_EV_LIST sooner, so that event is held back.
      */
-    if (ev.kind == PEER_EV_LIST && !env->is_announced)
-        env->early_list = ev;
+    if (ev.kind == PEER_EV_LIST && !env->has_emitted_listening)
+        env->deferred_list_event = ev;
     else
         env->cfg.on_event(env->cfg.arg, &ev);
     if (ev.kind == PEER_EV_LISTENING) {
-        env->is_announced = true;
-        env->early_list.at_us = ev.at_us;
-        if (env->early_list.kind == PEER_EV_LIST)
-            env->cfg.on_event(env->cfg.arg, &env->early_list);
+        env->has_emitted_listening = true;
+        env->deferred_list_event.at_us = ev.at_us;
+        if (env->deferred_list_event.kind == PEER_EV_LIST)
+            env->cfg.on_event(env->cfg.arg, &env->deferred_list_event);
     }
     lock_release(&s->tracer.lock);
 }
@@ -105,8 +105,8 @@ void emit_error(struct peer_env *env, const char *what, const char *why, const c
     emit(env, ev);
 }
 
-static const char *hint_for(const struct peer_env *env, enum di_err err,
-                            char hint_buf[SHELL_ADVICE_SIZE])
+static const char *local_error_hint(const struct peer_env *env, enum di_err err,
+                                    char hint_buf[SHELL_ADVICE_SIZE])
 {
     const char *dir = env->cfg.library;
 
@@ -134,7 +134,7 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
 void emit_local_error(struct peer_env *env, const char *what, enum di_err err)
 {
     char hint_buf[SHELL_ADVICE_SIZE];
-    emit_error(env, what, di_err_text(err), hint_for(env, err, hint_buf));
+    emit_error(env, what, di_err_text(err), local_error_hint(env, err, hint_buf));
 }
 
 void emit_store_error(struct peer_env *env, enum di_err err)

@@ -89,7 +89,7 @@ void registrar_on_library_changed(struct registrar *r)
  */
 static void load_cookie(struct membership *m)
 {
-    const struct state_dir *state = m->registrar->env->cfg.state;
+    const struct state_dir *state = m->registrar->env->cfg.state_dir;
     unsigned place = rs_client_cookie_slot(m->registrar->rs, m->server_index);
     enum di_err err = state_cookie_load(state, place, &m->cookie);
     if (err == DI_NOT_FOUND && place > 0) {
@@ -176,8 +176,8 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
     if (allows && addr_is_loopback(&r->env->addr))
         return "this peer listens only on a loopback address";
     if (allows && !r->env->cfg.may_tunnel)
-        return r->env->cfg.is_classic ? "legacy servers do not support tunnels"
-                                      : "the server was not specified with --rs";
+        return r->env->cfg.uses_classic_protocol ? "legacy servers do not support tunnels"
+                                                 : "the server was not specified with --rs";
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count && r->allows_tunnels != allows; i++) {
         r->memberships[i].announce_due_us = r->should_register ? 0 : INT64_MAX;

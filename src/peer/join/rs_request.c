@@ -71,7 +71,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     if (advice != NULL)
         *advice = '\0';
     log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
-    if (state_cookie_delete(r->env->cfg.state, rs_client_cookie_slot(r->rs, m->server_index)) !=
+    if (state_cookie_delete(r->env->cfg.state_dir, rs_client_cookie_slot(r->rs, m->server_index)) !=
         DI_OK)
         log_write(LOG_WARN, "cannot remove the old registration cookie");
 }
@@ -130,7 +130,7 @@ static void warn_unreachable(const struct registrar *r, bool has_requested_tunne
 /* Saves the cookie to disk before anything relies on it. */
 static void save_cookie(struct membership *m, uint64_t cookie)
 {
-    const struct state_dir *state = m->registrar->env->cfg.state;
+    const struct state_dir *state = m->registrar->env->cfg.state_dir;
     lock_acquire(&m->registrar->lock);
     bool is_cookie_shared = m->is_cookie_shared && m->cookie == cookie;
     lock_release(&m->registrar->lock);

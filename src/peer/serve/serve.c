@@ -95,7 +95,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
 enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 {
     const struct server_config cfg = {
-        .listen_addr = s->env->cfg.listen,
+        .listen_addr = s->env->cfg.listen_addr,
         .listen_failed = s->env->cfg.listen_failed,
         .worker_count = s->env->cfg.worker_count,
         .idle_timeout_us = IDLE_US,

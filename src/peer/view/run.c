@@ -109,13 +109,15 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
         /* The command may count a download as cancelled that a later command has restored. */
         const bool is_part = (size_t)v->run_done > complete->files;
         complete->files = (size_t)v->run_done;
-        complete->failed = (size_t)v->run_failed;
-        complete->cancelled = view_run_cancelled(v);
+        complete->failed_count = (size_t)v->run_failed;
+        complete->cancelled_count = view_run_cancelled(v);
         complete->bytes = s->job_bytes;
         complete->transfer_us = view_run_end_us(v) - s->job_start_us;
-        complete->ok = (complete->ok || is_part) && complete->failed + complete->cancelled == 0;
+        complete->ok =
+            (complete->ok || is_part) && complete->failed_count + complete->cancelled_count == 0;
         /* Several commands may end together. Each adds only what it has found about local copies. */
-        is_due = !v->is_logged || complete->voted + complete->replaced + complete->differing > 0;
+        is_due = !v->is_logged ||
+                 complete->voted_count + complete->replaced_count + complete->differing_count > 0;
         v->is_logged = true;
     }
     lock_release(&v->lock);

@@ -155,9 +155,10 @@ static bool should_list_texts(const struct writer *w, const struct page_request 
 static enum di_err begin_page(struct writer *w, const struct page_request *v, struct lookup **out)
 {
     struct peer_env *env = w->deps->env;
-    struct lookup_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
+    struct lookup_config cfg = {.library =
+                                    env->cfg.search_state_dir != NULL ? env->cfg.library : NULL,
                                 .second_library = env->cfg.second_library,
-                                .state_dir = env->cfg.search_state,
+                                .state_dir = env->cfg.search_state_dir,
                                 .arg = w,
                                 .may_index = w->deps->indexer != NULL,
                                 .indexer = w->deps->indexer,

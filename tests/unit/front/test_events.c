@@ -109,7 +109,7 @@ TEST(a_failure_names_the_peers_with_each_reason)
     struct sched_attempt tried[3] = {{addr_ipv4(10, 0, 0, 1, 1), SCHED_NOT_FOUND},
                                      {addr_ipv4(10, 0, 0, 2, 2), SCHED_REFUSED},
                                      {addr_ipv4(10, 0, 0, 3, 3), SCHED_NOT_FOUND}};
-    struct peer_event ev = {.kind = PEER_EV_FAILED, .rfc = 5, .tried = tried};
+    struct peer_event ev = {.kind = PEER_EV_FAILED, .rfc = 5, .attempts = tried};
 
     assert_event(ev, "failed", ",\"rfc\":5,\"tried\":[]", "RFC 5 failed: no peer has it\n");
     ev.count = 1;
@@ -236,7 +236,7 @@ static void fail_many(uint32_t count, enum sched_why why, int64_t at_us, int64_t
         events_on_peer_event(&e, &(struct peer_event){.kind = PEER_EV_FAILED,
                                                       .rfc = rfc,
                                                       .at_us = at_us + rfc * step_us,
-                                                      .tried = &tried,
+                                                      .attempts = &tried,
                                                       .count = 1});
 }
 

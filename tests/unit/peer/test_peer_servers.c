@@ -35,9 +35,9 @@ static void join_both(struct peer_status *s)
     assert_int_equal(state_dir_open(a.state_root, "peer", &a.state, why), DI_OK);
     struct peer_config cfg = {.rs = {world.rs_addr, second.rs_addr},
                               .rs_count = 2,
-                              .listen = addr_ipv4(127, 0, 0, 1, 0),
+                              .listen_addr = addr_ipv4(127, 0, 0, 1, 0),
                               .library = a.dir,
-                              .state = &a.state,
+                              .state_dir = &a.state,
                               .worker_count = 1,
                               .download_threads = 1,
                               .seed = 1};

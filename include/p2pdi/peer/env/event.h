@@ -22,15 +22,15 @@ enum peer_event_kind {
     PEER_EV_LISTENING,
     /* The library in directory `what` has `documents` offered RFCs and `files` other files. */
     PEER_EV_LIBRARY,
-    /* The peer has registered with a server. Sets peer_id, ttl_s, reachable and tunnel. */
+    /* The peer has registered with a server. Sets peer_id, ttl_s, reachable and uses_tunnel. */
     PEER_EV_REGISTERED,
     /* The peer has ended its registration. */
     PEER_EV_LEFT,
     /* `rows` lists all `count` other active peers that are known. */
     PEER_EV_PEERS,
     /*
-     * The index has `documents` RFCs in `entries` rows. After a query to all peers, `responded`
-     * counts those that responded, and `tried` lists the `count` others.
+     * The index has `documents` RFCs in `entries` rows. After a query to all peers, responded_count
+     * peers have responded, and `attempts` lists the `count` others.
      */
     PEER_EV_INDEX,
     /*
@@ -49,7 +49,7 @@ enum peer_event_kind {
      */
     PEER_EV_DONE,
     /*
-     * The download of `rfc` has failed, and `tried` lists the `count` holders that were tried.
+     * The download of `rfc` has failed, and `attempts` lists the `count` holders that were tried.
      * `why` explains why this machine cannot store the document, or is NULL. `err` is the disk
      * error, or DI_OK.
      */
@@ -75,9 +75,9 @@ enum peer_event_kind {
     /* A signed list of digests has been adopted. Sets serial and files; sha256 is the signer. */
     PEER_EV_LIST,
     /*
-     * A job has ended. Sets files, bytes, elapsed_us, voted, differing, replaced, dead,
-     * has_old_list and ok. `what` is the library's directory. A dashboard's summary also sets
-     * failed and cancelled.
+     * A job has ended. Sets files, bytes, elapsed_us, voted_count, differing_count, replaced_count,
+     * dead_peer_count, has_stale_peer_list and ok. `what` is the library's directory. A dashboard's
+     * summary also sets failed_count and cancelled_count.
      */
     PEER_EV_COMPLETE,
     /*
@@ -101,7 +101,7 @@ struct peer_event {
      * time until the last RFC was saved; 0 if unknown.
      */
     int64_t transfer_us;
-    size_t responded;
+    size_t responded_count;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
@@ -111,14 +111,15 @@ struct peer_event {
      */
     bool uses_tunnel;
     const struct wire_peer_row *rows;
-    const struct sched_attempt *tried;
+    const struct sched_attempt *attempts;
     const struct candidate *candidates;
     size_t count;
     enum flaw flaw;
     enum di_err err;
     bool ok;
-    size_t voted, differing, replaced, dead, failed, cancelled;
-    bool has_old_list;
+    size_t voted_count, differing_count, replaced_count, dead_peer_count, failed_count,
+        cancelled_count;
+    bool has_stale_peer_list;
     size_t documents, entries, files;
     const char *what, *why, *hint, *key_hint;
 };
