@@ -66,7 +66,7 @@ static struct phrase format_list_date(const struct exit_status_input *g)
 {
     char date[SUMS_DATE_SIZE];
 
-    sums_format_date(g->snapshot->list.serial, date);
+    sums_format_date(g->snapshot->signed_list.serial, date);
     return phrase("the signed list dated %s", date);
 }
 
@@ -123,7 +123,7 @@ static struct phrase format_cannot_download(const struct rfc_summary *rfcs)
  */
 static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    const struct signed_list_status *list = &g->snapshot->list;
+    const struct signed_list_status *list = &g->snapshot->signed_list;
 
     if (list->unlisted.count > 0) {
         const struct phrase why =
@@ -133,10 +133,11 @@ static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_s
         add_failure(v, CLI_EXIT_NOBODY, format_cannot_download(&list->unlisted).text, why.text,
                     g->in_dashboard ? "restart this peer with --unlisted"
                                     : "run the same command with --unlisted");
-    } else if (list->unlisted_offers > 0) {
-        const struct phrase line = phrase(
-            "skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
-            list->unlisted_offers, list->unlisted_offers == 1 ? "" : "s", format_list_date(g).text);
+    } else if (list->unlisted_offer_count > 0) {
+        const struct phrase line =
+            phrase("skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
+                   list->unlisted_offer_count, list->unlisted_offer_count == 1 ? "" : "s",
+                   format_list_date(g).text);
 
         add_message(v, EXIT_STATUS_INFO, line.text);
     }
@@ -145,7 +146,7 @@ static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_s
 static void check_differing_editions(const struct exit_status_input *g,
                                      struct exit_status_result *v)
 {
-    const struct rfc_summary *differing = &g->snapshot->list.differing;
+    const struct rfc_summary *differing = &g->snapshot->signed_list.differing;
 
     if (differing->count == 0)
         return;
@@ -183,9 +184,9 @@ static bool would_tunnel_help(const struct silent_peers *silent)
 static bool has_found_nothing(const struct exit_status_input *g)
 {
     const struct peer_result *r = &g->snapshot->result;
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
 
-    if (g->snapshot->has_wanted || r->no_holder_count < r->failed_count ||
+    if (g->snapshot->holds_any_requested || r->no_holder_count < r->failed_count ||
         was_server_out_of_tunnels(silent))
         return false;
     if (r->failed_count > 0)
@@ -193,10 +194,10 @@ static bool has_found_nothing(const struct exit_status_input *g)
     if (g->request->wants_all || r->has_cancelled_docs || silent->unresponsive.count > 0 ||
         silent->firewalled.rfcs.count > 0)
         return false;
-    if (g->snapshot->list.unlisted.count > 0 &&
-        !g->snapshot->gaps.may_be_incomplete) /* peers are never asked for unlisted RFCs */
+    if (g->snapshot->signed_list.unlisted.count > 0 &&
+        !g->snapshot->unreached.may_be_incomplete) /* peers are never asked for unlisted RFCs */
         return false;
-    if (g->request->has_from && !g->snapshot->list.is_on)
+    if (g->request->has_from && !g->snapshot->signed_list.is_trust_on)
         return true;
     /* If a peer offers the RFCs, another check explains why they were not downloaded. */
     return !g->snapshot->is_wanted_offered;
@@ -211,7 +212,7 @@ static void report_nothing_found(const struct exit_status_input *g, struct exit_
         why = "the specified peer is not responding";
     else if (g->request->has_from)
         why = "the specified peer does not have the requested RFCs in text format";
-    if (would_tunnel_help(&g->snapshot->gaps.silent))
+    if (would_tunnel_help(&g->snapshot->unreached.silent))
         hint = peers_hint(g, true);
     else if (g->in_dashboard)
         hint = phrase("press 2 and then \\ to search the known RFCs");
@@ -223,7 +224,7 @@ static void report_nothing_found(const struct exit_status_input *g, struct exit_
 static void report_failed_downloads(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct peer_result *r = &g->snapshot->result;
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
     const struct phrase hint = peers_hint(g, would_tunnel_help(silent));
     const struct phrase what =
         phrase("%zu of %zu RFCs failed (%s)", r->failed_count, r->failed_count + r->done_count,
@@ -254,7 +255,7 @@ static void check_downloads(const struct exit_status_input *g, struct exit_statu
     /* For a single RFC, report only one error. Signed-list and size errors take precedence. */
     if (is_single_rfc(g->request) && v->failure_code != CLI_EXIT_OK)
         return;
-    if (is_single_rfc(g->request) && g->snapshot->too_large != 0)
+    if (is_single_rfc(g->request) && g->snapshot->too_large_rfc != 0)
         v->failure_code = CLI_EXIT_INCOMPLETE;
     else if (has_found_nothing(g))
         report_nothing_found(g, v);
@@ -276,7 +277,7 @@ static struct phrase format_missing_count(const struct rfc_summary *rfcs)
 static void check_missing_listed_rfcs(const struct exit_status_input *g,
                                       struct exit_status_result *v)
 {
-    const struct rfc_summary *missing = &g->snapshot->list.missing;
+    const struct rfc_summary *missing = &g->snapshot->signed_list.missing;
     const bool are_named_as_failed = missing->count <= g->snapshot->result.failed_count;
 
     if (g->request->has_from || g->snapshot->result.has_cancelled_docs || are_named_as_failed)
@@ -295,7 +296,7 @@ static void check_companions(const struct exit_status_input *g, struct exit_stat
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         if ((g->snapshot->result.missing_companion_mask & 1U << c) == 0 || g->request->has_from)
             continue;
-        if ((g->snapshot->list.companions & 1U << c) != 0)
+        if ((g->snapshot->signed_list.companion_mask & 1U << c) != 0)
             add_incomplete(v, phrase("%s is missing", companion_name(c)).text,
                            "no peer sent the edition that matches the signed list", HINT_SIGNER);
         else
@@ -307,8 +308,8 @@ static void check_companions(const struct exit_status_input *g, struct exit_stat
 
 static void check_oversized_rfc(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    if (g->snapshot->too_large != 0)
-        add_incomplete(v, phrase("RFC %" PRIu32 " is missing", g->snapshot->too_large).text,
+    if (g->snapshot->too_large_rfc != 0)
+        add_incomplete(v, phrase("RFC %" PRIu32 " is missing", g->snapshot->too_large_rfc).text,
                        "the file that a peer offers under this number is too large to be an RFC",
                        "ask that peer's owner to check the file");
 }
@@ -341,7 +342,7 @@ static void check_local_copies(const struct exit_status_input *g, struct exit_st
  */
 static bool has_all_listed_files(const struct exit_status_input *g)
 {
-    return g->snapshot->list.is_strict && g->snapshot->list.is_complete &&
+    return g->snapshot->signed_list.is_strict && g->snapshot->signed_list.is_complete &&
            g->snapshot->result.missing_companion_mask == 0;
 }
 
@@ -365,12 +366,12 @@ static void report_no_response(const struct exit_status_input *g, struct exit_st
 static void check_unresponsive_peers(const struct exit_status_input *g,
                                      struct exit_status_result *v)
 {
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
     const size_t named = DI_MIN(silent->unresponsive.count, (size_t)PEER_SILENT_MAX);
     const char *hint = PEER_LONG_INDEX_HINT;
     struct phrase what = {"no response from "};
 
-    if (g->snapshot->gaps.is_sample)
+    if (g->snapshot->unreached.is_list_sample)
         add_message(
             v, EXIT_STATUS_WARNING,
             "too many peers to query, so some RFCs may be missed; to query every peer, request "
@@ -394,10 +395,10 @@ static void check_unresponsive_peers(const struct exit_status_input *g,
 static void report_unresponsive_servers(const struct exit_status_input *g,
                                         struct exit_status_result *v)
 {
-    const struct get_gaps *gaps = &g->snapshot->gaps;
+    const struct get_unreached *gaps = &g->snapshot->unreached;
 
     for (size_t i = 0; i < gaps->server_count && !gaps->has_no_server; i++)
-        add_line(v, EXIT_STATUS_SILENT_SERVER)->server = gaps->servers[i];
+        add_line(v, EXIT_STATUS_SILENT_SERVER)->server = gaps->unresponsive_servers[i];
 }
 
 /*
@@ -406,12 +407,12 @@ static void report_unresponsive_servers(const struct exit_status_input *g,
  */
 static void check_servers(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    const struct get_gaps *gaps = &g->snapshot->gaps;
+    const struct get_unreached *gaps = &g->snapshot->unreached;
     const char *what = NULL;
 
     report_unresponsive_servers(g, v);
     for (size_t i = 0; i < gaps->server_count; i++)
-        if (gaps->servers[i].is_hanging)
+        if (gaps->unresponsive_servers[i].is_hanging)
             what = NO_RESPONSE_SERVER_HANGS;
     if (gaps->has_no_server)
         what = "only previously known peers were queried";
@@ -433,13 +434,13 @@ static struct phrase format_dead_peers(const struct addr *one, size_t count)
  */
 static void check_dead_peers(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    const struct rfc_summary *stranded = &g->snapshot->on_dead_peers;
-    const size_t count = g->snapshot->gaps.dead_count;
+    const struct rfc_summary *stranded = &g->snapshot->rfcs_on_dead_peers;
+    const size_t count = g->snapshot->unreached.dead_count;
 
     if (count == 0)
         return;
     const bool are_named_as_failed = stranded->count <= g->snapshot->result.failed_count;
-    const struct phrase dead = format_dead_peers(&g->snapshot->gaps.dead_example, count);
+    const struct phrase dead = format_dead_peers(&g->snapshot->unreached.dead_example, count);
     const struct phrase missing =
         phrase("%s (%s) because all known holders are dead", format_missing_count(stranded).text,
                format_rfcs(stranded).text);
@@ -481,7 +482,7 @@ static void report_harmless_no_response(const struct exit_status_input *g,
 /* Describes what only the firewalled peer may have. Returns an empty string if there is nothing. */
 static struct phrase format_exclusive_files(const struct exit_status_input *g)
 {
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
 
     if (silent->firewalled.rfcs.count > 0)
         return phrase("no other peer has RFC%s %s", silent->firewalled.rfcs.count == 1 ? "" : "s",
@@ -490,12 +491,13 @@ static struct phrase format_exclusive_files(const struct exit_status_input *g)
         if ((silent->firewalled.companions & 1U << c) != 0)
             return phrase("it has a newer %s than any other peer", companion_name(c));
     /* The server's report of what a peer holds is not signed, so --trust cannot rely on it. */
-    return phrase("%s", g->snapshot->list.is_on ? "it may have a newer signed list" : "");
+    return phrase("%s",
+                  g->snapshot->signed_list.is_trust_on ? "it may have a newer signed list" : "");
 }
 
 static void check_firewalled_peers(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
 
     if (silent->firewalled.count == 0)
         return;
@@ -515,7 +517,7 @@ static void check_firewalled_peers(const struct exit_status_input *g, struct exi
 
 static void check_unneeded_peers(const struct exit_status_input *g, struct exit_status_result *v)
 {
-    const struct silent_peers *silent = &g->snapshot->gaps.silent;
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
 
     if (silent->unneeded.count > 0)
         report_harmless_no_response(
@@ -548,7 +550,7 @@ static void check_truncated_copies(const struct exit_status_input *g, struct exi
  */
 static const char *explain_no_downloads(const struct exit_status_input *g)
 {
-    const bool trusts = g->snapshot->list.is_on;
+    const bool trusts = g->snapshot->signed_list.is_trust_on;
 
     if (is_single_rfc(g->request) || (!g->request->wants_all && !trusts))
         return "the library already has everything that you requested";
@@ -562,7 +564,7 @@ static const char *explain_no_downloads(const struct exit_status_input *g)
         return "the library already has every RFC that the specified peer offers in text format";
     if (g->snapshot->is_any_offered || g->snapshot->result.silent_peer_count > 0)
         return "the library already has everything that other peers offer";
-    if (g->snapshot->peers == 0)
+    if (g->snapshot->peer_count == 0)
         return "no other peer is active";
     return g->snapshot->has_other_formats
                ? "no other peer has any RFCs in text format (peers do not "
@@ -585,7 +587,7 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
      * Unresponsive peers are reported only for a range or `all`. If the user requested an RFC by
      * number, its download is reported as failed instead.
      */
-    if (g->snapshot->gaps.may_be_incomplete) {
+    if (g->snapshot->unreached.may_be_incomplete) {
         check_unresponsive_peers(g, v);
         check_servers(g, v);
         check_dead_peers(g, v);
@@ -596,7 +598,7 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
     }
     check_truncated_copies(g, v);
     /* This comes last, since a dashboard shows only the last line. */
-    if (g->snapshot->gaps.may_be_incomplete && g->snapshot->gaps.has_old_list)
+    if (g->snapshot->unreached.may_be_incomplete && g->snapshot->unreached.has_stale_peer_list)
         add_message(
             v, EXIT_STATUS_NOTICE,
             "no server is responding, so an older peer list was used; other peers may have more "
@@ -612,7 +614,7 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
     const struct get_snapshot *end = g->snapshot;
     const bool is_given_up = end->result.is_all_cancelled ||
                              (end->result.has_cancelled_docs && end->result.done_count == 0);
-    const bool is_alone = end->gaps.has_no_server && end->peers == 0;
+    const bool is_alone = end->unreached.has_no_server && end->peer_count == 0;
 
     v->failure_code = CLI_EXIT_OK;
     v->is_incomplete = false;
@@ -622,10 +624,11 @@ void exit_status_derive(const struct exit_status_input *g, struct exit_status_re
     else if (is_alone && g->request->wants_all)
         add_failure(v, CLI_EXIT_RS, "cannot download from other peers", g->no_server_problem->why,
                     g->no_server_problem->hint);
-    else if (is_alone && end->first_absent != 0)
-        add_failure(v, CLI_EXIT_RS, phrase("cannot download RFC %" PRIu32, end->first_absent).text,
+    else if (is_alone && end->first_missing_rfc != 0)
+        add_failure(v, CLI_EXIT_RS,
+                    phrase("cannot download RFC %" PRIu32, end->first_missing_rfc).text,
                     g->no_server_problem->why, g->no_server_problem->hint);
-    else if (end->list.is_on && end->list.serial == 0)
+    else if (end->signed_list.is_trust_on && end->signed_list.serial == 0)
         add_failure(v, CLI_EXIT_NOBODY, "nothing was downloaded",
                     "no reachable peer has a list signed by a trusted key (--trust)",
                     HINT_VERBATIM "run `p2pdi sign` on the signer's machine");
