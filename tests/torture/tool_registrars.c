@@ -72,7 +72,7 @@ static void on_numbered(void *arg)
 
 static void start(struct member *m, size_t i, uint16_t port, const char *root, uint64_t seed)
 {
-    const struct join_events events = {.id_assigned = on_numbered};
+    const struct registrar_events events = {.id_assigned = on_numbered};
     const struct peer_config cfg = {.rs = {addr_ipv4(127, 0, 0, 1, port)},
                                     .rs_count = 1,
                                     .library = "",
@@ -100,9 +100,10 @@ static void begin(void)
     answered = 0;
     lock_release(&lock);
     for (size_t i = 0; i < count; i++)
-        registrar_begin(members[i].registrar);
+        registrar_begin_registration(members[i].registrar);
     for (size_t i = 0; i < count; i++)
-        (void)!registrar_await(members[i].registrar, clock_mono_us() + 60 * CLOCK_US_PER_S);
+        (void)!registrar_await_registration(members[i].registrar,
+                                            clock_mono_us() + 60 * CLOCK_US_PER_S);
 }
 
 static void await_answers(void)

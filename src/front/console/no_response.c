@@ -36,7 +36,7 @@ void no_response_warn_server(struct events *e, const char *name, enum di_err why
 bool no_response_warn_servers(struct events *e, struct peer *peer)
 {
     struct unresponsive_server servers[PEER_RS_MAX];
-    const size_t count = registrar_list_unresponsive(peer_modules(peer).registrar, servers);
+    const size_t count = registrar_list_unresponsive_servers(peer_modules(peer).registrar, servers);
     bool hangs = false;
 
     for (size_t i = 0; i < count; i++) {

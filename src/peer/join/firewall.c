@@ -15,11 +15,11 @@
 
 #define CONFIG_MAX ((size_t)64 << 10)
 
-/* TOOL_PERSISTENT is iptables with Debian's iptables-persistent, which loads the rules at boot. */
+/* TOOL_IPTABLES_PERSISTENT is Debian's iptables-persistent, which loads the rules at boot. */
 enum firewall_tool {
     TOOL_FIREWALLD,
     TOOL_UFW,
-    TOOL_PERSISTENT,
+    TOOL_IPTABLES_PERSISTENT,
     TOOL_NFT,
     TOOL_IPTABLES,
     TOOL_UNKNOWN
@@ -55,7 +55,7 @@ static enum firewall_tool find_tool(void)
     if (any_file_contains("/etc/ufw/ufw.conf", "\nENABLED=yes"))
         return TOOL_UFW;
     if (access("/etc/iptables/rules.v4", F_OK) == 0)
-        return TOOL_PERSISTENT;
+        return TOOL_IPTABLES_PERSISTENT;
     if (access("/usr/sbin/nft", X_OK) == 0)
         return TOOL_NFT;
     return access("/usr/sbin/iptables", X_OK) == 0 ? TOOL_IPTABLES : TOOL_UNKNOWN;
@@ -74,7 +74,7 @@ static void append_port(struct buf *out, enum firewall_tool tool, const struct f
         buf_printf(out, "sudo nft insert rule inet filter input %s dport %u accept", p->protocol,
                    p->number);
         break;
-    case TOOL_PERSISTENT:
+    case TOOL_IPTABLES_PERSISTENT:
     case TOOL_IPTABLES:
         buf_printf(out, "sudo iptables -I INPUT -p %s --dport %u -j ACCEPT; ", p->protocol,
                    p->number);
@@ -92,7 +92,7 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
     static const char *const persist_suffix[] = {
         [TOOL_FIREWALLD] = "; sudo firewall-cmd --reload",
         [TOOL_UFW] = "",
-        [TOOL_PERSISTENT] = "; sudo netfilter-persistent save",
+        [TOOL_IPTABLES_PERSISTENT] = "; sudo netfilter-persistent save",
         [TOOL_NFT] = ("; # to keep the rules after a reboot, add each \"insert rule ...\" to "
                       "/etc/nftables.conf"),
         [TOOL_IPTABLES] = "; # to keep the rules after a reboot, save them with iptables-save",

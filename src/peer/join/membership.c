@@ -27,7 +27,7 @@
 /* ---- this machine's address ------------------------------------------------------------------ */
 
 /* Returns the address from which this machine reaches the server, or all zero without a route. */
-static struct addr find_source(const struct membership *m)
+static struct addr find_source_address(const struct membership *m)
 {
     bool silent = false;
     struct addr source, rs = rs_client_address(m->registrar->rs, m->server_index, &silent);
@@ -40,7 +40,7 @@ static struct addr find_source(const struct membership *m)
  * Does `source` differ from the address from which we registered, and which the server lists? A
  * switch between IPv4 and IPv6 does not count, since a machine may have an address of each family.
  */
-static bool has_moved_locked(const struct membership *m, const struct addr *source)
+static bool has_address_changed_locked(const struct membership *m, const struct addr *source)
 {
     if (addr_is_any(source) || addr_same_host(source, &m->source_addr))
         return false;
@@ -50,11 +50,12 @@ static bool has_moved_locked(const struct membership *m, const struct addr *sour
 void membership_on_network_changed(struct membership *m, bool woke)
 {
     struct registrar *r = m->registrar;
-    const struct addr source = find_source(m);
+    const struct addr source = find_source_address(m);
     lock_acquire(&r->lock);
-    const bool may_be_unlisted = woke || has_moved_locked(m, &source) || m->backoff_us > 0;
+    const bool may_be_unlisted =
+        woke || has_address_changed_locked(m, &source) || m->backoff_us > 0;
     if (may_be_unlisted && !addr_is_any(&source)) {
-        m->due_us = clock_mono_us() + registrar_jitter_locked(r, BACKOFF_MIN_US);
+        m->renewal_due_us = clock_mono_us() + registrar_jitter_locked(r, BACKOFF_MIN_US);
         m->backoff_us = 0;
         m->has_network_changed = true;
         membership_wake_locked(m);
@@ -69,10 +70,10 @@ void membership_on_network_changed(struct membership *m, bool woke)
 static int64_t next_due_us_locked(const struct membership *m)
 {
     if (!m->is_registered)
-        return m->due_us;
-    int64_t due_us = DI_MIN(m->due_us, m->tether_due_us);
+        return m->renewal_due_us;
+    int64_t due_us = DI_MIN(m->renewal_due_us, m->tether_due_us);
     if (m->backoff_us == 0)
-        due_us = DI_MIN(due_us, m->announce_due_us);
+        due_us = DI_MIN(due_us, m->update_due_us);
     return due_us;
 }
 
@@ -82,7 +83,7 @@ static int64_t next_due_us_locked(const struct membership *m)
  */
 static int64_t next_action_us_locked(const struct membership *m)
 {
-    if (m->requests_done != m->requests_made)
+    if (m->finished_request_count != m->posted_request_count)
         return 0;
     return m->registrar->should_register ? next_due_us_locked(m) : INT64_MAX;
 }
@@ -117,25 +118,25 @@ static void handle_failure_locked(struct membership *m, uint64_t request_seq, co
         m->backoff_us = BACKOFF_MIN_US;
     else
         m->backoff_us = DI_MIN(m->backoff_us + m->backoff_us / 4, BACKOFF_MAX_US);
-    m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
-    m->tether_due_us = m->due_us;
-    m->failure = err;
+    m->renewal_due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
+    m->tether_due_us = m->renewal_due_us;
+    m->last_error = err;
     if (m->is_outage_reported)
         return;
     m->is_outage_reported = true;
     m->last_reported_seq = request_seq;
     lock_release(&r->lock);
-    (void)rs_report_one(r->rs, m->server_index, what, err);
+    (void)rs_report_server_error(r->rs, m->server_index, what, err);
     lock_acquire(&r->lock);
 }
 
 static void complete_request_locked(struct membership *m, uint64_t request_seq, enum di_err err)
 {
     lock_assert_held(&m->registrar->lock);
-    if (m->requests_done == request_seq)
+    if (m->finished_request_count == request_seq)
         return;
-    m->requests_done = request_seq;
-    m->result = err;
+    m->finished_request_count = request_seq;
+    m->last_result = err;
     membership_wake_locked(m);
 }
 
@@ -145,11 +146,12 @@ static void send_due_request_locked(struct membership *m, const struct addr *sou
     struct registrar *r = m->registrar;
     const int64_t now_us = clock_mono_us();
     const int64_t deadline_us = DI_MAX(now_us + timeout_scaled(WAIT_CALL), m->deadline_us);
-    uint64_t request_seq = m->requests_made;
+    uint64_t request_seq = m->posted_request_count;
     enum registration_target target = m->target;
     const struct addr before = m->source_addr;
     bool is_wanted = r->should_register, registered = m->is_registered;
-    bool renews = registered && !has_moved_locked(m, source) && target < TARGET_REREGISTER;
+    bool renews =
+        registered && !has_address_changed_locked(m, source) && target < TARGET_REREGISTER;
     bool is_due = target >= TARGET_RENEWED || now_us >= next_due_us_locked(m);
     /* Callers that only want the peer to be listed succeed even if the renewal fails. */
     bool is_done = is_wanted && renews && target < TARGET_RENEWED;
@@ -173,7 +175,7 @@ static void send_due_request_locked(struct membership *m, const struct addr *sou
     if (err != DI_OK && m->has_network_changed && !stop_is_requested(&r->env->stop)) {
         /* The network has changed during the call. Repeat the request from the new address. */
         m->target = (enum registration_target)DI_MAX(target, m->target);
-        m->tether_due_us = m->due_us;
+        m->tether_due_us = m->renewal_due_us;
         return;
     }
     if (is_wanted && err != DI_OK && err != DI_CANCELLED)
@@ -252,27 +254,27 @@ static void leave_on_stop_locked(struct membership *m)
         lock_release(&r->lock);
         enum di_err err = rs_request_leave(m, r->env->stop.deadline_us - LEAVE_MARGIN_US +
                                                   timeout_extra_us(&m->rtt));
-        (void)rs_report_one(r->rs, m->server_index, "cannot leave the network", err);
+        (void)rs_report_server_error(r->rs, m->server_index, "cannot leave the network", err);
         lock_acquire(&r->lock);
     }
     m->is_finished = true;
     membership_wake_locked(m);
 }
 
-void membership_run(void *arg)
+void membership_thread(void *arg)
 {
     struct membership *m = arg;
     struct registrar *r = m->registrar;
     lock_acquire(&r->lock);
     while (!r->should_stop) {
         if (stop_is_requested(&r->env->stop)) {
-            complete_request_locked(m, m->requests_made, DI_CANCELLED);
+            complete_request_locked(m, m->posted_request_count, DI_CANCELLED);
             cond_wait(&r->changed, &r->lock);
         } else if (clock_mono_us() < next_action_us_locked(m)) {
             wait_locked(m, next_action_us_locked(m));
         } else {
             lock_release(&r->lock);
-            const struct addr source = find_source(m);
+            const struct addr source = find_source_address(m);
             lock_acquire(&r->lock);
             send_due_request_locked(m, &source);
         }

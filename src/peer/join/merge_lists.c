@@ -64,8 +64,8 @@ static int compare_by_tag(const void *a, const void *b)
     return compare_by_preference(x, y);
 }
 
-/* A peer is not a newcomer if any of its servers has listed it before. */
-static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
+/* Merges a duplicate row. A peer is not a newcomer if any of its servers has listed it before. */
+static void merge_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
 {
     kept->last_absent_us = DI_MIN(kept->last_absent_us, duplicate->last_absent_us);
 }
@@ -74,7 +74,7 @@ static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_ro
  * Keeps one row for each tunnel tag, and returns the new count. A tag identifies a peer, which
  * would otherwise count once for each of its addresses.
  */
-static size_t merge_tags(struct merge_row *rows, size_t count)
+static size_t dedupe_by_tunnel_tag(struct merge_row *rows, size_t count)
 {
     size_t kept = 0;
     qsort(rows, count, sizeof(*rows), compare_by_tag);
@@ -82,7 +82,7 @@ static size_t merge_tags(struct merge_row *rows, size_t count)
         const uint64_t tag = rows[i].row.tunnel.tag;
         const bool is_duplicate = kept > 0 && tag != 0 && tag == rows[kept - 1].row.tunnel.tag;
         if (is_duplicate)
-            drop_duplicate(&rows[kept - 1].row, &rows[i].row);
+            merge_duplicate(&rows[kept - 1].row, &rows[i].row);
         else
             rows[kept++] = rows[i];
     }
@@ -139,7 +139,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
     for (size_t i = 0; i < count; i++)
         all[i] =
             (struct merge_row){.row = rows[i], .canonical_addr = rows[i].addr, .input_index = i};
-    count = merge_tags(all, count);
+    count = dedupe_by_tunnel_tag(all, count);
     for (size_t i = 0; i < count; i++)
         all[i].is_chosen = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
     canonicalise_addrs(all, count);
@@ -152,7 +152,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         if (is_distinct)
             all[kept++] = all[i];
         else
-            drop_duplicate(&all[kept - 1].row, &all[i].row);
+            merge_duplicate(&all[kept - 1].row, &all[i].row);
     }
     qsort(all, kept, sizeof(*all), compare_by_id);
     for (size_t i = 0; i < kept; i++) {

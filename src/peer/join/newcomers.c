@@ -1,10 +1,10 @@
 /*
- * Records since when a server has listed each peer, so that a job can determine which peers
- * registered after it started. Any thread, with the registrar's lock held.
+ * Records when each peer was last absent from a server's list, so that a job can determine which
+ * peers registered after it started. Any thread, with the registrar's lock held.
  */
 #include "registrar_impl.h"
 
-/* A peer keeps its id when it moves, and may keep its address when it gets a new id. */
+/* Finds the peer by id or by address, since either one may change while the other stays. */
 static const struct wire_peer_row *find_same_peer(const struct roster_rows *rows,
                                                   const struct wire_peer_row *peer)
 {

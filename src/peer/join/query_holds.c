@@ -26,7 +26,7 @@ static void query_server_holds(struct registrar *r, size_t server, registrar_hol
 
 void registrar_query_holds(struct registrar *r, registrar_holds_fn *visit, void *arg)
 {
-    for (size_t i = 0; i < r->count && !r->env->cfg.uses_classic_protocol; i++) {
+    for (size_t i = 0; i < r->server_count && !r->env->cfg.uses_classic_protocol; i++) {
         lock_acquire(&r->lock);
         const bool is_overdue = r->memberships[i].roster.is_overdue;
         lock_release(&r->lock);

@@ -3,8 +3,8 @@
  * success. Runs on the caller's thread. membership.c does the work, on one thread per server.
  *
  * Callers communicate with a server's thread through struct membership. A caller raises `target`
- * and increments requests_made. The thread handles all pending requests at once, and then sets
- * requests_done. A request is therefore complete when requests_done has reached its number.
+ * and increments posted_request_count. The thread handles all pending requests at once, and then sets
+ * finished_request_count. A request is therefore complete when finished_request_count has reached its number.
  */
 #include "registrar_impl.h"
 
@@ -57,23 +57,23 @@ static void on_no_response(void *arg, size_t server)
 
     lock_acquire(&r->lock);
     int64_t soon_us = clock_mono_us() + registrar_jitter_locked(r, RECHECK_US);
-    if (r->should_register && soon_us < m->due_us) {
-        m->due_us = soon_us;
+    if (r->should_register && soon_us < m->renewal_due_us) {
+        m->renewal_due_us = soon_us;
         membership_wake_locked(m);
     }
     lock_release(&r->lock);
 }
 
-/* ---- announcing what this peer holds --------------------------------------------------------- */
+/* ---- notifying the servers of library changes ------------------------------------------------ */
 
 void registrar_on_library_changed(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         struct membership *m = &r->memberships[i];
 
-        if (rs_request_announces_holds(m) && m->announce_due_us == INT64_MAX) {
-            m->announce_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
+        if (rs_request_should_send_holds(m) && m->update_due_us == INT64_MAX) {
+            m->update_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
             membership_wake_locked(m);
         }
     }
@@ -104,9 +104,9 @@ static void load_cookie(struct membership *m)
 }
 
 enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
-                          const struct join_events *events, struct registrar **out)
+                          const struct registrar_events *events, struct registrar **out)
 {
-    size_t count = rs_client_count(rs);
+    size_t count = rs_client_server_count(rs);
     struct registrar *r = calloc(1, sizeof(*r) + count * sizeof(r->memberships[0]));
     enum di_err err = DI_OK;
     if (r == NULL)
@@ -114,7 +114,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     r->env = env;
     r->rs = rs;
     r->events = *events;
-    r->count = count;
+    r->server_count = count;
     rs_client_set_events(rs, &(struct rs_events){.add_identity = add_identity,
                                                  .on_no_response = on_no_response,
                                                  .arg = r});
@@ -128,7 +128,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
         m->registrar = r;
         m->server_index = i;
         m->tether_due_us = INT64_MAX;
-        m->announce_due_us = INT64_MAX;
+        m->update_due_us = INT64_MAX;
         if (!env->cfg.is_download_only)
             load_cookie(m);
         err = net_waker_new(&m->waker);
@@ -152,7 +152,7 @@ void registrar_free(struct registrar *r)
 {
     if (r == NULL)
         return;
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         client_close(r->memberships[i].tether);
         net_waker_free(r->memberships[i].waker);
         registrar_free_rows(&r->memberships[i].roster.rows);
@@ -164,7 +164,7 @@ void registrar_free(struct registrar *r)
 
 /* ---- user requests --------------------------------------------------------------------------- */
 
-static void set_wanted_locked(struct registrar *r, bool is_wanted)
+static void set_should_register_locked(struct registrar *r, bool is_wanted)
 {
     r->should_register = is_wanted;
     if (r->env->server != NULL)
@@ -179,26 +179,27 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
         return r->env->cfg.uses_classic_protocol ? "legacy servers do not support tunnels"
                                                  : "the server was not specified with --rs";
     lock_acquire(&r->lock);
-    for (size_t i = 0; i < r->count && r->allows_tunnels != allows; i++) {
-        r->memberships[i].announce_due_us = r->should_register ? 0 : INT64_MAX;
+    for (size_t i = 0; i < r->server_count && r->allows_tunnels != allows; i++) {
+        r->memberships[i].update_due_us = r->should_register ? 0 : INT64_MAX;
         membership_wake_locked(&r->memberships[i]);
     }
     r->allows_tunnels = allows;
-    set_wanted_locked(r, r->should_register);
+    set_should_register_locked(r, r->should_register);
     lock_release(&r->lock);
     return NULL;
 }
 
 /* Passes a request to one server's thread, which merges it with those that are pending. */
-static void request_locked(struct membership *m, enum registration_target target,
-                           int64_t deadline_us)
+static void post_request_locked(struct membership *m, enum registration_target target,
+                                int64_t deadline_us)
 {
     lock_assert_held(&m->registrar->lock);
     /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
     bool registers = m->registrar->should_register && target != TARGET_RENEWED;
-    if (m->requests_done == m->requests_made)
-        m->expected_us = clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
-    m->requests_made++;
+    if (m->finished_request_count == m->posted_request_count)
+        m->expected_done_us =
+            clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
+    m->posted_request_count++;
     m->target = (enum registration_target)DI_MAX(m->target, target);
     m->deadline_us = DI_MAX(m->deadline_us, deadline_us);
     membership_wake_locked(m);
@@ -208,12 +209,12 @@ static void request_locked(struct membership *m, enum registration_target target
  * Passes a request to each server's thread. The caller that waits for the results reports
  * failures.
  */
-static void request_all_locked(struct registrar *r, enum registration_target target,
-                               int64_t deadline_us)
+static void post_request_to_all_locked(struct registrar *r, enum registration_target target,
+                                       int64_t deadline_us)
 {
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         r->memberships[i].is_outage_reported = true;
-        request_locked(&r->memberships[i], target, deadline_us);
+        post_request_locked(&r->memberships[i], target, deadline_us);
     }
 }
 
@@ -224,65 +225,66 @@ static struct request_progress count_responses_locked(struct registrar *r,
     struct request_progress p = {.first_err = DI_OK};
 
     lock_assert_held(&r->lock);
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         const struct membership *m = &r->memberships[i];
-        if (m->requests_done < awaited[i]) {
-            p.pending++;
-            p.likely_pending++;
-            p.extra_us = DI_MAX(p.extra_us, timeout_extra_us(&m->rtt));
+        if (m->finished_request_count < awaited[i]) {
+            p.pending_count++;
+            p.likely_pending_count++;
+            p.extra_rtt_us = DI_MAX(p.extra_rtt_us, timeout_extra_us(&m->rtt));
             if (rs_client_is_responsive(r->rs, i))
-                p.expected_us = DI_MAX(p.expected_us, m->expected_us);
-        } else if (m->result == DI_OK) {
-            p.succeeded++;
+                p.expected_us = DI_MAX(p.expected_us, m->expected_done_us);
+        } else if (m->last_result == DI_OK) {
+            p.success_count++;
         } else if (p.first_err == DI_OK) {
-            p.first_err = m->result;
+            p.first_err = m->last_result;
         }
     }
     return p;
 }
 
-bool registrar_wait_more_locked(struct registrar *r, const struct request_progress *p,
-                                int64_t *first_success_us, int64_t deadline_us)
+bool registrar_await_next_response_locked(struct registrar *r, const struct request_progress *p,
+                                          int64_t *first_success_us, int64_t deadline_us)
 {
     int64_t until_us = INT64_MAX;
 
     lock_assert_held(&r->lock);
-    if (p->pending == 0 || (p->succeeded > 0 && p->likely_pending == 0))
+    if (p->pending_count == 0 || (p->success_count > 0 && p->likely_pending_count == 0))
         return false;
-    if (p->succeeded > 0) {
+    if (p->success_count > 0) {
         if (*first_success_us == 0)
             *first_success_us = clock_mono_us();
         until_us =
             DI_MAX(*first_success_us + timeout_for_urgency(NULL, URGENCY_NONE), p->expected_us);
     }
-    return timeout_cond_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
+    return timeout_cond_wait(&r->changed, &r->lock,
+                             DI_MIN(until_us, deadline_us + p->extra_rtt_us));
 }
 
 /*
  * Returns the result of request number `awaited` if it has not been reported yet, or else DI_OK. If
  * that request is still pending, the server's thread will report any failure.
  */
-static enum di_err take_unreported_locked(struct membership *m, uint64_t awaited)
+static enum di_err take_unreported_error_locked(struct membership *m, uint64_t awaited)
 {
     if (m->last_reported_seq >= awaited)
         return DI_OK;
-    if (m->requests_done < awaited) {
+    if (m->finished_request_count < awaited) {
         m->is_outage_reported = false;
         return DI_OK;
     }
-    m->last_reported_seq = m->requests_done;
-    return m->result;
+    m->last_reported_seq = m->finished_request_count;
+    return m->last_result;
 }
 
 /* Reports each server that has failed, when another server has succeeded. */
 static void report_failed_servers(struct registrar *r, const uint64_t awaited[PEER_RS_MAX],
                                   const char *what)
 {
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         lock_acquire(&r->lock);
-        const enum di_err err = take_unreported_locked(&r->memberships[i], awaited[i]);
+        const enum di_err err = take_unreported_error_locked(&r->memberships[i], awaited[i]);
         lock_release(&r->lock);
-        (void)rs_report_one(r->rs, i, what, err);
+        (void)rs_report_server_error(r->rs, i, what, err);
     }
 }
 
@@ -293,30 +295,30 @@ static enum di_err await_responses(struct registrar *r, int64_t deadline_us, con
     int64_t first_success_us = 0;
 
     lock_acquire(&r->lock);
-    for (size_t i = 0; i < r->count; i++)
-        awaited[i] = r->memberships[i].requests_made;
+    for (size_t i = 0; i < r->server_count; i++)
+        awaited[i] = r->memberships[i].posted_request_count;
 
     struct request_progress p = count_responses_locked(r, awaited);
 
-    while (registrar_wait_more_locked(r, &p, &first_success_us, deadline_us))
+    while (registrar_await_next_response_locked(r, &p, &first_success_us, deadline_us))
         p = count_responses_locked(r, awaited);
     lock_release(&r->lock);
-    if (p.succeeded > 0 && p.succeeded < r->count)
+    if (p.success_count > 0 && p.success_count < r->server_count)
         report_failed_servers(r, awaited, what);
-    if (p.succeeded > 0)
+    if (p.success_count > 0)
         return DI_OK;
-    return p.pending > 0 ? DI_TIMEOUT : p.first_err;
+    return p.pending_count > 0 ? DI_TIMEOUT : p.first_err;
 }
 
 /* Emits the events that the servers' threads have left for this caller, such as "registered". */
 static void emit_deferred_events(struct registrar *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         struct membership *m = &r->memberships[i];
         lock_acquire(&r->lock);
-        struct peer_event event = m->event;
-        bool has_event = m->has_event;
-        m->has_event = false;
+        struct peer_event event = m->deferred_event;
+        bool has_event = m->has_deferred_event;
+        m->has_deferred_event = false;
         m->waiting_callers--;
         lock_release(&r->lock);
         if (has_event)
@@ -332,10 +334,10 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted,
     int64_t deadline_us = clock_mono_us() + timeout_us;
 
     lock_acquire(&r->lock);
-    set_wanted_locked(r, is_wanted);
-    for (size_t i = 0; i < r->count; i++)
+    set_should_register_locked(r, is_wanted);
+    for (size_t i = 0; i < r->server_count; i++)
         r->memberships[i].waiting_callers++;
-    request_all_locked(r, target, deadline_us);
+    post_request_to_all_locked(r, target, deadline_us);
     lock_release(&r->lock);
     enum di_err err = await_responses(r, deadline_us, what);
     emit_deferred_events(r);
@@ -352,18 +354,18 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
     }
     enum di_err err = request_and_wait(r, true, TARGET_REREGISTER, timeout_us,
                                        "registration failed (will retry)");
-    return rs_report(r->rs, "registration failed", err);
+    return rs_report_error(r->rs, "registration failed", err);
 }
 
-void registrar_begin(struct registrar *r)
+void registrar_begin_registration(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    set_wanted_locked(r, true);
-    request_all_locked(r, TARGET_LISTED, 0);
+    set_should_register_locked(r, true);
+    post_request_to_all_locked(r, TARGET_LISTED, 0);
     lock_release(&r->lock);
 }
 
-enum di_err registrar_await(struct registrar *r, int64_t deadline_us)
+enum di_err registrar_await_registration(struct registrar *r, int64_t deadline_us)
 {
     return await_responses(r, deadline_us, "registration failed (will retry)");
 }
@@ -371,7 +373,8 @@ enum di_err registrar_await(struct registrar *r, int64_t deadline_us)
 enum di_err registrar_leave(struct registrar *r, int64_t timeout_us)
 {
     static const char what[] = "cannot leave the network";
-    return rs_report(r->rs, what, request_and_wait(r, false, TARGET_LISTED, timeout_us, what));
+    return rs_report_error(r->rs, what,
+                           request_and_wait(r, false, TARGET_LISTED, timeout_us, what));
 }
 
 enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
@@ -384,7 +387,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
     enum di_err err = DI_NOT_FOUND;
     if (is_wanted)
         err = request_and_wait(r, true, TARGET_RENEWED, timeout_us, what);
-    return rs_report(r->rs, what, err);
+    return rs_report_error(r->rs, what, err);
 }
 
 /* ---- the state of the registrations ---------------------------------------------------------- */
@@ -399,7 +402,7 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
         .is_registered = m->is_registered,
         .peer_id = m->peer_id,
         .ttl_s = m->is_registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
-        .failure = r->should_register ? m->failure : DI_OK,
+        .last_error = r->should_register ? m->last_error : DI_OK,
         .reachable = m->reachable,
         .allows_tunnels = r->allows_tunnels,
         .serves_by_tunnel = m->is_registered && m->serves_by_tunnel && r->allows_tunnels,
@@ -412,7 +415,7 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
 struct registration registrar_status(struct registrar *r)
 {
     struct registration status = registrar_status_at(r, 0);
-    for (size_t i = 1; i < r->count && !status.is_registered; i++) {
+    for (size_t i = 1; i < r->server_count && !status.is_registered; i++) {
         struct registration other = registrar_status_at(r, i);
         if (other.is_registered)
             status = other;
@@ -433,7 +436,7 @@ void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
     if (m->is_registered && ttl_s > 0)
         registrar_on_renewed_locked(m, ttl_s);
     else if (m->is_registered && m->renewed_us < asked_us)
-        registrar_on_lapsed_locked(m);
+        registrar_on_unlisted_locked(m);
     lock_release(&m->registrar->lock);
 }
 
@@ -444,11 +447,12 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
 
     lock_acquire(&r->lock);
     if (r->should_register && !m->is_registered) {
-        request_locked(m, TARGET_LISTED, deadline_us);
-        uint64_t awaited = m->requests_made;
-        while (m->requests_done < awaited && cond_wait_until(&r->changed, &r->lock, deadline_us))
+        post_request_locked(m, TARGET_LISTED, deadline_us);
+        uint64_t awaited = m->posted_request_count;
+        while (m->finished_request_count < awaited &&
+               cond_wait_until(&r->changed, &r->lock, deadline_us))
             continue;
-        err = m->requests_done < awaited ? DI_TIMEOUT : m->result;
+        err = m->finished_request_count < awaited ? DI_TIMEOUT : m->last_result;
     }
     lock_release(&r->lock);
     return err;
@@ -461,7 +465,7 @@ static void on_network_changed(void *arg, bool woke)
     struct registrar *r = arg;
     if (r->events.network_changed != NULL)
         r->events.network_changed(r->events.arg);
-    for (size_t i = 0; i < r->count; i++)
+    for (size_t i = 0; i < r->server_count; i++)
         membership_on_network_changed(&r->memberships[i], woke);
 }
 
@@ -472,10 +476,10 @@ enum di_err registrar_start(struct registrar *r)
     if (err != DI_OK)
         log_write(LOG_DEBUG, "cannot monitor network changes: %s", di_err_text(err));
     err = DI_OK;
-    for (size_t i = 0; i < r->count && err == DI_OK; i++) {
+    for (size_t i = 0; i < r->server_count && err == DI_OK; i++) {
         struct membership *m = &r->memberships[i];
 
-        err = thread_start(&m->thread, "registrar", membership_run, m);
+        err = thread_start(&m->thread, "registrar", membership_thread, m);
     }
     return err;
 }
@@ -483,7 +487,7 @@ enum di_err registrar_start(struct registrar *r)
 void registrar_wake(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         struct membership *m = &r->memberships[i];
         membership_wake_locked(m);
         if (!m->is_leaving)
@@ -502,7 +506,7 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
     bool is_leaving = false;
 
     lock_assert_held(&r->lock);
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         const struct membership *m = &r->memberships[i];
         const bool is_running = m->thread.is_started && !m->is_finished;
         const bool has_left = m->is_finished && !m->is_registered && m->backoff_us == 0;
@@ -528,7 +532,7 @@ static void await_leaves(struct registrar *r)
     lock_acquire(&r->lock);
     while (timeout_cond_wait(&r->changed, &r->lock, leave_deadline_us_locked(r, &left_us)))
         continue;
-    for (size_t i = 0; i < r->count; i++)
+    for (size_t i = 0; i < r->server_count; i++)
         net_waker_wake(r->memberships[i].waker);
     lock_release(&r->lock);
 }
@@ -537,13 +541,13 @@ void registrar_stop(struct registrar *r)
 {
     lock_acquire(&r->lock);
     r->should_stop = true;
-    for (size_t i = 0; i < r->count; i++)
+    for (size_t i = 0; i < r->server_count; i++)
         membership_wake_locked(&r->memberships[i]);
     lock_release(&r->lock);
     net_monitor_free(r->monitor);
     r->monitor = NULL;
     await_leaves(r);
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->server_count; i++) {
         thread_join(&r->memberships[i].thread);
         thread_join(&r->memberships[i].roster.thread);
     }

@@ -32,8 +32,8 @@ struct roster {
     int64_t ttl_base_us;                /* the time from which the rows' TTLs count */
     int64_t responded_us;               /* when the server last responded to a PQUERY */
     bool is_sample;                     /* the rows are only a random sample of the active peers */
-    uint64_t active_count;              /* excluding dead peers */
-    uint64_t dead_unsent;               /* dead peers for which a sample had no room */
+    uint64_t active_count;              /* number of active peers, excluding dead ones */
+    uint64_t unsent_dead_count;         /* dead peers for which a sample had no room */
     char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we request a full list */
     uint32_t
         departed_ids[ROSTER_DEPARTED_MAX]; /* ring buffer of the ids of recently departed peers */
@@ -42,15 +42,15 @@ struct roster {
     /* The fields below are used only with several servers, which are asked in parallel. */
     struct thread thread; /* asks the server for its list of peers */
     struct call_limits limits;
-    uint64_t limit; /* the maximum size of a random sample; 0 requests all peers */
-    bool is_running;
-    int64_t asked_us;       /* when the last request for the list began */
-    bool is_overdue;        /* a caller that needed this server's response has stopped waiting */
-    enum di_err err;        /* the result of the last request for the list */
-    enum di_err merged_err; /* why this server is absent from the last merged list, or DI_OK */
+    uint64_t sample_limit; /* the maximum size of a random sample; 0 requests all peers */
+    bool is_query_running;
+    int64_t request_start_us; /* when the last request for the list began */
+    bool is_overdue;          /* a caller that needed this server's response has stopped waiting */
+    enum di_err err;          /* the result of the last request for the list */
+    enum di_err merged_err;   /* why this server is absent from the last merged list, or DI_OK */
 };
 
-/* What a caller asks of the thread for one server. Each value includes the lower ones. */
+/* What a caller requests from a server's thread. Each value implies the lower ones. */
 enum registration_target {
     TARGET_NONE,
     TARGET_LISTED,    /* be registered, or have left, whichever the user wants */
@@ -60,7 +60,7 @@ enum registration_target {
 
 /*
  * The registration with one server. Its own thread sends the requests, so a server that hangs does
- * not delay the others. Two flags determine what that thread does at due_us:
+ * not delay the others. Two flags determine what that thread does at renewal_due_us:
  *
  *    should_register  is_registered
  *    no               no             nothing: the initial state, and the state after leaving
@@ -75,19 +75,20 @@ struct membership {
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
-    bool is_registered;         /* the RS lists this peer, as far as we know */
-    int64_t due_us;             /* when the thread renews the registration, or tries again */
-    uint64_t requests_made;     /* how many requests callers have made to the thread */
-    uint64_t requests_done;     /* how many of the callers' requests the thread has finished */
-    enum di_err result;         /* the result of the last finished request */
+    bool is_registered;              /* the RS lists this peer, as far as we know */
+    int64_t renewal_due_us;          /* when the thread renews the registration, or tries again */
+    uint64_t posted_request_count;   /* how many requests callers have made to the thread */
+    uint64_t finished_request_count; /* how many of the callers' requests the thread has finished */
+    enum di_err last_result;         /* the result of the last finished request */
     uint64_t last_reported_seq; /* sequence number of the last request whose result was reported */
     /* The strongest action among the pending requests: be listed, renew, or register again. */
     enum registration_target target;
     int64_t deadline_us; /* the latest deadline of the pending requests */
-    int64_t expected_us; /* when the pending requests should be done, unless the server hangs */
-    unsigned waiting_callers; /* number of waiting callers; one of them emits `event` */
-    bool has_event;
-    struct peer_event event;
+    int64_t
+        expected_done_us; /* when the pending requests should be done, unless the server hangs */
+    unsigned waiting_callers; /* number of waiting callers; one of them emits deferred_event */
+    bool has_deferred_event;
+    struct peer_event deferred_event;
 
     bool has_cookie;
     bool is_cookie_shared; /* the cookie is from an old release, and may belong to another server */
@@ -104,10 +105,10 @@ struct membership {
      * When to notify the server that our documents or our tunnel setting have changed. INT64_MAX if
      * nothing has changed.
      */
-    int64_t announce_due_us;
+    int64_t update_due_us;
 
     int64_t backoff_us;      /* the pause before the next try; 0 if the last try succeeded */
-    enum di_err failure;     /* why the last try failed; DI_OK after a success */
+    enum di_err last_error;  /* why the last try failed; DI_OK after a success */
     bool is_outage_reported; /* the current outage of this server has been reported */
 
     /*
@@ -121,7 +122,7 @@ struct membership {
         is_waiting_on_tether; /* the thread is blocked on the connection `tether`; guarded by the lock */
     bool has_tunnel_notices;  /* the server announces tunnels on `tether` */
     int64_t tunnel_notice_us; /* when the server last announced a tunnel; 0 if never */
-    /* When to open the tether. INT64_MAX means with the next renewal. */
+    /* When to open the persistent connection `tether`. INT64_MAX means at the next renewal. */
     int64_t tether_due_us;
 
     /* This machine's address at the last registration or renewal; all zero before the first. */
@@ -137,7 +138,7 @@ struct membership {
 struct registrar {
     struct peer_env *env;
     struct rs_client *rs;
-    struct join_events events;
+    struct registrar_events events;
     struct net_monitor *monitor; /* NULL if the system does not report network changes */
     char run_id[24]; /* a random number, as text, that identifies this process in Nonce */
 
@@ -146,12 +147,12 @@ struct registrar {
     bool should_register; /* the user wants this peer to be registered */
     bool allows_tunnels;  /* the user lets others download from this peer through tunnels */
     bool should_stop;     /* makes the threads exit */
-    bool wants_all;       /* the next registrar_fetch_lists waits for all servers */
-    uint64_t list_seq;    /* number of merged peer lists built so far */
-    size_t dead_count;    /* dead peers omitted from the last merged list */
+    bool should_await_all_servers; /* the next registrar_fetch_lists waits for all servers */
+    uint64_t list_seq;             /* number of merged peer lists built so far */
+    size_t dead_count;             /* dead peers omitted from the last merged list */
     struct addr dead_example;
     struct prng prng;
-    size_t count;
+    size_t server_count;
     struct membership memberships[]; /* one for each server */
 };
 
@@ -166,22 +167,22 @@ void registrar_free_rows(struct roster_rows *rows);
 
 /* The progress of a request that was sent to all servers. */
 struct request_progress {
-    size_t succeeded;      /* servers that have responded successfully */
-    size_t pending;        /* servers whose response is outstanding */
-    size_t likely_pending; /* pending servers that are still likely to respond */
-    int64_t expected_us;   /* when the outstanding responses are expected, or 0 */
-    int64_t extra_us;      /* extra time for the round trips to the farthest outstanding server */
+    size_t success_count;        /* servers that have responded successfully */
+    size_t pending_count;        /* servers whose response is outstanding */
+    size_t likely_pending_count; /* pending servers that are still likely to respond */
+    int64_t expected_us;         /* when the outstanding responses are expected, or 0 */
+    int64_t extra_rtt_us;  /* extra time for the round trips to the farthest outstanding server */
     enum di_err first_err; /* the error of the first server that has failed, or DI_OK */
 };
 /*
  * Waits for the next server's response, and returns false once the wait is over. After one success,
  * servers that are likely to respond get a short grace period, lasting at least until
- * p->expected_us. The caller sets *first_success_us to 0 before the first call.
+ * p->expected_done_us. The caller sets *first_success_us to 0 before the first call.
  */
-bool registrar_wait_more_locked(struct registrar *r, const struct request_progress *p,
-                                int64_t *first_success_us, int64_t deadline_us);
+bool registrar_await_next_response_locked(struct registrar *r, const struct request_progress *p,
+                                          int64_t *first_success_us, int64_t deadline_us);
 /*
- * Applies our own TTL from the response to a PQUERY that was sent at asked_us (PROTOCOL.md
+ * Applies our own TTL from the response to a PQUERY that was sent at request_start_us (PROTOCOL.md
  * "PQUERY"). A ttl_s of 0 means that our record is inactive or has another port. The thread then
  * registers again, if this peer should be registered.
  */
@@ -191,7 +192,7 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us) DI
 
 /* ---- membership.c ---------------------------------------------------------------------------- */
 
-void membership_run(void *arg);
+void membership_thread(void *arg);
 /* Call this after a network change or a resume from sleep. Schedules a renewal if necessary. */
 void membership_on_network_changed(struct membership *m, bool woke);
 
@@ -208,9 +209,9 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
  * Records that the server does not list this peer. The thread registers immediately, if this peer
  * should be registered.
  */
-void registrar_on_lapsed_locked(struct membership *m);
-/* Does this peer send its Holds value to that server? */
-bool rs_request_announces_holds(const struct membership *m);
+void registrar_on_unlisted_locked(struct membership *m);
+/* Does this peer send its library summary (Holds) to this server? */
+bool rs_request_should_send_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
 void membership_wake_locked(struct membership *m);
 /*

@@ -21,8 +21,8 @@ struct resolver {
     /* guarded by lock */
     bool is_running; /* the resolver thread still uses this struct */
     bool is_owned;   /* the owner has not called resolver_free yet */
-    size_t count;
-    struct addr found[PEER_RS_MAX];
+    size_t found_count;
+    struct addr found_addrs[PEER_RS_MAX];
     struct thread thread;
 };
 
@@ -43,7 +43,7 @@ enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out
 }
 
 /* Clears *flag, which is is_running or is_owned. Frees `l` once both flags are clear. */
-static void release(struct resolver *l, bool *flag)
+static void release_and_maybe_free(struct resolver *l, bool *flag)
 {
     lock_acquire(&l->lock);
     *flag = false;
@@ -58,7 +58,7 @@ static void release(struct resolver *l, bool *flag)
 void resolver_free(struct resolver *l)
 {
     if (l != NULL)
-        release(l, &l->is_owned);
+        release_and_maybe_free(l, &l->is_owned);
 }
 
 static void resolver_thread(void *arg)
@@ -69,10 +69,10 @@ static void resolver_thread(void *arg)
     if (find_server_addresses(l->host, l->port, found, PEER_RS_MAX, &count) != DI_OK)
         count = 0;
     lock_acquire(&l->lock);
-    memcpy(l->found, found, count * sizeof(found[0]));
-    l->count = count;
+    memcpy(l->found_addrs, found, count * sizeof(found[0]));
+    l->found_count = count;
     lock_release(&l->lock);
-    release(l, &l->is_running);
+    release_and_maybe_free(l, &l->is_running);
 }
 
 void resolver_begin(struct resolver *l)
@@ -92,9 +92,9 @@ size_t resolver_take_results(struct resolver *l, struct addr out[PEER_RS_MAX])
     if (l == NULL)
         return 0;
     lock_acquire(&l->lock);
-    size_t count = l->count;
-    memcpy(out, l->found, count * sizeof(out[0]));
-    l->count = 0;
+    size_t count = l->found_count;
+    memcpy(out, l->found_addrs, count * sizeof(out[0]));
+    l->found_count = 0;
     lock_release(&l->lock);
     return count;
 }

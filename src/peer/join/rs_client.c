@@ -33,12 +33,12 @@
 struct server_state {
     struct resolver *resolver;
     struct rs_endpoint
-        endpoint;             /* the server's name and addresses; the lock guards the addresses */
-    size_t addr_index;        /* index of the address that responded last */
-    bool is_responsive;       /* the last call got a response; false before the first call */
-    bool is_silent;           /* the last call got no response; false before the first call */
-    enum di_err err;          /* why the last call got no response, or DI_OK */
-    bool is_outage_reported;  /* the outage has been reported */
+        endpoint;           /* the server's name and addresses; the lock guards the addresses */
+    size_t addr_index;      /* index of the address that responded last */
+    bool is_responsive;     /* the last call got a response; false before the first call */
+    bool is_silent;         /* the last call got no response; false before the first call */
+    enum di_err last_error; /* why the last call got no response, or DI_OK */
+    bool is_outage_reported;
     bool is_near;             /* some connection to the server had a short round trip */
     struct client *idle_conn; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
     int64_t idle_since_us;
@@ -49,17 +49,17 @@ struct rs_client {
     struct rs_events events;
     char host[NAME_SIZE]; /* this machine's host name, which the server only displays */
     char os[NAME_SIZE];
-    char agent[NAME_SIZE]; /* program and version */
+    char user_agent[NAME_SIZE]; /* program and version */
 
     struct lock lock;
-    size_t count;
-    struct server_state servers[]; /* one for each server */
+    size_t server_count;
+    struct server_state servers[];
 };
 
 static void read_host_info(struct rs_client *c)
 {
     struct utsname u;
-    (void)snprintf(c->agent, sizeof(c->agent), WIRE_AGENT "%s", p2pdi_version());
+    (void)snprintf(c->user_agent, sizeof(c->user_agent), WIRE_AGENT "%s", p2pdi_version());
     char host[NAME_SIZE] = "";
     if (gethostname(host, sizeof(host) - 1) != 0)
         host[0] = '\0';
@@ -74,13 +74,13 @@ static void read_host_info(struct rs_client *c)
 enum di_err rs_client_new(struct peer_env *env, struct rs_client **out)
 {
     struct rs_endpoint servers[PEER_RS_MAX];
-    size_t count = servers_list(&env->cfg, servers);
+    size_t count = servers_from_config(&env->cfg, servers);
     struct rs_client *c = calloc(1, sizeof(*c) + count * sizeof(c->servers[0]));
     enum di_err err = DI_OK;
     if (c == NULL)
         return DI_NOMEM;
     c->env = env;
-    c->count = count;
+    c->server_count = count;
     lock_init(&c->lock);
     read_host_info(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
@@ -99,7 +99,7 @@ void rs_client_free(struct rs_client *c)
 {
     if (c == NULL)
         return;
-    for (size_t i = 0; i < c->count; i++) {
+    for (size_t i = 0; i < c->server_count; i++) {
         resolver_free(c->servers[i].resolver);
         client_close(c->servers[i].idle_conn);
     }
@@ -107,9 +107,9 @@ void rs_client_free(struct rs_client *c)
     free(c);
 }
 
-size_t rs_client_count(const struct rs_client *c)
+size_t rs_client_server_count(const struct rs_client *c)
 {
-    return c->count;
+    return c->server_count;
 }
 
 unsigned rs_client_cookie_slot(const struct rs_client *c, size_t server)
@@ -126,7 +126,7 @@ struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent)
 {
     const struct server_state *l = &c->servers[server];
     lock_acquire(&c->lock);
-    struct addr at = l->endpoint.addr[l->addr_index];
+    struct addr at = l->endpoint.addrs[l->addr_index];
     *silent = l->is_silent;
     lock_release(&c->lock);
     return at;
@@ -144,9 +144,9 @@ struct rs_survey rs_client_survey(struct rs_client *c)
 {
     struct rs_survey s = {.are_all_silent = true};
     lock_acquire(&c->lock);
-    for (size_t i = 0; i < rs_client_count(c); i++) {
+    for (size_t i = 0; i < rs_client_server_count(c); i++) {
         const struct server_state *l = &c->servers[i];
-        s.has_address = s.has_address || l->endpoint.addr[l->addr_index].port != 0;
+        s.has_address = s.has_address || l->endpoint.addrs[l->addr_index].port != 0;
         s.is_any_responsive = s.is_any_responsive || l->is_responsive;
         s.are_all_silent = s.are_all_silent && l->is_silent;
     }
@@ -162,8 +162,8 @@ static bool is_transport_error(enum di_err err)
 /* Makes `a` the server's address to try first, if it is one of the server's addresses. */
 static void prefer_address_locked(struct server_state *l, const struct addr *a)
 {
-    for (size_t i = 0; i < l->endpoint.count; i++)
-        if (addr_equal(&l->endpoint.addr[i], a))
+    for (size_t i = 0; i < l->endpoint.addr_count; i++)
+        if (addr_equal(&l->endpoint.addrs[i], a))
             l->addr_index = i;
 }
 
@@ -182,15 +182,15 @@ static size_t list_addresses(struct rs_client *c, struct server_state *l,
     lock_acquire(&c->lock);
     struct rs_endpoint *s = &l->endpoint;
     if (count > 0) {
-        struct addr last = s->addr[l->addr_index];
-        memcpy(s->addr, found, count * sizeof(found[0]));
-        s->count = count;
+        struct addr last = s->addrs[l->addr_index];
+        memcpy(s->addrs, found, count * sizeof(found[0]));
+        s->addr_count = count;
         l->addr_index = 0;
         prefer_address_locked(l, &last);
     }
-    count = s->count;
+    count = s->addr_count;
     for (size_t i = 0; i < count; i++)
-        out[i] = s->addr[(l->addr_index + i) % count];
+        out[i] = s->addrs[(l->addr_index + i) % count];
     lock_release(&c->lock);
     return count;
 }
@@ -205,20 +205,20 @@ static void record_response_locked(struct rs_client *c, struct server_state *l,
     l->is_responsive = true;
     if (!l->is_near)
         l->is_near = client_rtt_us(conn) < RTT_FAR_US;
-    for (size_t i = 0; i < c->count; i++)
+    for (size_t i = 0; i < c->server_count; i++)
         if (c->servers[i].is_responsive && !c->servers[i].is_near)
             is_any_far = true;
     c->env->has_far_server = is_any_far;
 }
 
-bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
+bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_RS_MAX])
 {
     bool has_all = true;
     lock_acquire(&c->lock);
-    for (struct server_state *l = c->servers; l < c->servers + c->count; l++) {
+    for (struct server_state *l = c->servers; l < c->servers + c->server_count; l++) {
         for (size_t i = 0; i < PEER_RS_MAX && !l->is_responsive; i++) {
             if (kept[i] == NULL ||
-                !addr_is_among(l->endpoint.addr, l->endpoint.count, client_remote(kept[i])))
+                !addr_is_among(l->endpoint.addrs, l->endpoint.addr_count, client_remote(kept[i])))
                 continue;
             record_response_locked(c, l, kept[i]);
             /* A peer that listens on one address must send REGISTER from that address. */
@@ -263,7 +263,7 @@ static bool record_outcome(struct rs_client *c, struct server_state *l, enum di_
     lock_acquire(&c->lock);
     const bool is_back = err == DI_OK && l->is_outage_reported;
     if (err != DI_CANCELLED) { /* a cancelled call reveals nothing about the server */
-        l->err = err;
+        l->last_error = err;
         l->is_silent = is_transport_error(err);
         l->is_responsive = !l->is_silent;
     }
@@ -279,9 +279,10 @@ static bool record_outcome(struct rs_client *c, struct server_state *l, enum di_
 static void report_recovery(struct rs_client *c, size_t server)
 {
     char name[RS_ERROR_SIZE] = "";
-    if (c->count > 1)
+    if (c->server_count > 1)
         rs_client_name(c, server, name, sizeof(name));
-    log_recovery("the registration server %s%sis responding again", name, c->count > 1 ? " " : "");
+    log_recovery("the registration server %s%sis responding again", name,
+                 c->server_count > 1 ? " " : "");
 }
 
 /* Tries each address in turn, starting with the one that responded last. */
@@ -329,7 +330,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     request->form = WIRE_FRAMED;
     request->host = slice_of(c->host);
     request->os = slice_of(c->os);
-    request->user_agent = slice_of(c->agent);
+    request->user_agent = slice_of(c->user_agent);
     request->has_port = true;
     request->port = env_port(c->env);
     for (;;) {
@@ -360,7 +361,7 @@ static const char *error_text(enum di_err err)
     return di_err_text(err);
 }
 
-static const char *hint_for(enum di_err err)
+static const char *error_hint(enum di_err err)
 {
     switch (err) {
     case DI_REFUSED:
@@ -391,8 +392,8 @@ static const char *hint_for(enum di_err err)
     }
 }
 
-/* Returns a dashboard's version of hint_for if one of its keys does the same, or else NULL. */
-static const char *key_hint_for(enum di_err err)
+/* Returns the dashboard's form of error_hint, which names a key, or NULL if no key applies. */
+static const char *error_key_hint(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
         return "press r to register";
@@ -402,8 +403,8 @@ static const char *key_hint_for(enum di_err err)
 }
 
 /* Writes a list of the servers `first` to `last`: each one's address, or its unresolved name. */
-static void name_servers_locked(struct rs_client *c, size_t first, size_t last, char *out,
-                                size_t size)
+static void format_server_names_locked(struct rs_client *c, size_t first, size_t last, char *out,
+                                       size_t size)
 {
     size_t n = 0;
     out[0] = '\0';
@@ -411,8 +412,8 @@ static void name_servers_locked(struct rs_client *c, size_t first, size_t last, 
     for (size_t i = first; i <= last && n < size; i++) {
         const struct server_state *l = &c->servers[i];
         char name[SERVER_HOST_SIZE + 8] = "no registration server";
-        if (l->endpoint.count > 0)
-            addr_format(&l->endpoint.addr[l->addr_index], name);
+        if (l->endpoint.addr_count > 0)
+            addr_format(&l->endpoint.addrs[l->addr_index], name);
         else if (l->endpoint.host[0] != '\0')
             snprintf(name, sizeof(name), "%s:%u", l->endpoint.host, l->endpoint.port);
         n += (size_t)snprintf(out + n, size - n, "%s%s", i > first ? ", " : "", name);
@@ -422,7 +423,7 @@ static void name_servers_locked(struct rs_client *c, size_t first, size_t last, 
 void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size)
 {
     lock_acquire(&c->lock);
-    name_servers_locked(c, server, server, out, size);
+    format_server_names_locked(c, server, server, out, size);
     lock_release(&c->lock);
 }
 
@@ -437,13 +438,13 @@ static struct peer_event explain_failure_locked(struct rs_client *c, size_t firs
     char names[400];
     bool is_found = false;
     for (size_t i = first; i <= last; i++)
-        if (c->servers[i].endpoint.count > 0 || c->servers[i].endpoint.host[0] == '\0')
+        if (c->servers[i].endpoint.addr_count > 0 || c->servers[i].endpoint.host[0] == '\0')
             is_found = true;
-    name_servers_locked(c, first, last, names, sizeof(names));
+    format_server_names_locked(c, first, last, names, sizeof(names));
     if (is_found) {
         snprintf(why, RS_ERROR_SIZE, "%s: %s", names, error_text(err));
-        ev.hint = hint_for(err);
-        ev.key_hint = key_hint_for(err);
+        ev.hint = error_hint(err);
+        ev.key_hint = error_key_hint(err);
     } else if (strcmp(c->servers[first].endpoint.host, FIND_ANY) == 0) {
         snprintf(why, RS_ERROR_SIZE, "no registration server responded on the local network");
         ev.hint = "start one with `p2pdi rs`; if this machine's firewall blocks discovery "
@@ -455,16 +456,17 @@ static struct peer_event explain_failure_locked(struct rs_client *c, size_t firs
     return ev;
 }
 
-void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, struct rs_error *out)
+void rs_client_describe_error(struct rs_client *c, size_t server, enum di_err refusal,
+                              struct rs_error *out)
 {
     const struct server_state *l = &c->servers[server];
     *out = (struct rs_error){0};
     lock_acquire(&c->lock);
-    out->err = l->err;
-    if (l->endpoint.count == 0) {
+    out->err = l->last_error;
+    if (l->endpoint.addr_count == 0) {
         out->err = DI_UNREACHABLE;
         snprintf(out->name, sizeof(out->name), "%s", l->endpoint.host);
-    } else if (l->err == DI_OK && !is_transport_error(refusal) &&
+    } else if (l->last_error == DI_OK && !is_transport_error(refusal) &&
                net_keys_error_hint(refusal) == NULL) {
         out->err = refusal;
     }
@@ -493,12 +495,13 @@ static enum di_err report_failure(struct rs_client *c, size_t first, size_t last
     return err;
 }
 
-enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err)
+enum di_err rs_report_error(struct rs_client *c, const char *what, enum di_err err)
 {
-    return report_failure(c, 0, c->count - 1, what, err);
+    return report_failure(c, 0, c->server_count - 1, what, err);
 }
 
-enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err)
+enum di_err rs_report_server_error(struct rs_client *c, size_t server, const char *what,
+                                   enum di_err err)
 {
     return report_failure(c, server, server, what, err);
 }

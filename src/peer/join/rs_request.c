@@ -38,16 +38,17 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
     m->ttl_s = ttl_s;
     m->renewed_us = clock_mono_us();
     m->backoff_us = 0;
-    m->failure = DI_OK;
+    m->last_error = DI_OK;
     m->is_outage_reported = false;
-    m->due_us = m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
+    m->renewal_due_us =
+        m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
 }
 
-void registrar_on_lapsed_locked(struct membership *m)
+void registrar_on_unlisted_locked(struct membership *m)
 {
     lock_assert_held(&m->registrar->lock);
     m->is_registered = false;
-    m->due_us = 0;
+    m->renewal_due_us = 0;
     membership_wake_locked(m);
 }
 
@@ -60,7 +61,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     bool is_cookie_shared = m->is_cookie_shared; /* the cookie may belong to another server */
     if (ours) {
         m->has_cookie = m->is_cookie_shared = false;
-        registrar_on_lapsed_locked(m);
+        registrar_on_unlisted_locked(m);
     }
     lock_release(&r->lock);
     if (!ours || is_cookie_shared)
@@ -85,8 +86,8 @@ static enum di_err call_server(struct membership *m, struct wire_request *q, int
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us = timeout_for_urgency(NULL, m->registrar->count > 1 ? URGENCY_EXTRA_RESULTS
-                                                                             : URGENCY_HINT);
+        limits.linger_us = timeout_for_urgency(
+            NULL, m->registrar->server_count > 1 ? URGENCY_EXTRA_RESULTS : URGENCY_HINT);
     return rs_call(m->registrar->rs, m->server_index, q, &limits, out);
 }
 
@@ -137,7 +138,7 @@ static void save_cookie(struct membership *m, uint64_t cookie)
     enum di_err err =
         state_cookie_save(state, rs_client_cookie_slot(m->registrar->rs, m->server_index), cookie);
     /*
-     * The cookie that old releases used for all servers is this server's, so drop the shared copy.
+     * This server issued the cookie that old releases shared between servers, so delete that copy.
      */
     if (err == DI_OK && is_cookie_shared)
         err = state_cookie_delete(state, 0);
@@ -152,10 +153,10 @@ static void save_cookie(struct membership *m, uint64_t cookie)
 static void emit_or_defer(struct membership *m, struct peer_event ev)
 {
     lock_acquire(&m->registrar->lock);
-    bool is_awaited = m->waiting_callers > 0 && !m->has_event;
+    bool is_awaited = m->waiting_callers > 0 && !m->has_deferred_event;
     if (is_awaited) {
-        m->has_event = true;
-        m->event = ev;
+        m->has_deferred_event = true;
+        m->deferred_event = ev;
     }
     lock_release(&m->registrar->lock);
     if (!is_awaited)
@@ -232,7 +233,7 @@ static void choose_port(struct membership *m, bool is_taken)
 static enum di_err call_register(struct membership *m, struct wire_request *q, int64_t deadline_us,
                                  struct reply *out)
 {
-    const struct join_events *events = &m->registrar->events;
+    const struct registrar_events *events = &m->registrar->events;
     struct buf holds;
     buf_init(&holds, WIRE_HOLDS_MAX);
     if (m->rs_version[0] != '\0' && events->write_holds != NULL)
@@ -273,10 +274,10 @@ enum di_err rs_request_register(struct membership *m, int64_t deadline_us)
     return DI_PROTOCOL;
 }
 
-static void on_lapsed(struct membership *m)
+static void mark_unlisted(struct membership *m)
 {
     lock_acquire(&m->registrar->lock);
-    registrar_on_lapsed_locked(m);
+    registrar_on_unlisted_locked(m);
     lock_release(&m->registrar->lock);
 }
 
@@ -294,14 +295,12 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
     reply_fini(&reply);
     if (err != DI_OK)
         return err;
-    on_lapsed(m); /* the thread registers again if the user has asked for that meanwhile */
+    mark_unlisted(m); /* the thread registers again if the user has asked for that meanwhile */
     emit_or_defer(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
     return DI_OK;
 }
 
-/*
- * Keeps the reply's connection open as the tether, if the server has agreed by echoing our Nonce.
- */
+/* Keeps the connection open as m->tether, if the server has agreed by echoing our Nonce. */
 static void adopt_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
@@ -323,9 +322,10 @@ static void close_tether(struct membership *m)
 }
 
 /*
- * A p2pdi server reports "unknown" if too many firewalled peers register at once to probe them all.
+ * Also sends it if reachability is unknown: a p2pdi server reports that when too many firewalled
+ * peers register at once to probe them all.
  */
-bool rs_request_announces_holds(const struct membership *m)
+bool rs_request_should_send_holds(const struct membership *m)
 {
     return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
 }
@@ -333,8 +333,8 @@ bool rs_request_announces_holds(const struct membership *m)
 /* Adds this peer's Holds value to the request, which then points into `holds`. */
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
-    const struct join_events *events = &m->registrar->events;
-    if (rs_request_announces_holds(m) && events->write_holds != NULL)
+    const struct registrar_events *events = &m->registrar->events;
+    if (rs_request_should_send_holds(m) && events->write_holds != NULL)
         events->write_holds(events->arg, holds);
     if (buf_status(holds) != DI_OK)
         return;
@@ -357,7 +357,7 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
     if (!m->has_tunnel_notices)
         close_tether(m);
     lock_acquire(&m->registrar->lock);
-    m->announce_due_us = INT64_MAX;
+    m->update_due_us = INT64_MAX;
     lock_release(&m->registrar->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
     add_holds(m, &q, &holds);
@@ -381,7 +381,7 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
     if (err != DI_OK)
         return err;
     if (status == 404)
-        on_lapsed(m);
+        mark_unlisted(m);
     if (status == 401 || status == 404)
         return rs_request_register(m, deadline_us);
     lock_acquire(&m->registrar->lock);
@@ -392,7 +392,7 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
      * at once, as Holds-On-Request.
      */
     if (is_reached && q.holds.n > 0)
-        m->announce_due_us = 0;
+        m->update_due_us = 0;
     registrar_on_renewed_locked(m, ttl_s);
     lock_release(&m->registrar->lock);
     return DI_OK;

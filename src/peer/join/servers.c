@@ -20,14 +20,14 @@ static bool parse_next_server(struct slice *rest, struct rs_endpoint *s)
         *s = (struct rs_endpoint){.port = PEER_RS_PORT};
         if (!addr_split(word, &host, &s->port) || host.n >= sizeof(s->host))
             continue;
-        s->addr[0] = addr_ipv4(127, 0, 0, 1, 0);
-        s->count = 1;
-        if (host.n > 0 && !addr_parse_host_zone(host, &s->addr[0])) {
+        s->addrs[0] = addr_ipv4(127, 0, 0, 1, 0);
+        s->addr_count = 1;
+        if (host.n > 0 && !addr_parse_host_zone(host, &s->addrs[0])) {
             snprintf(s->host, sizeof(s->host), "%.*s", (int)host.n, host.p);
-            s->addr[0] = (struct addr){0}; /* the name is not resolved yet */
-            s->count = 0;
+            s->addrs[0] = (struct addr){0}; /* the name is not resolved yet */
+            s->addr_count = 0;
         } else {
-            s->addr[0].port = s->port;
+            s->addrs[0].port = s->port;
         }
         return true;
     }
@@ -46,15 +46,16 @@ static void find_addresses(const struct peer_config *cfg, struct rs_endpoint *s)
         return;
     for (size_t i = 0; i < cfg->rs_count; i++)
         if (addr_is_among(found, count, &cfg->rs[i]) &&
-            !addr_is_among(s->addr, s->count, &cfg->rs[i]))
-            s->addr[s->count++] = cfg->rs[i];
+            !addr_is_among(s->addrs, s->addr_count, &cfg->rs[i]))
+            s->addrs[s->addr_count++] = cfg->rs[i];
 }
 
-static bool is_known(const struct rs_endpoint *list, size_t count, const struct rs_endpoint *s)
+static bool is_duplicate_server(const struct rs_endpoint *list, size_t count,
+                                const struct rs_endpoint *s)
 {
     for (size_t i = 0; i < count; i++)
-        for (size_t k = 0; k < s->count; k++)
-            if (addr_is_among(list[i].addr, list[i].count, &s->addr[k]))
+        for (size_t k = 0; k < s->addr_count; k++)
+            if (addr_is_among(list[i].addrs, list[i].addr_count, &s->addrs[k]))
                 return true;
     return false;
 }
@@ -67,19 +68,19 @@ static size_t parse_server_names(const struct peer_config *cfg, struct rs_endpoi
         struct rs_endpoint *s = &out[count];
         s->cookie_slot = slot;
         if (slot == 1 && rest.p == NULL) { /* a single server gets all the addresses */
-            memcpy(s->addr, cfg->rs, sizeof(s->addr));
-            s->count = cfg->rs_count;
+            memcpy(s->addrs, cfg->rs, sizeof(s->addrs));
+            s->addr_count = cfg->rs_count;
             s->cookie_slot = 0;
         } else if (s->host[0] != '\0') {
             find_addresses(cfg, s);
         }
-        if (!is_known(out, count, s))
+        if (!is_duplicate_server(out, count, s))
             count++;
     }
     return count;
 }
 
-size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
+size_t servers_from_config(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
 {
     size_t count = 0;
     if (cfg->rs_names != NULL) {
@@ -89,11 +90,11 @@ size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_R
             out[count] =
                 (struct rs_endpoint){.port = cfg->rs[count].port,
                                      .cookie_slot = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
-                                     .addr = {cfg->rs[count]},
-                                     .count = 1};
+                                     .addrs = {cfg->rs[count]},
+                                     .addr_count = 1};
     }
     if (count > 0)
         return count;
-    out[0] = (struct rs_endpoint){.count = 0};
+    out[0] = (struct rs_endpoint){.addr_count = 0};
     return 1;
 }

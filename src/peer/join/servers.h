@@ -11,8 +11,8 @@ struct rs_endpoint {
     uint16_t port;
     /* The slot in which our cookie for this server is stored (state/state.h). */
     unsigned cookie_slot;
-    struct addr addr[PEER_RS_MAX]; /* in the order in which to try them */
-    size_t count;                  /* number of addresses; 0 if the host name has not resolved */
+    struct addr addrs[PEER_RS_MAX]; /* in the order in which to try them */
+    size_t addr_count;              /* number of addresses; 0 if the host name has not resolved */
 };
 
 /*
@@ -20,6 +20,6 @@ struct rs_endpoint {
  * counts once. Returns the number of servers, which is at least 1. With several names this may
  * block on DNS, so call it only at startup.
  */
-size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX]);
+size_t servers_from_config(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX]);
 
 #endif

@@ -37,7 +37,7 @@ enum di_err rs_client_new(struct peer_env *env, struct rs_client **out) DI_MUST_
 void rs_client_set_events(struct rs_client *c, const struct rs_events *events);
 void rs_client_free(struct rs_client *c);
 /* Returns how many servers the user has named, but at least 1. */
-size_t rs_client_count(const struct rs_client *c);
+size_t rs_client_server_count(const struct rs_client *c);
 /* Returns the slot in which this peer stores its cookie for the server (state/state.h). */
 unsigned rs_client_cookie_slot(const struct rs_client *c, size_t server);
 /*
@@ -73,16 +73,18 @@ void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
  * Describes why the last call to the server failed. If that call got a response, uses `refusal`
  * instead: the caller's reason for rejecting the server's responses, or DI_OK.
  */
-void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, struct rs_error *out);
+void rs_client_describe_error(struct rs_client *c, size_t server, enum di_err refusal,
+                              struct rs_error *out);
 /* Reports `err` as a failure of all servers, unless it is DI_OK or DI_CANCELLED. Returns `err`. */
-enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
-/* Works like rs_report, but names only one server. */
-enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err);
+enum di_err rs_report_error(struct rs_client *c, const char *what, enum di_err err);
+/* Works like rs_report_error, but names only one server. */
+enum di_err rs_report_server_error(struct rs_client *c, size_t server, const char *what,
+                                   enum di_err err);
 /*
  * Records that the servers have already responded on the connections in `kept` (reply_detach).
  * Takes over those with a long round trip, removing them from `kept`, to reuse them for REGISTER
  * and LEAVE. Returns whether every server has responded.
  */
-bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
+bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
 
 #endif
