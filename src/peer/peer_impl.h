@@ -50,7 +50,7 @@ struct peer {
     struct catalog *catalog;
     struct compressed_cache *compressed;
     struct serve *serve;
-    struct relay relay;
+    struct relay_context relay;
     struct precompress *precompress; /* NULL: the peer compresses no texts in advance */
     struct indexer *indexer;         /* NULL: the peer keeps no full-text index */
     struct web *web;

@@ -1,5 +1,5 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
-/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get,--wrap=compressed_begin_relayed */
+/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_download_body,--wrap=compressed_begin_relayed */
 #include "../../../src/peer/download/pools.h"
 #include "../../../src/peer/peer_impl.h"
 #include "../../support/test.h"
@@ -36,16 +36,19 @@ int64_t __wrap_clock_mono_us(void)
     return __real_clock_mono_us() + skipped_us;
 }
 
-enum di_err __real_relay_get(void *relay, const struct relayed_body *body, struct buf *out);
-enum di_err __wrap_relay_get(void *relay, const struct relayed_body *body, struct buf *out);
-enum di_err __wrap_relay_get(void *relay, const struct relayed_body *body, struct buf *out)
+enum di_err __real_relay_download_body(void *relay, const struct relayed_body *body,
+                                       struct buf *out);
+enum di_err __wrap_relay_download_body(void *relay, const struct relayed_body *body,
+                                       struct buf *out);
+enum di_err __wrap_relay_download_body(void *relay, const struct relayed_body *body,
+                                       struct buf *out)
 {
     struct relayed_body other = *body;
     if (is_body_dropped) { /* the holder has nothing of that name */
         other.sha256 = (struct sha256){0};
         bodies_missed++;
     }
-    return __real_relay_get(relay, &other, out);
+    return __real_relay_download_body(relay, &other, out);
 }
 
 __typeof__(compressed_begin_relayed) __real_compressed_begin_relayed,
@@ -283,7 +286,7 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         const struct wire_response head = ask_for_index(&holder, 4000);
         bool is_listed = rows[i].is_listed;
-        struct relay relay = {&sink, NULL, may_ask, on_arrived, &is_listed};
+        struct relay_context relay = {&sink, NULL, may_ask, on_arrived, &is_listed};
         struct previous previous = {0};
         const struct relayed_body body = {.sha256 = head.relayed_sha256,
                                           .len = head.relayed_len,
@@ -306,7 +309,7 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
 
         if (is_listed && rows[i].status == 0)
             timeout_set_factor(2);
-        assert_int_equal(relay_get(&relay, &body, &got), DI_OK);
+        assert_int_equal(relay_download_body(&relay, &body, &got), DI_OK);
         assert_true(timeout_read_factor());
         sha256_of(buf_bytes(&got), got.len, &digest);
         assert_true(sha256_equal(&digest, &body.sha256));
@@ -338,7 +341,7 @@ static void let_nine_seconds_pass(void *arg)
 
 TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
 {
-    struct relay relay = {&sink, NULL, may_ask, let_nine_seconds_pass, NULL};
+    struct relay_context relay = {&sink, NULL, may_ask, let_nine_seconds_pass, NULL};
     struct canned holder;
     struct buf got;
     canned_start(&holder);
@@ -348,7 +351,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     timeout_set_factor(1);
     waited_us = 0;
     const struct relayed_body body = {.len = 99, .holder = holder.addr, .deadline_us = INT64_MAX};
-    const enum di_err err = relay_get(&relay, &body, &got);
+    const enum di_err err = relay_download_body(&relay, &body, &got);
     const int64_t took_us = skipped_us;
     skipped_us = 0;
     assert_int_equal(err, DI_TIMEOUT);

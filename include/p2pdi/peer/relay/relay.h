@@ -10,8 +10,8 @@
 
 struct compressed_cache;
 
-/* The dependencies of relay_get, supplied by the peer. */
-struct relay {
+/* The dependencies of relay_download_body, supplied by the peer. */
+struct relay_context {
     struct client_env *env;
     struct compressed_cache *cache; /* stores the received bytes for our server to forward */
     /* May we connect to peer? This keeps a holder from sending us to an arbitrary address. */
@@ -22,11 +22,12 @@ struct relay {
 };
 
 /*
- * Downloads the body from the previous peer in the chain into out, which must be empty. Anything
+ * Downloads the body from the previous peer in the chain into `out`, which must be empty. Anything
  * that peer fails to send, or sends incorrectly, is fetched from the holder, so an error is never
  * the previous peer's fault. This is the client_env.get_relayed callback; `relay` points to a
- * struct relay.
+ * struct relay_context.
  */
-enum di_err relay_get(void *relay, const struct relayed_body *body, struct buf *out) DI_MUST_CHECK;
+enum di_err relay_download_body(void *relay, const struct relayed_body *body, struct buf *out)
+    DI_MUST_CHECK;
 
 #endif
