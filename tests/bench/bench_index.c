@@ -194,13 +194,13 @@ static void drain(struct sched *s)
     struct addr addr;
     int64_t retry_us;
 
-    while (sched_pending(s) > 0) {
+    while (sched_pending_count(s) > 0) {
         while (tasks < 8 && sched_conn_open(s, 0, &addr, &task[tasks].link, &retry_us) == DI_OK) {
             sched_conn_up(s, task[tasks].link);
             task[tasks++].queued = 0;
         }
         for (size_t i = 0; i < tasks; i++) {
-            while (sched_next(s, task[i].link, 0, &task[i].queue[task[i].queued]))
+            while (sched_next_request(s, task[i].link, 0, &task[i].queue[task[i].queued]))
                 task[i].queued++;
             if (task[i].queued == 0) {
                 sched_conn_closed(s, task[i].link, SCHED_CLOSED, 0);
@@ -232,7 +232,7 @@ static void measure_sched(unsigned docs, unsigned holders, bool serial)
 
         must(sched_new(&cfg, 1, &s));
         for (uint32_t rfc = 1; rfc <= docs; rfc++)
-            must(sched_want_with(s, rfc, &(struct sched_options){0}));
+            must(sched_add_wanted(s, rfc, &(struct sched_options){0}));
         for (unsigned holder = 1; holder <= holders; holder++) {
             for (uint32_t rfc = 1; rfc <= docs; rfc++) {
                 struct rfc_entry e = row_of(rfc, holder);

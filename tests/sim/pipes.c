@@ -133,7 +133,7 @@ static void peer_init(struct world *w, uint32_t i)
 {
     struct peer *p = &w->peers[i];
     struct sched_config cfg = {.window_max = w->cfg.window_max, .conns_per_holder_max = LINKS};
-    struct sched_options terms = {.is_single = w->cfg.docs == 1};
+    struct sched_options terms = {.is_single_doc_request = w->cfg.docs == 1};
     double rate = w->cfg.rate_bps;
 
     if (i == 0 && w->cfg.rate_first_bps > 0)
@@ -172,7 +172,7 @@ static void peer_init(struct world *w, uint32_t i)
             p->holds[rfc] = p->known[rfc] = true;
             p->own[p->own_count++] = rfc;
         } else {
-            if (sched_want_with(p->sched, rfc, &terms) != DI_OK)
+            if (sched_add_wanted(p->sched, rfc, &terms) != DI_OK)
                 abort();
             p->want++;
         }

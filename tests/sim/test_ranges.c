@@ -84,7 +84,7 @@ static bool step(struct world *w, unsigned who)
 
     if (h->q.len == 0) {
         h->is_helping = false;
-        if (!sched_next(w->sched, h->link, w->now_us, &h->q)) {
+        if (!sched_next_request(w->sched, h->link, w->now_us, &h->q)) {
             h->is_helping = sched_next_range(w->sched, h->link, w->now_us, &h->q);
             if (!h->is_helping) {
                 close_link(w, h, SCHED_CLOSED);
@@ -105,7 +105,7 @@ static bool step(struct world *w, unsigned who)
     } else if (h->is_helping && come == left) {
         sched_on_range_end(w->sched, h->link, h->q.id, true, w->now_us);
         h->q.len = 0;
-    } else if (sched_is_late(w->sched, h->link, w->now_us, &again_us)) {
+    } else if (sched_conn_is_too_slow(w->sched, h->link, w->now_us, &again_us)) {
         close_link(w, h, SCHED_SLOW);
     } else if (!h->is_helping) {
         if (come > 0)
@@ -124,7 +124,7 @@ static double run(unsigned holders, const struct trouble *trouble, uint64_t *twi
     bool is_whole = false;
 
     assert_int_equal(sched_new(&cfg, 1, &w.sched), DI_OK);
-    assert_int_equal(sched_want_with(w.sched, 1, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_add_wanted(w.sched, 1, &(struct sched_options){0}), DI_OK);
     for (unsigned i = 1; i <= holders; i++) {
         struct addr a = addr_ipv4(10, 0, 0, (uint8_t)i, 4000);
 

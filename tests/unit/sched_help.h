@@ -36,7 +36,7 @@ static inline struct addr addr_of(unsigned holder)
 
 static inline void want(struct sched *s, uint32_t rfc)
 {
-    assert_int_equal(sched_want_with(s, rfc, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_add_wanted(s, rfc, &(struct sched_options){0}), DI_OK);
 }
 
 static inline void offer_other(struct sched *s, uint32_t rfc, unsigned holder, uint8_t edition)
@@ -85,7 +85,7 @@ static inline struct sched_request next_at(struct sched *s, struct opened o, int
 {
     struct sched_request q;
 
-    assert_true(sched_next(s, o.link, now_us, &q));
+    assert_true(sched_next_request(s, o.link, now_us, &q));
     assert_int_equal(q.offset + q.len, q.size_bytes);
     return q;
 }
@@ -111,7 +111,7 @@ static inline bool has_next(struct sched *s, struct opened o, int64_t now_us)
 {
     struct sched_request q;
 
-    return sched_next(s, o.link, now_us, &q);
+    return sched_next_request(s, o.link, now_us, &q);
 }
 
 static inline void failed(struct sched *s, struct opened o, struct sched_request q,

@@ -290,10 +290,10 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
 
     if (peer_is_paused(peer))
         return "Downloads are paused. Press P to resume them.";
-    struct sched_queued *queue = downloads_list_queue(peer_modules(peer).downloads, &count);
+    struct sched_queue_entry *queue = downloads_list_queue(peer_modules(peer).downloads, &count);
     for (size_t i = 0; i < count; i++)
-        if (queue[i].rfc == rfc && (!is_receiving || queue[i].wait == SCHED_WAIT_SILENT))
-            found = sentences[queue[i].wait];
+        if (queue[i].rfc == rfc && (!is_receiving || queue[i].wait_reason == SCHED_WAIT_SILENT))
+            found = sentences[queue[i].wait_reason];
     free(queue);
     return found;
 }

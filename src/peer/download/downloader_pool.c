@@ -43,7 +43,7 @@ static void wait_for_work_locked(struct pool *pool, int64_t retry_us, struct bod
         return;
     int64_t idle_us = idle_conns_next_expiry_us(&d->idle_conns);
     int64_t until_us = DI_MIN(retry_us, idle_us);
-    if (until_us == INT64_MAX || sched_pending(pool->sched) == 0)
+    if (until_us == INT64_MAX || sched_pending_count(pool->sched) == 0)
         body_fini(body); /* frees the buffers, so that an idle peer uses little memory */
     if (until_us == INT64_MAX)
         cond_wait(&pool->work_cond, &d->lock);

@@ -44,7 +44,7 @@ bool edition_vote_is_won(struct session *s, const struct transfer *t)
 
     if (is_pinned_to_holder(s, t))
         return true;
-    if (trust_is_on() && trust_check(t->request.rfc, &t->request.edition) == TRUST_OK)
+    if (trust_is_on() && trust_check(t->request.rfc, &t->request.edition_sha256) == TRUST_OK)
         return true;
     d->events.await_first_indexes(d->events.arg, &t->holder, t->start_us);
     lock_acquire(&d->lock);

@@ -12,9 +12,9 @@ static bool needs_offers_locked(const struct pool *pool, const struct addr *peer
     bool wants_all = pool->owner->is_sync_on;
     /* Documents in flight count too, since a new holder may help with a slow request. */
     if (peer == NULL)
-        return wants_all || sched_pending(pool->sched) > 0;
+        return wants_all || sched_pending_count(pool->sched) > 0;
     return (wants_all || sched_has_unrequested(pool->sched)) &&
-           !sched_has_work_at(pool->sched, peer);
+           !sched_holder_has_work(pool->sched, peer);
 }
 
 static size_t count_idle_threads_locked(struct downloads *d, const struct addr *peer)
@@ -23,7 +23,7 @@ static size_t count_idle_threads_locked(struct downloads *d, const struct addr *
     const struct pool *pool = NULL;
     lock_assert_held(&d->lock);
     DL_FOREACH (d->pools, pool) {
-        pending += sched_pending(pool->sched);
+        pending += sched_pending_count(pool->sched);
         const size_t room = pool_thread_limit_locked(pool);
         if (room > pool->threads_busy && needs_offers_locked(pool, peer))
             threads += room - pool->threads_busy;
@@ -34,7 +34,7 @@ static size_t count_idle_threads_locked(struct downloads *d, const struct addr *
 /* Does one fast holder deliver everything? */
 static bool has_dominant_holder_locked(const struct downloads *d)
 {
-    return d->common_pool != NULL && !sched_should_poll(d->common_pool->sched);
+    return d->common_pool != NULL && !sched_should_poll_neighbours(d->common_pool->sched);
 }
 
 size_t downloads_count_idle_threads(struct downloads *d)

@@ -23,7 +23,7 @@ static bool is_counted_in_pool_locked(const struct pool *pool, uint32_t rfc)
 
 static size_t count_wanted_locked(const struct pool *pool)
 {
-    const size_t all = sched_pending(pool->sched);
+    const size_t all = sched_pending_count(pool->sched);
     const bool is_only_pool = pool->owner->pools->next == NULL;
     if (is_only_pool)
         return all;
@@ -31,7 +31,7 @@ static size_t count_wanted_locked(const struct pool *pool)
     size_t count = 0;
     if (rfcs == NULL)
         return all;
-    sched_wanted(pool->sched, rfcs);
+    sched_list_wanted(pool->sched, rfcs);
     for (size_t i = 0; i < all; i++)
         if (is_counted_in_pool_locked(pool, rfcs[i]))
             count++;
@@ -54,36 +54,36 @@ size_t downloads_parked_count(struct downloads *d)
     size_t parked = 0;
     lock_acquire(&d->lock);
     for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)
-        parked += sched_parked(pool->sched);
+        parked += sched_parked_count(pool->sched);
     lock_release(&d->lock);
     return parked;
 }
 
 /*
  * Writes the pool's wanted documents, except those that another pool lists, and returns how many.
- * `out` must have room for sched_pending() entries.
+ * `out` must have room for sched_pending_count() entries.
  */
-static size_t list_wanted_locked(const struct pool *pool, struct sched_queued *out)
+static size_t list_wanted_locked(const struct pool *pool, struct sched_queue_entry *out)
 {
-    const size_t pending = sched_pending(pool->sched);
+    const size_t pending = sched_pending_count(pool->sched);
     size_t count = 0;
-    sched_queue(pool->sched, clock_mono_us(), out);
+    sched_list_queue(pool->sched, clock_mono_us(), out);
     for (size_t i = 0; i < pending; i++) {
         if (pool->owner->is_library_missing)
-            out[i].wait = SCHED_WAIT_LIBRARY;
+            out[i].wait_reason = SCHED_WAIT_LIBRARY;
         if (is_counted_in_pool_locked(pool, out[i].rfc))
             out[count++] = out[i];
     }
     return count;
 }
 
-struct sched_queued *downloads_list_queue(struct downloads *d, size_t *count)
+struct sched_queue_entry *downloads_list_queue(struct downloads *d, size_t *count)
 {
     size_t room = 1;
     lock_acquire(&d->lock);
     for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)
-        room += sched_pending(pool->sched);
-    struct sched_queued *all = calloc(room, sizeof(*all));
+        room += sched_pending_count(pool->sched);
+    struct sched_queue_entry *all = calloc(room, sizeof(*all));
     *count = 0;
     if (all != NULL) {
         for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)

@@ -381,7 +381,7 @@ enum di_err responses_receive(struct session *s)
                               head.status);
         return receive_error_response(s, t, &head, why);
     }
-    if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition)) {
+    if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition_sha256)) {
         warn_bad_response(&s->holder,
                           "RFC %u: the SHA-256 field does not match the hash in the index",
                           t->request.rfc);

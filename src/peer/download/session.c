@@ -40,8 +40,8 @@ bool session_next_request(struct session *s, struct sched_request *out)
 {
     lock_acquire(&s->owner->lock);
     bool has_request = !s->pool->should_stop && !session_is_aborted(s) &&
-                       sched_next(s->pool->sched, s->conn_id, clock_mono_us(), out);
-    s->pending_doc_count = sched_pending(s->pool->sched);
+                       sched_next_request(s->pool->sched, s->conn_id, clock_mono_us(), out);
+    s->pending_doc_count = sched_pending_count(s->pool->sched);
     lock_release(&s->owner->lock);
     return has_request;
 }
@@ -52,7 +52,8 @@ static struct library_ranges *find_ranges_locked(struct pool *pool, const struct
     struct transfer *t = NULL;
     lock_assert_held(&pool->owner->lock);
     DL_FOREACH (pool->transfers, t)
-        if (t->request.rfc == r->rfc && sha256_equal(&t->request.edition, &r->edition))
+        if (t->request.rfc == r->rfc &&
+            sha256_equal(&t->request.edition_sha256, &r->edition_sha256))
             return library_ranges_ref(t->range_store);
     return NULL;
 }
@@ -99,7 +100,7 @@ void session_cancel_request(struct session *s, const struct sched_request *r, en
         emit_store_error(s->owner->env, err);
     lock_acquire(&s->owner->lock);
     if (should_wait)
-        sched_on_blocked(sched, s->conn_id, r->id, bytes, clock_mono_us());
+        sched_on_file_blocked(sched, s->conn_id, r->id, bytes, clock_mono_us());
     else
         sched_on_failed(sched, s->conn_id, r->id, SCHED_LOCAL, 0, 0, clock_mono_us());
     pool_wake_locked(s->pool);
@@ -112,7 +113,7 @@ struct library_ranges *session_take_ranges(struct session *s, const struct sched
     lock_acquire(&s->owner->lock);
     DL_FOREACH (s->pool->failed_transfers, t)
         if (t->request.rfc == r->rfc && t->request.size_bytes == r->size_bytes &&
-            sha256_equal(&t->request.edition, &r->edition))
+            sha256_equal(&t->request.edition_sha256, &r->edition_sha256))
             break;
     if (t != NULL)
         DL_DELETE(s->pool->failed_transfers, t);
@@ -140,7 +141,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
                                             .addr = t->holder,
                                             .bytes = t->request.size_bytes,
                                             .received_bytes = t->next_offset,
-                                            .sha256 = t->request.edition});
+                                            .sha256 = t->request.edition_sha256});
 }
 
 /* ---- during a transfer ----------------------------------------------------------------------- */
@@ -171,9 +172,9 @@ void session_update_state(struct session *s, struct transfer *t)
     lock_acquire(&s->owner->lock);
     if (now_us >= s->next_speed_check_us)
         s->is_holder_too_slow =
-            sched_is_late(s->pool->sched, s->conn_id, now_us, &s->next_speed_check_us);
+            sched_conn_is_too_slow(s->pool->sched, s->conn_id, now_us, &s->next_speed_check_us);
     if (!s->should_yield)
-        s->should_yield = sched_must_yield(s->pool->sched, s->conn_id, now_us);
+        s->should_yield = sched_conn_must_yield(s->pool->sched, s->conn_id, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
     else if (session_is_aborted(s))
@@ -211,7 +212,7 @@ void session_on_wire_bytes(struct session *s, size_t bytes)
 void session_on_activity(struct session *s)
 {
     lock_acquire(&s->owner->lock);
-    sched_on_bytes(s->pool->sched, s->conn_id, clock_mono_us());
+    sched_on_activity(s->pool->sched, s->conn_id, clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
@@ -285,7 +286,7 @@ void session_abandon_transfer(struct session *s, struct transfer *t)
     struct transfer *unused = NULL;
     uint64_t kept = close_part(t);
     lock_acquire(&s->owner->lock);
-    sched_on_unwanted(s->pool->sched, s->conn_id, t->request.id, kept, clock_mono_us());
+    sched_on_abandoned(s->pool->sched, s->conn_id, t->request.id, kept, clock_mono_us());
     transfer_end_locked(s->pool, t, &unused);
     lock_release(&s->owner->lock);
     transfers_free(s->owner, unused);

@@ -14,7 +14,7 @@ struct request {
     uint64_t offset;       /* the first byte that the holder is asked for */
     uint64_t stored_bytes; /* bytes that are stored, counted from the document's start */
     int64_t sent_us;
-    int64_t progress_us;         /* when bytes were last stored */
+    int64_t last_progress_us;    /* when bytes were last stored */
     int64_t period_start_us;     /* start of the current measuring period */
     uint64_t period_start_bytes; /* bytes stored at the start of that period */
     uint64_t last_period_bytes;  /* bytes that arrived in the last complete measuring period */
@@ -29,9 +29,9 @@ struct request {
 /* A request for one range of a document that another connection fetches from its start. */
 struct endgame_request {
     bool is_in_flight; /* a range has been requested, and the other fields describe it */
-    uint32_t id, rfc, epoch;
-    unsigned piece; /* index of the document's piece that contains the range */
-    uint64_t end, len;
+    uint32_t id, rfc, piece_map_epoch;
+    unsigned piece_index; /* index of the document's piece that contains the range */
+    uint64_t end_offset, len;
     int64_t sent_us;
 };
 
@@ -40,19 +40,19 @@ struct sched_conn {
     uint32_t id;
     struct holder *holder;
     bool is_up;
-    bool is_failure_counted; /* a failure was already counted, so closing counts no second one */
-    unsigned window;         /* requests that may be in flight */
-    unsigned in_flight;
-    size_t delivered_docs;     /* documents that were completed on this connection */
-    uint64_t wire_bytes;       /* bytes that a neighbour has sent on this connection */
-    uint64_t slow_start_bytes; /* bytes received up to the last complete slow-start round */
-    int64_t last_active_us;    /* when the connection was opened, or last received bytes */
-    int64_t last_response_us;  /* when the last response ended */
+    bool is_failure_counted; /* already counted as a failure; do not count it again on close */
+    unsigned request_window; /* requests that may be in flight */
+    unsigned in_flight_count;
+    size_t delivered_doc_count; /* documents that were completed on this connection */
+    uint64_t wire_bytes;        /* bytes that a neighbour has sent on this connection */
+    uint64_t slow_start_bytes;  /* bytes received up to the last complete slow-start round */
+    int64_t last_active_us;     /* when the connection was opened, or last received bytes */
+    int64_t last_response_us;   /* when the last response ended */
     int64_t round_trip_us; /* shortest time from a request to the end of its response; 0: unknown */
-    int64_t avg_response_us;      /* average response time, excluding pipeline queueing */
-    uint32_t claimed_rfc;         /* the RFC for which the connection was opened; 0: none */
-    struct request *requests;     /* in flight, oldest first */
-    struct endgame_request range; /* used only while there is no other request */
+    int64_t avg_response_us;              /* average response time, excluding pipeline queueing */
+    uint32_t claimed_rfc;                 /* the RFC for which the connection was opened; 0: none */
+    struct request *requests;             /* in flight, oldest first */
+    struct endgame_request range_request; /* used only while there is no other request */
 };
 
 /* Returns the connection with this id, or NULL. */

@@ -4,8 +4,8 @@
  */
 #include "contention.h"
 
-/* Is the holder a neighbour whose entry in `flags`, an array of s->neighbours, is set? */
-static bool is_marked(const struct sched *s, const bool *flags, const struct holder *h)
+/* Is the holder a neighbour whose flag is set? `flags` is one of the arrays in s->neighbours. */
+static bool has_neighbour_flag(const struct sched *s, const bool *flags, const struct holder *h)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
@@ -17,12 +17,12 @@ static bool is_marked(const struct sched *s, const bool *flags, const struct hol
 
 bool contention_shares_path(const struct sched *s, const struct holder *h)
 {
-    return h->route == SCHED_ROUTE_TUNNEL || is_marked(s, s->neighbours.is_wireless, h);
+    return h->route == SCHED_ROUTE_TUNNEL || has_neighbour_flag(s, s->neighbours.is_wireless, h);
 }
 
 bool contention_may_share_path(const struct sched *s, const struct holder *h)
 {
-    return contention_shares_path(s, h) || is_marked(s, s->neighbours.has_stated_wifi, h);
+    return contention_shares_path(s, h) || has_neighbour_flag(s, s->neighbours.has_stated_wifi, h);
 }
 
 static bool are_most_behind_tunnels(const struct sched *s)
@@ -35,7 +35,7 @@ static bool are_most_behind_tunnels(const struct sched *s)
      * that holder offers no wanted document.
      */
     if (others == 0)
-        return s->trial.is_costly;
+        return s->neighbour_trial.contends_with_lead;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
         if (h->route == SCHED_ROUTE_TUNNEL)
             tunnels++;
@@ -44,7 +44,8 @@ static bool are_most_behind_tunnels(const struct sched *s)
 
 bool contention_is_rate_limited(const struct sched *s, const struct holder *lead)
 {
-    const bool only_lead_has_limit = s->limits.has_unlimited && !s->limits.has_several_limited;
+    const bool only_lead_has_limit =
+        s->upload_limits.has_unlimited_holder && !s->upload_limits.has_several_limited_holders;
 
     return lead->is_throttled && !only_lead_has_limit;
 }
@@ -55,7 +56,8 @@ bool contention_affects_lead(const struct sched *s, const struct holder *lead)
 
     if (n->wifi == SCHED_WIFI_DENIED || contention_is_rate_limited(s, lead))
         return false;
-    if (n->wifi != SCHED_WIFI_UNKNOWN && !is_marked(s, n->is_wireless, lead))
+    if (n->wifi != SCHED_WIFI_UNKNOWN && !has_neighbour_flag(s, n->is_wireless, lead))
         return true;
-    return lead->route == SCHED_ROUTE_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
+    return lead->route == SCHED_ROUTE_AT_SERVER && !n->has_distant_server &&
+           are_most_behind_tunnels(s);
 }

@@ -12,8 +12,8 @@
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
 bool contention_shares_path(const struct sched *s, const struct holder *h);
 /*
- * Like contention_shares_path, but also accepts the holder's user's claim to be on Wi-Fi. That
- * proves nothing about the lead, since a teacher on a wired connection may use the same
+ * Like contention_shares_path, but also true if the holder's user has declared that it is on Wi-Fi.
+ * Such a claim is unreliable for the lead: a teacher on a wired connection may use the same
  * configuration as the class.
  */
 bool contention_may_share_path(const struct sched *s, const struct holder *h);

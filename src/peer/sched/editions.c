@@ -30,7 +30,7 @@ size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
         return 0;
     out[count++] = make_candidate(r->doc, r->edition);
     for (const struct edition *ed = r->doc->editions; ed != NULL; ed = ed->next) {
-        if (ed == r->edition || ed->live_offers == 0 || ed->evidence.flaw != FLAW_NONE)
+        if (ed == r->edition || ed->live_offer_count == 0 || ed->evidence.flaw != FLAW_NONE)
             continue;
         struct candidate c = make_candidate(r->doc, ed);
         count = candidates_add(out, count, &c);

@@ -22,7 +22,7 @@
 
 #define PIECES_MAX 64U
 #define PIECE_MIN (UINT64_C(64) * 1024)
-/* A piece is not requested separately if the document's main request will reach it in this time. */
+/* No range is requested for a piece that the main request will reach within this time. */
 #define SOON_US INT64_C(100000)
 /* A request that has received no byte for this time has stalled. */
 #define STALL_US INT64_C(500000)
@@ -62,7 +62,7 @@ static uint64_t piece_bit(unsigned piece)
 
 void endgame_record_progress(struct request *r, int64_t now_us)
 {
-    r->progress_us = now_us;
+    r->last_progress_us = now_us;
     if (now_us - r->period_start_us < STALL_US)
         return;
     r->last_period_us = now_us - r->period_start_us;
@@ -84,7 +84,7 @@ static bool is_slow_to_reach(const struct sched_conn *main_conn, const struct re
         us = r->last_period_us;
         got = r->last_period_bytes;
     }
-    if (got == 0 || now_us - r->progress_us >= STALL_US)
+    if (got == 0 || now_us - r->last_progress_us >= STALL_US)
         return true;
     return (double)(end - r->stored_bytes) * (double)us / (double)got > (double)SOON_US;
 }
@@ -93,8 +93,8 @@ static bool is_slow_to_reach(const struct sched_conn *main_conn, const struct re
  * Finds the document's last piece that is not in the bit mask `taken`. Returns false if there is
  * none, or if the request on `main_conn` will soon fetch that piece itself.
  */
-static bool pick_untaken(const struct sched_conn *main_conn, uint64_t taken, int64_t now_us,
-                         unsigned *piece)
+static bool pick_last_untaken_piece(const struct sched_conn *main_conn, uint64_t taken,
+                                    int64_t now_us, unsigned *piece)
 {
     const struct request *r = main_conn->requests;
 
@@ -119,8 +119,10 @@ static bool pick_piece(const struct sched_conn *main_conn, int64_t now_us, unsig
 {
     const struct piece_map *m = &main_conn->requests->edition->pieces;
 
-    return pick_untaken(main_conn, m->received | m->requested, now_us, piece) ||
-           pick_untaken(main_conn, m->received | m->requested_twice, now_us, piece);
+    return pick_last_untaken_piece(main_conn, m->received_mask | m->requested_mask, now_us,
+                                   piece) ||
+           pick_last_untaken_piece(main_conn, m->received_mask | m->requested_twice_mask, now_us,
+                                   piece);
 }
 
 static bool needs_range(const struct sched_conn *main_conn, int64_t now_us)
@@ -150,7 +152,7 @@ static bool can_serve_range(const struct sched *s, const struct offer *o,
 {
     return o->is_live && o->edition == main_conn->requests->edition &&
            o->holder != main_conn->holder && !plan_prefers_direct(o) &&
-           !plan_is_distrusted(o->holder) && !fastest_outpaces(s, o);
+           !plan_is_distrusted(o->holder) && !lead_outpaces_offer(s, o);
 }
 
 /* ---- choosing a holder and a range ----------------------------------------------------------- */
@@ -158,7 +160,7 @@ static bool can_serve_range(const struct sched *s, const struct offer *o,
 /* Returns the time at which all of the holder's pauses have expired. */
 static int64_t available_at_us(const struct holder *h)
 {
-    const int64_t usable_us = DI_MAX(h->not_before_us, h->busy_until_us);
+    const int64_t usable_us = DI_MAX(h->no_conns_until_us, h->busy_until_us);
 
     return DI_MAX(usable_us, h->no_ranges_until_us);
 }
@@ -227,7 +229,7 @@ bool sched_next_range(struct sched *s, uint32_t conn_id, int64_t now_us, struct 
     if (!s->cfg.allows_ranges || l == NULL)
         return false;
 
-    const bool is_idle = l->is_up && l->requests == NULL && !l->range.is_in_flight;
+    const bool is_idle = l->is_up && l->requests == NULL && !l->range_request.is_in_flight;
 
     if (!is_idle || available_at_us(l->holder) > now_us)
         return false;
@@ -243,29 +245,29 @@ bool sched_next_range(struct sched *s, uint32_t conn_id, int64_t now_us, struct 
     /* The document's main request may have stored the start of the piece already. */
     const uint64_t from = DI_MAX(piece * piece_bytes(r->edition), r->stored_bytes);
 
-    if ((m->requested | m->received) == 0)
+    if ((m->requested_mask | m->received_mask) == 0)
         m->epoch = ++s->last_epoch;
-    if ((m->requested & piece_bit(piece)) != 0)
-        m->requested_twice |= piece_bit(piece);
-    m->requested |= piece_bit(piece);
+    if ((m->requested_mask & piece_bit(piece)) != 0)
+        m->requested_twice_mask |= piece_bit(piece);
+    m->requested_mask |= piece_bit(piece);
     m->last_active_us = now_us;
-    l->range = (struct endgame_request){
+    l->range_request = (struct endgame_request){
         .is_in_flight = true,
         .id = ++s->last_request_id,
         .rfc = r->doc->rfc,
-        .epoch = m->epoch,
-        .piece = piece,
-        .end = piece_end(r->edition, piece),
+        .piece_map_epoch = m->epoch,
+        .piece_index = piece,
+        .end_offset = piece_end(r->edition, piece),
         .len = piece_end(r->edition, piece) - from,
         .sent_us = now_us,
     };
     *out = (struct sched_request){
-        .id = l->range.id,
+        .id = l->range_request.id,
         .rfc = r->doc->rfc,
         .size_bytes = r->edition->size_bytes,
-        .edition = r->edition->sha256,
+        .edition_sha256 = r->edition->sha256,
         .offset = from,
-        .len = l->range.len,
+        .len = l->range_request.len,
     };
     return true;
 }
@@ -277,32 +279,32 @@ bool sched_next_range(struct sched *s, uint32_t conn_id, int64_t now_us, struct 
  */
 static struct edition *range_edition(const struct sched *s, const struct sched_conn *l)
 {
-    const struct wanted_doc *d = plan_find_doc(s, l->range.rfc);
+    const struct wanted_doc *d = plan_find_doc(s, l->range_request.rfc);
 
     if (d == NULL)
         return NULL;
     for (struct edition *ed = d->editions; ed != NULL; ed = ed->next)
-        if (ed->pieces.epoch == l->range.epoch)
+        if (ed->pieces.epoch == l->range_request.piece_map_epoch)
             return ed;
     return NULL;
 }
 
 void endgame_end_request(struct sched *s, struct sched_conn *l, bool is_complete, int64_t now_us)
 {
-    if (!l->range.is_in_flight)
+    if (!l->range_request.is_in_flight)
         return;
 
     struct edition *ed = range_edition(s, l);
-    const uint64_t bit = piece_bit(l->range.piece);
+    const uint64_t bit = piece_bit(l->range_request.piece_index);
 
-    l->range.is_in_flight = false;
+    l->range_request.is_in_flight = false;
     if (ed == NULL)
         return;
-    ed->pieces.requested &= ~bit;
-    ed->pieces.requested_twice &= ~bit;
+    ed->pieces.requested_mask &= ~bit;
+    ed->pieces.requested_twice_mask &= ~bit;
     ed->pieces.last_active_us = now_us;
     if (is_complete)
-        ed->pieces.received |= bit;
+        ed->pieces.received_mask |= bit;
     else
         l->holder->no_ranges_until_us = now_us + PAUSE_US;
 }
@@ -312,11 +314,11 @@ void sched_on_range_end(struct sched *s, uint32_t conn_id, uint32_t id, bool is_
 {
     struct sched_conn *l = connection_find(s, conn_id);
 
-    if (l != NULL && l->range.id == id)
+    if (l != NULL && l->range_request.id == id)
         endgame_end_request(s, l, is_complete, now_us);
 }
 
-void endgame_forget(struct edition *ed)
+void endgame_forget_pieces(struct edition *ed)
 {
     ed->pieces = (struct piece_map){0};
 }
@@ -336,7 +338,7 @@ bool sched_has_ranges(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
 {
     const struct edition *ed = find_edition(s, rfc, size_bytes, edition);
 
-    return ed != NULL && (ed->pieces.requested | ed->pieces.received) != 0;
+    return ed != NULL && (ed->pieces.requested_mask | ed->pieces.received_mask) != 0;
 }
 
 void sched_on_ranges_lost(struct sched *s, uint32_t rfc, uint64_t size_bytes,
@@ -345,36 +347,37 @@ void sched_on_ranges_lost(struct sched *s, uint32_t rfc, uint64_t size_bytes,
     struct edition *ed = find_edition(s, rfc, size_bytes, edition);
 
     if (ed != NULL)
-        endgame_forget(ed);
+        endgame_forget_pieces(ed);
 }
 
 bool endgame_is_active(const struct edition *ed, int64_t now_us)
 {
-    return ed->pieces.requested != 0 ||
-           (ed->pieces.received != 0 && now_us - ed->pieces.last_active_us < STALL_US);
+    return ed->pieces.requested_mask != 0 ||
+           (ed->pieces.received_mask != 0 && now_us - ed->pieces.last_active_us < STALL_US);
 }
 
-bool endgame_is_redundant(const struct sched *s, const struct sched_conn *l)
+bool endgame_is_range_redundant(const struct sched *s, const struct sched_conn *l)
 {
-    const struct wanted_doc *d = plan_find_doc(s, l->range.rfc);
+    const struct wanted_doc *d = plan_find_doc(s, l->range_request.rfc);
     const struct edition *ed = range_edition(s, l);
 
-    if (ed == NULL || d->is_dropped || (ed->pieces.received & piece_bit(l->range.piece)) != 0)
+    if (ed == NULL || d->is_dropped ||
+        (ed->pieces.received_mask & piece_bit(l->range_request.piece_index)) != 0)
         return true;
     return d->request != NULL && d->request->edition == ed &&
-           d->request->stored_bytes >= l->range.end;
+           d->request->stored_bytes >= l->range_request.end_offset;
 }
 
 uint64_t sched_tail_offset(const struct sched *s, uint32_t conn_id, uint32_t id)
 {
     const struct request *r = connection_find_request(connection_find(s, conn_id), id);
 
-    if (r == NULL || r->edition->pieces.received == 0)
+    if (r == NULL || r->edition->pieces.received_mask == 0)
         return UINT64_MAX;
 
     unsigned first = piece_count(r->edition);
 
-    while (first > 0 && (r->edition->pieces.received & piece_bit(first - 1)) != 0)
+    while (first > 0 && (r->edition->pieces.received_mask & piece_bit(first - 1)) != 0)
         first--;
     if (first == piece_count(r->edition))
         return UINT64_MAX;

@@ -22,8 +22,11 @@ void endgame_record_progress(struct request *r, int64_t now_us);
 /* Is a range of this edition in flight, or did one arrive so recently that more will follow? */
 bool endgame_is_active(const struct edition *ed, int64_t now_us);
 /* Has the range that the connection fetches arrived from another holder, or become unwanted? */
-bool endgame_is_redundant(const struct sched *s, const struct sched_conn *l);
-/* Forgets the edition's stored and requested ranges, after they or the bytes before them were lost. */
-void endgame_forget(struct edition *ed);
+bool endgame_is_range_redundant(const struct sched *s, const struct sched_conn *l);
+/*
+ * Forgets the edition's stored and requested ranges. Call it when those ranges, or the bytes that
+ * precede them, are lost.
+ */
+void endgame_forget_pieces(struct edition *ed);
 
 #endif

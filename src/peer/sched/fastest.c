@@ -81,24 +81,24 @@
  * have nearly all wanted documents. It must also accept requests, or its measured rate would become
  * stale.
  */
-static bool can_lead(const struct sched *s, const struct holder *h, int64_t now_us)
+static bool can_become_lead(const struct sched *s, const struct holder *h, int64_t now_us)
 {
-    const size_t wanted = s->queued + s->requests;
+    const size_t wanted = s->queued_count + s->in_flight_count;
     const bool has_failed = h->state != HOLDER_GOOD || plan_has_failed_recently(h);
-    const bool only_redirects = h->ignores_no_redirect && h->redirects > 1;
+    const bool only_redirects = h->ignores_no_redirect && h->redirect_count > 1;
 
     return h->offer_count >= wanted - wanted / 8 && !has_failed && !only_redirects &&
-           !plan_is_stuck(h, now_us);
+           !plan_is_holder_stuck(h, now_us);
 }
 
 /* Returns the holder's rate, discounted for a short measurement: a few bytes may come in a burst. */
 static double discounted_rate(const struct holder *h)
 {
-    return h->meter.recent.bytes / (h->meter.recent.us + JITTER_US);
+    return h->meter.recent.bytes / (h->meter.recent.wait_us + JITTER_US);
 }
 
 /*
- * Returns the holder that registered first, among those that pass can_lead and are neither on Wi-Fi
+ * Returns the holder that registered first, among those that pass can_become_lead and are neither on Wi-Fi
  * nor behind a tunnel. Returns NULL if there is none.
  */
 static struct holder *find_earliest_registered(const struct sched *s, int64_t now_us)
@@ -110,7 +110,7 @@ static struct holder *find_earliest_registered(const struct sched *s, int64_t no
     for (size_t i = 0; i < n->count; i++) {
         struct holder *h = n->ids[i] < id ? plan_find_holder(s, &n->addrs[i]) : NULL;
 
-        if (h != NULL && can_lead(s, h, now_us) && !contention_shares_path(s, h)) {
+        if (h != NULL && can_become_lead(s, h, now_us) && !contention_shares_path(s, h)) {
             earliest = h;
             id = n->ids[i];
         }
@@ -124,21 +124,22 @@ static struct holder *find_lead(struct sched *s, int64_t now_us)
 
     for (struct holder *h = s->holders; h != NULL; h = h->hh.next) {
         meter_advance(&h->meter, now_us);
-        if (can_lead(s, h, now_us) && (lead == NULL || discounted_rate(h) > discounted_rate(lead)))
+        if (can_become_lead(s, h, now_us) &&
+            (lead == NULL || discounted_rate(h) > discounted_rate(lead)))
             lead = h;
     }
     return lead;
 }
 
-static double fastest_rate(const struct sched *s)
+static double lead_rate(const struct sched *s)
 {
-    return meter_rate(&s->lead->meter);
+    return meter_rate(&s->lead_holder->meter);
 }
 
-/* Has the meter seen too few bytes to give a rate, or a rate far below the fastest holder's? */
-static bool is_unproven(const struct sched *s, const struct meter *m)
+/* Has the meter seen too few bytes to give a rate, or is its rate far below the lead's? */
+static bool is_rate_unproven(const struct sched *s, const struct meter *m)
 {
-    return m->total.bytes < SAMPLE_MIN_BYTES || FAR_BEHIND_FACTOR * meter_rate(m) < fastest_rate(s);
+    return m->total.bytes < SAMPLE_MIN_BYTES || FAR_BEHIND_FACTOR * meter_rate(m) < lead_rate(s);
 }
 
 /*
@@ -146,24 +147,24 @@ static bool is_unproven(const struct sched *s, const struct meter *m)
  */
 static double tolerance_bytes(const struct sched *s)
 {
-    return DI_MIN(TOLERANCE_BYTES, fastest_rate(s) * TOLERANCE_US);
+    return DI_MIN(TOLERANCE_BYTES, lead_rate(s) * TOLERANCE_US);
 }
 
 /* Is the meter's rate so far below the fastest holder's that chance cannot explain it? */
-static bool is_far_behind(const struct sched *s, const struct meter *m)
+static bool is_far_behind_lead(const struct sched *s, const struct meter *m)
 {
-    const double due_bytes = fastest_rate(s) * m->recent.us;
+    const double due_bytes = lead_rate(s) * m->recent.wait_us;
 
-    return m->recent.us >= JITTER_US &&
+    return m->recent.wait_us >= JITTER_US &&
            due_bytes > FAR_BEHIND_FACTOR * m->recent.bytes + tolerance_bytes(s);
 }
 
 /* ---- comparing the neighbours with the fastest holder ---------------------------------------- */
 
 /*
- * Makes the holder that registered first the main source (s->lead), if the others would take
- * bandwidth from it and it is not far slower. Measured rates do not show which holder has a wired
- * connection, and the first holder is the most likely.
+ * Makes the holder that registered first the lead, if the others would take bandwidth from it and
+ * it is not far slower. Measured rates do not show which holder has a wired connection, and the
+ * first holder is the most likely.
  */
 static void prefer_earliest_registered(struct sched *s, int64_t now_us)
 {
@@ -173,8 +174,8 @@ static void prefer_earliest_registered(struct sched *s, int64_t now_us)
     struct holder *earliest = find_earliest_registered(s, now_us);
 
     if (earliest != NULL && contention_affects_lead(s, earliest) &&
-        !is_far_behind(s, &earliest->meter))
-        s->lead = earliest;
+        !is_far_behind_lead(s, &earliest->meter))
+        s->lead_holder = earliest;
 }
 
 /*
@@ -182,73 +183,78 @@ static void prefer_earliest_registered(struct sched *s, int64_t now_us)
  * late to show that, so a holder with under half of the fastest holder's documents also counts. A
  * holder that takes bandwidth from the fastest one counts even after its download has finished.
  */
-static bool is_neighbour(const struct sched *s, const struct holder *h)
+static bool is_downloading_neighbour(const struct sched *s, const struct holder *h)
 {
-    if (s->trial.is_costly && h != s->lead && contention_may_share_path(s, h))
+    if (s->neighbour_trial.contends_with_lead && h != s->lead_holder &&
+        contention_may_share_path(s, h))
         return true;
-    return h->is_downloading || (s->lead != NULL && h->offers_total < s->lead->offers_total / 2);
+    return h->is_downloading ||
+           (s->lead_holder != NULL &&
+            h->lifetime_offer_count < s->lead_holder->lifetime_offer_count / 2);
 }
 
-static bool is_in_trial(const struct sched *s, const struct holder *h)
+static bool is_in_rate_trial(const struct sched *s, const struct holder *h)
 {
-    return plan_has_trial(s) && is_neighbour(s, h);
+    return plan_can_compare_with_lead(s) && is_downloading_neighbour(s, h);
 }
 
 static void pause_trial(struct sched *s, int64_t first_pause_us, int64_t now_us)
 {
-    struct rate_comparison *t = &s->trial;
+    struct rate_comparison *t = &s->neighbour_trial;
 
-    t->sharing = SHARING_NONE;
-    t->lead_rate_at_pause = fastest_rate(s);
+    t->sharing_level = SHARING_NONE;
+    t->lead_rate_at_pause = lead_rate(s);
     t->paused_until_us = now_us + (first_pause_us << t->pause_count);
     t->pause_count = DI_MIN(t->pause_count + 1, DOUBLINGS_MAX);
 }
 
 static void evaluate_costly_trial(struct sched *s, int64_t now_us)
 {
-    struct rate_comparison *t = &s->trial;
+    struct rate_comparison *t = &s->neighbour_trial;
     const struct meter_reading got = t->meter.recent;
-    const double ahead_bytes = got.bytes - COSTLY_FACTOR * fastest_rate(s) * got.us;
-    const bool was_useful = t->sharing == SHARING_LITTLE || t->sharing == SHARING_FULL;
+    const double ahead_bytes = got.bytes - COSTLY_FACTOR * lead_rate(s) * got.wait_us;
+    const bool was_useful = t->sharing_level == SHARING_LITTLE || t->sharing_level == SHARING_FULL;
     const double tolerance = tolerance_bytes(s) * (was_useful ? 1 : COSTLY_TOLERANCE_SCALE);
 
-    if (got.us >= JITTER_US && ahead_bytes < -tolerance) {
+    if (got.wait_us >= JITTER_US && ahead_bytes < -tolerance) {
         pause_trial(s, COSTLY_PAUSE_US, now_us);
-    } else if (ahead_bytes > SAMPLE_MIN_BYTES && s->lead->meter.total.us >= JITTER_US) {
-        const double factor = t->sharing == SHARING_FULL ? STILL_AHEAD_FACTOR : FAR_BEHIND_FACTOR;
-        const bool is_far_ahead = meter_rate(&t->meter) >= factor * fastest_rate(s);
+    } else if (ahead_bytes > SAMPLE_MIN_BYTES && s->lead_holder->meter.total.wait_us >= JITTER_US) {
+        const double factor =
+            t->sharing_level == SHARING_FULL ? STILL_AHEAD_FACTOR : FAR_BEHIND_FACTOR;
+        const bool is_far_ahead = meter_rate(&t->meter) >= factor * lead_rate(s);
 
-        t->sharing = is_far_ahead ? SHARING_FULL : SHARING_LITTLE;
+        t->sharing_level = is_far_ahead ? SHARING_FULL : SHARING_LITTLE;
         t->pause_count = 0;
-    } else if (t->sharing == SHARING_FULL) {
-        t->sharing = SHARING_LITTLE;
+    } else if (t->sharing_level == SHARING_FULL) {
+        t->sharing_level = SHARING_LITTLE;
     }
 }
 
 static void evaluate_trial(struct sched *s, int64_t now_us)
 {
-    struct rate_comparison *t = &s->trial;
+    struct rate_comparison *t = &s->neighbour_trial;
 
-    if (t->is_costly) {
+    if (t->contends_with_lead) {
         evaluate_costly_trial(s, now_us);
-    } else if (is_far_behind(s, &t->meter)) {
+    } else if (is_far_behind_lead(s, &t->meter)) {
         pause_trial(s, PAUSE_US, now_us);
-    } else if (!is_unproven(s, &t->meter)) {
-        t->sharing = meter_rate(&t->meter) >= fastest_rate(s) ? SHARING_FULL : SHARING_LITTLE;
+    } else if (!is_rate_unproven(s, &t->meter)) {
+        t->sharing_level = meter_rate(&t->meter) >= lead_rate(s) ? SHARING_FULL : SHARING_LITTLE;
     }
 }
 
 /*
- * Has the fastest holder slowed down since the neighbours were found too slow? A low rate halves
- * whenever our requests wait in a full queue. Probing the neighbours then would fill their queues
- * and make them start probing too. So at a low rate, only a stall counts.
+ * Has the fastest holder slowed down since the neighbours were found too slow? On a slow link, the
+ * measured rate halves whenever our requests wait in a full queue. Probing the neighbours at that
+ * point would fill their queues and make them start probing too. So at a low rate, only a stall
+ * counts as a slowdown.
  */
 static bool has_lead_slowed(const struct sched *s)
 {
-    const double before = s->trial.lead_rate_at_pause;
+    const double before = s->neighbour_trial.lead_rate_at_pause;
     const double factor = before >= STEADY_RATE ? SLOWED_FACTOR : STALLED_FACTOR;
 
-    return factor * fastest_rate(s) < before;
+    return factor * lead_rate(s) < before;
 }
 
 /*
@@ -257,46 +263,47 @@ static bool has_lead_slowed(const struct sched *s)
  */
 static void restart_trial_if_due(struct sched *s, int64_t now_us)
 {
-    struct rate_comparison *t = &s->trial;
+    struct rate_comparison *t = &s->neighbour_trial;
     const bool has_slowed = has_lead_slowed(s);
     const bool has_pause_ended = t->paused_until_us != 0 && now_us >= t->paused_until_us;
 
     if (has_slowed)
-        t->sharing = SHARING_UNKNOWN;
+        t->sharing_level = SHARING_UNKNOWN;
     if (has_slowed || has_pause_ended) {
         t->paused_until_us = 0;
         meter_reset(&t->meter);
     }
 }
 
-bool fastest_update(struct sched *s, int64_t now_us)
+bool lead_update(struct sched *s, int64_t now_us)
 {
-    struct rate_comparison *t = &s->trial;
-    const enum sharing_level before = t->sharing;
+    struct rate_comparison *t = &s->neighbour_trial;
+    const enum sharing_level before = t->sharing_level;
 
-    if (s->cfg.is_serial || s->queued + s->requests == 0) {
-        s->lead = NULL;
-        s->limits = (struct upload_limits){0};
-        *t = (struct rate_comparison){.meter.requests = t->meter.requests};
+    if (s->cfg.is_serial || s->queued_count + s->in_flight_count == 0) {
+        s->lead_holder = NULL;
+        s->upload_limits = (struct upload_limits){0};
+        *t = (struct rate_comparison){.meter.in_flight_count = t->meter.in_flight_count};
         return false;
     }
-    if (s->lead != NULL && now_us < t->updated_us + UPDATE_US)
+    if (s->lead_holder != NULL && now_us < t->updated_us + UPDATE_US)
         return false;
     t->updated_us = now_us;
     meter_advance(&t->meter, now_us);
-    s->lead = find_lead(s, now_us);
-    if (s->lead != NULL)
+    s->lead_holder = find_lead(s, now_us);
+    if (s->lead_holder != NULL)
         prefer_earliest_registered(s, now_us);
-    if (!plan_has_trial(s))
+    if (!plan_can_compare_with_lead(s))
         return false;
-    if (t->is_costly && contention_is_rate_limited(s, s->lead)) /* equal rates proved nothing */
+    /* Discard the comparison: equal rates prove nothing if the lead is rate-limited. */
+    if (t->contends_with_lead && contention_is_rate_limited(s, s->lead_holder))
         *t = (struct rate_comparison){.meter = t->meter, .updated_us = now_us};
-    t->is_costly = contention_affects_lead(s, s->lead);
-    if (t->sharing == SHARING_NONE)
+    t->contends_with_lead = contention_affects_lead(s, s->lead_holder);
+    if (t->sharing_level == SHARING_NONE)
         restart_trial_if_due(s, now_us);
     if (t->paused_until_us == 0)
         evaluate_trial(s, now_us);
-    return t->sharing != before;
+    return t->sharing_level != before;
 }
 
 /* ---- the meters ------------------------------------------------------------------------------ */
@@ -308,25 +315,26 @@ bool fastest_update(struct sched *s, int64_t now_us)
  */
 static int64_t excluded_rtt_us(const struct sched *s, const struct holder *h)
 {
-    return s->trial.is_costly ? DI_MIN(h->path.rtt_us, RTT_FAR_US) : h->path.rtt_us;
+    return s->neighbour_trial.contends_with_lead ? DI_MIN(h->path.rtt_us, RTT_FAR_US)
+                                                 : h->path.rtt_us;
 }
 
-void fastest_on_request(struct sched *s, struct request *r, int64_t now_us)
+void lead_on_request(struct sched *s, struct request *r, int64_t now_us)
 {
     struct holder *h = r->holder;
 
     meter_on_request(&h->meter, now_us + h->path.rtt_us);
-    r->is_to_neighbour = is_neighbour(s, h);
+    r->is_to_neighbour = is_downloading_neighbour(s, h);
     if (r->is_to_neighbour)
-        meter_on_request(&s->trial.meter, now_us + excluded_rtt_us(s, h));
+        meter_on_request(&s->neighbour_trial.meter, now_us + excluded_rtt_us(s, h));
 }
 
-void fastest_on_wire_bytes(struct sched *s, struct sched_conn *l, size_t bytes, int64_t now_us)
+void lead_on_wire_bytes(struct sched *s, struct sched_conn *l, size_t bytes, int64_t now_us)
 {
     meter_on_bytes(&l->holder->meter, bytes, now_us);
     if (!l->requests->is_to_neighbour)
         return;
-    meter_on_bytes(&s->trial.meter, bytes, now_us);
+    meter_on_bytes(&s->neighbour_trial.meter, bytes, now_us);
 
     /*
      * In TCP slow start, the sender waits a round trip after each burst, and then doubles the
@@ -338,107 +346,111 @@ void fastest_on_wire_bytes(struct sched *s, struct sched_conn *l, size_t bytes, 
     l->wire_bytes += bytes;
     if (l->wire_bytes >= flight_end) {
         l->slow_start_bytes = flight_end;
-        meter_skip_until(&s->trial.meter, now_us + excluded_rtt_us(s, l->holder));
+        meter_skip_until(&s->neighbour_trial.meter, now_us + excluded_rtt_us(s, l->holder));
     }
 }
 
-void fastest_on_request_end(struct sched *s, const struct request *r, int64_t now_us)
+void lead_on_request_end(struct sched *s, const struct request *r, int64_t now_us)
 {
     meter_on_request_end(&r->holder->meter, now_us);
     if (r->is_to_neighbour)
-        meter_on_request_end(&s->trial.meter, now_us);
+        meter_on_request_end(&s->neighbour_trial.meter, now_us);
 }
 
 /* ---- limits for slower holders --------------------------------------------------------------- */
 
-static bool is_outpaced(const struct sched *s, const struct holder *h)
+static bool is_outpaced_by_lead(const struct sched *s, const struct holder *h)
 {
-    if (s->lead == NULL || h == s->lead)
+    if (s->lead_holder == NULL || h == s->lead_holder)
         return false;
-    if (is_in_trial(s, h) && s->trial.sharing == SHARING_NONE)
+    if (is_in_rate_trial(s, h) && s->neighbour_trial.sharing_level == SHARING_NONE)
         return true;
-    return is_far_behind(s, &h->meter);
+    return is_far_behind_lead(s, &h->meter);
 }
 
-static bool fastest_offers(const struct sched *s, const struct wanted_doc *d,
-                           const struct edition *ed)
+static bool lead_offers_edition(const struct sched *s, const struct wanted_doc *d,
+                                const struct edition *ed)
 {
-    const struct offer *o = plan_find_offer(d, s->lead);
+    const struct offer *o = plan_find_offer(d, s->lead_holder);
 
     return o != NULL && o->is_live && o->edition == ed;
 }
 
-bool fastest_outpaces(const struct sched *s, const struct offer *o)
+bool lead_outpaces_offer(const struct sched *s, const struct offer *o)
 {
-    return is_outpaced(s, o->holder) && fastest_offers(s, o->doc, o->edition);
+    return is_outpaced_by_lead(s, o->holder) && lead_offers_edition(s, o->doc, o->edition);
 }
 
 /* Do the neighbours have as many requests in flight as their combined rate justifies? */
-static bool is_trial_full(const struct rate_comparison *t, const struct holder *h)
+static bool are_neighbours_at_request_limit(const struct rate_comparison *t, const struct holder *h)
 {
-    if (t->sharing == SHARING_FULL)
-        return t->is_costly && t->meter.requests >= COSTLY_REQUESTS_MAX;
-    if (t->paused_until_us != 0 || h->requests > 0)
+    if (t->sharing_level == SHARING_FULL)
+        return t->contends_with_lead && t->meter.in_flight_count >= COSTLY_REQUESTS_MAX;
+    if (t->paused_until_us != 0 || h->in_flight_count > 0)
         return true;
-    if (t->sharing == SHARING_LITTLE)
-        return t->meter.requests >= (t->is_costly ? 1 : SLOW_REQUESTS_MAX);
-    return t->meter.requests > 0;
+    if (t->sharing_level == SHARING_LITTLE)
+        return t->meter.in_flight_count >= (t->contends_with_lead ? 1 : SLOW_REQUESTS_MAX);
+    return t->meter.in_flight_count > 0;
 }
 
 /* Does the holder have as many requests in flight as its own rate justifies? */
-static bool is_holder_full(const struct sched *s, const struct holder *h)
+static bool is_holder_at_request_limit(const struct sched *s, const struct holder *h)
 {
-    if (h->requests > 0)
-        return s->lead->meter.total.bytes > 0 && is_unproven(s, &h->meter);
+    if (h->in_flight_count > 0)
+        return s->lead_holder->meter.total.bytes > 0 && is_rate_unproven(s, &h->meter);
 
-    /* Even one request is too many if the fastest holder would deliver all the rest meanwhile. */
-    return is_far_behind(s, &h->meter) &&
-           fastest_rate(s) > meter_rate(&h->meter) * (double)s->queued;
+    /* Skip even a single request if the lead would deliver all remaining documents meanwhile. */
+    return is_far_behind_lead(s, &h->meter) &&
+           lead_rate(s) > meter_rate(&h->meter) * (double)s->queued_count;
 }
 
-bool fastest_should_skip(const struct sched *s, const struct holder *h)
+bool lead_should_skip_holder(const struct sched *s, const struct holder *h)
 {
-    if (s->lead == NULL || h == s->lead || rarity_queue_count(&h->ready) == 0)
+    if (s->lead_holder == NULL || h == s->lead_holder || rarity_queue_count(&h->ready_queue) == 0)
         return false;
 
-    const bool waits_for_trial = is_in_trial(s, h) && is_trial_full(&s->trial, h);
+    const bool waits_for_trial =
+        is_in_rate_trial(s, h) && are_neighbours_at_request_limit(&s->neighbour_trial, h);
 
-    if (!waits_for_trial && !is_holder_full(s, h))
+    if (!waits_for_trial && !is_holder_at_request_limit(s, h))
         return false;
 
-    const struct wanted_doc *front = plan_first_promoted(s, h);
+    const struct wanted_doc *front = plan_first_promoted_doc(s, h);
 
-    if (front != NULL && !fastest_outpaces(s, plan_find_offer(front, h)))
+    if (front != NULL && !lead_outpaces_offer(s, plan_find_offer(front, h)))
         return false;
 
     /*
      * The slow holder would next be asked for the rarest document that it offers. Skip that request
      * only if the fastest holder can deliver the same document.
      */
-    const struct offer *same = plan_find_offer(offer_from_node(h->ready.nodes[0])->doc, s->lead);
+    const struct offer *same =
+        plan_find_offer(offer_from_node(h->ready_queue.nodes[0])->doc, s->lead_holder);
 
-    return same != NULL && rarity_queue_has(&same->queue_node);
+    return same != NULL && rarity_queue_is_queued(&same->queue_node);
 }
 
-bool fastest_is_probing(const struct sched *s, const struct holder *h)
+bool lead_is_probing_holder(const struct sched *s, const struct holder *h)
 {
-    return is_in_trial(s, h) &&
-           (s->trial.sharing == SHARING_UNKNOWN || s->trial.sharing == SHARING_NONE);
+    return is_in_rate_trial(s, h) && (s->neighbour_trial.sharing_level == SHARING_UNKNOWN ||
+                                      s->neighbour_trial.sharing_level == SHARING_NONE);
 }
 
-bool fastest_may_take_over(const struct sched *s, const struct request *r)
+bool lead_may_take_over(const struct sched *s, const struct request *r)
 {
-    return is_outpaced(s, r->holder) ||
-           (is_in_trial(s, r->holder) && s->trial.sharing != SHARING_FULL);
+    return is_outpaced_by_lead(s, r->holder) ||
+           (is_in_rate_trial(s, r->holder) && s->neighbour_trial.sharing_level != SHARING_FULL);
 }
 
-bool fastest_should_take_over(const struct sched *s, const struct request *r)
+bool lead_should_take_over(const struct sched *s, const struct request *r)
 {
-    if (!is_outpaced(s, r->holder) || !fastest_offers(s, r->doc, r->edition))
+    if (!is_outpaced_by_lead(s, r->holder) || !lead_offers_edition(s, r->doc, r->edition))
         return false;
 
-    const bool has_lost_trial = is_in_trial(s, r->holder) && s->trial.paused_until_us != 0;
-    const bool is_lead_idle = s->lead->requests == 0 && rarity_queue_count(&s->lead->ready) == 0;
+    const bool has_lost_trial =
+        is_in_rate_trial(s, r->holder) && s->neighbour_trial.paused_until_us != 0;
+    const bool is_lead_idle = s->lead_holder->in_flight_count == 0 &&
+                              rarity_queue_count(&s->lead_holder->ready_queue) == 0;
 
     return has_lost_trial || is_lead_idle;
 }
@@ -449,13 +461,13 @@ bool fastest_should_take_over(const struct sched *s, const struct request *r)
  * neighbours. Once half of those have arrived, the holder has proved fast enough to send some
  * documents twice, and redirects are forbidden for all.
  */
-static bool forbids_redirect_in_opening(const struct sched *s, const struct offer *o)
+static bool forbids_redirect_at_start(const struct sched *s, const struct offer *o)
 {
     const struct holder *h = o->holder;
-    const size_t done = h->offers_total - h->offer_count;
+    const size_t done = h->lifetime_offer_count - h->offer_count;
     const size_t neighbours = s->neighbours.count;
-    const bool is_opening = s->trial.sharing == SHARING_UNKNOWN && h->meter.total.us < OPENING_US &&
-                            done < OPENING_DOCS;
+    const bool is_opening = s->neighbour_trial.sharing_level == SHARING_UNKNOWN &&
+                            h->meter.total.wait_us < OPENING_US && done < OPENING_DOCS;
 
     if (!is_opening)
         return false;
@@ -464,19 +476,20 @@ static bool forbids_redirect_in_opening(const struct sched *s, const struct offe
      * With very many neighbours, or fewer than two documents for each, forbidding redirects would
      * mostly make the holder send duplicates.
      */
-    if (neighbours < 2 || neighbours > OPENING_NEIGHBOURS_MAX || h->offers_total < 2 * neighbours)
+    if (neighbours < 2 || neighbours > OPENING_NEIGHBOURS_MAX ||
+        h->lifetime_offer_count < 2 * neighbours)
         return false;
-    return o->doc->rank == 0 || 2 * done * neighbours >= h->offers_total;
+    return o->doc->rendezvous_rank == 0 || 2 * done * neighbours >= h->lifetime_offer_count;
 }
 
-bool fastest_forbids_redirect(const struct sched *s, const struct offer *o)
+bool lead_should_forbid_redirect(const struct sched *s, const struct offer *o)
 {
-    if (o->holder != s->lead || !plan_has_trial(s))
+    if (o->holder != s->lead_holder || !plan_can_compare_with_lead(s))
         return false;
-    return o->holder == plan_central_source(s) || forbids_redirect_in_opening(s, o);
+    return o->holder == plan_central_source(s) || forbids_redirect_at_start(s, o);
 }
 
-bool sched_should_poll(const struct sched *s)
+bool sched_should_poll_neighbours(const struct sched *s)
 {
-    return !plan_has_trial(s) || s->trial.sharing != SHARING_NONE;
+    return !plan_can_compare_with_lead(s) || s->neighbour_trial.sharing_level != SHARING_NONE;
 }

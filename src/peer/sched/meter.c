@@ -6,29 +6,29 @@
 
 void meter_advance(struct meter *m, int64_t now_us)
 {
-    if (m->requests == 0 || now_us <= m->counted_until_us)
+    if (m->in_flight_count == 0 || now_us <= m->counted_until_us)
         return;
 
     const double passed_us = (double)(now_us - m->counted_until_us);
     const double decay = TIME_CONSTANT_US / (TIME_CONSTANT_US + passed_us);
 
     m->counted_until_us = now_us;
-    m->total.us += passed_us;
-    m->recent.us = m->recent.us * decay + passed_us;
+    m->total.wait_us += passed_us;
+    m->recent.wait_us = m->recent.wait_us * decay + passed_us;
     m->recent.bytes *= decay;
 }
 
 void meter_on_request(struct meter *m, int64_t due_us)
 {
-    if (m->requests == 0)
+    if (m->in_flight_count == 0)
         m->counted_until_us = due_us;
-    m->requests++;
+    m->in_flight_count++;
 }
 
 void meter_on_request_end(struct meter *m, int64_t now_us)
 {
     meter_advance(m, now_us);
-    m->requests--;
+    m->in_flight_count--;
 }
 
 void meter_on_bytes(struct meter *m, size_t bytes, int64_t now_us)
@@ -50,5 +50,5 @@ void meter_reset(struct meter *m)
 
 double meter_rate(const struct meter *m)
 {
-    return m->recent.bytes / (m->recent.us + BURST_US);
+    return m->recent.bytes / (m->recent.wait_us + BURST_US);
 }

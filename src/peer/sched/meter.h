@@ -10,14 +10,14 @@
 
 /* A number of received bytes, and the time spent waiting for them. */
 struct meter_reading {
-    double bytes, us;
+    double bytes, wait_us;
 };
 
 /* A rate meter. A zeroed struct is a meter that has measured nothing. */
 struct meter {
     struct meter_reading total;
     struct meter_reading recent; /* decaying sums that cover about the last second of waiting */
-    unsigned requests;           /* requests in flight; time counts only while there are any */
+    unsigned in_flight_count;    /* requests in flight; time counts only while there are any */
     int64_t counted_until_us;
 };
 

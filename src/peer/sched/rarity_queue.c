@@ -20,8 +20,8 @@ static void swap_nodes(struct rarity_queue *r, size_t a, size_t b)
 /* Moves `p` to the next bucket: swaps `p` to the end of its bucket, and shrinks that bucket. */
 static void move_to_next_bucket(struct rarity_queue *r, struct rarity_queue_node *p)
 {
-    r->end[p->bucket]--;
-    swap_nodes(r, p->index, r->end[p->bucket]);
+    r->bucket_end[p->bucket]--;
+    swap_nodes(r, p->index, r->bucket_end[p->bucket]);
     p->bucket++;
 }
 
@@ -32,18 +32,18 @@ static void move_to_next_bucket(struct rarity_queue *r, struct rarity_queue_node
 static void move_to_prev_bucket(struct rarity_queue *r, struct rarity_queue_node *p)
 {
     p->bucket--;
-    swap_nodes(r, p->index, r->end[p->bucket]);
-    r->end[p->bucket]++;
+    swap_nodes(r, p->index, r->bucket_end[p->bucket]);
+    r->bucket_end[p->bucket]++;
 }
 
 void rarity_queue_put(struct rarity_queue *r, struct rarity_queue_node *p, unsigned bucket)
 {
     assert(bucket < RARITY_QUEUE_BUCKETS);
-    if (!rarity_queue_has(p)) {
+    if (!rarity_queue_is_queued(p)) {
         assert(rarity_queue_count(r) < r->cap);
         p->bucket = RARITY_QUEUE_LAST;
-        set_node(r, r->end[RARITY_QUEUE_LAST], p);
-        r->end[RARITY_QUEUE_LAST]++;
+        set_node(r, r->bucket_end[RARITY_QUEUE_LAST], p);
+        r->bucket_end[RARITY_QUEUE_LAST]++;
     }
     while (p->bucket < bucket)
         move_to_next_bucket(r, p);
@@ -53,11 +53,11 @@ void rarity_queue_put(struct rarity_queue *r, struct rarity_queue_node *p, unsig
 
 void rarity_queue_remove(struct rarity_queue *r, struct rarity_queue_node *p)
 {
-    if (!rarity_queue_has(p))
+    if (!rarity_queue_is_queued(p))
         return;
     while (p->bucket < RARITY_QUEUE_LAST)
         move_to_next_bucket(r, p);
-    r->end[RARITY_QUEUE_LAST]--;
-    swap_nodes(r, p->index, r->end[RARITY_QUEUE_LAST]);
+    r->bucket_end[RARITY_QUEUE_LAST]--;
+    swap_nodes(r, p->index, r->bucket_end[RARITY_QUEUE_LAST]);
     p->index = RARITY_QUEUE_NONE;
 }

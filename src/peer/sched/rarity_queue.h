@@ -3,8 +3,8 @@
  * buckets by how rare each document is. Adding, removing and moving an offer take constant time,
  * and one of the rarest documents can be picked at random. Pure.
  *
- *      nodes:  [bucket 0: one holder ...][bucket 1: two holders ...] ... [last bucket]
- *              0                         end[0]                  end[1]  ...           end[last]
+ *      nodes:       [bucket 0: one holder ...][bucket 1: two holders ...] ... [last bucket]
+ *      bucket_end:                            [0]                        [1]  ...          [last]
  */
 #ifndef P2PDI_SCHED_RARITY_QUEUE_H
 #define P2PDI_SCHED_RARITY_QUEUE_H
@@ -29,14 +29,14 @@ struct rarity_queue {
     /* The queued offers. The caller grows this array (ARRAY_ROOM) before rarity_queue_put, and frees it. */
     struct rarity_queue_node **nodes;
     size_t cap;
-    size_t end[RARITY_QUEUE_BUCKETS]; /* for each bucket, the index after its last offer */
+    size_t bucket_end[RARITY_QUEUE_BUCKETS]; /* for each bucket, the index after its last offer */
 };
 
 static inline size_t rarity_queue_count(const struct rarity_queue *r)
 {
-    return r->end[RARITY_QUEUE_LAST];
+    return r->bucket_end[RARITY_QUEUE_LAST];
 }
-static inline bool rarity_queue_has(const struct rarity_queue_node *p)
+static inline bool rarity_queue_is_queued(const struct rarity_queue_node *p)
 {
     return p->index != RARITY_QUEUE_NONE;
 }

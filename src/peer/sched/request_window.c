@@ -103,7 +103,7 @@ static unsigned count_path_sharers(const struct sched *s, const struct holder *h
      * In a busy local swarm, queueing delay can make a near holder seem distant. So a swarm counts
      * as local unless the round trip to its registration server is long, too.
      */
-    const bool is_local_swarm = s->is_swarm && !s->neighbours.has_far_server;
+    const bool is_local_swarm = s->is_swarm && !s->neighbours.has_distant_server;
 
     if (!is_distant(h) || s->cfg.is_serial || is_local_swarm)
         return 0;
@@ -122,8 +122,8 @@ static unsigned count_path_sharers(const struct sched *s, const struct holder *h
 static bool has_nearer_holder(const struct sched *s, const struct offer *o)
 {
     for (const struct offer *other = o->doc->offers; other != NULL; other = other->doc_next)
-        if (rarity_queue_has(&other->queue_node) &&
-            is_much_nearer(other->holder->path.rtt_us, o->holder) && !fastest_outpaces(s, other))
+        if (rarity_queue_is_queued(&other->queue_node) &&
+            is_much_nearer(other->holder->path.rtt_us, o->holder) && !lead_outpaces_offer(s, other))
             return true;
     return false;
 }
@@ -131,8 +131,9 @@ static bool has_nearer_holder(const struct sched *s, const struct offer *o)
 /* Is offer `o` larger than offer `than`, and equal to it in rarity and rank? */
 static bool is_larger_among_equals(const struct offer *o, const struct offer *than)
 {
-    return o->edition->live_offers == than->edition->live_offers &&
-           o->doc->rank == than->doc->rank && o->edition->size_bytes > than->edition->size_bytes;
+    return o->edition->live_offer_count == than->edition->live_offer_count &&
+           o->doc->rendezvous_rank == than->doc->rendezvous_rank &&
+           o->edition->size_bytes > than->edition->size_bytes;
 }
 
 /*
@@ -140,17 +141,17 @@ static bool is_larger_among_equals(const struct offer *o, const struct offer *th
  * NULL. Skips documents that a nearer peer has or should fetch. Adds the sizes of all candidates to
  * *bytes.
  */
-static struct offer *find_largest(const struct sched *s, const struct holder *h, unsigned sharers,
-                                  uint64_t *bytes)
+static struct offer *find_largest_rare_offer(const struct sched *s, const struct holder *h,
+                                             unsigned sharers, uint64_t *bytes)
 {
     struct offer *best = NULL;
 
-    for (size_t i = 0; i < rarity_queue_count(&h->ready) && i < SCAN_MAX; i++) {
-        struct offer *o = offer_from_node(h->ready.nodes[i]);
+    for (size_t i = 0; i < rarity_queue_count(&h->ready_queue) && i < SCAN_MAX; i++) {
+        struct offer *o = offer_from_node(h->ready_queue.nodes[i]);
         const bool is_redirected =
             o->was_redirected && !o->forbids_redirect && h != plan_central_source(s);
 
-        if (has_nearer_holder(s, o) || o->failures > 0 || is_redirected)
+        if (has_nearer_holder(s, o) || o->failure_count > 0 || is_redirected)
             continue;
         if (sharers > 1 && is_left_to_neighbour(s, o))
             continue;
@@ -165,8 +166,8 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
 static bool is_other_holder_waiting(const struct sched *s, int64_t now_us)
 {
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
-        if (h->conn_count == 0 && rarity_queue_count(&h->ready) > 0 && h->not_before_us <= now_us &&
-            !fastest_should_skip(s, h))
+        if (h->conn_count == 0 && rarity_queue_count(&h->ready_queue) > 0 &&
+            h->no_conns_until_us <= now_us && !lead_should_skip_holder(s, h))
             return true;
     return false;
 }
@@ -197,15 +198,15 @@ static double window_bytes(const struct holder *h, unsigned conns)
  * Is enough left to fetch from the holder to justify another connection? A new connection starts
  * slowly, so near the end it would be the last to finish.
  */
-static bool is_much_left(const struct sched *s, const struct holder *h, unsigned sharers)
+static bool has_work_for_extra_conn(const struct sched *s, const struct holder *h, unsigned sharers)
 {
     uint64_t seen_bytes = 0;
 
-    if (find_largest(s, h, sharers, &seen_bytes) == NULL)
+    if (find_largest_rare_offer(s, h, sharers, &seen_bytes) == NULL)
         return false;
 
-    /* find_largest sees at most SCAN_MAX offers, so extrapolate to the whole queue. */
-    const double scale = DI_MAX((double)rarity_queue_count(&h->ready) / SCAN_MAX, 1.0);
+    /* find_largest_rare_offer sees at most SCAN_MAX offers, so extrapolate to the whole queue. */
+    const double scale = DI_MAX((double)rarity_queue_count(&h->ready_queue) / SCAN_MAX, 1.0);
 
     return (double)seen_bytes * scale > 2 * window_bytes(h, 1);
 }
@@ -220,11 +221,12 @@ bool request_window_wants_conn(const struct sched *s, const struct holder *h, bo
     if (sharers > 1 && now_us < sharing_deadline_us(s, h))
         *retry_us = DI_MIN(*retry_us, sharing_deadline_us(s, h));
 
-    const bool is_delivering = h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us;
+    const bool is_delivering =
+        h->conn_failure_count == 0 && h->in_flight_count > 0 && h->busy_until_us <= now_us;
     const bool has_room = h->conn_count < h->path.conn_limit && h->conn_count * sharers < CONNS_MAX;
 
     return is_delivering && has_room && !is_other_holder_waiting(s, now_us) &&
-           is_much_left(s, h, sharers);
+           has_work_for_extra_conn(s, h, sharers);
 }
 
 /*
@@ -237,7 +239,7 @@ static bool is_window_full(const struct sched_conn *l)
      * A connection that has delivered no document keeps the initial window: dividing the holder's
      * measured rate by UINT_MAX connections adds next to nothing.
      */
-    const unsigned conns = l->delivered_docs > 0 ? l->holder->conn_count : UINT_MAX;
+    const unsigned conns = l->delivered_doc_count > 0 ? l->holder->conn_count : UINT_MAX;
     uint64_t waiting_bytes = 0;
 
     for (const struct request *r = l->requests; r != NULL; r = r->next)
@@ -246,8 +248,8 @@ static bool is_window_full(const struct sched_conn *l)
     return (double)waiting_bytes > window_bytes(l->holder, conns);
 }
 
-bool request_window_choose(const struct sched *s, const struct sched_conn *l, int64_t now_us,
-                           struct offer **out)
+bool request_window_choose_offer(const struct sched *s, const struct sched_conn *l, int64_t now_us,
+                                 struct offer **out)
 {
     const struct holder *h = l->holder;
     const unsigned sharers = count_path_sharers(s, h, now_us);
@@ -255,11 +257,11 @@ bool request_window_choose(const struct sched *s, const struct sched_conn *l, in
     *out = NULL;
     if (sharers == 0)
         return false;
-    if (l->in_flight >= SCHED_FAR_WINDOW ||
+    if (l->in_flight_count >= SCHED_FAR_WINDOW ||
         (h->conn_count > 1 && is_other_holder_waiting(s, now_us)))
         return true;
 
-    const struct wanted_doc *front = plan_first_promoted(s, h);
+    const struct wanted_doc *front = plan_first_promoted_doc(s, h);
 
     if (front != NULL) {
         *out = plan_find_offer(front, h);
@@ -267,14 +269,14 @@ bool request_window_choose(const struct sched *s, const struct sched_conn *l, in
     }
 
     uint64_t seen_bytes = 0;
-    struct offer *largest = find_largest(s, h, sharers, &seen_bytes);
+    struct offer *largest = find_largest_rare_offer(s, h, sharers, &seen_bytes);
 
     /*
      * Once its own part is requested, this peer fetches the neighbours' documents one at a time,
      * since the neighbours may fail.
      */
     if (largest == NULL)
-        return sharers > 1 && h->requests > 0;
+        return sharers > 1 && h->in_flight_count > 0;
     if (!is_window_full(l))
         *out = largest;
     return true;
@@ -332,7 +334,7 @@ bool sched_conn_set_rtt(struct sched *s, uint32_t conn_id, int64_t rtt_us, int64
     path->rtt_us = DI_MIN(path->rtt_us, rtt_us);
     update_downloader_rtt(s, l->holder);
     if (l->holder->conn_count == 1)
-        path->period_start.us = 0;
+        path->period_start.wait_us = 0;
     return count_path_sharers(s, l->holder, now_us) > 0;
 }
 
@@ -344,11 +346,11 @@ bool request_window_on_wire_bytes(const struct sched *s, struct holder *h, int64
      * Start the measuring period at the first bytes. The wait before them would lower the first
      * rate, and the next rate would seem to rise.
      */
-    if (path->period_start.us == 0)
-        path->period_start.us = h->meter.total.us;
+    if (path->period_start.wait_us == 0)
+        path->period_start.wait_us = h->meter.total.wait_us;
 
     const double bytes = h->meter.total.bytes - path->period_start.bytes;
-    const double us = h->meter.total.us - path->period_start.us;
+    const double us = h->meter.total.wait_us - path->period_start.wait_us;
 
     if (!is_distant(h) || us <= (double)(PERIOD_RTTS * path->rtt_us) || bytes < PERIOD_BYTES)
         return false;

@@ -5,9 +5,9 @@
 #include "connection.h"
 
 /*
- * May this peer open another connection to holder `h`? This function decides only for a holder that
- * has a long round trip and a connection already. For other holders it returns if_near, the
- * caller's own decision. Lowers *retry_us to the time at which the result may change.
+ * May this peer open another connection to holder `h`? Decides only for a distant holder that
+ * already has a connection; otherwise returns `if_near`, the caller's own decision. Lowers
+ * *retry_us to the time at which the result may change.
  */
 bool request_window_wants_conn(const struct sched *s, const struct holder *h, bool if_near,
                                int64_t now_us, int64_t *retry_us);
@@ -16,8 +16,8 @@ bool request_window_wants_conn(const struct sched *s, const struct holder *h, bo
  * connection should wait. Returns false if the caller should choose by the rules for near holders
  * instead.
  */
-bool request_window_choose(const struct sched *s, const struct sched_conn *l, int64_t now_us,
-                           struct offer **out);
+bool request_window_choose_offer(const struct sched *s, const struct sched_conn *l, int64_t now_us,
+                                 struct offer **out);
 /*
  * Updates the rate of a distant holder after its meter has counted received bytes. Returns whether
  * the holder may get more connections.

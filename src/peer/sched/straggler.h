@@ -1,4 +1,4 @@
-/* Learns how long requests usually take, so that sched_is_late can find stragglers. Pure. */
+/* Learns how long requests usually take, so that sched_conn_is_too_slow can find stragglers. Pure. */
 #ifndef P2PDI_SCHED_STRAGGLER_H
 #define P2PDI_SCHED_STRAGGLER_H
 

@@ -54,7 +54,7 @@ static void sum_wanted(struct peer_view *v, const struct rfc_numbers *wanted)
 
 /* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */
 static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
-                       const struct sched_queued *list, size_t count, int64_t listed_us)
+                       const struct sched_queue_entry *list, size_t count, int64_t listed_us)
 {
     uint32_t position = 0;
     const struct rows *rows = &v->board.content.transfers;
@@ -68,7 +68,7 @@ static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
         h->is_silent = false;
     v->is_stalled = false;
     for (size_t i = 0; i < count; i++) {
-        if (list[i].wait == SCHED_WAIT_RETURN || list[i].wait == SCHED_WAIT_LIBRARY)
+        if (list[i].wait_reason == SCHED_WAIT_RETURN || list[i].wait_reason == SCHED_WAIT_LIBRARY)
             v->is_stalled = true;
         view_queue_locked(v, list[i].rfc, listed_us);
         view_set_wait_reason_locked(v, &list[i], &position);
@@ -85,7 +85,7 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;
-    struct sched_queued *list = downloads_list_queue(peer_modules(p).downloads, &count);
+    struct sched_queue_entry *list = downloads_list_queue(peer_modules(p).downloads, &count);
     for (size_t i = 0; i < count; i++)
         numbers_add(&wanted, list[i].rfc);
     if (list != NULL && numbers_sort(&wanted) == DI_OK) {

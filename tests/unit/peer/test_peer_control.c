@@ -7,7 +7,7 @@
 
 #include <poll.h>
 
-/* ld: -Wl,--wrap=sched_is_late */
+/* ld: -Wl,--wrap=sched_conn_is_too_slow */
 
 #define SIZE 1000000
 #define CRAWL 1000 /* bytes a second, at which no test ends */
@@ -131,12 +131,13 @@ TEST_WITH(a_running_transfer_follows_a_new_limit, world_setup, world_teardown)
 
 static _Atomic(bool) is_patient;
 
-__typeof__(sched_is_late) __real_sched_is_late, __wrap_sched_is_late;
+__typeof__(sched_conn_is_too_slow) __real_sched_conn_is_too_slow, __wrap_sched_conn_is_too_slow;
 
 /* A holder that takes two seconds loses its turn to the next one, which changes the order. */
-bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool __wrap_sched_conn_is_too_slow(struct sched *s, uint32_t link, int64_t now_us,
+                                   int64_t *again_us)
 {
-    return __real_sched_is_late(s, link, now_us, again_us) && !is_patient;
+    return __real_sched_conn_is_too_slow(s, link, now_us, again_us) && !is_patient;
 }
 
 TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)

@@ -2,7 +2,7 @@
  * A fast holder gets a second connection. Time stands still for the scheduler, so that a busy
  * machine is no slow holder.
  */
-/* ld: -Wl,--wrap=sched_next,--wrap=sched_on_done,--wrap=sched_conn_up,--wrap=library_part_verify */
+/* ld: -Wl,--wrap=sched_next_request,--wrap=sched_on_done,--wrap=sched_conn_up,--wrap=library_part_verify */
 #include "../../support/test.h"
 
 #include "../peer_world.h"
@@ -21,8 +21,10 @@ static struct cond linked;
 static size_t links, verified;
 static int64_t until_us; /* the first connection does not wait longer */
 
-bool __real_sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out);
-bool __wrap_sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out);
+bool __real_sched_next_request(struct sched *s, uint32_t link, int64_t now_us,
+                               struct sched_request *out);
+bool __wrap_sched_next_request(struct sched *s, uint32_t link, int64_t now_us,
+                               struct sched_request *out);
 bool __real_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us);
 bool __wrap_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us);
 void __real_sched_conn_up(struct sched *s, uint32_t link);
@@ -31,10 +33,11 @@ enum di_err __real_library_part_verify(struct library_part *p);
 enum di_err __wrap_library_part_verify(struct library_part *p);
 
 /* Answers take no time. */
-bool __wrap_sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out)
+bool __wrap_sched_next_request(struct sched *s, uint32_t link, int64_t now_us,
+                               struct sched_request *out)
 {
     (void)now_us;
-    return __real_sched_next(s, link, 1, out);
+    return __real_sched_next_request(s, link, 1, out);
 }
 
 bool __wrap_sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us)

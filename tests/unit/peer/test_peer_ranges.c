@@ -7,7 +7,7 @@
 #include <dirent.h>
 #include <poll.h>
 
-/* ld: -Wl,--wrap=sched_is_late */
+/* ld: -Wl,--wrap=sched_conn_is_too_slow */
 
 #define SIZE 1000000
 #define PATIENCE_US (300 * CLOCK_US_PER_S)
@@ -15,14 +15,17 @@
 
 static _Atomic(size_t) late_checks; /* a session asks before it reads more bytes */
 
-bool __real_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
-bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
+bool __real_sched_conn_is_too_slow(const struct sched *s, uint32_t link, int64_t now_us,
+                                   int64_t *again_us);
+bool __wrap_sched_conn_is_too_slow(struct sched *s, uint32_t link, int64_t now_us,
+                                   int64_t *again_us);
 
 /* A stalled holder is not given up, however slowly the others come. test_sched_pieces has that rule. */
-bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool __wrap_sched_conn_is_too_slow(struct sched *s, uint32_t link, int64_t now_us,
+                                   int64_t *again_us)
 {
     late_checks++;
-    (void)__real_sched_is_late(s, link, now_us, again_us);
+    (void)__real_sched_conn_is_too_slow(s, link, now_us, again_us);
     return false;
 }
 

@@ -90,10 +90,10 @@ TEST(a_holder_that_left_is_asked_for_nothing)
     assert_false(has_next(s, o, 0));
     assert_int_equal(open_at(s, 0).holder, 0);
     /* Requests in flight may succeed or fail. */
-    assert_int_equal(sched_pending(s), 4);
+    assert_int_equal(sched_pending_count(s), 4);
     sched_on_done(s, o.link, a.id, 0);
     assert_false(has_next(s, o, 0));
-    assert_int_equal(sched_pending(s), 3);
+    assert_int_equal(sched_pending_count(s), 3);
     failed(s, o, b, SCHED_CLOSED, 10, 0);
     sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     /* It comes back and offers one of them. */
@@ -181,8 +181,8 @@ TEST(a_document_dropped_in_flight_is_not_asked_for_again)
 
     sched_drop(s, 1);
     sched_drop(s, 1);
-    assert_int_equal(sched_pending(s), 0);
-    assert_true(sched_is_busy(s));
+    assert_int_equal(sched_pending_count(s), 0);
+    assert_true(sched_has_conns(s));
     sched_on_progress(s, o.link, q.id, 10, 0);
     failed(s, o, q, SCHED_TIMEOUT, 10, 0);
     assert_false(has_next(s, o, 0));
@@ -196,10 +196,10 @@ TEST(a_document_dropped_in_flight_is_not_asked_for_again)
     q = next_at(s, o, 60 * S);
     sched_drop(s, 1);
     want(s, 1);
-    assert_int_equal(sched_pending(s), 1);
+    assert_int_equal(sched_pending_count(s), 1);
     assert_false(has_next(s, o, 60 * S));
     sched_on_done(s, o.link, q.id, 60 * S);
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     sched_free(s);
 }
 
@@ -211,10 +211,10 @@ TEST(no_holder_is_blamed_for_an_unwanted_document)
 
     sched_on_progress(s, o.link, q.id, 10, 0);
     sched_drop(s, 1);
-    sched_on_unwanted(s, o.link, q.id, 10, 0);
-    sched_on_unwanted(s, o.link, q.id, 10, 0); /* has ended */
+    sched_on_abandoned(s, o.link, q.id, 10, 0);
+    sched_on_abandoned(s, o.link, q.id, 10, 0); /* has ended */
     sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
-    assert_false(sched_is_busy(s));
+    assert_false(sched_has_conns(s));
     assert_false(is_exhausted(s));
 
     /* The holder is asked again at once. */
@@ -227,8 +227,8 @@ TEST(no_holder_is_blamed_for_an_unwanted_document)
     /* Wanted again before its end was told: it is not forgotten. */
     sched_drop(s, 1);
     want(s, 1);
-    sched_on_unwanted(s, o.link, q.id, 10, 0);
-    assert_int_equal(sched_pending(s), 1);
+    sched_on_abandoned(s, o.link, q.id, 10, 0);
+    assert_int_equal(sched_pending_count(s), 1);
     assert_int_equal(next_at(s, o, 0).rfc, 1);
     sched_free(s);
 }
@@ -240,7 +240,7 @@ TEST(wanting_and_offering_twice_is_fine)
     offer(s, 1, 1); /* not wanted yet: not kept */
     want(s, 1);
     want(s, 1);
-    assert_int_equal(sched_pending(s), 1);
+    assert_int_equal(sched_pending_count(s), 1);
     assert_int_equal(open_at(s, 0).holder, 0);
     offer(s, 1, 1);
     offer(s, 1, 1);
@@ -255,13 +255,13 @@ TEST(wanting_and_offering_twice_is_fine)
     sched_on_done(s, o.link, q.id, 0);
     failed(s, o, q, SCHED_MISMATCH, 0, 0);
     sched_on_progress(s, o.link, q.id, 5, 0);
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     sched_conn_closed(s, o.link, SCHED_CLOSED, 0);
     sched_conn_up(s, o.link);
     sched_on_done(s, o.link, q.id, 0);
     assert_false(has_next(s, o, 0));
-    assert_false(sched_is_busy(s));
+    assert_false(sched_has_conns(s));
     sched_free(s);
 }
 
@@ -275,7 +275,7 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
 
     want(s, 5);
     assert_int_equal(pop_one(s, 5, tried, 3), 0); /* nobody has it */
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     want(s, 5);
     for (unsigned h = 1; h <= 3; h++)
         offer(s, 5, h);
@@ -292,10 +292,10 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
     assert_false(is_exhausted(s));
     for (int why = SCHED_REFUSED; why <= SCHED_LOCKED; why++) {
         assert_true(strlen(sched_why_text((enum sched_why)why)) > 3);
-        assert_in_range(strlen(sched_why_word((enum sched_why)why)), 4, 10);
+        assert_in_range(strlen(sched_why_short_text((enum sched_why)why)), 4, 10);
     }
     assert_string_equal(sched_why_text((enum sched_why)(SCHED_LOCKED + 1)), "unknown");
-    assert_string_equal(sched_why_word((enum sched_why)(SCHED_LOCKED + 1)), "unknown");
+    assert_string_equal(sched_why_short_text((enum sched_why)(SCHED_LOCKED + 1)), "unknown");
     sched_free(s);
 }
 
@@ -374,7 +374,7 @@ TEST(without_memory_nothing_breaks)
 
         for (int k = 1; err != DI_OK; k++) {
             failing_alloc_at(k);
-            err = sched_want_with(s, rfc, &(struct sched_options){0});
+            err = sched_add_wanted(s, rfc, &(struct sched_options){0});
             assert_true(failing_alloc_off() == (err == DI_NOMEM));
             assert_int_equal(sched_is_wanted(s, rfc), err == DI_OK);
         }
@@ -388,7 +388,7 @@ TEST(without_memory_nothing_breaks)
             }
         }
     }
-    assert_int_equal(sched_pending(s), 60);
+    assert_int_equal(sched_pending_count(s), 60);
 
     enum di_err err = DI_NOMEM;
 
@@ -396,7 +396,7 @@ TEST(without_memory_nothing_breaks)
         failing_alloc_at(k);
         err = sched_conn_open(s, 0, &a, &link, &retry_us);
         assert_true(failing_alloc_off() == (err == DI_NOMEM));
-        assert_int_equal(sched_is_busy(s), err == DI_OK);
+        assert_int_equal(sched_has_conns(s), err == DI_OK);
         /* No event tells that there is memory again, so ask soon. */
         if (err == DI_NOMEM)
             assert_in_range(retry_us, 1, S);
@@ -406,9 +406,9 @@ TEST(without_memory_nothing_breaks)
     struct sched_request q;
 
     failing_alloc_at(1);
-    assert_false(sched_next(s, link, 0, &q));
+    assert_false(sched_next_request(s, link, 0, &q));
     assert_true(failing_alloc_off());
-    assert_true(sched_next(s, link, 0, &q));
+    assert_true(sched_next_request(s, link, 0, &q));
     sched_free(s);
 }
 
@@ -420,8 +420,8 @@ TEST(what_is_wanted_can_be_listed)
     for (uint32_t rfc = 1; rfc <= 4; rfc++)
         want(s, rfc);
     sched_drop(s, 3);
-    assert_int_equal(sched_pending(s), 3);
-    sched_wanted(s, wanted);
+    assert_int_equal(sched_pending_count(s), 3);
+    sched_list_wanted(s, wanted);
     assert_int_equal(wanted[0] + wanted[1] + wanted[2], 1 + 2 + 4);
     assert_int_equal(wanted[0] * wanted[1] * wanted[2], 1 * 2 * 4);
     sched_free(s);
@@ -447,7 +447,7 @@ TEST(other_editions_do_not_matter_if_one_holder_was_chosen)
     struct sched *s = make();
     struct addr a = addr_of(1);
 
-    assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = a}), DI_OK);
+    assert_int_equal(sched_add_wanted(s, 1, &(struct sched_options){.only_holder = a}), DI_OK);
     want(s, 2);
     offer(s, 1, 1);
     offer(s, 2, 1);
@@ -472,7 +472,7 @@ TEST(news_of_a_request_that_has_ended_is_ignored)
     sched_on_resumed(s, o.link, q.id, 1);
     sched_on_progress(s, o.link, q.id, 2, S);
     assert_false(sched_on_done(s, o.link, q.id, S));
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     sched_free(s);
 }
 
@@ -483,13 +483,13 @@ TEST(a_holder_has_work_until_all_that_it_offers_is_requested)
 
     want(s, 1);
     assert_true(sched_has_unrequested(s));
-    assert_false(sched_has_work_at(s, &first));
+    assert_false(sched_holder_has_work(s, &first));
     offer(s, 1, 1);
     assert_true(sched_has_unrequested(s));
-    assert_true(sched_has_work_at(s, &first));
-    assert_false(sched_has_work_at(s, &second));
+    assert_true(sched_holder_has_work(s, &first));
+    assert_false(sched_holder_has_work(s, &second));
     (void)next_at(s, up_at(s, 0), 0);
     assert_false(sched_has_unrequested(s));
-    assert_false(sched_has_work_at(s, &first));
+    assert_false(sched_holder_has_work(s, &first));
     sched_free(s);
 }

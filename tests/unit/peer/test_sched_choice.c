@@ -26,7 +26,7 @@ TEST(the_rarest_document_comes_first)
         assert_int_equal(q.rfc, rfc);
         sched_on_done(s, o.link, q.id, 0);
     }
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     sched_free(s);
     sched_free(NULL);
 }
@@ -108,7 +108,7 @@ TEST(links_go_to_the_least_loaded_holder)
     for (unsigned h = 1; h <= 3; h++)
         assert_int_equal(links[h], 2);
     assert_int_equal(open_at(s, 0).holder, 0); /* conns_per_holder_max */
-    assert_true(sched_is_busy(s));
+    assert_true(sched_has_conns(s));
     sched_free(s);
 }
 
@@ -212,7 +212,7 @@ static struct flow settled_flow(int64_t round_trip_us, int64_t answer_us)
 
     for (size_t answered = 0; answered <= 400; answered++) {
         if (asked - answered <= flow.most / 2) {
-            for (; sched_next(s, o.link, now_us, &q[asked]); asked++) {
+            for (; sched_next_request(s, o.link, now_us, &q[asked]); asked++) {
                 int64_t there_us = now_us + round_trip_us;
 
                 free_us = (free_us > there_us ? free_us : there_us) + answer_us;
@@ -320,7 +320,7 @@ static unsigned window_in_class(bool has_other_holder)
         offer(s, rfc, 2);
     for (; now_us < 2 * S; now_us += S / 5)
         (void)sched_on_done(s, o.link, next_at(s, o, now_us).id, now_us + S / 5);
-    while (sched_next(s, o.link, now_us, &q))
+    while (sched_next_request(s, o.link, now_us, &q))
         window++;
     sched_free(s);
     return window;
@@ -362,7 +362,7 @@ TEST(towards_the_end_links_share_what_is_left)
 
     struct opened a = up_at(s, 0), b = up_at(s, 0);
 
-    while (sched_pending(s) > 6)
+    while (sched_pending_count(s) > 6)
         answered_at(s, a, 0);
     while (has_next(s, a, 0))
         asked[0]++;
@@ -518,7 +518,7 @@ TEST(a_serial_request_hides_its_port_only_from_a_holder_that_ignores_the_pin)
         struct sched *s = make_with(1, 1, true, 1);
 
         sched_set_neighbours(s, &(struct sched_neighbours){.count = others});
-        assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = only}),
+        assert_int_equal(sched_add_wanted(s, 1, &(struct sched_options){.only_holder = only}),
                          DI_OK);
         offer(s, 1, 1);
         struct opened o = up_at(s, 0);

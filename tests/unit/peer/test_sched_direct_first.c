@@ -27,7 +27,7 @@ static void tick(struct sched *s, struct holder *h, int64_t now_us)
 {
     if (h->link == 0)
         return;
-    if (h->request.rfc == 0 && !sched_next(s, h->link, now_us, &h->request)) {
+    if (h->request.rfc == 0 && !sched_next_request(s, h->link, now_us, &h->request)) {
         sched_conn_closed(s, h->link, SCHED_CLOSED, now_us);
         h->link = 0;
         return;
@@ -59,7 +59,7 @@ static int count_tunnelled(enum sched_route way, int bytes_a_tick)
     first_way = way;
     assert_int_equal(sched_new(&(struct sched_config){.get_route = way_to}, 1, &s), DI_OK);
     for (uint32_t rfc = 1; rfc <= DOCS; rfc++) {
-        assert_int_equal(sched_want_with(s, rfc, &(struct sched_options){0}), DI_OK);
+        assert_int_equal(sched_add_wanted(s, rfc, &(struct sched_options){0}), DI_OK);
         for (at.port = 2; at.port > 0; at.port--)
             assert_int_equal(sched_on_offer(s, rfc, &at, BYTES, &(struct sha256){{1}}), DI_OK);
     }
@@ -71,7 +71,7 @@ static int count_tunnelled(enum sched_route way, int bytes_a_tick)
         tick(s, &holders[0], now_us);
         tick(s, &holders[1], now_us);
     }
-    assert_true(sched_pending(s) <= (bytes_a_tick == 0));
+    assert_true(sched_pending_count(s) <= (bytes_a_tick == 0));
     sched_free(s);
     return holders[1].done;
 }

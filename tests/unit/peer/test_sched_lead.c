@@ -35,7 +35,7 @@ struct team {
 
 static void offer(struct team *t, int holder, uint32_t rfc)
 {
-    assert_int_equal(sched_want_with(t->sched, rfc, &(struct sched_options){0}), DI_OK);
+    assert_int_equal(sched_add_wanted(t->sched, rfc, &(struct sched_options){0}), DI_OK);
     assert_int_equal(
         sched_on_offer(t->sched, rfc, &t->holder[holder].at, BYTES, &(struct sha256){{1}}), DI_OK);
     if (holder == NEIGHBOUR && !t->has_complete_neighbour)
@@ -75,7 +75,7 @@ static void end_link(struct team *t, struct holder *h, enum sched_why why)
 static void send_bytes(struct team *t, struct holder *h)
 {
     if (h->request.rfc == 0) {
-        if (!sched_next(t->sched, h->link, t->now_us - TICK_US, &h->request)) {
+        if (!sched_next_request(t->sched, h->link, t->now_us - TICK_US, &h->request)) {
             end_link(t, h, SCHED_CLOSED);
             return;
         }
@@ -84,7 +84,7 @@ static void send_bytes(struct team *t, struct holder *h)
         if (h->request.forbids_redirect)
             h->pinned++;
     }
-    if (sched_is_late(t->sched, h->link, t->now_us, &(int64_t){0})) {
+    if (sched_conn_is_too_slow(t->sched, h->link, t->now_us, &(int64_t){0})) {
         end_link(t, h, SCHED_SLOW);
         return;
     }
@@ -115,7 +115,7 @@ static void run(struct team *t, double seconds)
     struct addr at;
     uint32_t link = 0;
 
-    while (t->now_us < until_us && sched_pending(t->sched) > 0) {
+    while (t->now_us < until_us && sched_pending_count(t->sched) > 0) {
         while (t->threads > 0 &&
                sched_conn_open(t->sched, t->now_us, &at, &link, &(int64_t){0}) == DI_OK) {
             struct holder *h = &t->holder[addr_equal(&at, &t->holder[LEAD].at) ? LEAD : NEIGHBOUR];
@@ -136,9 +136,9 @@ TEST(a_much_slower_neighbour_is_tried_now_and_then_and_never_waited_for)
     struct team t = begin(FAST / 20);
 
     run(&t, 1);
-    assert_false(sched_should_poll(t.sched));
+    assert_false(sched_should_poll_neighbours(t.sched));
     run(&t, 3.05);
-    assert_int_equal(sched_pending(t.sched), 0);
+    assert_int_equal(sched_pending_count(t.sched), 0);
     assert_int_equal(t.holder[NEIGHBOUR].asked, 2);
     assert_in_range(t.holder[LEAD].pinned, DOCS - 10, DOCS);
     sched_free(t.sched);
@@ -149,7 +149,7 @@ TEST(a_neighbour_that_is_somewhat_faster_shares_the_work)
     struct team t = begin(2 * FAST);
 
     run(&t, 1);
-    assert_true(sched_should_poll(t.sched));
+    assert_true(sched_should_poll_neighbours(t.sched));
     assert_in_range(t.holder[NEIGHBOUR].done, 95, 100);
     assert_int_equal(t.holder[LEAD].pinned, 0);
     sched_free(t.sched);
@@ -173,7 +173,7 @@ static struct team begin_with_useless_neighbour(void)
     struct team t = begin(FAST / 10);
 
     run(&t, 0.3);
-    assert_false(sched_should_poll(t.sched));
+    assert_false(sched_should_poll_neighbours(t.sched));
     assert_int_equal(t.holder[NEIGHBOUR].done, 0);
     return t;
 }
@@ -187,7 +187,7 @@ TEST(a_slow_neighbour_takes_over_if_the_lead_slows_down_stalls_or_only_redirects
 
         t.holder[LEAD].bytes_a_tick = rates[i];
         run(&t, 1.5);
-        assert_true(sched_should_poll(t.sched));
+        assert_true(sched_should_poll_neighbours(t.sched));
         assert_in_range(t.holder[NEIGHBOUR].done, 3, 8);
         sched_free(t.sched);
     }
@@ -197,11 +197,11 @@ TEST(a_slow_neighbour_takes_over_if_the_lead_trickles_the_last_document)
 {
     struct team t = begin(FAST / 10);
 
-    while (sched_pending(t.sched) > 1)
+    while (sched_pending_count(t.sched) > 1)
         run(&t, 0.01);
     t.holder[LEAD].bytes_a_tick = 1;
     run(&t, 5);
-    assert_int_equal(sched_pending(t.sched), 0);
+    assert_int_equal(sched_pending_count(t.sched), 0);
     sched_free(t.sched);
 }
 
@@ -232,7 +232,7 @@ TEST(a_much_slower_neighbour_is_found_out_beside_a_slow_lead_too)
 
     t.holder[LEAD].bytes_a_tick = FAST / 50;
     run(&t, 2);
-    assert_false(sched_should_poll(t.sched));
+    assert_false(sched_should_poll_neighbours(t.sched));
     sched_free(t.sched);
 }
 
@@ -295,7 +295,7 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
             .addrs = {t.holder[LEAD].at, t.holder[NEIGHBOUR].at},
             .is_wireless = {cases[i].is_wireless[LEAD], cases[i].is_wireless[NEIGHBOUR]},
             .has_stated_wifi = {cases[i].has_stated[LEAD], cases[i].has_stated[NEIGHBOUR]},
-            .has_far_server = cases[i].has_far_server,
+            .has_distant_server = cases[i].has_far_server,
             .wifi = cases[i].wifi,
             .count = 2};
 

@@ -63,7 +63,7 @@ static void came(struct sched *s, struct opened o, struct sched_request q, int64
 static bool is_late(struct sched *s, struct opened o, int64_t now_us)
 {
     int64_t again_us;
-    bool late = sched_is_late(s, o.link, now_us, &again_us);
+    bool late = sched_conn_is_too_slow(s, o.link, now_us, &again_us);
 
     assert_true(again_us > now_us && again_us < INT64_MAX); /* the caller asks again */
     return late;
@@ -97,7 +97,7 @@ TEST(idle_links_bring_pieces_from_the_end)
     sched_on_progress(s, front.link, q.id, from, S);
     sched_on_progress(s, front.link, q.id, LARGE, S);
     sched_on_done(s, front.link, q.id, S);
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     assert_false(has_help(s, one, S));
     sched_free(s);
 }
@@ -278,7 +278,7 @@ TEST(a_document_of_one_named_holder_comes_from_it_alone)
 {
     struct sched *s = make_helping();
     struct addr only = addr_of(1);
-    assert_int_equal(sched_want_with(s, 1, &(struct sched_options){.only_holder = only}), DI_OK);
+    assert_int_equal(sched_add_wanted(s, 1, &(struct sched_options){.only_holder = only}), DI_OK);
     offer_large(s, 1, 1, LARGE);
     offer_large(s, 1, 2, LARGE);
     next_at(s, up_at(s, 0), 0);

@@ -16,10 +16,10 @@ static int64_t download(uint32_t count, enum sched_redirect_target taker, size_t
     assert_int_equal(sched_new(&(struct sched_config){.window_max = 16}, 1, &s), DI_OK);
     sched_set_neighbours(s, &(struct sched_neighbours){.self_id = 9, .count = neighbours});
     for (uint32_t rfc = 1; rfc <= count; rfc++) {
-        assert_int_equal(sched_want_with(s, rfc, &(struct sched_options){0}), DI_OK);
+        assert_int_equal(sched_add_wanted(s, rfc, &(struct sched_options){0}), DI_OK);
         assert_int_equal(sched_on_offer(s, rfc, &holder, 1000, &(struct sha256){{1}}), DI_OK);
     }
-    while (sched_pending(s) > 0 && now_us < INT64_MAX) {
+    while (sched_pending_count(s) > 0 && now_us < INT64_MAX) {
         struct sched_request r;
         int64_t retry_us = 0;
         uint32_t link = 0;
@@ -29,7 +29,7 @@ static int64_t download(uint32_t count, enum sched_redirect_target taker, size_t
             continue;
         }
         sched_conn_up(s, link);
-        while (sched_next(s, link, now_us, &r)) {
+        while (sched_next_request(s, link, now_us, &r)) {
             now_us += ANSWER_US;
             assert_true(is_old || !r.should_omit_port);
             if (is_old ? r.should_omit_port : r.forbids_redirect) {

@@ -7,7 +7,7 @@ static struct sched *wanting(enum sched_timeout timeout)
 {
     struct sched *s = make();
 
-    assert_int_equal(sched_want_with(s, 5, &(struct sched_options){.timeout = timeout}), DI_OK);
+    assert_int_equal(sched_add_wanted(s, 5, &(struct sched_options){.timeout = timeout}), DI_OK);
     return s;
 }
 
@@ -52,7 +52,7 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
         assert_int_equal(after_s, cases[i].after_s);
         if (after_s == NEVER) {
             offer(s, 5, 2);
-            assert_int_equal(sched_parked(s), 0);
+            assert_int_equal(sched_parked_count(s), 0);
             assert_int_equal(up_at(s, NEVER * S).holder, 2);
         }
         sched_free(s);
@@ -69,8 +69,8 @@ static int64_t fails_when_locked(enum sched_timeout timeout)
     for (; at_s < 200; at_s++) {
         const struct opened o = up_at(s, at_s * S); /* so the holder was not blamed */
 
-        sched_on_blocked(s, o.link, next_at(s, o, at_s * S).id, (uint64_t)(at_s < 60 ? at_s : 60),
-                         at_s * S);
+        sched_on_file_blocked(s, o.link, next_at(s, o, at_s * S).id,
+                              (uint64_t)(at_s < 60 ? at_s : 60), at_s * S);
         assert_false(has_next(s, o, at_s * S));
         sched_conn_closed(s, o.link, SCHED_CLOSED, at_s * S);
         if (fails_at(s, at_s * S))

@@ -267,7 +267,7 @@ TEST(the_first_of_several_requests_is_to_blame)
         want(s, rfc);
         assert_int_equal(sched_on_offer(s, rfc, &a, 1400000, &sha), DI_OK);
     }
-    while (sched_pending(s) == 2) {
+    while (sched_pending_count(s) == 2) {
         struct opened o = up_at(s, now_us);
         struct sched_request first = next_at(s, o, now_us), second = next_at(s, o, now_us);
 
@@ -306,7 +306,7 @@ TEST(a_server_may_close_after_each_answer)
         sched_on_done(s, o.link, q.id, i);
         sched_conn_closed(s, o.link, SCHED_CLOSED, i);
     }
-    assert_int_equal(sched_pending(s), 0);
+    assert_int_equal(sched_pending_count(s), 0);
     sched_free(s);
 }
 

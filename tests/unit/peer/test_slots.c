@@ -22,8 +22,8 @@ static unsigned ask_for(struct slots *t, unsigned host, uint16_t port, uint32_t 
 {
     struct addr a = addr_ipv4(10, 2, (uint8_t)(host >> 8), (uint8_t)host, port), other;
 
-    return slots_admit(t, &(struct slots_client){.addr = a}, rfc,
-                       is_whole ? SLOTS_FORWARDED : SLOTS_RANGE, now_us, &other)
+    return slots_admit_request(t, &(struct slots_client){.addr = a}, rfc,
+                               is_whole ? SLOTS_FORWARDED : SLOTS_RANGE, now_us, &other)
                ? 0
                : (unsigned)other.ip[14] << 8 | other.ip[15];
 }
@@ -168,7 +168,7 @@ static bool is_served(struct slots *t, unsigned host, uint32_t rfc, enum slots_r
 {
     struct addr a = addr_ipv4(10, 2, 0, (uint8_t)host, 40000), other;
 
-    return slots_admit(t, &(struct slots_client){.addr = a}, rfc, what, now_us, &other);
+    return slots_admit_request(t, &(struct slots_client){.addr = a}, rfc, what, now_us, &other);
 }
 
 TEST(a_first_holder_sends_nothing_twice_while_a_class_takes_new_documents)
@@ -214,9 +214,9 @@ TEST(among_few_peers_only_a_client_that_allows_it_is_redirected)
 
     for (uint32_t rfc = 1; rfc <= 15; rfc++)
         assert_true(is_served(t, 1, rfc, SLOTS_OWN, S));
-    assert_true(slots_admit(t, &second, 1, SLOTS_OWN, S, &other));
+    assert_true(slots_admit_request(t, &second, 1, SLOTS_OWN, S, &other));
     assert_true(is_served(t, 1, 16, SLOTS_OWN, S));
-    assert_false(slots_admit(t, &second, 2, SLOTS_OWN, S, &other));
+    assert_false(slots_admit_request(t, &second, 2, SLOTS_OWN, S, &other));
     assert_int_equal(other.ip[15], 1);
     assert_true(is_served(t, 2, 2, SLOTS_OWN, S));
 
@@ -224,6 +224,6 @@ TEST(among_few_peers_only_a_client_that_allows_it_is_redirected)
         assert_true(is_served(t, rfc, rfc, SLOTS_OWN, S));
     assert_false(is_served(t, 2, 3, SLOTS_OWN, S));
     second = (struct slots_client){.addr = second.addr, .forbids_redirect = true};
-    assert_true(slots_admit(t, &second, 3, SLOTS_OWN, S, &other));
+    assert_true(slots_admit_request(t, &second, 3, SLOTS_OWN, S, &other));
     slots_free(t);
 }

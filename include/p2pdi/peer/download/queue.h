@@ -9,6 +9,6 @@
  * Returns an array of the *count wanted documents, which the caller frees, or NULL if out of
  * memory.
  */
-struct sched_queued *downloads_list_queue(struct downloads *d, size_t *count);
+struct sched_queue_entry *downloads_list_queue(struct downloads *d, size_t *count);
 
 #endif

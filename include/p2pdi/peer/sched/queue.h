@@ -8,7 +8,7 @@
 #include "p2pdi/peer/sched/sched.h"
 
 /* What a wanted document is waiting for, ordered from most to least promising. */
-enum sched_wait {
+enum sched_wait_reason {
     SCHED_WAIT_TURN,       /* queued behind other documents on an active connection */
     SCHED_WAIT_CONNECTION, /* no connection to a holder is open */
     SCHED_WAIT_BUSY,       /* the holder serves other peers first */
@@ -19,9 +19,9 @@ enum sched_wait {
     SCHED_WAIT_LIBRARY     /* the library's directory is missing; set by the caller */
 };
 
-struct sched_queued {
+struct sched_queue_entry {
     uint32_t rfc;
-    enum sched_wait wait;
+    enum sched_wait_reason wait_reason;
     uint32_t holder_count;   /* number of holders that may be asked for the document */
     struct addr holder;      /* the holder that was asked, or else the best holder; port 0: none */
     uint64_t stored_bytes;   /* bytes of the document that earlier requests have stored */
@@ -29,9 +29,9 @@ struct sched_queued {
 };
 
 /*
- * Writes one entry for each wanted document, in the order of sched_wanted. `out` must have room for
- * sched_pending() entries.
+ * Writes one entry for each wanted document, in the order of sched_list_wanted. `out` must have room for
+ * sched_pending_count() entries.
  */
-void sched_queue(const struct sched *s, int64_t now_us, struct sched_queued *out);
+void sched_list_queue(const struct sched *s, int64_t now_us, struct sched_queue_entry *out);
 
 #endif
