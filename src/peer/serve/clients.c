@@ -19,7 +19,7 @@ static struct client_entry *find_entry_locked(struct serve_clients *c, const str
 
     lock_assert_held(&c->lock);
     for (struct client_entry *p = c->entries; p < c->entries + SERVE_CLIENTS_MAX; p++) {
-        const bool is_same_port = from_port == 0 || p->port == from_port;
+        const bool is_same_port = from_port == 0 || p->source_port == from_port;
 
         if (p->request_seq > 0 && addr_equal(&p->addr, client) && is_same_port)
             return p;
@@ -29,8 +29,8 @@ static struct client_entry *find_entry_locked(struct serve_clients *c, const str
             break;
     }
     oldest->addr = *client;
-    oldest->port = from_port;
-    oldest->documents = 0;
+    oldest->source_port = from_port;
+    oldest->document_count = 0;
     memset(oldest->responses, 0, sizeof(oldest->responses));
     atomic_store_explicit(&oldest->sent_bytes, 0, memory_order_relaxed);
     return oldest;
@@ -53,11 +53,11 @@ static struct client_entry *begin_request_locked(struct serve_clients *c, struct
 
 void clients_on_companion(struct service_request *q, const char *name)
 {
-    struct serve_clients *c = &serve_of(q)->clients;
+    struct serve_clients *c = &serve_from_request(q)->clients;
 
-    c->companion_requests++;
+    c->companion_request_count++;
     lock_acquire(&c->lock);
-    begin_request_locked(c, q)->companion = name;
+    begin_request_locked(c, q)->companion_name = name;
     lock_release(&c->lock);
     server_conn_begin_upload(q->conn,
                              q->parsed->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
@@ -65,18 +65,19 @@ void clients_on_companion(struct service_request *q, const char *name)
 
 void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t response_bytes)
 {
-    struct serve_clients *c = &serve_of(q)->clients;
+    struct serve_clients *c = &serve_from_request(q)->clients;
     const uint16_t from_port = server_conn_remote(q->conn)->port;
 
     lock_acquire(&c->lock);
     struct client_entry *p = begin_request_locked(c, q);
-    p->companion = NULL;
-    if (p->port != from_port)
+    p->companion_name = NULL;
+    if (p->source_port != from_port)
         memset(p->responses, 0, sizeof(p->responses));
-    if (p->documents == 0 || p->rfc != rfc) /* another range of the same document does not count */
-        p->documents++;
+    if (p->document_count == 0 ||
+        p->rfc != rfc) /* another range of the same document does not count */
+        p->document_count++;
     p->rfc = rfc;
-    p->port = from_port;
+    p->source_port = from_port;
     memmove(p->responses + 1, p->responses, sizeof(p->responses) - sizeof(p->responses[0]));
     p->responses[0].rfc = rfc;
     p->responses[0].end = DI_MAX(p->responses[1].end, atomic_load(&p->sent_bytes)) + response_bytes;
@@ -85,12 +86,12 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t respo
                              q->parsed->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
-uint64_t serve_files_requested(struct serve *s)
+uint64_t serve_file_request_count(struct serve *s)
 {
-    return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companion_requests;
+    return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companion_request_count;
 }
 
-struct server_upload_counts serve_uploads(struct serve *s)
+struct server_upload_counts serve_count_uploads(struct serve *s)
 {
     return server_uploads(s->service.server);
 }
@@ -106,21 +107,21 @@ void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_M
         out[i] = (struct serve_client){
             .addr = p->addr,
             .rfc = p->rfc,
-            .documents = p->documents,
+            .document_count = p->document_count,
             .sent_bytes = atomic_load_explicit(&p->sent_bytes, memory_order_relaxed)};
         for (size_t k = 0; k < CLIENT_RESPONSES && p->responses[k].end > out[i].sent_bytes; k++) {
             if (out[i].rfc != p->responses[k].rfc) /* the later document is still waiting */
-                out[i].documents--;
+                out[i].document_count--;
             out[i].rfc = p->responses[k].rfc;
             out[i].is_sending = true;
         }
         if (!out[i].is_sending)
-            out[i].companion = p->companion;
+            out[i].companion_name = p->companion_name;
     }
     lock_release(&c->lock);
 }
 
-struct service_tracer *serve_tracer(struct serve *s)
+struct service_tracer *serve_get_tracer(struct serve *s)
 {
     return s->service.tracer;
 }

@@ -47,7 +47,7 @@ static void close_file(void *arg)
 /* Opens the file f for sending. On failure, responds with 503 and returns NULL. */
 static struct outgoing_file *open_file(struct service_request *q, const struct companion_file *f)
 {
-    struct library *lib = serve_of(q)->env->library;
+    struct library *lib = serve_from_request(q)->env->library;
     struct outgoing_file *s = calloc(1, sizeof *s);
     if (s != NULL && companions_open(library_companions(lib), f, &s->fd) == DI_OK) {
         s->id = f->id;
@@ -78,15 +78,15 @@ static bool compress_file(struct outgoing_file *s, enum coding c, struct buf *ou
 static bool send_head(struct service_request *q, const struct sha256 *sha256, struct slice body,
                       enum coding coding)
 {
-    const struct addr peer = relay_client(q);
+    const struct addr peer = relay_client_addr(q);
     char hex[SHA256_HEX_SIZE];
     struct buf head;
     sha256_format(sha256, hex);
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->parsed, 200);
     wire_head_field(&head, "SHA-256", hex);
-    const bool follows =
-        body.p == NULL || !relay_announce(serve_of(q), &peer, body, WIRE_RELAYED_MAX, &head);
+    const bool follows = body.p == NULL || !relay_announce(serve_from_request(q), &peer, body,
+                                                           WIRE_RELAYED_MAX, &head);
     if (follows)
         wire_head_field_u64(&head, "Content-Length", body.n);
     service_append_coding_fields(&head, WIRE_FRAMED, coding);
@@ -118,7 +118,7 @@ static struct compressed *find_dictionary(const struct service_request *q,
                                           const struct sha256 *name)
 {
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES; from++) {
-        struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
+        struct compressed *d = compressed_dictionary(serve_from_request(q)->compressed_cache, from);
         if (d != NULL && sha256_equal(compressed_digest(d), name))
             return d;
         compressed_unref(d);
@@ -156,7 +156,7 @@ static bool send_dictionary(struct service_request *q)
 
 static void send_companion_file(struct service_request *q)
 {
-    struct library *lib = serve_of(q)->env->library;
+    struct library *lib = serve_from_request(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     struct buf coded;
@@ -190,7 +190,7 @@ void serve_companion(struct service_request *q)
     enum companion c = COMPANION_INDEX;
     clients_on_companion(q, companion_find(q->parsed->target, &c) ? companion_name(c) : "metadata");
     if (has_range && !server_conn_is_tunnel(q->conn) && sha256_parse(q->parsed->target, &name)) {
-        serve_relayed(q, &name);
+        serve_relayed_range(q, &name);
         return;
     }
     if (slice_equal(q->parsed->target, SLICE(SUMS_FILE))) {
@@ -204,7 +204,7 @@ void serve_companion(struct service_request *q)
         send_companion_file(q);
 }
 
-static bool is_signed(enum companion c, const struct companion_file *f)
+static bool is_signed_companion(enum companion c, const struct companion_file *f)
 {
     return trust_is_on() && trust_check(SUMS_COMPANION(c), &f->sha256) == TRUST_OK;
 }
@@ -214,10 +214,10 @@ static bool is_signed(enum companion c, const struct companion_file *f)
  * into a library, where rfc-index.txt is then trusted as the user's own. A forged index could make
  * private files there pass for RFCs.
  */
-bool serve_find_public(struct library *lib, enum companion c, struct companion_file *out)
+bool serve_find_public_companion(struct library *lib, enum companion c, struct companion_file *out)
 {
     if (companions_newest(library_companions(lib), c, out) && out->is_received &&
-        !is_signed(c, out))
+        !is_signed_companion(c, out))
         companions_user_file(library_companions(lib), c, out);
     return out->edition.entry_count > 0 &&
            trust_check(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
@@ -225,13 +225,14 @@ bool serve_find_public(struct library *lib, enum companion c, struct companion_f
 
 void serve_public_companion(struct service_request *q, const char *name)
 {
-    struct library *lib = serve_of(q)->env->library;
+    struct library *lib = serve_from_request(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     char hex[SHA256_HEX_SIZE], date[TEXT_HTTP_DATE_SIZE];
     struct buf head;
-    if (lib == NULL || !companion_find(slice_of(name), &c) || !serve_find_public(lib, c, &f)) {
-        if (catalog_is_scanned(serve_of(q)->catalog))
+    if (lib == NULL || !companion_find(slice_of(name), &c) ||
+        !serve_find_public_companion(lib, c, &f)) {
+        if (catalog_is_scanned(serve_from_request(q)->catalog))
             service_send_error(
                 q, 404,
                 "the requested file is not in this library, and no signed copy is available");

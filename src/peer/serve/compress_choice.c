@@ -34,8 +34,8 @@ static void end_trial(struct compress_choice *r, int64_t rate)
 static void end_period(struct compress_choice *r, int64_t now_us)
 {
     const int64_t took_us = now_us - r->period_start_us;
-    const int64_t rate = r->bytes * CLOCK_US_PER_MS / took_us;
-    const bool is_compressor_busy = r->busy_us * BUSY_ONE_IN > took_us;
+    const int64_t rate = r->requested_bytes * CLOCK_US_PER_MS / took_us;
+    const bool is_compressor_busy = r->compress_cpu_us * BUSY_ONE_IN > took_us;
     int64_t next_us = PERIOD_US;
 
     if (r->is_trial) {
@@ -48,10 +48,10 @@ static void end_period(struct compress_choice *r, int64_t now_us)
     }
     r->period_start_us = now_us + SETTLE_US;
     r->period_end_us = r->period_start_us + next_us;
-    r->bytes = r->busy_us = 0;
+    r->requested_bytes = r->compress_cpu_us = 0;
 }
 
-bool compress_choice_next(struct compress_choice *r, uint64_t size_bytes, int64_t now_us)
+bool compress_choice_should_compress(struct compress_choice *r, uint64_t size_bytes, int64_t now_us)
 {
     if (!r->has_begun || now_us - r->last_request_us > IDLE_RESET_US)
         *r = (struct compress_choice){
@@ -60,6 +60,6 @@ bool compress_choice_next(struct compress_choice *r, uint64_t size_bytes, int64_
         end_period(r, now_us);
     r->last_request_us = now_us;
     if (now_us >= r->period_start_us)
-        r->bytes += (int64_t)size_bytes;
+        r->requested_bytes += (int64_t)size_bytes;
     return !r->is_plain;
 }

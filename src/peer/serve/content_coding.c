@@ -23,10 +23,11 @@ _Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WI
  */
 static bool always_compresses(const struct service_request *q)
 {
-    return q->parsed->form == WIRE_HTTP || serve_of(q)->env->cfg.compress == PEER_COMPRESS_ALWAYS;
+    return q->parsed->form == WIRE_HTTP ||
+           serve_from_request(q)->env->cfg.compress == PEER_COMPRESS_ALWAYS;
 }
 
-static bool is_local(const struct service_request *q)
+static bool is_local_client(const struct service_request *q)
 {
     const struct addr *remote = server_conn_remote(q->conn);
     return !server_conn_is_tunnel(q->conn) &&
@@ -37,7 +38,7 @@ static bool is_local(const struct service_request *q)
 
 enum coding content_coding_for_list(const struct service_request *q)
 {
-    if (!always_compresses(q) && is_local(q))
+    if (!always_compresses(q) && is_local_client(q))
         return CODING_IDENTITY;
     return service_choose_coding(q->parsed);
 }
@@ -52,7 +53,7 @@ bool content_coding_may_vary(enum library_format f)
 bool content_coding_is_allowed(const struct service_request *q, enum library_format f)
 {
     return service_choose_coding(q->parsed) != CODING_IDENTITY && content_coding_may_vary(f) &&
-           (always_compresses(q) || !is_local(q));
+           (always_compresses(q) || !is_local_client(q));
 }
 
 enum coding content_coding_find_cached(const struct service_request *q,
@@ -62,16 +63,17 @@ enum coding content_coding_find_cached(const struct service_request *q,
     if (!content_coding_is_allowed(q, doc->format) || doc->size_bytes == 0 ||
         doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return CODING_IDENTITY;
-    const struct serve *s = serve_of(q);
+    const struct serve *s = serve_from_request(q);
     if (q->parsed->has_dictionary) {
         *out = precompress_get(s->precompress, doc, &q->parsed->dictionary);
         if (*out == NULL)
-            *out = compressed_get_with_dict(s->compressed, &doc->sha256, &q->parsed->dictionary);
+            *out =
+                compressed_get_with_dict(s->compressed_cache, &doc->sha256, &q->parsed->dictionary);
         if (*out != NULL)
             return CODING_DICTIONARY;
     }
     enum coding c = service_choose_coding(q->parsed);
-    *out = compressed_get(s->compressed, &doc->sha256, c);
+    *out = compressed_get(s->compressed_cache, &doc->sha256, c);
     return c;
 }
 
@@ -80,7 +82,8 @@ static struct compressed *get_named_dictionary(const struct service_request *q)
 {
     if (!q->parsed->has_dictionary)
         return NULL;
-    struct compressed *own = compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN);
+    struct compressed *own =
+        compressed_dictionary(serve_from_request(q)->compressed_cache, DICTIONARY_OWN);
     if (own != NULL && sha256_equal(compressed_digest(own), &q->parsed->dictionary))
         return own;
     compressed_unref(own);
@@ -107,22 +110,22 @@ static struct compress_choice *find_compress_choice_locked(struct serve *s,
     return &oldest->compress_choice;
 }
 
-static bool saves_time(const struct service_request *q, const struct library_doc *doc)
+static bool compression_saves_time(const struct service_request *q, const struct library_doc *doc)
 {
-    struct serve *s = serve_of(q);
+    struct serve *s = serve_from_request(q);
     lock_acquire(&s->compress_choices_lock);
     const bool saves =
-        compress_choice_next(find_compress_choice_locked(s, server_conn_remote(q->conn)),
-                             doc->size_bytes, clock_mono_us());
+        compress_choice_should_compress(find_compress_choice_locked(s, server_conn_remote(q->conn)),
+                                        doc->size_bytes, clock_mono_us());
     lock_release(&s->compress_choices_lock);
     return saves;
 }
 
 static void add_busy_time(const struct service_request *q, int64_t us)
 {
-    struct serve *s = serve_of(q);
+    struct serve *s = serve_from_request(q);
     lock_acquire(&s->compress_choices_lock);
-    find_compress_choice_locked(s, server_conn_remote(q->conn))->busy_us += us;
+    find_compress_choice_locked(s, server_conn_remote(q->conn))->compress_cpu_us += us;
     lock_release(&s->compress_choices_lock);
 }
 
@@ -130,7 +133,7 @@ static enum di_err compress_document(const struct service_request *q, const stru
                                      struct library_file *file, enum coding c,
                                      struct compressed **out)
 {
-    struct compressed_cache *cache = serve_of(q)->compressed;
+    struct compressed_cache *cache = serve_from_request(q)->compressed_cache;
     if (c == CODING_GZIP)
         return compressed_get_or_create(cache, doc, file, c, LEVEL_GZIP, out);
     struct compressed *dictionary = get_named_dictionary(q);
@@ -148,7 +151,7 @@ enum coding content_coding_compress(const struct service_request *q, const struc
     if (c == CODING_IDENTITY)
         return CODING_IDENTITY;
     const bool is_optional = !always_compresses(q);
-    if (is_optional && !saves_time(q, doc))
+    if (is_optional && !compression_saves_time(q, doc))
         return CODING_IDENTITY;
 
     const int64_t ran_us = clock_thread_us();
@@ -168,7 +171,8 @@ enum coding content_coding_compress(const struct service_request *q, const struc
 static bool is_cached_with_dictionary(const struct serve *s, const struct library_doc *doc,
                                       const struct sha256 *dictionary)
 {
-    struct compressed *frame = compressed_get_with_dict(s->compressed, &doc->sha256, dictionary);
+    struct compressed *frame =
+        compressed_get_with_dict(s->compressed_cache, &doc->sha256, dictionary);
     compressed_unref(frame);
     return frame != NULL;
 }
@@ -181,11 +185,11 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
     if (!accepts_dictionary || c == CODING_DICTIONARY || !content_coding_is_allowed(q, doc->format))
         return;
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {
-        struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
+        struct compressed *d = compressed_dictionary(serve_from_request(q)->compressed_cache, from);
         if (d == NULL)
             continue;
         if (from == DICTIONARY_OWN ||
-            is_cached_with_dictionary(serve_of(q), doc, compressed_digest(d)))
+            is_cached_with_dictionary(serve_from_request(q), doc, compressed_digest(d)))
             sha256_format(compressed_digest(d), name);
         compressed_unref(d);
     }
@@ -196,7 +200,7 @@ void content_coding_offer_dictionary(const struct service_request *q, const stru
 void content_coding_append_dictionary_field(const struct serve *s, struct buf *head)
 {
     char name[SHA256_HEX_SIZE];
-    struct compressed *d = compressed_dictionary(s->compressed, DICTIONARY_OWN);
+    struct compressed *d = compressed_dictionary(s->compressed_cache, DICTIONARY_OWN);
     if (d == NULL)
         return;
     sha256_format(compressed_digest(d), name);

@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-static bool add_number(void *numbers, const struct rfc_entry *e)
+static bool collect_rfc_number(void *numbers, const struct rfc_entry *e)
 {
     numbers_add(numbers, e->rfc);
     return true;
@@ -36,7 +36,7 @@ static void write_companion_rows(struct buf *out, struct library *lib)
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         struct companion_file f;
         char size[TEXT_HUMAN_SIZE];
-        if (!serve_find_public(lib, c, &f))
+        if (!serve_find_public_companion(lib, c, &f))
             continue;
         text_format_bytes(f.id.size_bytes, size);
         html_printf(out, "<tr><td><a href=\"%s\">%s</a></td><td>%s</td><td></td></tr>\n",
@@ -52,7 +52,7 @@ enum di_err dir_listing_write(const struct serve *s, struct buf *out, struct sha
     struct rfc_numbers own = {0};
     if (lib == NULL)
         return DI_BUSY;
-    catalog_walk(s->catalog, RFC_SCOPE_OWN, meta->version, add_number, &own);
+    catalog_walk(s->catalog, RFC_SCOPE_OWN, meta->version, collect_rfc_number, &own);
     site_begin(out, &page);
     html_printf(out, "<main id=\"main\"><h1>All files</h1>\n<p class=\"faint\">This peer holds ");
     site_write_count(out, own.count, "RFC");

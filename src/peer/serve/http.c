@@ -27,7 +27,7 @@ static bool parse_format(struct slice suffix, enum library_format *out)
  * Parses a document's path, such as "/rfc/8609.txt" or "/rfc8609.pdf". The number may be written as
  * on the command line: "/rfc/RFC8609.txt", "/rfc-8609.txt".
  */
-static bool parse_document(struct slice path, uint32_t *rfc, enum library_format *format)
+static bool parse_document_path(struct slice path, uint32_t *rfc, enum library_format *format)
 {
     static const struct slice dir = {"/rfc/", 5};
     const bool has_dir = path.n >= dir.n && slice_equal_nocase((struct slice){path.p, dir.n}, dir);
@@ -65,9 +65,9 @@ static bool is_file_missing(const struct serve *s, uint32_t rfc, enum library_fo
 }
 
 /*
- * Should q be redirected to the web page for the address a? A browser is, unless it names a file
- * that the library has. Scripts rely on getting the document itself, so only a few paths redirect
- * them. `format` is valid only if is_document.
+ * Should q be redirected to the web page for the address `a`? Browsers are redirected unless they
+ * ask for a file that the library has. Scripts rely on getting the document itself, so they are
+ * redirected only for a few paths. `format` is valid only if is_document.
  */
 static bool should_redirect_to_page(struct service_request *q, const struct rfc_address *a,
                                     bool is_document, enum library_format format)
@@ -78,7 +78,7 @@ static bool should_redirect_to_page(struct service_request *q, const struct rfc_
             a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"));
         return is_series_info || service_is_browser(q);
     }
-    const bool is_missing = is_file_missing(serve_of(q), a->number, format);
+    const bool is_missing = is_file_missing(serve_from_request(q), a->number, format);
     const bool is_official_path = slice_starts_with(path, SLICE("/rfc/rfc")) ||
                                   slice_starts_with(path, SLICE("/doc/html/rfc"));
     if (is_missing && format == LIBRARY_HTML && is_official_path)
@@ -102,7 +102,7 @@ static void redirect_to_page(struct service_request *q, const struct rfc_address
 
 static bool serve_page(struct service_request *q)
 {
-    const struct serve_events *events = &serve_of(q)->events;
+    const struct serve_events *events = &serve_from_request(q)->events;
     return events->serve_page != NULL && events->serve_page(events->arg, q);
 }
 
@@ -127,7 +127,7 @@ void serve_http(struct service_request *q)
     }
     const bool is_document =
         wire_decode_percent(q->parsed->target, false, room, sizeof room, &path) &&
-        parse_document(path, &rfc, &format);
+        parse_document_path(path, &rfc, &format);
     if (!is_document && serve_page(q))
         return;
     const char *companion = rfc_address_metadata_file(q->parsed->target);
@@ -139,7 +139,8 @@ void serve_http(struct service_request *q)
     } else if (companion != NULL) {
         serve_public_companion(q, companion);
     } else {
-        const struct addr local = serve_address(serve_of(q), server_conn_local(q->conn));
+        const struct addr local =
+            serve_advertised_addr(serve_from_request(q), server_conn_local(q->conn));
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }
 }

@@ -31,7 +31,7 @@ static void serve_probe(struct service_request *q)
     service_head_begin(&head, q->parsed, 200);
     wire_head_field(&head, "Nonce", nonce);
     if (q->parsed->has_tunnel_field)
-        wire_head_field_u64(&head, "Tunnel", serve_of(q)->env->tunnel_tag);
+        wire_head_field_u64(&head, "Tunnel", serve_from_request(q)->env->tunnel_tag);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);
     service_send(q, &head, NULL);
@@ -75,15 +75,15 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
                                   .is_compression_off = env->cfg.compress == PEER_COMPRESS_NEVER};
     s->env = env;
     s->catalog = catalog;
-    s->compressed = compressed;
+    s->compressed_cache = compressed;
     s->precompress = precompress;
     s->events = *events;
     lock_init(&s->slots_lock);
     lock_init(&s->compress_choices_lock);
     lock_init(&s->clients.lock);
-    enum di_err err = slots_new(&s->slots);
+    enum di_err err = slots_new(&s->upload_slots);
     if (err == DI_OK)
-        err = service_init(&s->service, &peer_lists);
+        err = service_init(&s->service, &peer_list_source);
     if (err != DI_OK) {
         serve_free(s);
         return err;
@@ -126,7 +126,7 @@ void serve_free(struct serve *s)
     if (s == NULL)
         return;
     service_fini(&s->service);
-    slots_free(s->slots);
+    slots_free(s->upload_slots);
     lock_fini(&s->slots_lock);
     lock_fini(&s->compress_choices_lock);
     lock_fini(&s->clients.lock);

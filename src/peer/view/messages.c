@@ -33,7 +33,7 @@ static void log_exchange(void *view, const struct service_exchange *x)
 
 void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on)
 {
-    struct service_tracer *t = serve_tracer(peer_modules(p).serve);
+    struct service_tracer *t = serve_get_tracer(peer_modules(p).serve);
     t->exchange_arg = v;
     t->on_exchange = on ? log_exchange : NULL;
 }

@@ -63,12 +63,12 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     struct snap_peer_status *s = &v->board.content.peer;
     const uint64_t down = peer_stats(p)->downloaded_bytes.total;
     const uint64_t up = peer_stats(p)->sent_bytes.total;
-    const uint64_t served = serve_files_requested(peer_modules(p).serve);
+    const uint64_t served = serve_file_request_count(peer_modules(p).serve);
     const bool has_file_requests = served > v->served_before;
     const uint64_t ms = (uint64_t)((now_us - v->last_sample_us) / CLOCK_US_PER_MS);
     measure_locked(v, down - v->down_before, up - v->up_before, ms);
     push_samples_locked(v, (now_us - v->last_sample_us) / CLOCK_US_PER_S, ms);
-    s->poll_count = serve_tracer(peer_modules(p).serve)->poll_count;
+    s->poll_count = serve_get_tracer(peer_modules(p).serve)->poll_count;
     /* Heavy traffic may be just the index. It counts as an upload once a file is requested. */
     if (up - v->up_before < UPLOADING_MIN_BPS)
         s->is_sending = v->is_uploading;

@@ -17,12 +17,13 @@ static int64_t send_all_us(int64_t link_rate, int64_t compressor_rate, enum mann
 
     for (int i = 0; i < DOCUMENTS; i++) {
         now_us = asked_us[i % IN_FLIGHT] > now_us ? asked_us[i % IN_FLIGHT] : now_us;
-        const bool packs =
-            manner == BY_THE_RACE ? compress_choice_next(&race, SIZE, now_us) : manner == ALWAYS;
+        const bool packs = manner == BY_THE_RACE
+                               ? compress_choice_should_compress(&race, SIZE, now_us)
+                               : manner == ALWAYS;
         const int64_t took_us = packs ? SIZE * 1000 / compressor_rate : 0;
 
         now_us += took_us;
-        race.busy_us += took_us;
+        race.compress_cpu_us += took_us;
         free_us =
             (free_us > now_us ? free_us : now_us) + (packs ? PACKED : SIZE) * 1000 / link_rate;
         asked_us[i % IN_FLIGHT] = free_us;
