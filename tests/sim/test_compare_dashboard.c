@@ -138,7 +138,7 @@ static void outdate_each_field(struct rows *rows)
             bytes[at] ^= 1;
         }
         /* Only the queue can correct the state of an RFC. */
-        updated->was_pending = rebuilt->was_pending = true;
+        updated->had_pending_downloads = rebuilt->had_pending_downloads = true;
         peer_view_select_peer(updated, chosen);
         compare_frozen(compare_views);
     }

@@ -87,14 +87,15 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     /* There may be thousands of start and done events, and the table of transfers shows them. */
     if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
         return;
-    if (has_screen && ev->kind == PEER_EV_COMPLETE && !peer_view_summarise(s->view, &shown))
+    if (has_screen && ev->kind == PEER_EV_COMPLETE &&
+        !peer_view_summarise_downloads(s->view, &shown))
         return;
     events_on_peer_event(s->is_hidden ? &s->viewer_events : s->events, &shown);
 }
 
 void screen_on_queue_change(struct screen *s)
 {
-    peer_view_on_queue(s->view);
+    peer_view_on_queue_change(s->view);
 }
 
 void screen_on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
@@ -357,7 +358,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
         return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s",
                            cannot_show_message);
     redirect_output(s, state);
-    peer_view_log_messages(s->view, peer, true);
+    peer_view_set_request_logging(s->view, peer, true);
     screen_commands_resume_downloads(s->commands, startup_commands == NULL);
     if (startup_commands != NULL) {
         screen_commands_submit(s->commands, startup_commands, false);
@@ -387,7 +388,7 @@ static bool on_first_viewer(void *ctx)
         err = screen_commands_start(&s->viewer_events, s->peer, screen_on_change, s, &s->commands);
     if (err == DI_OK && !s->is_manual)
         peer_watch(s->peer);
-    peer_view_log_messages(s->view, s->peer, err == DI_OK);
+    peer_view_set_request_logging(s->view, s->peer, err == DI_OK);
     atomic_store(&s->has_viewer, err == DI_OK);
     return err == DI_OK;
 }
@@ -405,7 +406,7 @@ static bool on_last_viewer(void *ctx)
         return false;
     s->commands = NULL;
     atomic_store(&s->has_viewer, false);
-    peer_view_log_messages(s->view, s->peer, false);
+    peer_view_set_request_logging(s->view, s->peer, false);
     peer_watch_end(s->peer);
     return true;
 }

@@ -10,16 +10,16 @@
  * Strips trailing punctuation from *word, and returns the peer with that address. Returns NULL if
  * the word is not an address, or if the peer's id is unknown.
  */
-static const struct holder_row *find_peer(const struct peer_view *v, struct slice *word)
+static const struct holder_stats *find_peer(const struct peer_view *v, struct slice *word)
 {
-    struct holder_row *h = NULL;
+    struct holder_stats *h = NULL;
     struct addr a = {0};
     while (word->n > 0 && strchr(":,;)", word->p[word->n - 1]) != NULL)
         word->n--;
     if (word->n == 0 || memchr(word->p, ':', word->n) == NULL || !addr_parse(*word, &a))
         return NULL;
     HASH_FIND(hh, v->holders, &a, sizeof(a), h);
-    return h != NULL && h->peer != 0 ? h : NULL;
+    return h != NULL && h->peer_id != 0 ? h : NULL;
 }
 
 /*
@@ -34,14 +34,14 @@ static void label_peer_in_line_locked(struct peer_view *v, size_t line)
     while (rest.p != NULL) {
         char named[2048];
         struct slice word = slice_split(rest, ' ', &rest);
-        const struct holder_row *h = find_peer(v, &word);
+        const struct holder_stats *h = find_peer(v, &word);
         if (h == NULL)
             continue;
         struct snap_log_line *row = rows_edit(log, line);
         if (row == NULL)
             continue;
         const bool is_routine = row->level == SNAP_INFO || row->level == SNAP_MESSAGE;
-        snprintf(named, sizeof(named), "%.*speer %u%s%s", (int)(word.p - text), text, h->peer,
+        snprintf(named, sizeof(named), "%.*speer %u%s%s", (int)(word.p - text), text, h->peer_id,
                  is_routine ? "" : " at ", is_routine ? word.p + word.n : word.p);
         struct shared_text *old = row->text;
         row->text = shared_text_new(slice_of(named));

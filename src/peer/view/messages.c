@@ -31,7 +31,7 @@ static void log_exchange(void *view, const struct service_exchange *x)
     peer_view_log(view, SNAP_MESSAGE, slice_of(line));
 }
 
-void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on)
+void peer_view_set_request_logging(struct peer_view *v, struct peer *p, bool on)
 {
     struct service_tracer *t = serve_get_tracer(peer_modules(p).serve);
     t->exchange_arg = v;

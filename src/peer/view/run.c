@@ -1,6 +1,7 @@
 /*
- * Totals the current run of downloads (view_impl.h). The summary line of the transfers and the
- * summary in the log both come from these totals. Any thread, under the view's lock.
+ * Totals the current run, a continuous period of downloading (view_impl.h). The summary line of the
+ * transfers and the summary in the log both come from these totals. Any thread, under the view's
+ * lock.
  */
 #include "view_impl.h"
 
@@ -17,16 +18,16 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
     if (snap_transfer_is_receiving(t))
         v->receiving_count += sign;
     if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
-        v->begun_bytes += (uint64_t)sign * t->received_bytes;
+        v->partial_received_bytes += (uint64_t)sign * t->received_bytes;
     if (failed)
-        v->failed += sign;
+        v->failed_count += sign;
     if (failed && in_run)
-        v->run_failed += sign;
+        v->run_failed_count += sign;
     if (t->is_cancelled && in_run)
-        v->run_cancelled += sign;
+        v->run_cancelled_count += sign;
     if (t->state != SNAP_TRANSFER_DONE || !in_run)
         return;
-    v->run_done += sign;
+    v->run_done_count += sign;
     v->last_saved_us = DI_MAX(v->last_saved_us, t->end_us);
     s->individual_sum_us += sign * t->elapsed_us;
     s->job_bytes += (uint64_t)sign * t->received_bytes;
@@ -34,7 +35,7 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
 }
 
 /* Moves the start of the run, and totals the rows that have ended since then. */
-static void set_start_locked(struct peer_view *v, int64_t start_us)
+static void set_run_start_locked(struct peer_view *v, int64_t start_us)
 {
     struct snap_content *c = &v->board.content;
     for (size_t i = 0; i < c->transfers.count; i++)
@@ -46,12 +47,12 @@ static void set_start_locked(struct peer_view *v, int64_t start_us)
 
 void view_begin_run_locked(struct peer_view *v, int64_t start_us)
 {
-    if (view_is_running(v) && !v->is_summarised)
+    if (view_has_active_run(v) && !v->is_run_summarised)
         return;
-    number_set_fini(&v->dequeued);
-    v->is_summarised = v->is_logged = false;
+    number_set_fini(&v->cancelled_queued_rfcs);
+    v->is_run_summarised = v->is_summary_logged = false;
     v->board.content.peer.job_end_us = 0;
-    set_start_locked(v, start_us);
+    set_run_start_locked(v, start_us);
 }
 
 int64_t view_run_end_us(const struct peer_view *v)
@@ -59,12 +60,12 @@ int64_t view_run_end_us(const struct peer_view *v)
     return DI_MAX(v->last_saved_us, v->board.content.peer.job_start_us);
 }
 
-size_t view_run_cancelled(const struct peer_view *v)
+size_t view_run_cancelled_count(const struct peer_view *v)
 {
-    return (size_t)v->run_cancelled + v->dequeued.count;
+    return (size_t)v->run_cancelled_count + v->cancelled_queued_rfcs.count;
 }
 
-static bool has_unfinished(const struct peer_view *v)
+static bool has_unfinished_downloads(const struct peer_view *v)
 {
     const int64_t ended =
         v->state_counts[SNAP_TRANSFER_DONE] + v->state_counts[SNAP_TRANSFER_FAILED];
@@ -72,7 +73,7 @@ static bool has_unfinished(const struct peer_view *v)
 }
 
 /* Has any download completed, failed or been cancelled since this event's command began? */
-static bool has_results(const struct peer_view *v, const struct peer_event *complete)
+static bool has_ended_downloads(const struct peer_view *v, const struct peer_event *complete)
 {
     return v->last_ended_us >= complete->at_us - complete->elapsed_us;
 }
@@ -81,9 +82,9 @@ void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
 {
     struct snap_content *c = &v->board.content;
     const int64_t command_start_us = ev->at_us - ev->elapsed_us;
-    if (!has_results(v, ev))
+    if (!has_ended_downloads(v, ev))
         return;
-    const bool was_running = view_is_running(v) && !v->is_summarised;
+    const bool was_running = view_has_active_run(v) && !v->is_run_summarised;
     if (!was_running &&
         view_run_end_us(v) < command_start_us) /* no download of the command has begun */
         view_begin_run_locked(v, ev->at_us);
@@ -93,32 +94,39 @@ void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
         if (t->end_us >= command_start_us)
             start_us = DI_MIN(start_us, t->start_us);
     }
-    set_start_locked(v, start_us);
+    set_run_start_locked(v, start_us);
     if (c->peer.job_end_us != 0)
         c->peer.job_end_us = view_run_end_us(v);
-    v->is_summarised = !has_unfinished(v);
+    v->is_run_summarised = !has_unfinished_downloads(v);
 }
 
-bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
+bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *complete)
 {
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
-    bool is_due = !has_unfinished(v);
+    bool is_due = !has_unfinished_downloads(v);
     /* A view that had no dashboard for a long time has missed some downloads. */
-    if (is_due && has_results(v, complete) && (size_t)v->run_done >= complete->files) {
-        /* The command may count a download as cancelled that a later command has restored. */
-        const bool is_part = (size_t)v->run_done > complete->files;
-        complete->files = (size_t)v->run_done;
-        complete->failed_count = (size_t)v->run_failed;
-        complete->cancelled_count = view_run_cancelled(v);
+    if (is_due && has_ended_downloads(v, complete) &&
+        (size_t)v->run_done_count >= complete->files) {
+        /*
+         * This command may count a download as cancelled although a later command has queued it
+         * again.
+         */
+        const bool is_part = (size_t)v->run_done_count > complete->files;
+        complete->files = (size_t)v->run_done_count;
+        complete->failed_count = (size_t)v->run_failed_count;
+        complete->cancelled_count = view_run_cancelled_count(v);
         complete->bytes = s->job_bytes;
         complete->transfer_us = view_run_end_us(v) - s->job_start_us;
         complete->ok =
             (complete->ok || is_part) && complete->failed_count + complete->cancelled_count == 0;
-        /* Several commands may end together. Each adds only what it has found about local copies. */
-        is_due = !v->is_logged ||
+        /*
+         * Several commands may end together. After the first summary, log another only if its
+         * command has findings about local copies.
+         */
+        is_due = !v->is_summary_logged ||
                  complete->voted_count + complete->replaced_count + complete->differing_count > 0;
-        v->is_logged = true;
+        v->is_summary_logged = true;
     }
     lock_release(&v->lock);
     return is_due;

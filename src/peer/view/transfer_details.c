@@ -5,21 +5,22 @@
 #include "view_impl.h"
 
 /* Adds the new bytes of p's download to the view's total, and to the sender h unless it is NULL. */
-static void credit_bytes_locked(struct peer_view *v, struct transfer_entry *p, struct holder_row *h)
+static void credit_bytes_locked(struct peer_view *v, struct transfer_entry *p,
+                                struct holder_stats *h)
 {
-    const struct snap_transfer *old = row_of(v, p);
-    if (h != NULL && old->wire_bytes > p->wire_counted)
-        h->received_bytes += old->wire_bytes - p->wire_counted;
-    if (old->received_bytes > p->text_counted)
-        v->text_bytes += old->received_bytes - p->text_counted;
-    p->wire_counted = old->wire_bytes;
-    p->text_counted = old->received_bytes;
+    const struct snap_transfer *old = view_transfer_row(v, p);
+    if (h != NULL && old->wire_bytes > p->counted_wire_bytes)
+        h->received_bytes += old->wire_bytes - p->counted_wire_bytes;
+    if (old->received_bytes > p->counted_text_bytes)
+        v->text_bytes_since_sample += old->received_bytes - p->counted_text_bytes;
+    p->counted_wire_bytes = old->wire_bytes;
+    p->counted_text_bytes = old->received_bytes;
 }
 
 /* Copies a missing title and size from the index into p's row of transfers. */
 static void fill_title_locked(struct peer_view *v, const struct transfer_entry *p)
 {
-    if (shared_text_str(row_of(v, p)->title)[0] != '\0')
+    if (shared_text_str(view_transfer_row(v, p)->title)[0] != '\0')
         return;
     const struct snap_rfc *r = view_find_rfc(v, p->rfc);
     /* The index has no title for an RFC that we only know from probing peers for its number. */
@@ -27,7 +28,7 @@ static void fill_title_locked(struct peer_view *v, const struct transfer_entry *
         v->has_missing_titles = true;
     if (r == NULL)
         return;
-    struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
+    struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row_index);
     if (t == NULL)
         return;
     view_set_text(&t->title, r->title);
@@ -36,23 +37,23 @@ static void fill_title_locked(struct peer_view *v, const struct transfer_entry *
 }
 
 static void fill_holder_locked(struct peer_view *v, const struct transfer_entry *p,
-                               const struct holder_row *h)
+                               const struct holder_stats *h)
 {
-    const struct snap_transfer *old = row_of(v, p);
-    if (h->name == old->sender_name && h->peer == old->from_peer_id)
+    const struct snap_transfer *old = view_transfer_row(v, p);
+    if (h->name == old->sender_name && h->peer_id == old->from_peer_id)
         return;
-    struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
+    struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row_index);
     if (t == NULL)
         return;
     view_set_text(&t->sender_name, h->name);
-    t->from_peer_id = h->peer;
+    t->from_peer_id = h->peer_id;
 }
 
 /* Counts the new bytes of p's download, and fills its title and its sender's name into the row. */
 static void fill_details_locked(struct peer_view *v, struct transfer_entry *p)
 {
-    const struct addr *from = &row_of(v, p)->addr;
-    struct holder_row *h = NULL;
+    const struct addr *from = &view_transfer_row(v, p)->addr;
+    struct holder_stats *h = NULL;
     if (from->port != 0)
         h = view_get_holder(v, from);
     credit_bytes_locked(v, p, h);
@@ -69,9 +70,9 @@ void view_fill_transfer_details_locked(struct peer_view *v)
         for (struct transfer_entry *p = v->transfers; p != NULL; p = p->hh.next)
             fill_details_locked(v, p);
     }
-    for (struct transfer_entry *p = v->changed; p != NULL; p = p->next_changed) {
+    for (struct transfer_entry *p = v->changed_transfers; p != NULL; p = p->next_changed) {
         p->is_changed = false;
         fill_details_locked(v, p);
     }
-    v->changed = NULL;
+    v->changed_transfers = NULL;
 }

@@ -21,13 +21,16 @@ static void mark_wanted(struct rows *rows, size_t i, bool wanted)
         row->state = state;
 }
 
-/* The index forgets the RFCs of a holder that has left, but their rows of transfers keep a size. */
+/*
+ * Adds the RFC's size to the bytes still wanted. Falls back to the size in its transfer row,
+ * because the index drops the RFCs of a holder that has left.
+ */
 static void add_size_locked(struct peer_view *v, uint32_t rfc, uint64_t index_bytes)
 {
-    const uint64_t bytes = index_bytes > 0 ? index_bytes : view_size_locked(v, rfc);
-    v->left_bytes += bytes;
+    const uint64_t bytes = index_bytes > 0 ? index_bytes : view_transfer_size_locked(v, rfc);
+    v->wanted_bytes += bytes;
     if (bytes == 0)
-        v->left_unsized++;
+        v->unknown_size_count++;
 }
 
 /* Adds up the sizes of the wanted documents, and marks them in the index. wanted must be sorted. */
@@ -35,8 +38,8 @@ static void sum_wanted(struct peer_view *v, const struct rfc_numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
     size_t at = 0;
-    v->left_bytes = 0;
-    v->left_unsized = 0;
+    v->wanted_bytes = 0;
+    v->unknown_size_count = 0;
     lock_acquire(&v->lock);
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_rfc *r = rows_at(rows, i);
@@ -62,15 +65,15 @@ static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
     for (size_t i = rows->count; i > 0 && v->state_counts[SNAP_TRANSFER_QUEUED] > 0; i--) {
         const struct snap_transfer *t = rows_at(rows, i - 1);
         if (t->state == SNAP_TRANSFER_QUEUED && !numbers_contains(wanted, t->rfc))
-            view_unqueue_locked(v, t->rfc);
+            view_remove_queued_locked(v, t->rfc);
     }
-    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
+    for (struct holder_stats *h = v->holders; h != NULL; h = h->hh.next)
         h->is_silent = false;
     v->is_stalled = false;
     for (size_t i = 0; i < count; i++) {
         if (list[i].wait_reason == SCHED_WAIT_RETURN || list[i].wait_reason == SCHED_WAIT_LIBRARY)
             v->is_stalled = true;
-        view_queue_locked(v, list[i].rfc, listed_us);
+        view_mark_queued_locked(v, list[i].rfc, listed_us);
         view_set_wait_reason_locked(v, &list[i], &position);
     }
     lock_release(&v->lock);
@@ -79,9 +82,9 @@ static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
 void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
 {
     struct rfc_numbers wanted = {0};
-    if (pending == 0 && !v->was_pending)
+    if (pending == 0 && !v->had_pending_downloads)
         return;
-    if (!rows_is_scan_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
+    if (!rows_is_scan_due(pending, now_us - v->wanted_updated_at_us, v->wanted_update_cost_us))
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;
@@ -91,10 +94,10 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
     if (list != NULL && numbers_sort(&wanted) == DI_OK) {
         sum_wanted(v, &wanted);
         sync_queue(v, &wanted, list, count, begin_us);
-        v->was_pending = pending + count > 0;
+        v->had_pending_downloads = pending + count > 0;
     }
     free(list);
     numbers_fini(&wanted);
-    v->wanted_at_us = now_us;
-    v->wanted_cost_us = clock_mono_us() - begin_us;
+    v->wanted_updated_at_us = now_us;
+    v->wanted_update_cost_us = clock_mono_us() - begin_us;
 }

@@ -221,7 +221,7 @@ VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)
 {
     tell(PEER_EV_START, 1, 1000);
     lock_acquire(&v->lock);
-    v->updates++; /* finds no download */
+    v->update_count++; /* finds no download */
     view_requeue_stalled_locked(v);
     lock_release(&v->lock);
     count(1, false);
@@ -272,7 +272,7 @@ VIEW_TEST(the_queue_has_rows_until_its_documents_start_or_are_cancelled)
     tell(PEER_EV_START, 8, 1000);
     lock_acquire(&v->lock);
     for (uint32_t rfc = 1; rfc <= 9; rfc++)
-        view_queue_locked(v, rfc, 4000); /* 9 was still wanted then */
+        view_mark_queued_locked(v, rfc, 4000); /* 9 was still wanted then */
     lock_release(&v->lock);
     assert_int_equal(rows->count, 9);
     assert_int_equal(row(1)->state, SNAP_TRANSFER_QUEUED);
@@ -294,7 +294,7 @@ VIEW_TEST(the_queue_has_rows_until_its_documents_start_or_are_cancelled)
     assert_int_equal(s->active_count, 0);
 
     lock_acquire(&v->lock);
-    view_queue_locked(v, 9, 9000); /* the user wants it again */
+    view_mark_queued_locked(v, 9, 9000); /* the user wants it again */
     lock_release(&v->lock);
     assert_int_equal(row(9)->state, SNAP_TRANSFER_QUEUED);
     update(false);
@@ -322,7 +322,7 @@ VIEW_TEST(the_log_names_peers_as_the_peer_index_does)
         {"at 12:30: peers, and : nothing", "at 12:30: peers, and : nothing"},
     };
     struct addr a = addr_ipv4(127, 0, 0, 1, 40000);
-    view_get_holder(v, &a)->peer = 7;
+    view_get_holder(v, &a)->peer_id = 7;
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         peer_view_log(v, SNAP_INFO, slice_of(lines[i][0]));
     for (int again = 0; again < 2; again++) {

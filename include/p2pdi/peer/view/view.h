@@ -30,12 +30,12 @@ void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
  * downloads as the dashboard's summary line. Returns false if the event must not be logged, because
  * some of those are unfinished, or because their summary has already been logged.
  */
-bool peer_view_summarise(struct peer_view *v, struct peer_event *complete);
-void peer_view_on_queue(struct peer_view *v);
+bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *complete);
+void peer_view_on_queue_change(struct peer_view *v);
 /* Adds a line to the dashboard's log. level is an enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
 /* Turns the logging of each request on or off. It is off at the start, and then costs nothing. */
-void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on);
+void peer_view_set_request_logging(struct peer_view *v, struct peer *p, bool on);
 /*
  * Returns a new snapshot, to which the caller owns one reference, or NULL if out of memory. Only
  * one thread may call this, and it should do so at least once a second.
