@@ -19,18 +19,19 @@
 #define SHEET_LINES 60     /* maximum lines of a <pre> that fit on a printed page */
 #define LABEL_MAX 40       /* the longest line that counts as a label, in bytes */
 #define CONTENTS_DEPTH 3   /* deeper sections are not in the table of contents */
-#define FOLDED_HEAD_MAX 40 /* lines; a longer header has more detail than ours, so it stays open */
+/* in lines; a longer original header has more detail than ours, so it is not collapsed */
+#define FOLDED_HEAD_MAX 40
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
 /* Writes a block as reflowed text, starting at byte `from` of its first line. */
-static void put_reflowed(struct article *a, const struct rfc_block *b, size_t from)
+static void put_reflowed_block(struct article *a, const struct rfc_block *b, size_t from)
 {
     for (size_t i = b->line; i < b->end; i++) {
         if (i > b->line || b->kind != RFC_BLOCK_HEADING)
             article_put_anchors(a, i);
-        article_put_words(a, i, i == b->line ? from : a->text->lines[i].indent,
-                          a->text->lines[i].len);
+        article_put_with_urls(a, i, i == b->line ? from : a->text->lines[i].indent,
+                              a->text->lines[i].len);
         if (i + 1 < b->end)
             article_put_line_end(a, i);
     }
@@ -66,10 +67,10 @@ static void put_heading(struct article *a, const struct rfc_block *b)
     article_put_href(a, b->line);
     put_title(a, s);
     html_printf(a->out, "</a></h%d>\n", level);
-    remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
+    inline_notes_put_related_sections(a->out, a->notes, a->text, s, a->extras);
     if (s->body_offset > 0) {
         html_printf(a->out, "<p class=\"i0\">");
-        put_reflowed(a, b, s->body_offset);
+        put_reflowed_block(a, b, s->body_offset);
         html_printf(a->out, "</p>\n");
     }
 }
@@ -116,12 +117,12 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
                 b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
     if (b->marker_len > 0) {
         html_printf(a->out, "<span>");
-        article_put_linked(a, b->line, first->indent, from);
+        article_put_with_links(a, b->line, first->indent, from);
         html_printf(a->out, "</span> <span>");
     }
     if (article_id_at(a, b->line)[0] == '\0')
-        a->is_target[b->line] = true;
-    put_reflowed(a, b, from);
+        a->is_link_target[b->line] = true;
+    put_reflowed_block(a, b, from);
     html_printf(a->out, "<a class=\"here\" title=\"Link\"");
     article_put_href(a, b->line);
     html_printf(a->out, "</a>");
@@ -137,7 +138,7 @@ static void put_aside(struct article *a, const struct rfc_block *b)
         const size_t from = l->indent + strspn(l->text + l->indent, "| ");
 
         article_put_anchors(a, i);
-        article_put_words(a, i, from, l->len);
+        article_put_with_urls(a, i, from, l->len);
         if (from == l->len)
             html_printf(a->out, "</p>\n<p>");
         else
@@ -181,7 +182,7 @@ static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
         if (is_tall && can_break_page_before(&lines[i], &lines[line]))
             html_printf(a->out, "</span><span>");
         article_put_anchors(a, i);
-        article_put_words(a, i, indent, lines[i].len);
+        article_put_with_urls(a, i, indent, lines[i].len);
         html_printf(a->out, i + 1 < end ? "\n" : "");
     }
     html_printf(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
@@ -207,7 +208,7 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
             html_printf(a->out, "<br>");
         else if (has_words && !is_joined)
             html_printf(a->out, "\n");
-        article_put_words(a, line, from, from + cell.n);
+        article_put_with_urls(a, line, from, from + cell.n);
         has_words = true;
         is_joined =
             cell.n > 1 && cell.p[cell.n - 2] != ' ' && strchr("-/", cell.p[cell.n - 1]) != NULL;
@@ -244,8 +245,9 @@ static void put_table(struct article *a, const struct rfc_table *t)
     article_put_anchors(a, line++);
     if (t->end > &lines[line]) {
         html_printf(a->out, "<figcaption>");
-        put_reflowed(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
-                     lines[line + 1].indent);
+        put_reflowed_block(a,
+                           &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
+                           lines[line + 1].indent);
         html_printf(a->out, "</figcaption>");
     }
     html_printf(a->out, "</figure>\n");
@@ -278,7 +280,7 @@ static size_t next_erratum_line(const struct article *a)
 static void put_errata_before(struct article *a, size_t line)
 {
     while (next_erratum_line(a) <= line)
-        remarks_put_erratum(a->out, a->errata[a->errata_written++].erratum);
+        inline_notes_put_erratum(a->out, a->errata[a->errata_written++].erratum);
 }
 
 /* ---- the whole article ----------------------------------------------------------------------- */
@@ -339,7 +341,7 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
     return best;
 }
 
-static void put_contents(const struct article *a)
+static void put_table_of_contents(const struct article *a)
 {
     const struct rfc_text *t = a->text;
     const struct rfc_section *hit_section = NULL;
@@ -368,7 +370,7 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
 {
     const struct rfc_text *t = a->text;
 
-    article_find_targets(a);
+    article_find_link_targets(a);
     a->blocks_end = count > 0 ? blocks + count : NULL;
     a->margin = commonest_indent(blocks, count);
     for (size_t i = 0; i < count && buf_status(a->out) == DI_OK; i++) {
@@ -379,7 +381,7 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
     put_errata_before(a, t->count);
     html_printf(a->out, "</article>\n");
     if (t->section_count > 0)
-        put_contents(a);
+        put_table_of_contents(a);
     return DI_OK;
 }
 
@@ -392,14 +394,14 @@ enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_
                         .extras = extras,
                         .hit = extras->hit != NULL ? *extras->hit
                                                    : (struct rfc_phrase){.line = SIZE_MAX},
-                        .is_target = calloc(t->count + 1, sizeof(*a.is_target)),
+                        .is_link_target = calloc(t->count + 1, sizeof(*a.is_link_target)),
                         .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
                         .errata_count = notes->errata_count};
     struct rfc_block *blocks = NULL;
     size_t count = 0;
     enum di_err err = DI_NOMEM;
 
-    if (a.is_target != NULL && a.errata != NULL)
+    if (a.is_link_target != NULL && a.errata != NULL)
         err = rfc_errata_place(t, notes->errata, a.errata_count, a.errata);
     if (err == DI_OK)
         err = rfc_blocks_find(t, &blocks, &count);
@@ -411,7 +413,7 @@ enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_
         err = put_article(&a, blocks, count);
     free(blocks);
     free(a.errata);
-    free(a.is_target);
+    free(a.is_link_target);
     free(a.anchors.at);
     return err;
 }

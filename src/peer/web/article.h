@@ -16,7 +16,7 @@ enum article_no_successor {
 
 /* Optional additions to the text. Zero-initialise for none. */
 struct article_extras {
-    struct tooltips cited;
+    struct tooltips tooltips;
     enum article_no_successor no_successor;
     const struct rfc_phrase *hit; /* the search hit to highlight; it gets the anchor "hit" */
 };

@@ -20,7 +20,7 @@ const char *article_id_at(const struct article *a, size_t line)
     return count > 0 ? first->id : "";
 }
 
-void article_find_targets(struct article *a)
+void article_find_link_targets(struct article *a)
 {
     const struct rfc_text *t = a->text;
 
@@ -28,10 +28,10 @@ void article_find_targets(struct article *a)
         const struct rfc_link *l = &t->links[i];
         if (l->rfc == 0 &&
             (l->kind == RFC_LINK_CITATION || article_id_at(a, l->target_line)[0] == '\0'))
-            a->is_target[l->target_line] = true;
+            a->is_link_target[l->target_line] = true;
     }
     for (size_t i = 0; i < t->section_count; i++)
-        a->is_target[t->sections[i].line] = article_id_at(a, t->sections[i].line)[0] == '\0';
+        a->is_link_target[t->sections[i].line] = article_id_at(a, t->sections[i].line)[0] == '\0';
 }
 
 void article_put_href(const struct article *a, size_t line)
@@ -53,7 +53,7 @@ void article_put_anchors(struct article *a, size_t line)
          a->anchors_written++)
         if (all->at[a->anchors_written].id != a->heading_id)
             html_printf(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
-    if (a->is_target[line])
+    if (a->is_link_target[line])
         html_printf(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source_line);
     if (a->hit.line == line)
         html_printf(a->out, "<span id=\"hit\"></span>");
@@ -82,10 +82,8 @@ static bool is_capital(char c)
     return c >= 'A' && c <= 'Z';
 }
 
-/*
- * Are there two consecutive capitals? Most lines have none, so cannot contain a key word like MUST.
- */
-static bool has_capitals(const char *s, size_t n)
+/* A quick filter: a line without two adjacent capitals cannot contain a key word like MUST. */
+static bool has_adjacent_capitals(const char *s, size_t n)
 {
     for (size_t i = 2; i < n; i += 2)
         if (is_capital(s[i]) && (is_capital(s[i - 1]) || is_capital(s[i + 1])))
@@ -121,11 +119,11 @@ static struct slice next_key_word(const struct rfc_text *t, const struct rfc_lin
 }
 
 /* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
-static void put_plain(const struct article *a, size_t line, size_t from, size_t to)
+static void put_with_key_words(const struct article *a, size_t line, size_t from, size_t to)
 {
     const struct rfc_line *l = &a->text->lines[line];
     const char *at = l->text + from, *end = l->text + to;
-    if (!a->is_prose || !has_capitals(at, to - from)) {
+    if (!a->is_prose || !has_adjacent_capitals(at, to - from)) {
         put_text(a, line, at, to - from);
         return;
     }
@@ -143,7 +141,7 @@ static void put_plain(const struct article *a, size_t line, size_t from, size_t 
     put_text(a, line, at, (size_t)(end - at));
 }
 
-void article_put_linked(const struct article *a, size_t line, size_t from, size_t to)
+void article_put_with_links(const struct article *a, size_t line, size_t from, size_t to)
 {
     const char *text = a->text->lines[line].text;
     size_t count = 0;
@@ -152,22 +150,22 @@ void article_put_linked(const struct article *a, size_t line, size_t from, size_
     for (; count > 0; count--, l++) {
         if (l->from < from || l->to > to)
             continue;
-        put_plain(a, line, from, l->from);
+        put_with_key_words(a, line, from, l->from);
         if (l->rfc == 0) {
             html_printf(a->out, "<a");
             article_put_href(a, l->target_line);
         } else {
-            markup_begin_link(a->out, l->rfc, l->section, &a->extras->cited);
+            markup_begin_link(a->out, l->rfc, l->section, &a->extras->tooltips);
         }
         put_text(a, line, text + l->from, (size_t)(l->to - l->from));
         html_printf(a->out, "</a>");
         from = l->to;
     }
     if (from < to)
-        put_plain(a, line, from, to);
+        put_with_key_words(a, line, from, to);
 }
 
-void article_put_words(struct article *a, size_t line, size_t from, size_t end)
+void article_put_with_urls(struct article *a, size_t line, size_t from, size_t end)
 {
     const struct rfc_line *l = &a->text->lines[line];
     struct rfc_url *w = &a->last_url;
@@ -181,13 +179,13 @@ void article_put_words(struct article *a, size_t line, size_t from, size_t end)
         const size_t first = w->line == line ? w->from : l->indent;
         const size_t to = w->last_line == line ? w->to : l->len;
 
-        article_put_linked(a, line, from, first);
+        article_put_with_links(a, line, from, first);
         html_printf(a->out, "<a href=\"%s\" rel=\"noreferrer\">", w->text);
         put_text(a, line, l->text + first, to - first);
         html_printf(a->out, "</a>");
         from = to;
     }
-    article_put_linked(a, line, from, end);
+    article_put_with_links(a, line, from, end);
 }
 
 void article_put_line_end(const struct article *a, size_t line)

@@ -16,11 +16,11 @@ struct article {
     const struct article_extras *extras;
     const struct rfc_block *blocks_end;
     struct rfc_url last_url; /* the last URL that was written */
-    struct rfc_phrase hit;   /* the search hit; its line is SIZE_MAX if there is none */
+    struct rfc_phrase hit;   /* the search hit; its `line` is SIZE_MAX if there is none */
     struct rfc_anchors anchors;
     size_t anchors_written;
     const char *heading_id;           /* id of the last heading; points into anchors */
-    bool *is_target;                  /* per line: does it need the anchor "line-N"? */
+    bool *is_link_target;             /* per line: does it need the anchor "line-N"? */
     struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
     bool is_prose;   /* the current block is not preformatted */
@@ -29,8 +29,8 @@ struct article {
 
 /* Returns the id of the section, figure or paragraph that begins at `line`, or "" if none does. */
 const char *article_id_at(const struct article *a, size_t line);
-/* Fills in is_target: the lines that links and the table of contents reach as "line-N". */
-void article_find_targets(struct article *a);
+/* Marks the lines that need a "line-N" anchor as the target of a link or a contents entry. */
+void article_find_link_targets(struct article *a);
 /* Writes the href for a link to a line, and closes the opening <a> tag. */
 void article_put_href(const struct article *a, size_t line);
 /*
@@ -39,9 +39,9 @@ void article_put_href(const struct article *a, size_t line);
  */
 void article_put_anchors(struct article *a, size_t line);
 /* Writes the bytes from..to of a line, with marked key words and links to RFCs and sections. */
-void article_put_linked(const struct article *a, size_t line, size_t from, size_t to);
-/* As article_put_linked, and also links URLs. Each line of a wrapped URL links to the whole URL. */
-void article_put_words(struct article *a, size_t line, size_t from, size_t end);
+void article_put_with_links(const struct article *a, size_t line, size_t from, size_t to);
+/* As article_put_with_links, and also links URLs. Each line of a wrapped URL links to the whole URL. */
+void article_put_with_urls(struct article *a, size_t line, size_t from, size_t end);
 /* Writes the separator between a line of prose and the next. */
 void article_put_line_end(const struct article *a, size_t line);
 

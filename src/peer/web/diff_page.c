@@ -27,7 +27,10 @@ static void put_locations(struct buf *out, const struct rfc_diff_item *item)
     }
 }
 
-/* Writes a marked diff. Each line is a <p>, so that a long line wraps at its own indentation. */
+/*
+ * Writes a diff with its change markers as HTML. Each line is a <p>, so that a long line wraps at
+ * its own indentation.
+ */
 static void put_marked_diff(struct buf *out, const char *s)
 {
     bool is_deletion = false;
@@ -69,13 +72,13 @@ static void put_change_tag(struct buf *out, const struct page_request *v,
     }
     html_printf(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change, old->rfc);
     html_url_component(out, slice_of(old->section[0] != '\0' ? old->section : old->title));
-    if (v->against.rfc != 0)
-        html_printf(out, "&amp;against=%u", v->against.rfc);
+    if (v->compare_with.rfc != 0)
+        html_printf(out, "&amp;against=%u", v->compare_with.rfc);
     html_printf(out, "\">%s</a> ", item->change);
 }
 
-static void put_item(struct buf *out, const struct page_request *v,
-                     const struct rfc_diff_item *item)
+static void put_diff_item(struct buf *out, const struct page_request *v,
+                          const struct rfc_diff_item *item)
 {
     const bool is_listed = item->kind == RFC_DIFF_ROW || item->kind == RFC_DIFF_REQUIREMENT;
     const char *tag = item->kind == RFC_DIFF_TEXT ? "h3" : "h2";
@@ -100,13 +103,14 @@ static void put_item(struct buf *out, const struct page_request *v,
         put_marked_diff(out, item->text);
 }
 
-enum di_err diff_page(const struct page_request *v, const struct page_source *source,
+enum di_err diff_page(const struct page_request *v, const struct render_context *source,
                       struct buf *out)
 {
     struct lookup_rfc *doc = source->doc;
     char title[64];
 
-    doc->diff_request = (struct rfc_diff_request){v->section, v->against.rfc, v->against.anchor};
+    doc->diff_request =
+        (struct rfc_diff_request){v->section, v->compare_with.rfc, v->compare_with.anchor};
 
     const enum di_err err = lookup_open(source->lookup, LOOKUP_DIFF, doc);
 
@@ -119,13 +123,13 @@ enum di_err diff_page(const struct page_request *v, const struct page_source *so
                 "<main id=\"main\" class=\"reader diff\"><h1>What changed since <a href=\"%u\">RFC "
                 "%u</a></h1>\n",
                 v->rfc, v->rfc);
-    put_gaps(out, &doc->gaps);
+    put_gap_notices(out, &doc->gaps);
     if (doc->text == NULL)
         html_printf(out, "<p class=\"notice\">The text of this RFC is not available.</p>\n");
     if (doc->diff.failure[0] != '\0')
         html_printf(out, "<p class=\"notice\">Cannot compare: %s.</p>\n", doc->diff.failure);
     for (size_t i = 0; i < doc->diff.count; i++)
-        put_item(out, v, &doc->diff.items[i]);
+        put_diff_item(out, v, &doc->diff.items[i]);
     if (v->section[0] != '\0')
         html_printf(out, "<p class=\"pages\"><a href=\"%u-diff\">All sections</a></p>\n", v->rfc);
     html_printf(out, "</main>\n");

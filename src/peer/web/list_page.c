@@ -23,37 +23,37 @@ struct rfc_listing {
         uint32_t rfc;
         unsigned year;
         enum rfc_status status;
-        enum pattern_grade grade;
+        enum pattern_grade title_match;
         enum rfc_standing standing;
         bool is_local;
     } * entries;
     size_t count, local_count;
-    size_t dropped; /* RFCs omitted because other titles match the filter better */
+    size_t hidden_count; /* RFCs omitted because other titles match the filter better */
     struct lookup_gaps gaps;
 };
 
-static bool add_own(void *local, const struct rfc_entry *e)
+static bool add_local_rfc(void *local, const struct rfc_entry *e)
 {
     (void)number_set_add(local, e->rfc);
     return true;
 }
 
-static bool add_card(void *local, const struct card_brief *card)
+static bool add_card_rfc(void *local, const struct card_brief *card)
 {
     (void)number_set_add(local, card->rfc);
     return true;
 }
 
 /* The caller frees s->entries, even on failure. */
-static enum di_err listing_fill(struct rfc_listing *s, const struct page_source *source)
+static enum di_err listing_fill(struct rfc_listing *s, const struct render_context *source)
 {
     struct number_set local = {0}, all = {0};
     struct rfc_numbers elsewhere = {0};
     struct briefs briefs = {0};
-    catalog_walk(source->catalog, RFC_SCOPE_OWN, NULL, add_own, &local);
+    catalog_walk(source->catalog, RFC_SCOPE_OWN, NULL, add_local_rfc, &local);
     enum di_err err = select_offered_missing(source->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
     if (err == DI_OK && source->has_second_library)
-        err = lookup_cards(source->lookup, NULL, add_card, &local);
+        err = lookup_cards(source->lookup, NULL, add_card_rfc, &local);
     number_set_add_all(&all, &local);
     for (size_t i = 0; i < elsewhere.count; i++)
         (void)number_set_add(&all, elsewhere.items[i]);
@@ -85,7 +85,8 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct page_source 
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing, unsigned year)
+void put_status_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing,
+                     unsigned year)
 {
     const bool is_obsolete = standing == RFC_STANDING_OBSOLETE;
     bool is_standard = !is_obsolete && (status == RFC_STATUS_INTERNET_STANDARD ||
@@ -101,7 +102,7 @@ void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standin
         html_printf(out, "%u", year);
 }
 
-void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
+void put_gap_notices(struct buf *out, const struct lookup_gaps *gaps)
 {
     for (size_t i = 0; i < gaps->warning_count; i++)
         html_printf(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->warnings[i]);
@@ -109,13 +110,13 @@ void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
         html_printf(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
 
-void find_title(const struct page_source *source, uint32_t rfc, char out[RFC_TITLE_SIZE])
+void find_title(const struct render_context *source, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     if (!lookup_title(source->lookup, rfc, false, out))
         catalog_title(source->catalog, rfc, out);
 }
 
-enum library_format held_format(struct library *library, uint32_t rfc)
+enum library_format first_local_format(struct library *library, uint32_t rfc)
 {
     for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
         const struct library_doc *doc = library_get(library, rfc, f);
@@ -128,11 +129,11 @@ enum library_format held_format(struct library *library, uint32_t rfc)
     return LIBRARY_FORMATS;
 }
 
-static void put_entry(struct buf *out, const struct page_source *source,
+static void put_entry(struct buf *out, const struct render_context *source,
                       const struct listing_entry *b)
 {
     char title[RFC_TITLE_SIZE];
-    const enum library_format format = held_format(source->library, b->rfc);
+    const enum library_format format = first_local_format(source->library, b->rfc);
     const bool has_no_plain_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
     find_title(source, b->rfc, title);
     html_printf(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
@@ -148,7 +149,7 @@ static void put_entry(struct buf *out, const struct page_source *source,
         html_printf(out, "on another peer ");
     else if (has_no_plain_text)
         html_printf(out, "no local plain-text copy ");
-    put_tags(out, b->status, b->standing, b->year);
+    put_status_tags(out, b->status, b->standing, b->year);
     html_printf(out, "</span></li>\n");
 }
 
@@ -163,7 +164,7 @@ static void put_parameter(struct buf *out, const char *name, const char *value)
 /* Begins a link to a list, leaving the href attribute open. */
 static void begin_list_link(struct buf *out, const struct page_request *list)
 {
-    html_printf(out, "<a href=\"list?from=%u", list->first);
+    html_printf(out, "<a href=\"list?from=%u", list->first_rfc);
     if (list->year != 0)
         html_printf(out, "&amp;year=%u", list->year);
     if (list->since_year != 0)
@@ -173,7 +174,7 @@ static void begin_list_link(struct buf *out, const struct page_request *list)
     put_parameter(out, "author", list->author);
 }
 
-static void put_filter(struct buf *out, const struct page_request *v)
+static void put_filter_form(struct buf *out, const struct page_request *v)
 {
     char since[16];
     (void)snprintf(since, sizeof since, "%.0u", v->since_year);
@@ -228,7 +229,7 @@ static void put_status_and_year_links(struct buf *out, const struct rfc_listing 
                 continue;
             html_printf(out, "<li>");
             begin_list_link(
-                out, &(struct page_request){.first = 1, .has_status = true, .status = status});
+                out, &(struct page_request){.first_rfc = 1, .has_status = true, .status = status});
             html_printf(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
                         rfc_status_text(status), by_status[status]);
         }
@@ -243,7 +244,7 @@ static void put_status_and_year_links(struct buf *out, const struct rfc_listing 
     }
 }
 
-static void put_front_page(struct buf *out, const struct page_source *source,
+static void put_front_page(struct buf *out, const struct render_context *source,
                            const struct rfc_listing *s)
 {
     const struct site_page page = {
@@ -261,7 +262,7 @@ static void put_front_page(struct buf *out, const struct page_source *source,
         html_printf(out, " held by other peers.");
     }
     html_printf(out, "</p>\n");
-    put_gaps(out, &s->gaps);
+    put_gap_notices(out, &s->gaps);
     if (s->count == 0) {
         html_printf(
             out, "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
@@ -273,7 +274,7 @@ static void put_front_page(struct buf *out, const struct page_source *source,
             put_entry(out, source, &s->entries[s->count - i]);
         html_printf(out, "</ol>\n");
         html_printf(out, "<h2>By title or author</h2>\n");
-        put_filter(out, &(struct page_request){0});
+        put_filter_form(out, &(struct page_request){0});
         put_number_links(out, s);
         put_status_and_year_links(out, s);
     }
@@ -281,7 +282,7 @@ static void put_front_page(struct buf *out, const struct page_source *source,
     site_end(out, &page);
 }
 
-enum di_err front_page(const struct page_request *v, const struct page_source *source,
+enum di_err front_page(const struct page_request *v, const struct render_context *source,
                        struct buf *out)
 {
     struct rfc_listing s;
@@ -299,17 +300,17 @@ static void put_page_link(struct buf *out, const struct page_request *v, uint32_
                           const char *rel, const char *text)
 {
     struct page_request other = *v;
-    other.first = first;
+    other.first_rfc = first;
     begin_list_link(out, &other);
     html_printf(out, "\" rel=\"%s\">%s</a>\n", rel, text);
 }
 
 static void put_list(struct buf *out, const struct page_request *v,
-                     const struct page_source *source, const struct rfc_listing *s)
+                     const struct render_context *source, const struct rfc_listing *s)
 {
     char title[64], year[24] = "";
     size_t first = 0;
-    while (first < s->count && s->entries[first].rfc < v->first)
+    while (first < s->count && s->entries[first].rfc < v->first_rfc)
         first++;
     size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
     if (v->year != 0)
@@ -321,7 +322,7 @@ static void put_list(struct buf *out, const struct page_request *v,
     const struct site_page page = {.title = title, .root_path = "./"};
     site_begin(out, &page);
     html_printf(out, "<main id=\"main\"><h1>%s</h1>\n", title);
-    put_filter(out, v);
+    put_filter_form(out, v);
     html_printf(out, "<p class=\"faint\">");
     if (first < end) {
         html_printf(out, "%zu to %zu of ", first + 1, end);
@@ -333,13 +334,13 @@ static void put_list(struct buf *out, const struct page_request *v,
     } else {
         html_printf(out, "No matching RFCs.</p>\n");
     }
-    if (s->dropped > 0)
+    if (s->hidden_count > 0)
         html_printf(
             out,
             "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
             "include them, add <code>*</code> to your search term.</p>\n",
-            s->dropped);
-    put_gaps(out, &s->gaps);
+            s->hidden_count);
+    put_gap_notices(out, &s->gaps);
     html_printf(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
         put_page_link(out, v, s->entries[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
@@ -351,7 +352,7 @@ static void put_list(struct buf *out, const struct page_request *v,
 }
 
 /* Keeps the RFCs whose titles match the words best, as `p2pdi ls` does on a terminal. */
-static void filter_by_title(struct rfc_listing *s, const struct page_source *source,
+static void filter_by_title(struct rfc_listing *s, const struct render_context *source,
                             struct slice words)
 {
     size_t by_grade[PATTERN_GRADES + 1] = {0}, kept = 0;
@@ -360,16 +361,16 @@ static void filter_by_title(struct rfc_listing *s, const struct page_source *sou
         struct listing_entry *b = &s->entries[i];
         char title[RFC_TITLE_SIZE];
         find_title(source, b->rfc, title);
-        b->grade = pattern_matches(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
-                                                         : PATTERN_GRADES;
-        by_grade[b->grade]++;
-        if (b->grade < best)
-            best = b->grade;
+        b->title_match = pattern_matches(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
+                                                               : PATTERN_GRADES;
+        by_grade[b->title_match]++;
+        if (b->title_match < best)
+            best = b->title_match;
     }
     for (size_t i = 0; i < s->count && best < PATTERN_GRADES; i++)
-        if (s->entries[i].grade == best)
+        if (s->entries[i].title_match == best)
             s->entries[kept++] = s->entries[i];
-    s->dropped = s->count - by_grade[PATTERN_GRADES] - kept;
+    s->hidden_count = s->count - by_grade[PATTERN_GRADES] - kept;
     s->count = kept;
 }
 
@@ -383,7 +384,7 @@ static bool passes_filters(const struct listing_entry *b, const struct page_requ
     return v->author[0] == '\0' || number_set_has(author_rfcs, b->rfc);
 }
 
-enum di_err list_page(const struct page_request *v, const struct page_source *source,
+enum di_err list_page(const struct page_request *v, const struct render_context *source,
                       struct buf *out)
 {
     struct rfc_listing s;
@@ -408,7 +409,7 @@ enum di_err list_page(const struct page_request *v, const struct page_source *so
 /* ---- a series -------------------------------------------------------------------------------- */
 
 static void put_series(struct buf *out, const struct page_request *v,
-                       const struct page_source *source, const struct briefs *parts,
+                       const struct render_context *source, const struct briefs *parts,
                        const struct lookup_gaps *gaps)
 {
     const struct search_query *q = &v->search.query;
@@ -430,20 +431,20 @@ static void put_series(struct buf *out, const struct page_request *v,
                     "<span class=\"about\">",
                     b->rfc, b->rfc,
                     lookup_title(source->lookup, b->rfc, true, title) ? title : "Untitled");
-        put_tags(out, b->status, standing, b->year);
+        put_status_tags(out, b->status, standing, b->year);
         html_printf(out, "</span></li>\n");
     }
     html_printf(out, "</ol>\n");
-    put_gaps(out, gaps);
+    put_gap_notices(out, gaps);
     html_printf(out, "</main>\n");
     site_end(out, &page);
 }
 
 /*
- * The result for a series does not include the successors of its RFCs, so a second query fetches
- * them by number.
+ * A query by series does not return the successors of its RFCs, so a second query fetches them by
+ * number.
  */
-enum di_err series_page(const struct page_request *v, const struct page_source *source,
+enum di_err series_page(const struct page_request *v, const struct render_context *source,
                         struct buf *out)
 {
     const struct briefs_query series = {.series = v->search.query.series,

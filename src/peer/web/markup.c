@@ -5,7 +5,7 @@
 #define COLUMNS_MAX 72 /* a wider <pre> scrolls instead of shrinking its font further */
 #define COLUMNS_STEP 6 /* style.css has a class for each step */
 
-/* Uses only the number, because that is all that a link from another RFC provides. */
+/* Decides from the number alone, because a link from another RFC provides nothing else. */
 const char *markup_section_word(const char *number)
 {
     return text_is_digit(number[0]) ? "Section" : "Appendix";

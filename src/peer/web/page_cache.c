@@ -16,9 +16,9 @@ void page_cache_fini(struct page_cache *k)
 static void replace_oldest(struct page_cache *k, struct cached_page entry)
 {
     lock_acquire(&k->lock);
-    struct shared_body *old = k->entries[k->oldest].page;
-    k->entries[k->oldest] = entry;
-    k->oldest = (k->oldest + 1) % PAGE_CACHE_ENTRIES;
+    struct shared_body *old = k->entries[k->oldest_index].page;
+    k->entries[k->oldest_index] = entry;
+    k->oldest_index = (k->oldest_index + 1) % PAGE_CACHE_ENTRIES;
     lock_release(&k->lock);
     shared_body_unref(old);
 }

@@ -22,7 +22,7 @@ struct page_cache {
         int64_t expires_us;
         struct shared_body *page;
     } entries[PAGE_CACHE_ENTRIES];
-    size_t oldest;
+    size_t oldest_index;
 };
 
 void page_cache_init(struct page_cache *k);

@@ -1,4 +1,4 @@
-/* The parsed request for a page, and the sources from which the page is written. */
+/* The parsed request for a page, and the context in which the page is rendered. */
 #ifndef P2PDI_WEB_PAGE_REQUEST_H
 #define P2PDI_WEB_PAGE_REQUEST_H
 
@@ -8,7 +8,6 @@
 #define ORIGIN_SIZE 512
 #define PAGE_HIT_SIZE 81
 
-/* A parsed request for a page. */
 struct page_request {
     const struct route *route;
     uint32_t rfc; /* from the path */
@@ -16,13 +15,14 @@ struct page_request {
     struct search_request search;
     struct number_set rfcs; /* the "rfcs" parameter; owned by this struct */
     bool is_from_peer;      /* the client is a peer, which queries other peers itself */
-    bool accepts_proposals; /* the client accepts proposed spellings */
-    uint32_t within_rfc;    /* search only in this RFC; 0: in all */
+    bool accepts_spelling_proposals;
+    uint32_t within_rfc; /* search only in this RFC; 0: in all */
     char section[RFC_ANCHOR_SIZE];
-    char hit[PAGE_HIT_SIZE];     /* start of the sentence to highlight; "": none */
-    struct rfc_location against; /* the RFC or section to compare with; its rfc is 0 if not given */
-    uint32_t first, year;        /* a list's lowest RFC number, and its year; 0: any */
-    uint32_t last;               /* the highest RFC number for cards.json; 0: any */
+    char highlight_text[PAGE_HIT_SIZE]; /* start of the sentence to highlight; "": none */
+    struct rfc_location
+        compare_with;         /* the RFC or section to compare with; `rfc` is 0 if not given */
+    uint32_t first_rfc, year; /* a list's lowest RFC number, and its year; 0: any */
+    uint32_t last_rfc;        /* the highest RFC number for cards.json; 0: any */
     enum rfc_series series;
     uint32_t series_number;
     uint32_t since_year; /* the earliest year of a list; 0: any */
@@ -34,7 +34,7 @@ struct page_request {
     char origin[ORIGIN_SIZE];
 };
 
-struct page_source {
+struct render_context {
     struct lookup *lookup;
     struct rfc_cancel cancel; /* fires when the peer stops or the page's deadline passes */
     struct library *library;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROSE_LINE_MIN 48 /* a shorter inner line means that a quotation is not prose */
+#define PROSE_LINE_MIN 48 /* a quotation with a shorter line in its middle is not prose */
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
@@ -72,7 +72,7 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
     html_printf(out, "</pre>");
 }
 
-void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
+void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
 {
     const struct slice before = trim_empty_lines(e->original),
                        after = trim_empty_lines(e->corrected);
@@ -126,10 +126,11 @@ static void put_no_successor(struct buf *out, uint32_t rfc, const char *section,
     }
 }
 
-void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
-                          const struct rfc_section *s, const struct article_extras *extras)
+void inline_notes_put_related_sections(struct buf *out, const struct rfc_notes *notes,
+                                       const struct rfc_text *t, const struct rfc_section *s,
+                                       const struct article_extras *extras)
 {
-    const struct tooltips *cited = &extras->cited;
+    const struct tooltips *cited = &extras->tooltips;
     size_t count = 0, i = 0;
     const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 

@@ -5,9 +5,10 @@
 #include "article.h"
 
 /* Writes an erratum. If out of memory, the changed words are not highlighted. */
-void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e);
-/* Writes links to the sections that replace or update s, or why no successor is known. */
-void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
-                          const struct rfc_section *s, const struct article_extras *extras);
+void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e);
+/* Writes links to the sections that replace or update `s`, or explains why none is known. */
+void inline_notes_put_related_sections(struct buf *out, const struct rfc_notes *notes,
+                                       const struct rfc_text *t, const struct rfc_section *s,
+                                       const struct article_extras *extras);
 
 #endif

@@ -32,7 +32,7 @@ static void write_gaps(struct buf *out, const struct lookup_gaps *gaps)
     json_array_end(out);
 }
 
-static enum di_err write_holdings(const struct page_request *v, const struct page_source *source,
+static enum di_err write_holdings(const struct page_request *v, const struct render_context *source,
                                   struct buf *out)
 {
     struct holdings held = {0};
@@ -45,12 +45,12 @@ static enum di_err write_holdings(const struct page_request *v, const struct pag
     return err;
 }
 
-static enum di_err write_scores(const struct page_request *v, const struct page_source *source,
+static enum di_err write_scores(const struct page_request *v, const struct render_context *source,
                                 struct buf *out)
 {
     struct scores scores = {0};
     const enum di_err err =
-        lookup_scores(source->lookup, &v->search.query, v->accepts_proposals, &scores);
+        lookup_scores(source->lookup, &v->search.query, v->accepts_spelling_proposals, &scores);
     json_object_begin(out, NULL);
     search_json_write_scores(out, &scores);
     end_object(out);
@@ -58,7 +58,7 @@ static enum di_err write_scores(const struct page_request *v, const struct page_
     return err;
 }
 
-static enum di_err write_search(const struct page_request *v, const struct page_source *source,
+static enum di_err write_search(const struct page_request *v, const struct render_context *source,
                                 struct buf *out)
 {
     struct search_results results;
@@ -76,7 +76,7 @@ static enum di_err write_search(const struct page_request *v, const struct page_
     return err;
 }
 
-static enum di_err write_info(const struct page_request *v, const struct page_source *source,
+static enum di_err write_info(const struct page_request *v, const struct render_context *source,
                               struct buf *out)
 {
     const struct lookup_rfc *doc = source->doc;
@@ -92,14 +92,14 @@ static enum di_err write_info(const struct page_request *v, const struct page_so
     return doc->info_err;
 }
 
-static enum di_err write_cards(const struct page_request *v, const struct page_source *source,
+static enum di_err write_cards(const struct page_request *v, const struct render_context *source,
                                struct buf *out)
 {
     const struct briefs_query q = {.series = v->series,
                                    .series_number = v->series_number,
                                    .rfcs = v->rfcs.count > 0 ? &v->rfcs : NULL,
-                                   .first_rfc = v->first,
-                                   .last_rfc = v->last != 0 ? v->last : RFC_NUMBER_MAX};
+                                   .first_rfc = v->first_rfc,
+                                   .last_rfc = v->last_rfc != 0 ? v->last_rfc : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
     struct lookup_gaps gaps;
     const enum di_err err = lookup_briefs(source->lookup, &q, &briefs, &gaps);
@@ -110,7 +110,7 @@ static enum di_err write_cards(const struct page_request *v, const struct page_s
     return err;
 }
 
-static enum di_err write_notes(const struct page_request *v, const struct page_source *source,
+static enum di_err write_notes(const struct page_request *v, const struct render_context *source,
                                struct buf *out)
 {
     const enum di_err err = lookup_open(source->lookup, LOOKUP_NOTES, source->doc);
@@ -122,7 +122,7 @@ static enum di_err write_notes(const struct page_request *v, const struct page_s
 }
 
 /* Crawlers may fetch the files in /rfc/, but not the pages that are expensive to render. */
-static enum di_err write_robots(const struct page_request *v, const struct page_source *source,
+static enum di_err write_robots(const struct page_request *v, const struct render_context *source,
                                 struct buf *out)
 {
     (void)v;
@@ -133,8 +133,8 @@ static enum di_err write_robots(const struct page_request *v, const struct page_
 }
 
 /* lftp requests the parent directory of each link, and fails if it does not exist. */
-static enum di_err write_read_hint(const struct page_request *v, const struct page_source *source,
-                                   struct buf *out)
+static enum di_err write_read_url_hint(const struct page_request *v,
+                                       const struct render_context *source, struct buf *out)
 {
     (void)v;
     (void)source;
@@ -146,8 +146,8 @@ static enum di_err write_read_hint(const struct page_request *v, const struct pa
  * Writes search results, or the page of a series if the query is just its name. Links to a series
  * use such a search, since peers of every version support it.
  */
-static enum di_err write_results(const struct page_request *v, const struct page_source *source,
-                                 struct buf *out)
+static enum di_err write_search_or_series_page(const struct page_request *v,
+                                               const struct render_context *source, struct buf *out)
 {
     const struct search_query *q = &v->search.query;
     const bool is_series =
@@ -159,13 +159,14 @@ static enum di_err write_results(const struct page_request *v, const struct page
 static const struct route routes[] = {
     {"/", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, front_page},
     {"/list", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, list_page},
-    {"/search", NULL, SITE_CONTENT_TYPE, NEEDS_SEARCH_TERMS | NEEDS_PEERS, write_results},
+    {"/search", NULL, SITE_CONTENT_TYPE, NEEDS_SEARCH_TERMS | NEEDS_PEERS,
+     write_search_or_series_page},
     {"/read/", "", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS, read_page},
     {"/read/", "-compared", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS | NEEDS_LATER_RFCS,
-     read_page_compared},
+     read_page_with_successors},
     {"/read/", "-diff", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_PEERS | NEEDS_LATER_RFCS, diff_page},
     {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_PEERS, read_as_text},
-    {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
+    {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_url_hint},
     {"/search.json", NULL, JSON, NEEDS_SEARCH_TERMS | NEEDS_PEERS, write_search},
     {"/info/", ".json", JSON, NEEDS_PEERS, write_info},
     {"/holdings.json", NULL, JSON, NEEDS_INDEX, write_holdings},
@@ -192,9 +193,9 @@ static bool route_matches(const struct route *r, struct slice path, uint32_t *rf
 static const char *parse_list_parameter(struct slice name, struct slice value,
                                         struct page_request *v)
 {
-    if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
+    if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first_rfc))
         return "'from' must be an RFC number";
-    if (slice_equal(name, SLICE("to")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->last))
+    if (slice_equal(name, SLICE("to")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->last_rfc))
         return "'to' must be an RFC number";
     if (slice_equal(name, SLICE("series")) &&
         (v->series = rfc_series_parse(value, &v->series_number)) == RFC_SERIES_NONE)
@@ -232,15 +233,16 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
     if (slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own")))
         v->is_from_peer = true;
     if (slice_equal(name, SLICE("propose")))
-        v->accepts_proposals = true;
+        v->accepts_spelling_proposals = true;
     if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within_rfc))
         return "'in' must be an RFC number";
     if (slice_equal(name, SLICE("section")))
         (void)text_sanitise(v->section, sizeof v->section, value);
     if (slice_equal(name, SLICE("hit")))
-        (void)text_sanitise(v->hit, sizeof v->hit, value);
+        (void)text_sanitise(v->highlight_text, sizeof v->highlight_text, value);
     if (slice_equal(name, SLICE("against")) &&
-        (rfc_location_parse(value, &v->against) == RFC_LOCATION_NONE || v->against.rfc == 0))
+        (rfc_location_parse(value, &v->compare_with) == RFC_LOCATION_NONE ||
+         v->compare_with.rfc == 0))
         return "'against' must be an RFC or a section, such as 9110%238.3";
     if (!slice_equal(name, SLICE("limit")))
         return parse_list_parameter(name, value, v);
@@ -267,7 +269,7 @@ static void redirect_to_location(const struct search_query *q, struct wire_fault
 }
 
 /* Limits a search to one RFC by putting "RFC n" before the words, as a user would. */
-static bool search_within(uint32_t rfc, struct search_query *q)
+static bool restrict_search_to_rfc(uint32_t rfc, struct search_query *q)
 {
     char typed[2 * QUERY_BYTES_MAX];
     (void)snprintf(typed, sizeof typed, "RFC %u %s", rfc, q->typed_text);
@@ -300,11 +302,12 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
     const struct search_query *q = &v->search.query;
     if (fault->status != 0 || !(v->route->needs & NEEDS_SEARCH_TERMS))
         return true;
-    if (v->within_rfc != 0 && !search_within(v->within_rfc, &v->search.query))
+    if (v->within_rfc != 0 && !restrict_search_to_rfc(v->within_rfc, &v->search.query))
         wire_fault_set(fault, 414, "'q' is too long");
-    else if (v->route->write == write_results && q->typed_text[0] == '\0')
+    else if (v->route->write == write_search_or_series_page && q->typed_text[0] == '\0')
         wire_fault_set(fault, 302, "./");
-    else if (v->route->write == write_results && query_is_location(q) && q->rfc_count == 1)
+    else if (v->route->write == write_search_or_series_page && query_is_location(q) &&
+             q->rfc_count == 1)
         redirect_to_location(q, fault);
     else if (q->typed_text[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");

@@ -14,7 +14,7 @@ enum route_need {
     NEEDS_ORIGIN = 16,
     NEEDS_LATER_RFCS = 64, /* needs later RFCs, so queries other peers even for a local RFC */
     /*
-     * Needs the cards of all texts, since the page cannot report that the search index is
+     * Needs only the cards, but of all texts: the page cannot report that the search index is
      * incomplete.
      */
     NEEDS_ONLY_CARDS = 32
@@ -29,7 +29,7 @@ struct route {
      * Renders the page, on a thread of web.c. DI_NOT_FOUND results in a 404; with NEEDS_TEXT, the
      * output so far becomes its body.
      */
-    enum di_err (*write)(const struct page_request *v, const struct page_source *source,
+    enum di_err (*write)(const struct page_request *v, const struct render_context *source,
                          struct buf *out);
 };
 

@@ -20,7 +20,7 @@ static void put_highlighted(struct buf *out, const struct search_query *q, const
     html_printf(out, "%s", text);
 }
 
-static void put_updates(struct buf *out, const struct hit_section *s, bool is_change)
+static void put_section_updates(struct buf *out, const struct hit_section *s, bool is_change)
 {
     size_t count = 0;
     for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
@@ -74,15 +74,15 @@ static void put_section(struct buf *out, const struct search_query *q, const str
     }
     put_highlighted(out, q, s->snippet);
     html_printf(out, "</p>\n");
-    put_updates(out, s, true);
-    put_updates(out, s, false);
+    put_section_updates(out, s, true);
+    put_section_updates(out, s, false);
 }
 
 static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
 {
     html_printf(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">",
                 hit->rfc, hit->rfc, hit->title);
-    put_tags(out, hit->status, hit->standing, hit->year);
+    put_status_tags(out, hit->status, hit->standing, hit->year);
     for (size_t i = 0; i < hit->current_count; i++)
         html_printf(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
                     hit->current_rfcs[i], hit->current_rfcs[i]);
@@ -105,7 +105,7 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
 static void put_caveats(struct buf *out, const struct lookup_gaps *gaps,
                         const struct search_results *r)
 {
-    put_gaps(out, gaps);
+    put_gap_notices(out, gaps);
     if (!gaps->has_fulltext_index)
         html_printf(out,
                     "<p class=\"notice\">This peer has no search index for its library. You can "
@@ -117,7 +117,7 @@ static void put_caveats(struct buf *out, const struct lookup_gaps *gaps,
         html_printf(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-enum di_err search_page(const struct page_request *v, const struct page_source *source,
+enum di_err search_page(const struct page_request *v, const struct render_context *source,
                         struct buf *out)
 {
     const struct search_query *q = &v->search.query;
@@ -156,8 +156,8 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
 }
 
 /* OpenSearch 1.1. Browsers accept only an absolute URL as the template. */
-enum di_err opensearch_description(const struct page_request *v, const struct page_source *source,
-                                   struct buf *out)
+enum di_err opensearch_description(const struct page_request *v,
+                                   const struct render_context *source, struct buf *out)
 {
     (void)source;
     html_printf(out,

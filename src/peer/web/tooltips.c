@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TOOLTIPS_MAX 256 /* per page; only RFCs that are lists of RFCs cite more */
+#define TOOLTIPS_MAX 256 /* per page; only RFCs that catalogue other RFCs cite more */
 
 static void add_rfc(struct tooltips *c, uint32_t rfc)
 {
@@ -14,10 +14,10 @@ static void add_rfc(struct tooltips *c, uint32_t rfc)
         (void)number_set_add(&c->rfcs, rfc);
 }
 
-static bool set_tip(void *arg, const struct card_brief *card)
+static bool set_tooltip(void *arg, const struct card_brief *card)
 {
     struct tooltips *c = arg;
-    char **tip = &c->tips[number_set_lower_bound(&c->rfcs, card->rfc)];
+    char **tip = &c->texts[number_set_lower_bound(&c->rfcs, card->rfc)];
     if (*tip != NULL || card->title[0] == '\0')
         return true;
     const bool has_status = card->status != RFC_STATUS_UNKNOWN;
@@ -30,7 +30,7 @@ static bool set_tip(void *arg, const struct card_brief *card)
     return true;
 }
 
-void tooltips_init(struct tooltips *c, const struct page_source *source,
+void tooltips_init(struct tooltips *c, const struct render_context *source,
                    const struct rfc_info *info, const struct rfc_text *t)
 {
     static const int lists[] = {INFO_OBSOLETED_BY, INFO_UPDATED_BY, INFO_OBSOLETES, INFO_UPDATES};
@@ -41,33 +41,33 @@ void tooltips_init(struct tooltips *c, const struct page_source *source,
             add_rfc(c, info->related_rfcs[lists[k]].numbers[i]);
     for (size_t i = 0; t != NULL && i < t->link_count; i++)
         add_rfc(c, t->links[i].rfc);
-    if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
+    if (c->rfcs.count == 0 || (c->texts = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
         return;
-    (void)!lookup_cards(source->lookup, &c->rfcs, set_tip, c);
+    (void)!lookup_cards(source->lookup, &c->rfcs, set_tooltip, c);
     /* Without a card, another peer's list or the text's own references may have the title. */
     for (size_t i = 0; i < c->rfcs.count; i++) {
         char title[RFC_TITLE_SIZE] = "";
 
-        if (c->tips[i] != NULL)
+        if (c->texts[i] != NULL)
             continue;
         catalog_title(source->catalog, c->rfcs.numbers[i], title);
         if (title[0] != '\0' ||
             (t != NULL && rfc_text_reference_title(t, c->rfcs.numbers[i], title)))
-            set_tip(c, &(struct card_brief){.rfc = c->rfcs.numbers[i], .title = title});
+            set_tooltip(c, &(struct card_brief){.rfc = c->rfcs.numbers[i], .title = title});
     }
 }
 
 void tooltips_fini(struct tooltips *c)
 {
-    for (size_t i = 0; c->tips != NULL && i < c->rfcs.count; i++)
-        free(c->tips[i]);
-    free((void *)c->tips);
+    for (size_t i = 0; c->texts != NULL && i < c->rfcs.count; i++)
+        free(c->texts[i]);
+    free((void *)c->texts);
     number_set_fini(&c->rfcs);
 }
 
 const char *tooltips_get(const struct tooltips *c, uint32_t rfc)
 {
-    if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
+    if (c->texts == NULL || !number_set_has(&c->rfcs, rfc))
         return NULL;
-    return c->tips[number_set_lower_bound(&c->rfcs, rfc)];
+    return c->texts[number_set_lower_bound(&c->rfcs, rfc)];
 }

@@ -7,14 +7,14 @@
 /* The tooltips for the RFCs that a page links to. A zeroed struct is an empty set. */
 struct tooltips {
     struct number_set rfcs;
-    char **tips; /* one for each of rfcs; NULL for an unknown RFC */
+    char **texts; /* one per member of `rfcs`; NULL for an unknown RFC */
 };
 
 /*
  * Builds tooltips for the RFCs that `info` and `t` mention; t may be NULL. Skips some if out of
  * memory.
  */
-void tooltips_init(struct tooltips *c, const struct page_source *source,
+void tooltips_init(struct tooltips *c, const struct render_context *source,
                    const struct rfc_info *info, const struct rfc_text *t);
 void tooltips_fini(struct tooltips *c);
 /*

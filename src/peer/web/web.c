@@ -38,42 +38,42 @@
 /* Maximum charge for one request, so that a slow page does not lock out its client. */
 #define CHARGE_MAX_US (2 * CLOCK_US_PER_S)
 
-struct job {
+struct page_job {
     struct service *service;
     struct server_token token;
     struct addr remote;
     struct page_request request;
     int64_t received_us;
-    struct wire_request wire; /* its slices point into the message */
+    struct wire_request wire_request; /* its slices point into the message */
     char message[];
 };
 
-/* A thread with its queue. */
-struct lane {
+/* A thread that renders pages, with its queue of requests. */
+struct render_thread {
     struct web *web;
-    struct writer writer;
+    struct renderer renderer;
     /* Guarded by the lock of struct web. */
     struct cond wake;
     struct thread thread;
-    struct job *queue[QUEUE_MAX];
-    size_t first, count;
+    struct page_job *queue[QUEUE_MAX];
+    size_t queue_head, queue_len;
 };
 
-/* Only the LANE_OTHERS thread queries other peers. */
-enum { LANE_LOCAL, LANE_OTHERS, LANES };
+/* Only the RENDER_REMOTE thread queries other peers. */
+enum { RENDER_LOCAL, RENDER_REMOTE, LANES };
 
 struct web {
     struct web_deps deps;
     struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
-    struct lane lanes[LANES];
+    struct render_thread threads[LANES];
 
     struct lock lock; /* guards the fields below */
     bool is_stopping;
     int64_t allowance_full_us[ALLOWANCE_BUCKETS]; /* when each allowance is full again */
 };
 
-static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64_t now_us)
+static int64_t *find_allowance_locked(struct web *w, const struct addr *remote, int64_t now_us)
 {
     /* A single host may own all the addresses of an IPv6 network. */
     size_t len = addr_is_ipv4(remote) ? sizeof remote->ip : sizeof remote->ip / 2;
@@ -84,10 +84,10 @@ static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64
 
 static bool is_cacheable(const struct page_request *v)
 {
-    return v->route->write == read_page && v->hit[0] == '\0';
+    return v->route->write == read_page && v->highlight_text[0] == '\0';
 }
 
-static void free_job(struct job *job)
+static void free_job(struct page_job *job)
 {
     number_set_fini(&job->request.rfcs);
     free(job);
@@ -95,10 +95,10 @@ static void free_job(struct job *job)
 
 /* ---- the threads ----------------------------------------------------------------------------- */
 
-static void respond_with_error(const struct job *job, enum di_err err)
+static void respond_with_error(const struct page_job *job, enum di_err err)
 {
     struct wire_fault fault;
-    struct buf reply;
+    struct buf render_and_respond;
     if (err == DI_NOT_FOUND)
         wire_fault_set(&fault, 404, "this peer has no information about that RFC");
     else if (err == DI_CANCELLED)
@@ -110,20 +110,21 @@ static void respond_with_error(const struct job *job, enum di_err err)
     else
         wire_fault_set(&fault, 500, "cannot read the library or its search index: %s",
                        di_err_text(err));
-    buf_init(&reply, WIRE_HEAD_MAX);
-    service_format_error(&reply, &job->wire, &fault);
-    service_respond(job->service, job->token, &job->remote, &reply, NULL);
+    buf_init(&render_and_respond, WIRE_HEAD_MAX);
+    service_format_error(&render_and_respond, &job->wire_request, &fault);
+    service_respond(job->service, job->token, &job->remote, &render_and_respond, NULL);
 }
 
-static void reply(struct lane *l, const struct job *job)
+static void render_and_respond(struct render_thread *l, const struct page_job *job)
 {
     const struct route *route = job->request.route;
     struct shared_body *page = NULL;
     struct rendered_page result = {0};
-    int64_t time_us = timeout_scaled(l->writer.queries_peers ? WAIT_CALL : WAIT_PAGE);
+    int64_t time_us = timeout_scaled(l->renderer.queries_peers ? WAIT_CALL : WAIT_PAGE);
     buf_init(&result.page, PAGE_MAX);
-    enum di_err err = writer_write(&l->writer, &job->request, job->received_us + time_us, &result);
-    /* Only the pages that show a text write their own body for a 404. */
+    enum di_err err =
+        renderer_render_page(&l->renderer, &job->request, job->received_us + time_us, &result);
+    /* Only the pages that show an RFC's text write their own body for a 404. */
     const bool has_own_404 =
         err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && result.page.len > 0;
     if (err == DI_OK || has_own_404) {
@@ -137,7 +138,7 @@ static void reply(struct lane *l, const struct job *job)
         meta->is_not_found = err == DI_NOT_FOUND;
         if (is_cacheable(&job->request) && result.has_local_text)
             page_cache_put(&l->web->cache, job->request.rfc, &result.text_digest, page);
-        service_respond_page(job->service, job->token, &job->remote, &job->wire,
+        service_respond_page(job->service, job->token, &job->remote, &job->wire_request,
                              route->content_type, page);
     } else {
         respond_with_error(job, err);
@@ -146,23 +147,23 @@ static void reply(struct lane *l, const struct job *job)
     buf_fini(&result.page);
 }
 
-static void lane_main(void *arg)
+static void render_thread_main(void *arg)
 {
-    struct lane *l = arg;
+    struct render_thread *l = arg;
     struct web *w = l->web;
     int64_t trim_us = 0;
     lock_acquire(&w->lock);
-    while (!w->is_stopping || l->count > 0) {
-        if (l->count > 0) {
-            struct job *job = l->queue[l->first];
-            l->first = (l->first + 1) % QUEUE_MAX;
-            l->count--;
+    while (!w->is_stopping || l->queue_len > 0) {
+        if (l->queue_len > 0) {
+            struct page_job *job = l->queue[l->queue_head];
+            l->queue_head = (l->queue_head + 1) % QUEUE_MAX;
+            l->queue_len--;
             lock_release(&w->lock);
             int64_t began_us = clock_mono_us();
-            reply(l, job);
+            render_and_respond(l, job);
             int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
             lock_acquire(&w->lock);
-            *allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
+            *find_allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
             free_job(job);
             trim_us = now_us + TRIM_IDLE_US;
         } else if (trim_us == 0) {
@@ -181,46 +182,47 @@ static void lane_main(void *arg)
 /* ---- workers --------------------------------------------------------------------------------- */
 
 /* Copies the request. Returns NULL if out of memory. Always takes ownership of v->rfcs. */
-static struct job *new_job(const struct service_request *q, struct page_request *v)
+static struct page_job *new_job(const struct service_request *q, struct page_request *v)
 {
     struct wire_fault fault;
-    struct job *job = malloc(sizeof *job + q->message.n);
+    struct page_job *job = malloc(sizeof *job + q->message.n);
     if (job == NULL) {
         number_set_fini(&v->rfcs);
         return NULL;
     }
-    *job = (struct job){.service = q->service,
-                        .remote = *server_conn_remote(q->conn),
-                        .request = *v,
-                        .received_us = q->now_us};
+    *job = (struct page_job){.service = q->service,
+                             .remote = *server_conn_remote(q->conn),
+                             .request = *v,
+                             .received_us = q->now_us};
     memcpy(job->message, q->message.p, q->message.n);
-    if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
+    if (wire_request_parse(job->message, q->message.n, &job->wire_request, &fault) != 0)
         assert(false); /* the same bytes were parsed before */
-    job->wire.accepted_encodings = q->parsed->accepted_encodings;
+    job->wire_request.accepted_encodings = q->parsed->accepted_encodings;
     if (v->route->needs & NEEDS_ORIGIN)
         route_parse_origin(q->message, &job->request);
     return job;
 }
 
 /* Queues the request and parks its connection, or sets `fault`. Takes ownership of v->rfcs. */
-static void queue_job(struct lane *l, struct service_request *q, struct page_request *v,
+static void queue_job(struct render_thread *l, struct service_request *q, struct page_request *v,
                       struct wire_fault *fault)
 {
     struct web *w = l->web;
-    struct job *job = new_job(q, v);
-    const char *name = l->writer.queries_peers ? "web-others" : "web";
+    struct page_job *job = new_job(q, v);
+    const char *name = l->renderer.queries_peers ? "web-others" : "web";
     lock_acquire(&w->lock);
-    int64_t *full_us = allowance_locked(w, server_conn_remote(q->conn), q->now_us);
-    if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
+    int64_t *full_us = find_allowance_locked(w, server_conn_remote(q->conn), q->now_us);
+    if (l->queue_len == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many requests; try again in a second");
     } else if (job == NULL || w->is_stopping || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
-               (!l->thread.is_started && thread_start(&l->thread, name, lane_main, l) != DI_OK)) {
+               (!l->thread.is_started &&
+                thread_start(&l->thread, name, render_thread_main, l) != DI_OK)) {
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += REQUEST_COST_US;
         service_close_if_requested(q->conn, q->parsed);
         job->token = server_conn_park(q->conn);
-        l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
+        l->queue[(l->queue_head + l->queue_len++) % QUEUE_MAX] = job;
         job = NULL;
         cond_signal(&l->wake);
     }
@@ -229,15 +231,16 @@ static void queue_job(struct lane *l, struct service_request *q, struct page_req
         free_job(job);
 }
 
-static struct lane *choose_lane(struct web *w, const struct page_request *v, bool has_text)
+static struct render_thread *choose_thread(struct web *w, const struct page_request *v,
+                                           bool has_text)
 {
     const struct peer_config *cfg = &w->deps.env->cfg;
     const unsigned needs = v->route->needs;
     const bool needs_others = (needs & NEEDS_PEERS) && (!has_text || (needs & NEEDS_LATER_RFCS));
     if (!needs_others || v->is_from_peer)
-        return &w->lanes[LANE_LOCAL];
+        return &w->threads[RENDER_LOCAL];
     const bool has_server = cfg->rs_count > 0 || cfg->rs_names != NULL;
-    return &w->lanes[has_server ? LANE_OTHERS : LANE_LOCAL];
+    return &w->threads[has_server ? RENDER_REMOTE : RENDER_LOCAL];
 }
 
 /* Sends a cached page, or queues the request. Takes ownership of v->rfcs. */
@@ -249,7 +252,7 @@ static void serve_page(struct web *w, struct service_request *q, struct page_req
     struct shared_body *page = NULL;
     if (doc != NULL && is_cacheable(v))
         page = page_cache_get(&w->cache, v->rfc, &doc->sha256);
-    struct lane *lane = choose_lane(w, v, doc != NULL);
+    struct render_thread *lane = choose_thread(w, v, doc != NULL);
     library_doc_unref(doc);
     if (page == NULL) {
         queue_job(lane, q, v, fault);
@@ -301,9 +304,10 @@ enum di_err web_new(const struct web_deps *deps, struct web **out)
     w->deps = *deps;
     page_cache_init(&w->cache);
     lock_init(&w->lock);
-    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
+    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++) {
         l->web = w;
-        l->writer = (struct writer){.deps = &w->deps, .queries_peers = l == &w->lanes[LANE_OTHERS]};
+        l->renderer =
+            (struct renderer){.deps = &w->deps, .queries_peers = l == &w->threads[RENDER_REMOTE]};
         cond_init(&l->wake);
     }
     *out = w;
@@ -314,8 +318,8 @@ void web_stop(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
-        atomic_store(&l->writer.is_stopping, true);
+    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++) {
+        atomic_store(&l->renderer.is_stopping, true);
         lock_acquire(&w->lock);
         w->is_stopping = true;
         cond_signal(&l->wake);
@@ -328,7 +332,7 @@ void web_free(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++)
+    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++)
         cond_fini(&l->wake);
     page_cache_fini(&w->cache);
     lock_fini(&w->lock);

@@ -10,10 +10,10 @@
 
 #include <stdlib.h>
 
-#define SMALL_LIBRARY_MAX 1000 /* a library up to this size is quick enough to list per page */
+#define SMALL_LIBRARY_MAX 1000 /* a library up to this size can be rescanned for each page */
 /*
- * After refreshing the other peers' holdings, the writer waits REFRESH_PAUSE_FACTOR times the
- * duration of that refresh before the next one, clamped to these limits.
+ * After a refresh of the other peers' holdings, the next one is delayed by REFRESH_PAUSE_FACTOR
+ * times its duration, clamped to these limits.
  */
 #define REFRESH_PAUSE_FACTOR 40
 #define REFRESH_PAUSE_MIN_US (2 * CLOCK_US_PER_S)
@@ -21,14 +21,14 @@
 
 static bool is_cancelled(void *arg)
 {
-    struct writer *w = arg;
+    struct renderer *w = arg;
     return atomic_load(&w->is_stopping) || clock_mono_us() > w->deadline_us;
 }
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
 /* Do other peers hold documents that are missing locally? */
-static bool others_have_more(struct writer *w)
+static bool check_peers_for_missing_rfcs(struct renderer *w)
 {
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
@@ -43,36 +43,36 @@ static bool others_have_more(struct writer *w)
     return n.document_count > n.held_count;
 }
 
-static void trace(void *arg, bool received, const struct addr *remote, const char *bytes,
-                  size_t len)
+static void trace_message(void *arg, bool received, const struct addr *remote, const char *bytes,
+                          size_t len)
 {
     client_env_trace(arg, received, remote, bytes, len, NULL, 0);
 }
 
-static bool is_worth_asking(const struct writer *w, const struct lookup_peer_walk *walk)
+static bool should_query_peers(const struct renderer *w, const struct lookup_peer_walk *walk)
 {
-    return w->others_have_more || walk->need != LOOKUP_PEERS_OPTIONAL;
+    return w->peers_have_missing_rfcs || walk->need != LOOKUP_PEERS_OPTIONAL;
 }
 
 static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
-    const struct writer *w = arg;
-    if (is_worth_asking(w, walk))
+    const struct renderer *w = arg;
+    if (should_query_peers(w, walk))
         w->deps->walk_peers(w->deps->arg, walk->visit, walk->arg);
     return true;
 }
 
 static bool walk_search_peers(void *arg, const struct lookup_peer_walk *walk)
 {
-    const struct writer *w = arg;
-    return !is_worth_asking(w, walk) ||
+    const struct renderer *w = arg;
+    return !should_query_peers(w, walk) ||
            w->deps->walk_search_peers(w->deps->arg, walk->visit, walk->arg);
 }
 
 /* Lists the holders of an RFC from the catalog. The caller frees *rows. */
 static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **rows, size_t *count)
 {
-    const struct writer *w = arg;
+    const struct renderer *w = arg;
     struct holding *all = NULL;
     enum di_err err = select_offers(w->deps->catalog,
                                     &(struct rfc_numbers){.items = &rfc, .count = 1}, &all, count);
@@ -102,7 +102,7 @@ static bool is_unreadable(struct library *library, const struct library_doc *doc
 }
 
 /* Parses the text from the local library. Leaves *text NULL if the library does not have it. */
-static enum di_err read_local_text(const struct page_source *source, uint32_t rfc,
+static enum di_err read_local_text(const struct render_context *source, uint32_t rfc,
                                    struct rfc_text **text, struct rendered_page *out)
 {
     /* Read this before library_get: the scan may end in between. */
@@ -129,8 +129,8 @@ static enum di_err read_local_text(const struct page_source *source, uint32_t rf
     return err == DI_IN_USE ? DI_BUSY : err;
 }
 
-/* Leaves source->doc without a text if no peer holds one. */
-static enum di_err find_text(const struct page_source *source, struct rendered_page *out)
+/* Loads the text from the library or from another peer. Leaves it NULL if no peer holds it. */
+static enum di_err find_text(const struct render_context *source, struct rendered_page *out)
 {
     struct lookup_rfc *doc = source->doc;
     const enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
@@ -144,7 +144,7 @@ static enum di_err find_text(const struct page_source *source, struct rendered_p
  * Should this page scan for new texts itself? Usually the indexer does that, but a small library
  * need not wait for it.
  */
-static bool should_list_texts(const struct writer *w, const struct page_request *v)
+static bool should_scan_for_texts(const struct renderer *w, const struct page_request *v)
 {
     const bool is_listed = w->deps->indexer != NULL && !indexer_has_pending_work(w->deps->indexer);
     return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->deps->env->library != NULL &&
@@ -152,7 +152,8 @@ static bool should_list_texts(const struct writer *w, const struct page_request 
 }
 
 /* Each page gets its own struct lookup, because another process may have replaced the files. */
-static enum di_err begin_page(struct writer *w, const struct page_request *v, struct lookup **out)
+static enum di_err new_page_lookup(struct renderer *w, const struct page_request *v,
+                                   struct lookup **out)
 {
     struct peer_env *env = w->deps->env;
     struct lookup_config cfg = {.library =
@@ -162,10 +163,10 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
                                 .arg = w,
                                 .may_index = w->deps->indexer != NULL,
                                 .indexer = w->deps->indexer,
-                                .skips_library_scan = !should_list_texts(w, v),
+                                .skips_library_scan = !should_scan_for_texts(w, v),
                                 /* Peers request cards only once, so they must not be stale. */
                                 .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
-                                .trace = env->cfg.trace != NULL ? trace : NULL,
+                                .trace = env->cfg.trace != NULL ? trace_message : NULL,
                                 .trace_arg = &env->client_env,
                                 .is_for_web_page = true,
                                 .list_offers = list_offers,
@@ -175,7 +176,7 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
     if (env->library == NULL)
         return DI_BUSY;
     if (w->queries_peers) {
-        w->others_have_more = others_have_more(w);
+        w->peers_have_missing_rfcs = check_peers_for_missing_rfcs(w);
         cfg.walk_peers = walk_peers;
         cfg.walk_search_peers = walk_search_peers;
         cfg.may_fetch_text = true;
@@ -185,17 +186,17 @@ static enum di_err begin_page(struct writer *w, const struct page_request *v, st
     return lookup_new(&cfg, out);
 }
 
-enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
-                         struct rendered_page *out)
+enum di_err renderer_render_page(struct renderer *w, const struct page_request *v,
+                                 int64_t deadline_us, struct rendered_page *out)
 {
     struct lookup_rfc doc = {.rfc = v->rfc};
-    struct page_source source = {.doc = &doc,
-                                 .has_second_library = w->deps->env->cfg.second_library != NULL,
-                                 .cancel = {is_cancelled, w},
-                                 .library = w->deps->env->library,
-                                 .catalog = w->deps->catalog};
+    struct render_context source = {.doc = &doc,
+                                    .has_second_library = w->deps->env->cfg.second_library != NULL,
+                                    .cancel = {is_cancelled, w},
+                                    .library = w->deps->env->library,
+                                    .catalog = w->deps->catalog};
     w->deadline_us = deadline_us;
-    enum di_err err = begin_page(w, v, &source.lookup);
+    enum di_err err = new_page_lookup(w, v, &source.lookup);
     if (err == DI_OK && (v->route->needs & NEEDS_TEXT))
         err = find_text(&source, out);
     if (err == DI_OK)

@@ -9,12 +9,12 @@
 #include <stdatomic.h>
 
 /* The state of one rendering thread. All but the first two members start as zero. */
-struct writer {
+struct renderer {
     const struct web_deps *deps;
     bool queries_peers;
-    int64_t deadline_us;    /* deadline of the current page */
-    int64_t refresh_due_us; /* when to refresh the other peers' holdings */
-    bool others_have_more;  /* other peers hold RFCs that are missing locally; set per page */
+    int64_t deadline_us;          /* deadline of the current page */
+    int64_t refresh_due_us;       /* when to refresh the other peers' holdings */
+    bool peers_have_missing_rfcs; /* recomputed for each page */
     _Atomic(bool)
         is_stopping; /* set by any thread; cancels this and all later pages (DI_CANCELLED) */
 };
@@ -29,7 +29,7 @@ struct rendered_page {
  * Appends the page to out->page. Returns DI_BUSY if the library is not ready, or DI_CANCELLED on
  * timeout.
  */
-enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
-                         struct rendered_page *out) DI_MUST_CHECK;
+enum di_err renderer_render_page(struct renderer *w, const struct page_request *v,
+                                 int64_t deadline_us, struct rendered_page *out) DI_MUST_CHECK;
 
 #endif
