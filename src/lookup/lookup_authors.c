@@ -18,7 +18,7 @@ struct author_query {
 static bool add_if_author(void *arg, const struct rfc_card *card)
 {
     const struct author_query *q = arg;
-    if (pattern_is_author(slice_of(q->name), card->authors))
+    if (pattern_matches_author(slice_of(q->name), card->authors))
         (void)number_set_add(q->rfcs, card->rfc);
     return true;
 }

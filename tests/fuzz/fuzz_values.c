@@ -26,7 +26,7 @@ static void try_place(struct slice s)
 
     if (rfc_location_parse(s, &place) != RFC_LOCATION_NONE)
         must((place.rfc != 0) != (place.series != RFC_SERIES_NONE));
-    must(rfc_location_in_list(s) <= RFC_NUMBER_MAX);
+    must(rfc_location_parse_rfc_number(s) <= RFC_NUMBER_MAX);
 }
 
 static void try_numbers(struct slice s)

@@ -239,7 +239,7 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
     for (size_t i = 0; i < 4 && nearest != NULL; i++)
         if (words[i] == nearest)
             *p->hint = gets ? hints[i] : "cancel all";
-    if (rfc_set_explain(word, p->why))
+    if (rfc_set_explain_invalid(word, p->why))
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
         *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */

@@ -7,12 +7,15 @@
 
 #define SUFFIXES "Jr.|Sr.|III|II|IV|3rd|2nd"
 
-/* Characters written as \text... commands. Braces are among them, as BibTeX counts even "\{". */
+/*
+ * Characters written as \text... commands. Braces are included, because BibTeX counts even an
+ * escaped "\{" when it balances them.
+ */
 static const char *const tex_char_names[128] = {
     ['\\'] = "backslash",  ['{'] = "braceleft", ['}'] = "braceright", ['~'] = "asciitilde",
     ['^'] = "asciicircum", ['<'] = "less",      ['>'] = "greater",    ['|'] = "bar"};
 
-static void append_text(struct buf *out, struct slice text)
+static void append_escaped(struct buf *out, struct slice text)
 {
     for (size_t i = 0, n; i < text.n; i += n) {
         const char *s = text.p + i;
@@ -28,7 +31,7 @@ static void append_text(struct buf *out, struct slice text)
     }
 }
 
-static bool is_suffix(struct slice word)
+static bool is_name_suffix(struct slice word)
 {
     return word.n > 0 && scan_word(word.p, SUFFIXES) == word.n;
 }
@@ -54,20 +57,20 @@ static void append_name(struct buf *out, struct slice name, struct slice suffix)
         family = rest;
     if (family.p == name.p || memmem(name.p, name.n, " and ", 5) != NULL) {
         buf_append_char(out, '{');
-        append_text(out, name);
+        append_escaped(out, name);
         buf_append_char(out, '}');
         return;
     }
 
     const char *space = text_find_last(family.p, ' ', family.n), *end = family.p + family.n;
 
-    if (space != NULL && is_suffix((struct slice){space + 1, (size_t)(end - space - 1)})) {
+    if (space != NULL && is_name_suffix((struct slice){space + 1, (size_t)(end - space - 1)})) {
         suffix = (struct slice){space + 1, (size_t)(end - space - 1)};
         family.n -= suffix.n + 1;
     }
-    append_text(out, family);
+    append_escaped(out, family);
     buf_printf(out, ", %.*s%s", (int)suffix.n, suffix.p, suffix.n > 0 ? ", " : "");
-    append_text(out, (struct slice){name.p, (size_t)(family.p - name.p - 1)});
+    append_escaped(out, (struct slice){name.p, (size_t)(family.p - name.p - 1)});
 }
 
 /* Editors count as authors, since the standard styles print no editor for this type of entry. */
@@ -77,25 +80,25 @@ static void append_authors(struct buf *out, struct slice rest)
         struct slice name = slice_trim(slice_split(rest, ',', &rest)), after;
         struct slice next = slice_trim(slice_split(rest, ',', &after));
 
-        if (name.n == 0 || slice_equal(name, SLICE("Ed.")) || is_suffix(name))
+        if (name.n == 0 || slice_equal(name, SLICE("Ed.")) || is_name_suffix(name))
             continue;
         buf_append_str(out, before);
         before = " and ";
         if (slice_equal(name, SLICE("et al.")))
             buf_append_str(out, "others");
         else
-            append_name(out, name, is_suffix(next) ? next : SLICE(""));
+            append_name(out, name, is_name_suffix(next) ? next : SLICE(""));
     }
 }
 
-void rfc_bibtex(struct buf *out, const struct rfc_card *card)
+void rfc_bibtex_append(struct buf *out, const struct rfc_card *card)
 {
     const char *month = rfc_month_text(card->month);
 
     buf_printf(out, "@misc{rfc%u,\n  author = {", card->rfc);
     append_authors(out, slice_of(card->authors));
     buf_append_str(out, "},\n  title = {{");
-    append_text(out, slice_of(card->title));
+    append_escaped(out, slice_of(card->title));
     buf_printf(out, "}},\n  howpublished = {RFC %u},\n", card->rfc);
     buf_printf(out, "  series = {Request for Comments},\n  number = {%u},\n", card->rfc);
     buf_append_str(out, "  publisher = {RFC Editor},\n");

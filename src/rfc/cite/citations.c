@@ -17,7 +17,7 @@
     "chapters|chapter|chap.|chap|ch.|ch|\xc2\xa7\xc2\xa7|\xc2\xa7|&sect;"
 #define LINK_ENDS " \t\r\n\"'`<>()[]{}|\\"
 
-struct sections {
+struct cited_sections {
     char numbers[SECTIONS_MAX][RFC_ANCHOR_SIZE];
     size_t count;
     bool is_certain;
@@ -25,19 +25,19 @@ struct sections {
 
 struct citation_scanner {
     const char *text;
-    const char *last_end;   /* the end of the last citation */
-    const char *counted_to; /* lines have been counted up to this point */
+    const char *last_citation_end;
+    const char *lines_counted_to;
     size_t line;
     /* The next "p2pdi: ignore" (NULL if there is none), and the end of the text that it covers. */
-    const char *mark, *mark_end;
-    const char *mark_line; /* the beginning of the line that has `mark` */
-    struct code_names names;
+    const char *ignore_mark, *ignore_end;
+    const char *ignore_line; /* the start of the line that contains `ignore_mark` */
+    struct identifier_scanner identifiers;
     rfc_citation_fn *callback;
     void *arg;
 };
 
 /* Skips white space, including one line break and the comment leader on the next line. */
-static const char *skip_gap(const char *s)
+static const char *skip_space(const char *s)
 {
     for (size_t n; (n = scan_word(s, " |\t|\r|\xc2\xa0|&nbsp;")) > 0;)
         s += n;
@@ -49,20 +49,20 @@ static const char *skip_gap(const char *s)
 }
 
 /* Returns the next item of a list such as "4, 5 and 6", or NULL if no separator follows. */
-static const char *next_item(const char *s)
+static const char *next_list_item(const char *s)
 {
     const bool has_separator = *s == ',' || *s == '/';
-    const char *next = skip_gap(has_separator ? s + 1 : s);
+    const char *next = skip_space(has_separator ? s + 1 : s);
     const size_t n = scan_word(next, "and|or|&");
 
-    return n > 0 || has_separator ? skip_gap(next + n) : NULL;
+    return n > 0 || has_separator ? skip_space(next + n) : NULL;
 }
 
 /* Parses "section 4.2" or "Appendices A and B". Returns the end of the match, or NULL. */
-static const char *parse_sections(const char *s, struct sections *out)
+static const char *parse_sections(const char *s, struct cited_sections *out)
 {
     const size_t word = scan_word(s, SECTION_WORDS);
-    const char *end = NULL, *first = skip_gap(s + word);
+    const char *end = NULL, *first = skip_space(s + word);
     const bool is_appendix = scan_word(s, "app") > 0;
 
     out->count = 0;
@@ -72,10 +72,10 @@ static const char *parse_sections(const char *s, struct sections *out)
     const bool is_plural = text_lower(s[word - 1]) == 's' || scan_word(s, "\xc2\xa7\xc2\xa7") > 0;
 
     out->is_certain = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
-    for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_item(end)) {
+    for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_list_item(end)) {
         char *number = out->numbers[out->count];
         /* Skips a repeated word, as in "section 4 and section 5". */
-        const char *again = skip_gap(s + scan_word(s, SECTION_WORDS));
+        const char *again = skip_space(s + scan_word(s, SECTION_WORDS));
         const size_t n = scan_section(again, number);
         const bool is_bare = s != first && again == s;
 
@@ -100,38 +100,38 @@ static const char *skip_title(const char *s)
         close = memchr(s + 1, *s == '(' ? ')' : '"', strnlen(s + 1, CONTEXT_BYTES));
     if (close == NULL)
         return s;
-    return skip_gap(close[1] == ',' ? close + 2 : close + 1);
+    return skip_space(close[1] == ',' ? close + 2 : close + 1);
 }
 
 /*
  * Returns the text after the " of " in "section 4 (Framing) of RFC 9112", or NULL if there is no
  * such word.
  */
-static const char *skip_of(const char *s, const char *words)
+static const char *skip_preposition(const char *s, const char *words)
 {
     if (*s == '.' || *s == ',')
         s++;
-    s = skip_title(skip_gap(s));
+    s = skip_title(skip_space(s));
 
     const size_t n = scan_word(s, words);
 
     if (n == 0 || is_alnum(s[n]))
         return NULL;
-    s = skip_gap(s + n);
-    s = skip_gap(s + scan_word(s, "the "));
+    s = skip_space(s + n);
+    s = skip_space(s + scan_word(s, "the "));
     return s + strspn(s, "[(<`*_\"");
 }
 
 /* Finds "section 4 of" directly before a citation. Returns where these words begin, or NULL. */
 static const char *find_sections_before(const struct citation_scanner *f, const char *citation,
-                                        struct sections *out)
+                                        struct cited_sections *out)
 {
-    for (const char *s = citation - f->last_end > CONTEXT_BYTES ? citation - CONTEXT_BYTES
-                                                                : f->last_end;
+    for (const char *s = citation - f->last_citation_end > CONTEXT_BYTES ? citation - CONTEXT_BYTES
+                                                                         : f->last_citation_end;
          s < citation; s++) {
         const char *end = s > f->text && is_alnum(s[-1]) ? NULL : parse_sections(s, out);
 
-        if (end != NULL && skip_of(end, "of|in|from") == citation)
+        if (end != NULL && skip_preposition(end, "of|in|from") == citation)
             return s;
         if (end != NULL && end + scan_word(end, ", | ") == citation) {
             out->is_certain = false;
@@ -143,14 +143,14 @@ static const char *find_sections_before(const struct citation_scanner *f, const 
 }
 
 /* Parses the ", section 4.2" or " 4.2" after a citation. Returns the end of the match. */
-static const char *parse_sections_after(const char *s, struct sections *out)
+static const char *parse_sections_after(const char *s, struct cited_sections *out)
 {
     const char *gap = s + strspn(s, "])>`*_"), *end;
 
-    gap = skip_gap(gap + scan_word(gap, ",|:|/|-|'s"));
+    gap = skip_space(gap + scan_word(gap, ",|:|/|-|'s"));
     if (scan_word(skip_title(gap), SECTION_WORDS) > 0)
         gap = skip_title(gap);
-    gap = skip_gap(gap + scan_word(gap, "(|[|- |in "));
+    gap = skip_space(gap + scan_word(gap, "(|[|- |in "));
 
     const char *line_end = memchr(s, '\n', (size_t)(gap - s));
 
@@ -158,10 +158,10 @@ static const char *parse_sections_after(const char *s, struct sections *out)
     if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* two line breaks */
         return s;
     if ((end = parse_sections(gap, out)) != NULL) {
-        const char *other = skip_of(end, "of|in");
+        const char *other = skip_preposition(end, "of|in");
 
         /* In "RFC 793, section 4 of RFC 1122" the section belongs to the second RFC. */
-        if (skip_of(end, "of") == NULL && (other == NULL || scan_word(other, "rfc") == 0))
+        if (skip_preposition(end, "of") == NULL && (other == NULL || scan_word(other, "rfc") == 0))
             return end;
     }
 
@@ -175,7 +175,7 @@ static const char *parse_sections_after(const char *s, struct sections *out)
 }
 
 /* Parses the ".html#section-4.2" that ends a URL. Returns the end of the match. */
-static const char *parse_anchor(const char *s, struct sections *out)
+static const char *parse_anchor(const char *s, struct cited_sections *out)
 {
     char number[RFC_SECTION_SIZE];
     const char *hash = s + strcspn(s, "#," LINK_ENDS);
@@ -196,7 +196,7 @@ static const char *find_url_start(const struct citation_scanner *f, const char *
 {
     const char *s = rfc;
 
-    while (s > f->last_end && rfc - s < CONTEXT_BYTES && strchr(LINK_ENDS, s[-1]) == NULL)
+    while (s > f->last_citation_end && rfc - s < CONTEXT_BYTES && strchr(LINK_ENDS, s[-1]) == NULL)
         s--;
 
     const size_t n = (size_t)(rfc - s);
@@ -207,7 +207,7 @@ static const char *find_url_start(const struct citation_scanner *f, const char *
 }
 
 /* Is "rfc822" a part of a name, as in time.RFC822, RFC822-MIB and message/rfc822? */
-static bool is_in_name(const struct citation_scanner *f, const char *s, const char *end)
+static bool is_part_of_identifier(const struct citation_scanner *f, const char *s, const char *end)
 {
     const bool is_joined = s - f->text >= 2 && is_lower(s[-2]);
 
@@ -221,50 +221,54 @@ static bool is_in_name(const struct citation_scanner *f, const char *s, const ch
            (*end == '-' && is_upper(end[1]) && is_upper(end[2]));
 }
 
-static const char *find_mark(const char *s)
+static const char *find_ignore_mark(const char *s)
 {
     while ((s = strstr(s, "p2pdi:")) != NULL && scan_word(s + 6, " ignore|ignore") == 0)
         s++;
     return s;
 }
 
-/* Finds the next "p2pdi: ignore". It covers its line, and also the next unless it follows an RFC. */
-static void next_mark(struct citation_scanner *f, const char *line)
+/*
+ * Finds the next "p2pdi: ignore". It applies to its own line, and also to the next unless "rfc"
+ * appears earlier on the same line.
+ */
+static void next_ignore_mark(struct citation_scanner *f, const char *line)
 {
-    f->mark = find_mark(line);
-    if (f->mark == NULL)
+    f->ignore_mark = find_ignore_mark(line);
+    if (f->ignore_mark == NULL)
         return;
 
-    const char *before = text_find_last(line, '\n', (size_t)(f->mark - line));
+    const char *before = text_find_last(line, '\n', (size_t)(f->ignore_mark - line));
     bool follows_rfc = false;
 
-    f->mark_line = before != NULL ? before + 1 : line;
-    for (const char *s = f->mark_line; s < f->mark && !follows_rfc; s++)
+    f->ignore_line = before != NULL ? before + 1 : line;
+    for (const char *s = f->ignore_line; s < f->ignore_mark && !follows_rfc; s++)
         follows_rfc = scan_word(s, "rfc") > 0;
-    f->mark_end = f->mark + strcspn(f->mark, "\n");
-    if (!follows_rfc && *f->mark_end != '\0')
-        f->mark_end = f->mark_end + 1 + strcspn(f->mark_end + 1, "\n");
+    f->ignore_end = f->ignore_mark + strcspn(f->ignore_mark, "\n");
+    if (!follows_rfc && *f->ignore_end != '\0')
+        f->ignore_end = f->ignore_end + 1 + strcspn(f->ignore_end + 1, "\n");
 }
 
-static bool is_marked(struct citation_scanner *f, const char *begin, const char *end)
+static bool is_suppressed_by_mark(struct citation_scanner *f, const char *begin, const char *end)
 {
-    while (f->mark != NULL && f->mark_end < begin)
-        next_mark(f, f->mark + strcspn(f->mark, "\n"));
-    return f->mark != NULL && f->mark_line < end;
+    while (f->ignore_mark != NULL && f->ignore_end < begin)
+        next_ignore_mark(f, f->ignore_mark + strcspn(f->ignore_mark, "\n"));
+    return f->ignore_mark != NULL && f->ignore_line < end;
 }
 
 static void report_citation(struct citation_scanner *f, const char *begin, const char *end,
-                            uint32_t rfc, const struct sections *found)
+                            uint32_t rfc, const struct cited_sections *found)
 {
-    for (const char *s; (s = memchr(f->counted_to, '\n', (size_t)(begin - f->counted_to))) != NULL;
-         f->counted_to = s + 1)
+    for (const char *s;
+         (s = memchr(f->lines_counted_to, '\n', (size_t)(begin - f->lines_counted_to))) != NULL;
+         f->lines_counted_to = s + 1)
         f->line++;
-    f->counted_to = begin;
+    f->lines_counted_to = begin;
     for (size_t i = 0; i == 0 || i < found->count; i++) {
         struct rfc_citation c = {.line = f->line,
                                  .offset = (size_t)(begin - f->text),
                                  .rfc = rfc,
-                                 .is_suppressed = is_marked(f, begin, end)};
+                                 .is_suppressed = is_suppressed_by_mark(f, begin, end)};
 
         if (i < found->count) {
             memcpy(c.anchor, found->numbers[i], sizeof(c.anchor));
@@ -280,10 +284,10 @@ static void report_citation(struct citation_scanner *f, const char *begin, const
  */
 static const char *report_further_rfcs(struct citation_scanner *f, const char *end, bool is_plural)
 {
-    static const struct sections none = {0};
+    static const struct cited_sections none = {0};
 
     while (is_plural || *end == '/') {
-        const char *next = next_item(end);
+        const char *next = next_list_item(end);
         uint32_t rfc;
 
         if (next == NULL)
@@ -303,15 +307,15 @@ static void parse_citation(struct citation_scanner *f, const char *s)
 {
     const bool is_plural = s[3] == 's';
     const char *digits = is_plural ? s + 4 : s + 3 + scan_word(s + 3, "-|:`|:|#| #|.|~");
-    struct sections found = {0};
+    struct cited_sections found = {0};
     uint32_t rfc;
 
     if (is_plural || digits == s + 3 || s[3] == ':')
-        digits = skip_gap(digits);
+        digits = skip_space(digits);
 
     const char *end = digits + scan_number(digits, &rfc), *link = find_url_start(f, s);
 
-    if (end == digits || is_alnum(*end) || (link == NULL && is_in_name(f, s, end)))
+    if (end == digits || is_alnum(*end) || (link == NULL && is_part_of_identifier(f, s, end)))
         return;
 
     const struct slice word = {s, (size_t)(end - s)};
@@ -325,12 +329,12 @@ static void parse_citation(struct citation_scanner *f, const char *s)
     const bool stands_alone = link == NULL && found.count == 0 && end == word.p + word.n;
     const bool is_one_word = digits - s <= 4 && strchr("cC-", digits[-1]) != NULL;
 
-    if (stands_alone && is_one_word && code_names_is_identifier(&f->names, word))
+    if (stands_alone && is_one_word && identifier_scanner_matches(&f->identifiers, word))
         return;
     report_citation(f, begin != NULL ? begin : s, end, rfc, &found);
     if (found.count == 0)
         end = report_further_rfcs(f, end, is_plural);
-    f->last_end = end;
+    f->last_citation_end = end;
 }
 
 /* Does a word begin at s? It does in "_rfc822_", but not in "parse_rfc822". */
@@ -344,17 +348,17 @@ static bool begins_word(const char *text, const char *s)
 void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
 {
     struct citation_scanner f = {.text = text,
-                                 .last_end = text,
-                                 .counted_to = text,
+                                 .last_citation_end = text,
+                                 .lines_counted_to = text,
                                  .line = 1,
-                                 .names = {.text = text},
+                                 .identifiers = {.text = text},
                                  .callback = each,
                                  .arg = arg};
 
-    next_mark(&f, text);
+    next_ignore_mark(&f, text);
     for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL;) {
         if (begins_word(text, s))
             parse_citation(&f, s);
-        s = s < f.last_end ? f.last_end : s + 3;
+        s = s < f.last_citation_end ? f.last_citation_end : s + 3;
     }
 }

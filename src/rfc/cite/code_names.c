@@ -25,7 +25,7 @@ static bool is_one_of(char c, const char *chars)
 /*
  * Returns the length of the comment delimiter at s, or 0. Most delimiters must follow white space.
  */
-static size_t begin_comment(struct code_names *n, const char *s)
+static size_t begin_comment(struct identifier_scanner *n, const char *s)
 {
     const bool is_apart = s == n->text || is_one_of(s[-1], *s == '/' ? " \t\n;,(){}" : " \t\n");
 
@@ -40,9 +40,9 @@ static size_t begin_comment(struct code_names *n, const char *s)
     return 0;
 }
 
-static void scan_up_to(struct code_names *n, const char *word)
+static void scan_up_to(struct identifier_scanner *n, const char *word)
 {
-    for (const char *s; (s = n->text + n->scanned) < word;) {
+    for (const char *s; (s = n->text + n->scanned_bytes) < word;) {
         size_t delimiter = 0;
 
         if (n->comment_end == NULL)
@@ -53,7 +53,7 @@ static void scan_up_to(struct code_names *n, const char *word)
             n->is_in_string = false;
         else if (*s == '"')
             n->is_in_string = !n->is_in_string;
-        n->scanned += delimiter > 0 ? delimiter : 1;
+        n->scanned_bytes += delimiter > 0 ? delimiter : 1;
     }
 }
 
@@ -78,7 +78,7 @@ static bool is_option(const struct word_context *p, const char *s)
 }
 
 /* Counts the consecutive lower-case words after (step 1) or before (step -1) the word. */
-static size_t count_words(const struct word_context *p, ptrdiff_t step)
+static size_t count_adjacent_words(const struct word_context *p, ptrdiff_t step)
 {
     const char *s = step > 0 ? p->end : p->word - 1;
     size_t count = 0;
@@ -112,7 +112,7 @@ static bool is_statement(const struct word_context *p)
  * Is the word an identifier even within a comment? Examples: DateTime::RFC850, $rfc822, x->rfc822,
  * --rfc-2822, --date=rfc2822, `Rfc2822`.
  */
-static bool is_name_anywhere(const struct word_context *p, bool is_mixed_case)
+static bool is_identifier_anywhere(const struct word_context *p, bool is_mixed_case)
 {
     return is_preceded_by(p, "::") || is_preceded_by(p, "$") ||
            (is_preceded_by(p, "->") && !is_preceded_by(p, " ->") && !is_preceded_by(p, "-->")) ||
@@ -121,11 +121,11 @@ static bool is_name_anywhere(const struct word_context *p, bool is_mixed_case)
            (is_mixed_case && is_preceded_by(p, "`"));
 }
 
-static bool is_name_in_code(const struct word_context *p, bool is_in_string)
+static bool is_identifier_in_code(const struct word_context *p, bool is_in_string)
 {
     const size_t brackets = is_preceded_by(p, "(") && *p->end == ')' ? 1 : 0;
     const char *before = p->word - brackets;
-    const size_t words = count_words(p, -1) + count_words(p, 1);
+    const size_t words = count_adjacent_words(p, -1) + count_adjacent_words(p, 1);
 
     if (is_preceded_by(p, "[") && *p->end == ']') /* "[RFC822]" is a citation */
         return false;
@@ -137,7 +137,7 @@ static bool is_name_in_code(const struct word_context *p, bool is_in_string)
     return words < (is_in_string ? 1U : 2U) && is_statement(p);
 }
 
-bool code_names_is_identifier(struct code_names *n, struct slice word)
+bool identifier_scanner_matches(struct identifier_scanner *n, struct slice word)
 {
     struct word_context p = {word.p, word.p, word.p + word.n, word.p + word.n};
     const bool is_mixed_case = strncmp(word.p, "Rfc", 3) == 0 && word.p[3] != '-';
@@ -150,13 +150,13 @@ bool code_names_is_identifier(struct code_names *n, struct slice word)
     while (is_one_of(p.line_end[-1], " \t\r"))
         p.line_end--;
     scan_up_to(n, word.p);
-    if (is_name_anywhere(&p, is_mixed_case))
+    if (is_identifier_anywhere(&p, is_mixed_case))
         return true;
     if (n->comment_end != NULL)
         return false;
-    if (!n->is_in_string && slice_equal(word, n->variable))
+    if (!n->is_in_string && slice_equal(word, n->last_assigned_name))
         return true;
     if (is_lower(*word.p) && is_assigned(&p))
-        n->variable = word;
-    return is_mixed_case || is_name_in_code(&p, n->is_in_string);
+        n->last_assigned_name = word;
+    return is_mixed_case || is_identifier_in_code(&p, n->is_in_string);
 }

@@ -8,15 +8,17 @@
 #include "p2pdi/common/base/text.h"
 
 /* The state of the scanner. The caller sets `text`, and leaves the rest zero. */
-struct code_names {
+struct identifier_scanner {
     const char *text;
-    size_t scanned; /* bytes scanned so far; comment_end and is_in_string describe this offset */
+    size_t
+        scanned_bytes; /* bytes scanned so far; comment_end and is_in_string describe this offset */
     const char *comment_end; /* the delimiter that ends the open comment; NULL outside comments */
     bool is_in_string;
-    struct slice variable; /* the last lower-case name that was assigned to, as in "rfc822 = ..." */
+    struct slice
+        last_assigned_name; /* the last lower-case name that was assigned to, as in "rfc822 = ..." */
 };
 
 /* Is this word, such as "RFC850", an identifier? Words must be passed in text order. */
-bool code_names_is_identifier(struct code_names *n, struct slice word);
+bool identifier_scanner_matches(struct identifier_scanner *n, struct slice word);
 
 #endif

@@ -70,7 +70,7 @@ struct rfc_name rfc_name(uint32_t number)
     return format_name(number, "RFC ");
 }
 
-struct rfc_name rfc_label(uint32_t number)
+struct rfc_name rfc_short_name(uint32_t number)
 {
     return format_name(number, "");
 }

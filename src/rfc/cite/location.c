@@ -8,7 +8,7 @@
 
 #define OPENING_CHARS USER_TEXT_SPACES "([<"
 #define CLOSING_CHARS "?!.,;:)]> "
-#define SECTION_MAX 99       /* a higher number after an RFC is a word, as in "rfc 9110 404" */
+#define SECTION_MAX 99       /* a higher number is a search term, as in "rfc 9110 404" */
 #define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
 
 static bool ends_with(struct slice text, struct slice end)
@@ -82,7 +82,7 @@ static bool parse_series(struct slice text, struct rfc_location *out)
 }
 
 /*
- * Consumes one RFC from the start of `text`. Sets *allows_bare if it is a number below RFC_BARE_MIN
+ * Consumes one RFC from the start of `text`. Sets *is_bare if it is a number below RFC_BARE_MIN
  * without "RFC".
  */
 static bool consume_rfc(struct slice *text, struct rfc_location *out, bool *is_bare)
@@ -173,7 +173,7 @@ enum rfc_location_match rfc_location_parse(struct slice text, struct rfc_locatio
     return text.n > 0 ? parse_rfc_first(text, out) : RFC_LOCATION_NONE;
 }
 
-uint32_t rfc_location_in_list(struct slice text)
+uint32_t rfc_location_parse_rfc_number(struct slice text)
 {
     enum rfc_set_part part = RFC_SET_RANGE;
     struct slice rest = text, word;

@@ -61,7 +61,7 @@ static bool is_number_list(struct slice pattern, uint32_t rfc, bool *inside)
 }
 
 /* Skips the word "title" if other words follow it. */
-static bool skip_title(struct slice *pattern)
+static bool skip_title_keyword(struct slice *pattern)
 {
     struct slice rest = *pattern;
 
@@ -78,7 +78,7 @@ static bool skip_title(struct slice *pattern)
 
 static bool selects_numbers(struct slice *pattern, uint32_t rfc, bool *inside)
 {
-    return !skip_title(pattern) &&
+    return !skip_title_keyword(pattern) &&
            (is_comparison(*pattern, rfc, inside) || is_number_list(*pattern, rfc, inside));
 }
 
@@ -164,7 +164,7 @@ static struct slice next_letters(struct slice *rest)
  * Does each typed word match a word or an initial of the author's name? One must match a whole
  * word.
  */
-static bool matches_author(struct slice typed, struct slice author)
+static bool matches_author_name(struct slice typed, struct slice author)
 {
     bool has_surname = false;
 
@@ -184,7 +184,7 @@ static bool matches_author(struct slice typed, struct slice author)
     return has_surname;
 }
 
-bool pattern_is_author(struct slice name, const char *authors)
+bool pattern_matches_author(struct slice name, const char *authors)
 {
     char plain_name[USER_TEXT_PLAIN_SIZE], plain_author[USER_TEXT_PLAIN_SIZE];
 
@@ -193,7 +193,7 @@ bool pattern_is_author(struct slice name, const char *authors)
         const struct slice author =
             user_text_unaccent(slice_trim(slice_split(rest, ',', &rest)), plain_author);
 
-        if (!slice_equal(author, SLICE("Ed.")) && matches_author(name, author))
+        if (!slice_equal(author, SLICE("Ed.")) && matches_author_name(name, author))
             return true;
     }
     return false;
@@ -211,29 +211,29 @@ struct slice pattern_from_argument(struct slice typed)
     return word.n == 0 ? SLICE("") : slice_trim(typed);
 }
 
-bool pattern_is_missing(struct slice pattern)
+bool pattern_selects_missing(struct slice pattern)
 {
     return user_text_equals(user_text_next_word(&pattern), "missing") &&
            user_text_next_word(&pattern).n == 0;
 }
 
-bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
+bool pattern_explain_no_match(struct slice pattern, char why[RFC_SET_WHY_SIZE])
 {
     bool numbers = false, words = false;
     enum rfc_set_part part = RFC_SET_END;
     struct rfc_range r;
     struct slice word;
 
-    if (skip_title(&pattern))
+    if (skip_title_keyword(&pattern))
         return false;
-    if (pattern_is_missing(pattern)) {
+    if (pattern_selects_missing(pattern)) {
         snprintf(why, RFC_SET_WHY_SIZE,
                  "listing missing RFCs requires a peer; run p2pdi peer -c 'rfcquery; index "
                  "missing' with the same options");
         return true;
     }
     while ((part = rfc_set_next(&pattern, UINT32_MAX, &r, &word)) != RFC_SET_END) {
-        if (part == RFC_SET_WORD && rfc_set_explain(word, why))
+        if (part == RFC_SET_WORD && rfc_set_explain_invalid(word, why))
             return true;
         numbers = numbers || part == RFC_SET_RANGE;
         words = words || part != RFC_SET_RANGE;

@@ -12,7 +12,9 @@
 #define TRAILING_PUNCTUATION ".~:" /* punctuation that may trail an item of a list */
 #define DIGITS "0123456789"
 #define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
-/* These also end a short list number, but after a longer number they separate two RFCs. */
+/*
+ * These end a list marker of one or two digits, but after a longer number they separate two RFCs.
+ */
 #define SEPARATORS ";/&"
 #define WORD_SHOWN_MAX 60
 #define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
@@ -26,7 +28,7 @@ static char peek(struct slice s)
 }
 
 /* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
-static bool skip_rfc(struct slice *s)
+static bool skip_rfc_prefix(struct slice *s)
 {
     if (!user_text_consume(s, "rfcs") && !user_text_consume(s, "rfc"))
         return false;
@@ -42,7 +44,7 @@ static bool consume_number(struct slice *s, uint32_t max, uint32_t *out)
     struct slice at = *s;
     uint64_t value = 0;
 
-    if (!text_is_digit(peek(at)) && (!skip_rfc(&at) || !text_is_digit(peek(at))))
+    if (!text_is_digit(peek(at)) && (!skip_rfc_prefix(&at) || !text_is_digit(peek(at))))
         return false;
     while (text_is_digit(peek(at))) {
         size_t len = 0;
@@ -62,7 +64,7 @@ static bool consume_number(struct slice *s, uint32_t max, uint32_t *out)
  * Consumes the "-", "..", "~" or "to" of a range. After "-" and "..", the second number is
  * optional.
  */
-static bool consume_dash(struct slice *s)
+static bool consume_range_separator(struct slice *s)
 {
     struct slice at = *s;
     bool has_space = user_text_skip(&at, USER_TEXT_SPACES) > 0;
@@ -76,7 +78,7 @@ static bool consume_dash(struct slice *s)
         return false;
     struct slice number = at;
     user_text_skip(&number, USER_TEXT_SPACES);
-    (void)skip_rfc(&number);
+    (void)skip_rfc_prefix(&number);
     if (!dash && dots != 2 && !text_is_digit(peek(number)))
         return false;
     *s = at;
@@ -89,7 +91,7 @@ static bool is_item_end(struct slice s)
     struct slice after = s;
 
     user_text_skip(&after, TRAILING_PUNCTUATION);
-    return strchr(TRAILING_CHARS, peek(after)) != NULL && !consume_dash(&s);
+    return strchr(TRAILING_CHARS, peek(after)) != NULL && !consume_range_separator(&s);
 }
 
 /* Consumes a number or a range, which may be descending. */
@@ -103,7 +105,7 @@ static bool consume_range(struct slice *s, uint32_t max, struct rfc_range *out)
         *s = after;
         return true;
     }
-    if (!consume_dash(s)) {
+    if (!consume_range_separator(s)) {
         out->last = out->first;
         return has_first && is_item_end(*s);
     }
@@ -120,7 +122,7 @@ static bool consume_range(struct slice *s, uint32_t max, struct rfc_range *out)
  * "8600-10" may mean 8600-8610, as with page numbers. Returns the expanded end, or 0 if the range
  * is unambiguous, like "5-1" and "10000-9000".
  */
-static uint64_t expand_short_end(const struct rfc_range *r)
+static uint64_t expand_abbreviated_end(const struct rfc_range *r)
 {
     uint64_t scale = 10;
     while (scale <= r->last)
@@ -134,7 +136,7 @@ static uint64_t expand_short_end(const struct rfc_range *r)
  * Returns the last component of a path or URL if it begins with "rfc" or is in rfc/; otherwise an
  * empty slice.
  */
-static struct slice file_name(struct slice path)
+static struct slice rfc_file_name(struct slice path)
 {
     while (path.n > 0 && path.p[path.n - 1] == '/')
         path.n--;
@@ -142,7 +144,7 @@ static struct slice file_name(struct slice path)
     const char *begin = slash == NULL ? path.p : slash + 1;
     struct slice name = {begin, path.n - (size_t)(begin - path.p)}, after = name;
     bool is_in_rfc = begin - path.p >= 4 && memcmp(begin - 4, "rfc/", 4) == 0;
-    return is_in_rfc || skip_rfc(&after) ? name : (struct slice){0};
+    return is_in_rfc || skip_rfc_prefix(&after) ? name : (struct slice){0};
 }
 
 /*
@@ -154,7 +156,7 @@ static bool consume_link(struct slice word, struct slice *rest, uint32_t max, st
     struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
     const bool is_number_with_anchor =
         anchor.p != NULL && text_is_digit(peek(path)) && memchr(path.p, '/', path.n) == NULL;
-    struct slice name = is_number_with_anchor ? path : file_name(path);
+    struct slice name = is_number_with_anchor ? path : rfc_file_name(path);
     uint32_t other = 0;
 
     if (name.n > 5 && user_text_equals((struct slice){name.p + name.n - 5, 5}, ".html"))
@@ -179,7 +181,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
         if (s.n == 0)
             return RFC_SET_END;
         if (!digit &&
-            (user_text_consume(&s, "and") || skip_rfc(&s) ||
+            (user_text_consume(&s, "and") || skip_rfc_prefix(&s) ||
              user_text_skip(&s, TRAILING_PUNCTUATION) > 0) &&
             is_item_end(s)) {
             *rest = s;
@@ -202,7 +204,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             found = consume_link(*word, &s, max, out);
         }
         *rest = s;
-        if (!found || out->last == 0 || expand_short_end(out) > 0)
+        if (!found || out->last == 0 || expand_abbreviated_end(out) > 0)
             return RFC_SET_WORD;
         if (out->first > out->last)
             *out = (struct rfc_range){out->last, out->first};
@@ -212,19 +214,19 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
     }
 }
 
-struct slice rfc_set_after_marker(struct slice line)
+struct slice rfc_set_skip_list_marker(struct slice line)
 {
     user_text_skip(&line, USER_TEXT_SPACES);
     const size_t digits = user_text_skip(&line, DIGITS);
     const char *ends = digits <= 2 ? MARKER_ENDS SEPARATORS : MARKER_ENDS;
     struct slice range = line;
-    if (digits > 0 && !consume_dash(&range) && user_text_skip(&line, ends) > 0 &&
+    if (digits > 0 && !consume_range_separator(&range) && user_text_skip(&line, ends) > 0 &&
         user_text_skip(&line, USER_TEXT_SPACES) > 0)
         return line;
     return (struct slice){0};
 }
 
-bool rfc_set_has_grouped_number(struct slice line)
+bool rfc_set_has_thousands_separator(struct slice line)
 {
     bool is_quoted = false, has_number = false;
     for (size_t len = 0; line.n > 0; line = slice_after(line, len)) {
@@ -253,9 +255,9 @@ static bool is_valid_alone(struct slice word)
     return (kind == RFC_SET_RANGE || kind == RFC_SET_ALL) && word.n == 0;
 }
 
-bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
+bool rfc_set_explain_invalid(struct slice word, char why[RFC_SET_WHY_SIZE])
 {
-    struct slice s = word, rest = word, name = file_name(word);
+    struct slice s = word, rest = word, name = rfc_file_name(word);
     struct rfc_range r = {0};
     uint32_t number = 0;
     char more[64];
@@ -263,9 +265,9 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
     if (user_text_consume(&s, "bcp") || user_text_consume(&s, "std") ||
         user_text_consume(&s, "fyi"))
         snprintf(more, sizeof(more), "a series number; specify the RFC number instead");
-    else if (consume_range(&s, UINT32_MAX, &r) && r.last > 0 && expand_short_end(&r) > 0)
+    else if (consume_range(&s, UINT32_MAX, &r) && r.last > 0 && expand_abbreviated_end(&r) > 0)
         snprintf(more, sizeof(more), "ambiguous; write %u-%ju or %u-%u", r.first,
-                 (uintmax_t)expand_short_end(&r), r.last, r.first);
+                 (uintmax_t)expand_abbreviated_end(&r), r.last, r.first);
     else if (is_valid_alone(word))
         snprintf(more, sizeof(more), "followed by a dash; list the RFCs you want, as in 1-4,6-9");
     else if (name.n > 0 && consume_number(&name, UINT32_MAX, &number) && peek(name) == '.')

@@ -95,7 +95,7 @@ static void put_text(struct line_writer *l, const char *s, size_t margin)
 static void append_location(struct buf *out, const char *before, const struct rfc_finding *location,
                             bool has_title)
 {
-    buf_printf(out, "%s%s#%s", before, rfc_label(location->rfc).text, location->section);
+    buf_printf(out, "%s%s#%s", before, rfc_short_name(location->rfc).text, location->section);
     if (location->title[0] != '\0' && (has_title || location->section[0] == '\0'))
         buf_printf(out, "%s%s", location->section[0] != '\0' ? " " : "", location->title);
 }

@@ -37,7 +37,7 @@ static bool erratum_corrects_rule(const struct grammar_source *s, const struct r
 static void write_location(struct buf *out, const struct grammar_source *s,
                            const struct grammar_rule *r)
 {
-    grammar_append_ascii(out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
+    grammar_append_ascii(out, s->rfc != 0 ? rfc_short_name(s->rfc).text : "");
     buf_printf(out, "#%s ", r->section != NULL ? r->section->number : "");
     grammar_append_ascii(out, r->section != NULL ? r->section->title : "");
     buf_append_char(out, '\n');

@@ -410,7 +410,7 @@ static void append_markdown(struct buf *out, const char *text)
 void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r)
 {
     buf_append_str(out, "- [ ] ");
-    append_markdown(out, rfc_label(r->rfc).text);
+    append_markdown(out, rfc_short_name(r->rfc).text);
     if (r->section != NULL) {
         const bool has_number = r->section->number[0] != '\0';
 

@@ -14,7 +14,7 @@ static void expect(const char *authors, const char *title, const char *wanted)
     snprintf(card.authors, sizeof(card.authors), "%s", authors);
     snprintf(card.title, sizeof(card.title), "%s", title);
     buf_init(&out, 4096);
-    rfc_bibtex(&out, &card);
+    rfc_bibtex_append(&out, &card);
     buf_append_char(&out, '\0');
     if (strstr(buf_bytes(&out), wanted) == NULL)
         fail_msg("%s is not in %s", wanted, buf_bytes(&out));

@@ -55,8 +55,8 @@ TEST(all_is_no_word_in_a_command)
     assert_true(slice_equal(pattern_from_argument(slice_of("and")), slice_of("and")));
     assert_true(slice_equal(pattern_from_argument(slice_of("RFC")), slice_of("RFC")));
     assert_true(slice_equal(pattern_from_argument(slice_of("missing")), slice_of("missing")));
-    assert_true(pattern_is_missing(slice_of("Missing ")));
-    assert_false(pattern_is_missing(slice_of("missing words")));
+    assert_true(pattern_selects_missing(slice_of("Missing ")));
+    assert_false(pattern_selects_missing(slice_of("missing words")));
     assert_true(slice_equal(pattern_from_argument(slice_of(" for all")), slice_of("for all")));
 }
 
@@ -71,12 +71,12 @@ TEST(a_pattern_that_looks_like_numbers_is_explained)
     char why[RFC_SET_WHY_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        assert_true(pattern_explain(slice_of(cases[i][0]), why));
+        assert_true(pattern_explain_no_match(slice_of(cases[i][0]), why));
         assert_non_null(strstr(why, cases[i][1]));
     }
-    assert_false(pattern_explain(slice_of("caching architecture"), why));
-    assert_false(pattern_explain(slice_of("8609"), why));
-    assert_false(pattern_explain(slice_of("title 8609 lan"), why));
+    assert_false(pattern_explain_no_match(slice_of("caching architecture"), why));
+    assert_false(pattern_explain_no_match(slice_of("8609"), why));
+    assert_false(pattern_explain_no_match(slice_of("title 8609 lan"), why));
 }
 
 TEST(whole_words_fit_best)
@@ -101,9 +101,9 @@ TEST(an_author_is_known_by_surname_and_initial)
     static const char *const others[] = {"Bir", "Mary Bird", "Anne", "Ed", "A.", "", "Bird Lark"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        assert_true(pattern_is_author(slice_of(names[i]), authors));
+        assert_true(pattern_matches_author(slice_of(names[i]), authors));
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        assert_false(pattern_is_author(slice_of(others[i]), authors));
+        assert_false(pattern_matches_author(slice_of(others[i]), authors));
 }
 
 TEST(accents_do_not_matter)
@@ -122,12 +122,12 @@ TEST(accents_do_not_matter)
             const struct slice typed = slice_of(spellings[i][k]);
             const char *written = spellings[i][1 - k];
 
-            assert_true(pattern_is_author(typed, written));
+            assert_true(pattern_matches_author(typed, written));
             assert_true(pattern_matches(typed, 1, written));
             assert_int_equal(pattern_grade(typed, 1, written), PATTERN_WHOLE);
         }
     }
-    assert_true(pattern_is_author(slice_of("Eric Example"), "A. Other, \u00c9. Example"));
-    assert_false(pattern_is_author(slice_of("Bj\u00f6rk"), "K. Bjorkstrom"));
+    assert_true(pattern_matches_author(slice_of("Eric Example"), "A. Other, \u00c9. Example"));
+    assert_false(pattern_matches_author(slice_of("Bj\u00f6rk"), "K. Bjorkstrom"));
     assert_false(pattern_matches(slice_of("\u4e2d"), 1, "\u6587"));
 }

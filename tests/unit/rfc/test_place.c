@@ -86,8 +86,8 @@ TEST(a_series_stands_in_place_of_an_rfc)
 
 TEST(a_list_of_numbers_stays_a_list)
 {
-    assert_int_equal(rfc_location_in_list(SLICE("9110 8")), 0);
-    assert_int_equal(rfc_location_in_list(SLICE("9110 8.3")), 9110);
-    assert_int_equal(rfc_location_in_list(SLICE("Section 8 of RFC 9110")), 9110);
-    assert_int_equal(rfc_location_in_list(SLICE("9110 caching")), 0);
+    assert_int_equal(rfc_location_parse_rfc_number(SLICE("9110 8")), 0);
+    assert_int_equal(rfc_location_parse_rfc_number(SLICE("9110 8.3")), 9110);
+    assert_int_equal(rfc_location_parse_rfc_number(SLICE("Section 8 of RFC 9110")), 9110);
+    assert_int_equal(rfc_location_parse_rfc_number(SLICE("9110 caching")), 0);
 }

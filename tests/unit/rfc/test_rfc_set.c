@@ -209,11 +209,11 @@ TEST(what_was_probably_meant_is_explained)
     char why[RFC_SET_WHY_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        assert_true(rfc_set_explain(slice_of(cases[i][0]), why));
+        assert_true(rfc_set_explain_invalid(slice_of(cases[i][0]), why));
         if (strstr(why, cases[i][1]) == NULL)
             fail_msg("'%s': '%s' does not say '%s'", cases[i][0], why, cases[i][1]);
     }
-    assert_false(rfc_set_explain(slice_of("caching"), why));
-    assert_false(rfc_set_explain(slice_of("rfcs"), why));
-    assert_false(rfc_set_explain(slice_of("4over6"), why));
+    assert_false(rfc_set_explain_invalid(slice_of("caching"), why));
+    assert_false(rfc_set_explain_invalid(slice_of("rfcs"), why));
+    assert_false(rfc_set_explain_invalid(slice_of("4over6"), why));
 }

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/card.h"
 
-#define RFC_PUBLIC_LINK "https://www.rfc-editor.org/rfc/rfc%u.html" /* the public URL of an RFC */
+#define RFC_PUBLIC_LINK "https://www.rfc-editor.org/rfc/rfc%u.html"
 
 struct rfc_address {
     enum rfc_series series; /* RFC_SERIES_NONE if `number` is an RFC number */

@@ -8,6 +8,6 @@
 /*
  * Appends an entry such as "rfc9110" in UTF-8. Escapes titles and names, so they cannot inject TeX.
  */
-void rfc_bibtex(struct buf *out, const struct rfc_card *card);
+void rfc_bibtex_append(struct buf *out, const struct rfc_card *card);
 
 #endif

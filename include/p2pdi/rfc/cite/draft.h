@@ -29,7 +29,7 @@ struct rfc_name {
 /* Returns a name such as "RFC 9110", or a draft's sanitised file name. */
 struct rfc_name rfc_name(uint32_t number);
 /* Returns the short name used in locations such as "9110#8.3": "9110", or a draft's file name. */
-struct rfc_name rfc_label(uint32_t number);
+struct rfc_name rfc_short_name(uint32_t number);
 /* Appends the member "rfc" to a JSON object. For a draft it is 0, and "file" follows. */
 void rfc_name_json(struct buf *out, uint32_t number);
 

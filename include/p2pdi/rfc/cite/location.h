@@ -5,7 +5,7 @@
 #include "p2pdi/rfc/metadata/card.h"
 #include "p2pdi/rfc/text/anchor.h"
 
-/* A lower number without "RFC" is more likely a status code or a port. */
+/* Without the "RFC" prefix, a number below this is more likely a status code or a port. */
 #define RFC_BARE_MIN 1000
 
 struct rfc_location {
@@ -30,7 +30,7 @@ enum rfc_location_match rfc_location_parse(struct slice text, struct rfc_locatio
  * Returns the RFC number of a location such as "RFC 9110, Section 8", or 0 for a list (rfc_set.h)
  * or other text.
  */
-uint32_t rfc_location_in_list(struct slice text);
+uint32_t rfc_location_parse_rfc_number(struct slice text);
 
 /* Helpers for parsing a location within a longer sentence. */
 

@@ -19,7 +19,7 @@ enum pattern_grade { PATTERN_WHOLE, PATTERN_PREFIX, PATTERN_SUBSTRING, PATTERN_G
 /* Grades a matching title by its worst word. Numbers and words with "*" count as whole words. */
 enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title);
 /* Is "Nottingham", "Mark Nottingham" or "Nottingham, M." one of these authors (card.h)? */
-bool pattern_is_author(struct slice name, const char *authors);
+bool pattern_matches_author(struct slice name, const char *authors);
 /*
  * Converts a command's argument to a pattern. White space, "all" and "all RFCs" give "", which
  * matches everything.
@@ -29,11 +29,11 @@ struct slice pattern_from_argument(struct slice typed);
  * Is the pattern "missing", which selects the RFCs that are not in the library? pattern_matches
  * treats it as a title word.
  */
-bool pattern_is_missing(struct slice pattern);
+bool pattern_selects_missing(struct slice pattern);
 /*
  * Explains why a pattern matched nothing, if it looks like a mistyped list of numbers. Returns
  * false if there is no explanation.
  */
-bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE]);
+bool pattern_explain_no_match(struct slice pattern, char why[RFC_SET_WHY_SIZE]);
 
 #endif

@@ -30,15 +30,15 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
  * Returns the rest of a line that begins with a list marker, such as "1. " or "2) ". Returns an
  * empty slice if the line has no marker.
  */
-struct slice rfc_set_after_marker(struct slice line);
+struct slice rfc_set_skip_list_marker(struct slice line);
 /* Does the line have a quoted number with a thousands separator, as in the CSV cell "2,616"? */
-bool rfc_set_has_grouped_number(struct slice line);
+bool rfc_set_has_thousands_separator(struct slice line);
 
 #define RFC_SET_WHY_SIZE 160
 /*
  * Explains why an RFC_SET_WORD is not a valid number or range, and suggests a correction. Returns
  * false if the word does not resemble a number.
  */
-bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE]);
+bool rfc_set_explain_invalid(struct slice word, char why[RFC_SET_WHY_SIZE]);
 
 #endif
