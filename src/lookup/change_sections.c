@@ -10,16 +10,16 @@
 
 /* Adds the section of `later` that lists its changes from `old`, if one reaches min_grade. */
 static void add_change_section(const struct rfc_info *later, uint32_t old,
-                               enum rfc_change_list min_grade, struct info_changes *to)
+                               enum rfc_change_list_match min_grade, struct info_changes *to)
 {
-    struct rfc_change_search best = {.old = old};
+    struct rfc_change_search best = {.old_rfc = old};
     struct rfc_finding found = {.rfc = later->card.rfc};
     for (size_t i = 0; i < later->section_count; i++)
-        rfc_change_list_try(&best, i, later->sections[i].title);
+        rfc_change_list_keep_best(&best, i, later->sections[i].title);
     if (best.grade < min_grade || to->count == INFO_CHANGES_MAX)
         return;
-    memcpy(found.section, later->sections[best.section].number, sizeof found.section);
-    memcpy(found.title, later->sections[best.section].title, sizeof found.title);
+    memcpy(found.section, later->sections[best.section_index].number, sizeof found.section);
+    memcpy(found.title, later->sections[best.section_index].title, sizeof found.title);
     for (size_t i = 0; i < to->count; i++)
         if (to->items[i].rfc == found.rfc && strcmp(to->items[i].title, found.title) == 0)
             return;

@@ -260,14 +260,14 @@ static enum di_err add_diff_standing(struct lookup *c, uint32_t rfc, struct rfc_
     struct rfc_notes notes = {0};
     enum di_err err = lookup_find_notes(c, rfc, false, &notes);
     if (err == DI_OK)
-        err = rfc_diff_add_standing(diff, rfc, &notes);
+        err = rfc_diff_add_standing_note(diff, rfc, &notes);
     rfc_notes_fini(&notes);
     return err;
 }
 
 static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
 {
-    const struct rfc_relatives named = {{doc->diff_request.against}, 1};
+    const struct rfc_relatives named = {{doc->diff_request.against_rfc}, 1};
     const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
     struct rfc_relatives replacers = {0};
     if (doc->shown_text == NULL)

@@ -109,7 +109,7 @@ static void compute_findings(struct fulltext *f, uint32_t rfc, struct finding_in
     const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *t = NULL;
-    db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &t));
+    db_fail(&f->db, rfc_findings_load_text(rfc, read_text, &reader, cancel, &t));
     if (t != NULL) {
         db_fail(&f->db, rfc_findings_add(&s->notes, t, RFC_FINDINGS_ALL, read_text, &reader));
         store_findings(&f->db, t, s, reader.has_failed ? partial_stamp(s) : s->stamp);
@@ -231,7 +231,7 @@ static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *
     if (cards_verify_text(f->cards, rfc) != TRUST_OK)
         return;
     if (!mentions_find(f, rfc, hit, stored))
-        db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));
+        db_fail(&f->db, rfc_findings_load_text(rfc, read_text, &reader, cancel, &later));
     for (size_t i = 0; i < hit->section_count; i++) {
         struct hit_section *s = &hit->sections[i];
         add_update(s, later != NULL ? mentions_scan_text(later, hit->rfc, s->number) : stored[i]);

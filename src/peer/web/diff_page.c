@@ -18,12 +18,13 @@ static void put_location(struct buf *out, const struct rfc_finding *location, bo
 
 static void put_locations(struct buf *out, const struct rfc_diff_item *item)
 {
-    if (item->old.rfc != 0)
-        put_location(out, &item->old, true);
+    if (item->old_location.rfc != 0)
+        put_location(out, &item->old_location, true);
     for (size_t i = 0; i < item->later_count; i++) {
-        if (i > 0 || item->old.rfc != 0)
+        if (i > 0 || item->old_location.rfc != 0)
             html_printf(out, i > 0 ? ", " : " → ");
-        put_location(out, &item->later[i], strcmp(item->later[i].title, item->old.title) != 0);
+        put_location(out, &item->later_locations[i],
+                     strcmp(item->later_locations[i].title, item->old_location.title) != 0);
     }
 }
 
@@ -64,17 +65,17 @@ static void put_marked_diff(struct buf *out, const char *s)
 static void put_change_tag(struct buf *out, const struct page_request *v,
                            const struct rfc_diff_item *item)
 {
-    const struct rfc_finding *old = &item->old;
+    const struct rfc_finding *old = &item->old_location;
 
     if (item->kind != RFC_DIFF_ROW || old->rfc == 0) {
-        html_printf(out, "<span class=\"tag %s\">%s</span> ", item->change, item->change);
+        html_printf(out, "<span class=\"tag %s\">%s</span> ", item->change_type, item->change_type);
         return;
     }
-    html_printf(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change, old->rfc);
+    html_printf(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change_type, old->rfc);
     html_url_component(out, slice_of(old->section[0] != '\0' ? old->section : old->title));
     if (v->compare_with.rfc != 0)
         html_printf(out, "&amp;against=%u", v->compare_with.rfc);
-    html_printf(out, "\">%s</a> ", item->change);
+    html_printf(out, "\">%s</a> ", item->change_type);
 }
 
 static void put_diff_item(struct buf *out, const struct page_request *v,
@@ -95,7 +96,7 @@ static void put_diff_item(struct buf *out, const struct page_request *v,
         html_printf(out, "<%s>", tag);
         put_locations(out, item);
         html_printf(out, "</%s>\n<p class=\"faint\">", tag);
-        if (item->change[0] != '\0')
+        if (item->change_type[0] != '\0')
             put_change_tag(out, v, item);
         html_printf(out, "%s</p>\n", item->summary);
     }

@@ -22,11 +22,12 @@ static const char filler_words[] =
     "|significant|specification|specifications|standards|substantive|summary|technical|the|this|to"
     "|update|version|versions|what|";
 
-struct title_words {
-    bool has_change, has_relation, has_source;
-    bool has_subject, has_subject_first; /* the title names a topic: anywhere; before "from" */
-    bool has_digit, has_rfc;
-    bool has_old, has_old_as_source;
+struct title_features {
+    bool has_change_word, has_relation_word, has_source_word;
+    /* whether the title names a topic: anywhere, and before "from" */
+    bool has_subject, has_leading_subject;
+    bool has_digit, has_rfc_number;
+    bool has_old_rfc, has_old_rfc_as_source;
 };
 
 /* Consumes a run of letters or of digits, and writes it as "|word|". Returns false at the end. */
@@ -44,14 +45,14 @@ static bool next_word(const char **p, char out[RFC_TITLE_SIZE + 2])
     return n > 1;
 }
 
-static struct title_words classify_title(const char *title, uint32_t old)
+static struct title_features classify_title(const char *title, uint32_t old)
 {
-    struct title_words t = {0};
+    struct title_features t = {0};
     char word[RFC_TITLE_SIZE + 2];
     bool has_rfc_word = false;
 
     for (size_t i = 0; i < sizeof(change_phrases) / sizeof(change_phrases[0]); i++)
-        t.has_change |= strcasestr(title, change_phrases[i]) != NULL;
+        t.has_change_word |= strcasestr(title, change_phrases[i]) != NULL;
     while (next_word(&title, word)) {
         uint32_t rfc = 0;
 
@@ -60,47 +61,47 @@ static struct title_words classify_title(const char *title, uint32_t old)
             const bool is_old = is_rfc && (rfc == old || old == 0);
 
             t.has_digit = true;
-            t.has_rfc |= is_rfc;
-            t.has_old |= is_old;
-            t.has_old_as_source |= is_old && t.has_source;
+            t.has_rfc_number |= is_rfc;
+            t.has_old_rfc |= is_old;
+            t.has_old_rfc_as_source |= is_old && t.has_source_word;
         } else if (strstr(change_words, word) != NULL) {
-            t.has_change = true;
+            t.has_change_word = true;
         } else if (strstr(source_words, word) != NULL) {
-            t.has_source = true;
+            t.has_source_word = true;
         } else if (strstr(filler_words, word) == NULL) {
             t.has_subject = true;
-            t.has_subject_first |= !t.has_source && strstr(relation_words, word) == NULL;
+            t.has_leading_subject |= !t.has_source_word && strstr(relation_words, word) == NULL;
         }
-        t.has_relation |= strstr(relation_words, word) != NULL;
+        t.has_relation_word |= strstr(relation_words, word) != NULL;
         has_rfc_word |= strncmp(word, "|rfc", 4) == 0;
     }
     return t;
 }
 
-enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old)
+enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old)
 {
-    const struct title_words t = classify_title(title, old);
-    const bool is_plain = t.has_change && !t.has_subject;
+    const struct title_features t = classify_title(title, old);
+    const bool is_plain = t.has_change_word && !t.has_subject;
 
-    if (t.has_old && is_plain)
-        return t.has_old_as_source ? RFC_CHANGES_FROM_RFC : RFC_CHANGES_WITH_RFC;
-    if (t.has_old && (t.has_change || (t.has_relation && !t.has_subject_first)))
+    if (t.has_old_rfc && is_plain)
+        return t.has_old_rfc_as_source ? RFC_CHANGES_FROM_RFC : RFC_CHANGES_WITH_RFC;
+    if (t.has_old_rfc && (t.has_change_word || (t.has_relation_word && !t.has_leading_subject)))
         return RFC_CHANGES_POSSIBLE;
-    if (t.has_rfc)
+    if (t.has_rfc_number)
         return RFC_CHANGES_NONE;
     if (is_plain)
         return RFC_CHANGES_FROM_ANY;
     /* "Differences from OSPF" is about another protocol. */
-    if (t.has_change && t.has_source && !t.has_subject_first &&
+    if (t.has_change_word && t.has_source_word && !t.has_leading_subject &&
         (t.has_digit || strcasestr(title, "changes") != NULL))
         return RFC_CHANGES_FROM_VERSION;
     return RFC_CHANGES_NONE;
 }
 
-void rfc_change_list_try(struct rfc_change_search *best, size_t section, const char *title)
+void rfc_change_list_keep_best(struct rfc_change_search *best, size_t section, const char *title)
 {
-    const enum rfc_change_list grade = rfc_change_list_grade(title, best->old);
+    const enum rfc_change_list_match grade = rfc_change_list_grade(title, best->old_rfc);
 
     if (grade > best->grade)
-        *best = (struct rfc_change_search){best->old, grade, section};
+        *best = (struct rfc_change_search){best->old_rfc, grade, section};
 }

@@ -53,18 +53,18 @@ static void drop_last_text(struct diff *d)
 }
 
 /* Reads a later RFC into d->texts. Returns whether the text was added. */
-static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *arg)
+static bool load_later_text(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *arg)
 {
     struct rfc_text *text = NULL;
 
     if (d->err == DI_OK && d->text_count < DIFF_TEXTS_MAX)
-        d->err = rfc_findings_read(rfc, read, arg, d->texts[0].text->cancel, &text);
+        d->err = rfc_findings_load_text(rfc, read, arg, d->texts[0].text->cancel, &text);
     if (text != NULL)
         add_text(d, text);
     return text != NULL;
 }
 
-/* Returns the first part after p and its subsections. */
+/* Returns the first part after `p` and its subsections. */
 static struct diff_part *subtree_end(struct diff_part *p)
 {
     struct diff_part *end = p + 1;
@@ -77,19 +77,19 @@ static struct diff_part *subtree_end(struct diff_part *p)
 /* ---- a pair ---------------------------------------------------------------------------------- */
 
 struct section_pair {
-    struct rfc_diff_item head; /* the item that names the compared sections */
-    struct buf sides[2];       /* the old text and the later text */
-    uint64_t headings[2], drawings[2];
+    struct rfc_diff_item item; /* the item that names the compared sections */
+    struct buf texts[2];       /* the old text and the later text */
+    uint64_t heading_hashes[2], drawing_hashes[2];
 };
 
 static struct section_pair begin_pair(struct diff *d)
 {
-    struct section_pair p = {.head.change = ""};
+    struct section_pair p = {.item.change_type = ""};
 
     d->pair_id++;
     d->pair_rule_count = 0;
-    buf_init(&p.sides[0], SIZE_MAX / 2);
-    buf_init(&p.sides[1], SIZE_MAX / 2);
+    buf_init(&p.texts[0], SIZE_MAX / 2);
+    buf_init(&p.texts[1], SIZE_MAX / 2);
     return p;
 }
 
@@ -97,108 +97,109 @@ static struct section_pair begin_pair(struct diff *d)
  * Adds a section to the pair, with those of its subsections before `end` that are not the successor
  * of another old section.
  */
-static void add_side(struct diff *d, struct section_pair *p, struct diff_part *first,
-                     const struct diff_part *end)
+static void add_section_to_pair(struct diff *d, struct section_pair *p, struct diff_part *first,
+                                const struct diff_part *end)
 {
     const struct rfc_finding location = rfc_finding_make(first->owner->text, first->section, 0, 0);
-    const size_t side = first->owner == d->texts ? 0 : 1, len = p->sides[side].len;
+    const size_t side = first->owner == d->texts ? 0 : 1, len = p->texts[side].len;
 
     if (side == 0)
-        p->head.old = location;
+        p->item.old_location = location;
     else
-        p->head.later[p->head.later_count++] = location;
-    p->headings[side] += first->heading_hash;
+        p->item.later_locations[p->item.later_count++] = location;
+    p->heading_hashes[side] += first->heading_hash;
     for (struct diff_part *at = first; at < end;) {
         if (at->pair_id == d->pair_id) {
             at++;
         } else if (at > first && at->predecessor_count > 0) {
             at = subtree_end(at);
         } else {
-            diff_append_part(&p->sides[side], at, at > first);
-            p->drawings[side] += at->drawings_hash;
+            diff_append_part(&p->texts[side], at, at > first);
+            p->drawing_hashes[side] += at->drawings_hash;
             at->pair_id = d->pair_id;
             for (size_t i = 0; i < at->rule_count; i++)
                 d->pair_rules[d->pair_rule_count++] = (uint16_t)(at->first_rule + i);
             at++;
         }
     }
-    d->work_left -= ((int64_t)(p->sides[side].len - len) + (end - first)) * WORK_PER_BYTE;
+    d->work_left -= ((int64_t)(p->texts[side].len - len) + (end - first)) * WORK_PER_BYTE;
 }
 
 static void end_pair(struct diff *d, struct section_pair *p)
 {
     for (size_t i = 0; i < 2; i++) {
-        if (buf_status(&p->sides[i]) != DI_OK)
+        if (buf_status(&p->texts[i]) != DI_OK)
             d->err = DI_NOMEM;
-        buf_fini(&p->sides[i]);
+        buf_fini(&p->texts[i]);
     }
 }
 
 /* Sets the change and the summary. Returns whether the marked words are worth reading. */
-static bool classify_change(struct section_pair *p, struct diff_words w)
+static bool classify_change(struct section_pair *p, struct diff_word_counts w)
 {
-    struct rfc_diff_item *head = &p->head;
-    const bool has_same_words = w.unchanged == w.before && w.unchanged == w.after;
-    const size_t shorter = DI_MIN(w.before, w.after);
+    struct rfc_diff_item *head = &p->item;
+    const bool has_same_words =
+        w.unchanged_count == w.before_count && w.unchanged_count == w.after_count;
+    const size_t shorter = DI_MIN(w.before_count, w.after_count);
     const bool is_similar =
-        !w.is_too_long && (double)w.unchanged >= UNCHANGED_SHARE_MIN * (double)shorter;
+        !w.is_too_long && (double)w.unchanged_count >= UNCHANGED_SHARE_MIN * (double)shorter;
 
-    head->change = "changed";
+    head->change_type = "changed";
     if (head->later_count == 0) {
-        head->change = "unknown";
+        head->change_type = "unknown";
         SET_SUMMARY(head, "no known successor");
     } else if (w.is_too_long) {
         SET_SUMMARY(head, "too long to compare: the limit is %d words on each side",
                     DIFF_WORDS_MAX);
-    } else if (has_same_words && p->drawings[0] != p->drawings[1]) {
+    } else if (has_same_words && p->drawing_hashes[0] != p->drawing_hashes[1]) {
         SET_SUMMARY(head, "diagram alignment only");
         return false;
-    } else if (has_same_words && p->headings[0] != p->headings[1]) {
+    } else if (has_same_words && p->heading_hashes[0] != p->heading_hashes[1]) {
         SET_SUMMARY(head, "heading only");
     } else if (has_same_words) {
-        head->change = "same";
+        head->change_type = "same";
     } else if (is_similar) {
-        SET_SUMMARY(head, "%zu of %zu words removed, %zu added", w.before - w.unchanged, w.before,
-                    w.after - w.unchanged);
+        SET_SUMMARY(head, "%zu of %zu words removed, %zu added", w.before_count - w.unchanged_count,
+                    w.before_count, w.after_count - w.unchanged_count);
     } else {
         SET_SUMMARY(head, "rewritten");
     }
     return is_similar && head->later_count > 0;
 }
 
-static struct rfc_diff_item *add_head(struct diff *d, enum rfc_diff_kind kind,
-                                      struct section_pair *p, struct buf *text)
+static struct rfc_diff_item *add_pair_item(struct diff *d, enum rfc_diff_kind kind,
+                                           struct section_pair *p, struct buf *text)
 {
     struct rfc_diff_item *item = diff_add_item(d, kind, text);
 
-    p->head.kind = kind;
-    p->head.text = item->text;
-    *item = p->head;
+    p->item.kind = kind;
+    p->item.text = item->text;
+    *item = p->item;
     return item;
 }
 
-static void add_row(struct diff *d, struct section_pair *p)
+static void add_overview_row(struct diff *d, struct section_pair *p)
 {
     struct buf counts;
-    const size_t len = strlen(p->head.summary);
+    const size_t len = strlen(p->item.summary);
 
-    buf_init(&counts, sizeof(p->head.summary));
-    if (diff_compare_rules(d, false, &counts))
-        (void)snprintf(p->head.summary + len, sizeof(p->head.summary) - len, "%srequirements: %.*s",
+    buf_init(&counts, sizeof(p->item.summary));
+    if (diff_compare_requirements(d, false, &counts))
+        (void)snprintf(p->item.summary + len, sizeof(p->item.summary) - len, "%srequirements: %.*s",
                        len > 0 ? "; " : "", (int)counts.len, buf_bytes(&counts));
-    (void)add_head(d, RFC_DIFF_ROW, p, NULL);
+    (void)add_pair_item(d, RFC_DIFF_ROW, p, NULL);
     buf_fini(&counts);
 }
 
 static void add_both_texts(struct diff *d, struct section_pair *p)
 {
-    if (p->sides[0].len > 0)
-        diff_add_item(d, RFC_DIFF_TEXT, &p->sides[0])->old = p->head.old;
-    if (p->sides[1].len > 0) {
-        struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_TEXT, &p->sides[1]);
+    if (p->texts[0].len > 0)
+        diff_add_item(d, RFC_DIFF_TEXT, &p->texts[0])->old_location = p->item.old_location;
+    if (p->texts[1].len > 0) {
+        struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_TEXT, &p->texts[1]);
 
-        memcpy(item->later, p->head.later, sizeof(item->later));
-        item->later_count = p->head.later_count;
+        memcpy(item->later_locations, p->item.later_locations, sizeof(item->later_locations));
+        item->later_count = p->item.later_count;
     }
 }
 
@@ -208,8 +209,8 @@ static void add_requirements(struct diff *d)
     struct buf counts;
 
     add_note(d, "");
-    buf_init(&counts, sizeof(d->dummy.summary));
-    (void)diff_compare_rules(d, true, &counts);
+    buf_init(&counts, sizeof(d->dummy_item.summary));
+    (void)diff_compare_requirements(d, true, &counts);
     if (d->err == DI_OK && counts.len > 0)
         SET_SUMMARY(&d->out->items[note], "Requirements: %.*s.", (int)counts.len,
                     buf_bytes(&counts));
@@ -225,13 +226,13 @@ static void compare_pair(struct diff *d, struct section_pair *p, bool is_row)
     buf_init(&marked, SIZE_MAX / 2);
 
     const bool is_marked =
-        classify_change(p, diff_words(d, buf_slice(&p->sides[0]), buf_slice(&p->sides[1]),
+        classify_change(p, diff_words(d, buf_slice(&p->texts[0]), buf_slice(&p->texts[1]),
                                       is_row ? NULL : &marked));
 
     if (is_row) {
-        add_row(d, p);
+        add_overview_row(d, p);
     } else {
-        (void)add_head(d, RFC_DIFF_SECTION, p, is_marked ? &marked : NULL);
+        (void)add_pair_item(d, RFC_DIFF_SECTION, p, is_marked ? &marked : NULL);
         if (!is_marked)
             add_both_texts(d, p);
         add_requirements(d);
@@ -249,7 +250,7 @@ static bool can_continue(struct diff *d)
     return d->err == DI_OK && d->work_left > 0;
 }
 
-static bool is_contents(const struct diff_part *p)
+static bool is_table_of_contents(const struct diff_part *p)
 {
     return p->section->number[0] == '\0' && p->end_line > p->section->line &&
            p->owner->text->lines[p->end_line - 1].part == RFC_PART_CONTENTS;
@@ -262,31 +263,31 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
     struct diff_part *old = first;
 
     for (; old < end && can_continue(d); old++) {
-        if (are_rows && is_contents(old))
+        if (are_rows && is_table_of_contents(old))
             continue;
         struct section_pair p = begin_pair(d);
 
-        add_side(d, &p, old, old + 1);
+        add_section_to_pair(d, &p, old, old + 1);
         for (size_t i = 0; i < old->successor_count; i++) {
             struct diff_part *later = old->successors[i];
             /* If several old sections share a successor, an empty one is not compared with its text. */
             const bool skips_text = old->body_hash == 0 && later->has_predecessor_body;
 
-            add_side(d, &p, later, skips_text ? later : subtree_end(later));
+            add_section_to_pair(d, &p, later, skips_text ? later : subtree_end(later));
         }
-        old->item = d->out->count;
+        old->item_index = d->out->count;
         compare_pair(d, &p, are_rows);
     }
     for (size_t differing = SIZE_MAX; d->err == DI_OK && old > first;) {
         old--;
-        if (are_rows && is_contents(old))
+        if (are_rows && is_table_of_contents(old))
             continue;
-        struct rfc_diff_item *head = &d->out->items[old->item];
+        struct rfc_diff_item *head = &d->out->items[old->item_index];
 
-        if (strcmp(head->change, "same") != 0) {
+        if (strcmp(head->change_type, "same") != 0) {
             differing = old->section->line;
         } else if (differing < old->section->end) {
-            head->change = "changed";
+            head->change_type = "changed";
             SET_SUMMARY(head, "subsections only");
         }
     }
@@ -301,12 +302,12 @@ static void add_new_sections(struct diff *d)
                 "other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
         for (struct diff_part *at = t->parts; at < t->parts_end && can_continue(d); at++)
-            if (at->predecessor_count == 0 && !is_contents(at)) {
+            if (at->predecessor_count == 0 && !is_table_of_contents(at)) {
                 struct section_pair p = begin_pair(d);
 
-                p.head.change = "new";
-                add_side(d, &p, at, at->pair_id == 0 ? at + 1 : at);
-                add_row(d, &p);
+                p.item.change_type = "new";
+                add_section_to_pair(d, &p, at, at->pair_id == 0 ? at + 1 : at);
+                add_overview_row(d, &p);
                 end_pair(d, &p);
             }
     if (d->err == DI_OK && d->out->count == note + 1)
@@ -318,26 +319,26 @@ static void add_new_sections(struct diff *d)
  * better.
  */
 static bool add_change_list(struct diff *d, const struct diff_text *t,
-                            enum rfc_change_list min_grade, bool has_text)
+                            enum rfc_change_list_match min_grade, bool has_text)
 {
     const struct rfc_text *later = t->text;
-    struct rfc_change_search best = {.old = d->texts[0].text->rfc};
+    struct rfc_change_search best = {.old_rfc = d->texts[0].text->rfc};
     struct buf text;
 
     for (size_t i = 0; i < later->section_count; i++)
-        rfc_change_list_try(&best, i, later->sections[i].title);
+        rfc_change_list_keep_best(&best, i, later->sections[i].title);
     if (best.grade < min_grade)
         return false;
     buf_init(&text, SIZE_MAX / 2);
-    for (struct diff_part *first = &t->parts[best.section + 1], *end = subtree_end(first),
+    for (struct diff_part *first = &t->parts[best.section_index + 1], *end = subtree_end(first),
                           *p = first;
          p < end && has_text; p++)
         diff_append_part(&text, p, p > first);
 
     struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_CHANGES, &text);
 
-    item->later[item->later_count++] =
-        rfc_finding_make(later, &later->sections[best.section], 0, 0);
+    item->later_locations[item->later_count++] =
+        rfc_finding_make(later, &later->sections[best.section_index], 0, 0);
     SET_SUMMARY(item, "the authors' own list of changes, which is authoritative");
     return true;
 }
@@ -352,8 +353,8 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
     bool has_any = false;
 
     for (size_t i = 0; i < replacers->count && read != NULL; i++)
-        if (diff_later_text(d, replacers->rfcs[i]) == NULL &&
-            read_later(d, replacers->rfcs[i], read, arg)) {
+        if (diff_find_later_text(d, replacers->rfcs[i]) == NULL &&
+            load_later_text(d, replacers->rfcs[i], read, arg)) {
             if (d->err == DI_OK &&
                 add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
                 struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
@@ -403,7 +404,7 @@ static bool find_section(struct diff *d, const struct rfc_text *t, const char *a
     return false;
 }
 
-static void compare_named(struct diff *d, struct diff_part *old, const char *anchor)
+static void compare_named_sections(struct diff *d, struct diff_part *old, const char *anchor)
 {
     const struct rfc_section *other = NULL;
 
@@ -411,11 +412,11 @@ static void compare_named(struct diff *d, struct diff_part *old, const char *anc
         return;
     add_legend(d);
 
-    struct diff_part *later = diff_part_of(&d->texts[1], other);
+    struct diff_part *later = diff_part_for_section(&d->texts[1], other);
     struct section_pair p = begin_pair(d);
 
-    add_side(d, &p, old, subtree_end(old));
-    add_side(d, &p, later, subtree_end(later));
+    add_section_to_pair(d, &p, old, subtree_end(old));
+    add_section_to_pair(d, &p, later, subtree_end(later));
     compare_pair(d, &p, false);
 }
 
@@ -425,10 +426,10 @@ static bool check_request(struct diff *d, const struct rfc_diff_request *q,
 {
     if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
         FAIL(d, "specify a section of %s as well", rfc_name(old->rfc).text);
-    } else if (q->against == old->rfc && q->against_anchor[0] == '\0') {
+    } else if (q->against_rfc == old->rfc && q->against_anchor[0] == '\0') {
         FAIL(d, "cannot compare RFC %u with itself; specify a different RFC or two sections",
              old->rfc);
-    } else if (q->against == 0 && notes->current.count == 0) {
+    } else if (q->against_rfc == 0 && notes->current.count == 0) {
         struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
         const char *hint = "";
 
@@ -445,8 +446,8 @@ enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_tex
                           const struct rfc_notes *notes, const struct rfc_relatives *replacers,
                           rfc_read_fn *read, void *arg, struct rfc_diff *out)
 {
-    const struct rfc_relatives named = {{q->against}, 1};
-    const struct rfc_relatives *later = q->against != 0 ? &named : &notes->current;
+    const struct rfc_relatives named = {{q->against_rfc}, 1};
+    const struct rfc_relatives *later = q->against_rfc != 0 ? &named : &notes->current;
     const bool is_overview = q->anchor[0] == '\0';
     struct rfc_text own = *old;
     struct diff d = {
@@ -457,19 +458,19 @@ enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_tex
         return d.err;
     add_text(&d, &own);
     for (size_t i = 0; i < later->count; i++)
-        (void)read_later(&d, later->rfcs[i], read, arg);
-    diff_read_rules(&d);
+        (void)load_later_text(&d, later->rfcs[i], read, arg);
+    diff_load_requirements(&d);
     out->is_text_missing = d.text_count == 1;
     if (out->is_text_missing) {
         FAIL(&d, "the text of RFC %u is not available", later->rfcs[0]);
     } else if (d.err == DI_OK && d.has_explicit_sections) {
-        compare_named(&d, diff_part_of(d.texts, section), q->against_anchor);
+        compare_named_sections(&d, diff_part_for_section(d.texts, section), q->against_anchor);
     } else if (d.err == DI_OK) {
-        struct diff_part *first = diff_part_of(d.texts, section);
+        struct diff_part *first = diff_part_for_section(d.texts, section);
 
         diff_find_successors(&d, d.text_count > later->count);
-        add_change_lists(&d, replacers, is_overview, is_overview && q->against == 0 ? read : NULL,
-                         arg);
+        add_change_lists(&d, replacers, is_overview,
+                         is_overview && q->against_rfc == 0 ? read : NULL, arg);
         add_legend(&d);
         compare_sections(&d, first, is_overview ? d.texts->parts_end : subtree_end(first),
                          is_overview);
@@ -479,7 +480,7 @@ enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_tex
     if (d.work_left <= 0)
         add_note(&d, "The comparison stops here because the RFCs are too large to compare in full. "
                      "The limits are 16 MB of text, 8000 requirements and one billion word pairs.");
-    diff_free_rules(&d);
+    diff_free_requirements(&d);
     while (d.text_count > 0)
         drop_last_text(&d);
     return d.err;

@@ -22,17 +22,17 @@ struct diff_part {
     uint64_t heading_hash, body_hash, drawings_hash;
     struct diff_part *successors[RFC_SUCCESSORS_MAX]; /* in the order of their texts */
     size_t successor_count, first_rule, rule_count;
-    size_t item;                /* for an old part: the index of its item in the result */
+    size_t item_index;          /* for an old part: the index of its item in the result */
     unsigned predecessor_count; /* how many old parts have this part as a successor */
     unsigned pair_id;           /* ID of the last comparison that included this part, or 0 */
     bool has_predecessor_body;  /* a predecessor of this part has body text, not just a heading */
-    bool is_copy;               /* a predecessor of this part has exactly the same words */
+    bool is_exact_copy;         /* a predecessor of this part has exactly the same words */
 };
 
 struct diff_text {
     struct rfc_text *text;
     bool *continues_paragraph; /* per line: does it continue the previous line's paragraph? */
-    struct rfc_section top;
+    struct rfc_section top_section;
     struct diff_part *parts, *parts_end; /* the text before the first section, then each section */
 };
 
@@ -45,12 +45,13 @@ struct diff {
     /* Indexes into `rules`: the requirements of the sections being compared, old ones first. */
     uint16_t pair_rules[DIFF_RULES_MAX];
     size_t pair_rule_count;
-    uint16_t buckets[DIFF_BUCKETS]; /* hash table of `rules` by sentence: index + 1; 0 if empty */
+    uint16_t
+        rule_buckets[DIFF_BUCKETS]; /* hash table of `rules` by sentence: index + 1; 0 if empty */
     bool has_explicit_sections;     /* the user has named both sections to compare */
     unsigned pair_id;               /* ID of the current section comparison, starting at 1 */
     int64_t work_left;              /* remaining budget, in word comparisons */
     enum di_err err;
-    struct rfc_diff_item dummy; /* returned by diff_add_item after an error */
+    struct rfc_diff_item dummy_item; /* returned by diff_add_item after an error */
 };
 
 /* ---- diff_items.c ---- */
@@ -65,9 +66,9 @@ struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, str
 uint64_t diff_hash(uint64_t hash, struct slice text);
 enum di_err diff_find_parts(struct diff_text *t) DI_MUST_CHECK;
 /* Returns the part for a section. With s NULL, returns the part before the first section. */
-struct diff_part *diff_part_of(const struct diff_text *t, const struct rfc_section *s);
+struct diff_part *diff_part_for_section(const struct diff_text *t, const struct rfc_section *s);
 /* Returns the later text with this RFC number, or NULL if it was not read. */
-struct diff_text *diff_later_text(struct diff *d, uint32_t rfc);
+struct diff_text *diff_find_later_text(struct diff *d, uint32_t rfc);
 /* Finds the successors of all old parts. `has_all_texts` is false if a later text is missing. */
 void diff_find_successors(struct diff *d, bool has_all_texts);
 
@@ -77,24 +78,24 @@ enum di_err diff_find_paragraphs(struct diff_text *t) DI_MUST_CHECK;
 /* Appends the text of a part, each paragraph as one line. */
 void diff_append_part(struct buf *out, const struct diff_part *p, bool has_heading);
 
-struct diff_words {
-    size_t before, after, unchanged;
-    bool is_too_long; /* the texts were too long to compare, and `unchanged` is 0 */
+struct diff_word_counts {
+    size_t before_count, after_count, unchanged_count;
+    bool is_too_long; /* the texts were too long to compare; `unchanged_count` is 0 */
 };
 /* Compares two texts. Unless `marked` is NULL, appends a merged text with change marks to it. */
-struct diff_words diff_words(struct diff *d, struct slice before, struct slice after,
-                             struct buf *marked);
+struct diff_word_counts diff_words(struct diff *d, struct slice before_count,
+                                   struct slice after_count, struct buf *marked);
 
-/* ---- diff_rules.c ---- */
+/* ---- diff_requirements.c --------------------------------------------------------------------- */
 
-/* Reads the requirements of all texts. */
-void diff_read_rules(struct diff *d);
-void diff_free_rules(struct diff *d);
+/* Extracts the requirements from all texts. */
+void diff_load_requirements(struct diff *d);
+void diff_free_requirements(struct diff *d);
 /*
  * Compares the requirements of the current pair of sections, and appends a summary such as "1
  * added, 2 removed" to `counts`. With `adds_items`, adds an item for each change. Returns whether
  * any requirement was added, was removed or changed its level.
  */
-bool diff_compare_rules(struct diff *d, bool adds_items, struct buf *counts);
+bool diff_compare_requirements(struct diff *d, bool adds_items, struct buf *counts);
 
 #endif

@@ -18,7 +18,7 @@ void rfc_diff_fini(struct rfc_diff *d)
 struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, struct buf *text)
 {
     struct rfc_diff *out = d->out;
-    struct rfc_diff_item item = {.kind = kind, .change = ""};
+    struct rfc_diff_item item = {.kind = kind, .change_type = ""};
     const bool has_text = text != NULL && text->len > 0;
 
     if (has_text && (item.text = calloc(text->len + 1, 1)) != NULL)
@@ -30,13 +30,14 @@ struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, str
         buf_fini(text);
     if (d->err != DI_OK) {
         free(item.text);
-        return memset(&d->dummy, 0, sizeof(d->dummy));
+        return memset(&d->dummy_item, 0, sizeof(d->dummy_item));
     }
     out->items[out->count] = item;
     return &out->items[out->count++];
 }
 
-enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct rfc_notes *notes)
+enum di_err rfc_diff_add_standing_note(struct rfc_diff *d, uint32_t rfc,
+                                       const struct rfc_notes *notes)
 {
     const bool is_obsolete = notes->current.count > 0;
     const struct rfc_relatives *later = is_obsolete ? &notes->current : &notes->updated_by;
@@ -45,7 +46,7 @@ enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct
 
     if (later->count == 0)
         return DI_OK;
-    buf_init(&list, sizeof(adding.dummy.summary) / 2);
+    buf_init(&list, sizeof(adding.dummy_item.summary) / 2);
     rfc_notes_append_rfcs(&list, later);
 
     struct rfc_diff_item *note = diff_add_item(&adding, RFC_DIFF_NOTE, NULL);

@@ -53,9 +53,9 @@ enum di_err diff_find_parts(struct diff_text *t)
     t->parts = t->parts_end = calloc(text->section_count + 1, sizeof(*t->parts));
     if (t->parts == NULL)
         return DI_NOMEM;
-    t->top = (struct rfc_section){.title = DIFF_TOP};
+    t->top_section = (struct rfc_section){.title = DIFF_TOP};
     for (size_t i = 0; i <= text->section_count; i++) {
-        const struct rfc_section *section = i > 0 ? &text->sections[i - 1] : &t->top;
+        const struct rfc_section *section = i > 0 ? &text->sections[i - 1] : &t->top_section;
         const size_t end = i < text->section_count ? text->sections[i].line : text->count;
 
         *t->parts_end = (struct diff_part){.owner = t, .section = section, .end_line = end};
@@ -64,12 +64,12 @@ enum di_err diff_find_parts(struct diff_text *t)
     return diff_find_paragraphs(t);
 }
 
-struct diff_part *diff_part_of(const struct diff_text *t, const struct rfc_section *s)
+struct diff_part *diff_part_for_section(const struct diff_text *t, const struct rfc_section *s)
 {
     return s != NULL ? &t->parts[s - t->text->sections + 1] : t->parts;
 }
 
-struct diff_text *diff_later_text(struct diff *d, uint32_t rfc)
+struct diff_text *diff_find_later_text(struct diff *d, uint32_t rfc)
 {
     for (size_t i = 1; i < d->text_count; i++)
         if (d->texts[i].text->rfc == rfc)
@@ -92,14 +92,13 @@ static void add_successor(struct diff_part *old, struct diff_part *later)
         *at = at[-1];
     *at = later;
     later->predecessor_count++;
-    later->is_copy |= old->body_hash != 0 && old->body_hash == later->body_hash;
+    later->is_exact_copy |= old->body_hash != 0 && old->body_hash == later->body_hash;
     later->has_predecessor_body |= old->body_hash != 0;
 }
 
-enum trait { TRAIT_NUMBER = 1, TRAIT_HEADING = 2, TRAIT_BODY = 4 };
+enum match_criterion { TRAIT_NUMBER = 1, TRAIT_HEADING = 2, TRAIT_BODY = 4 };
 
-static bool traits_match(unsigned traits, const struct diff_part *old,
-                         const struct diff_part *later)
+static bool parts_match(unsigned traits, const struct diff_part *old, const struct diff_part *later)
 {
     if ((traits & TRAIT_BODY) != 0 && later->body_hash != old->body_hash)
         return false;
@@ -114,16 +113,16 @@ static bool traits_match(unsigned traits, const struct diff_part *old,
  * Pairs the unpaired old and later parts that are equal in `traits`. Parts without body text need
  * TRAIT_NUMBER.
  */
-static void pair_identical(struct diff *d, unsigned traits)
+static void pair_identical_parts(struct diff *d, unsigned traits)
 {
     for (struct diff_part *old = d->texts->parts; old < d->texts->parts_end; old++)
         for (const struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
             for (struct diff_part *p = t->parts; p < t->parts_end && old->successor_count == 0; p++)
-                if (p->predecessor_count == 0 && traits_match(traits, old, p))
+                if (p->predecessor_count == 0 && parts_match(traits, old, p))
                     add_successor(old, p);
 }
 
-static void pair_similar(struct diff *d, bool has_all_texts)
+static void pair_similar_parts(struct diff *d, bool has_all_texts)
 {
     struct section_match *m = section_match_new(d->texts[0].text->rfc);
     struct rfc_notes found = {0};
@@ -138,13 +137,13 @@ static void pair_similar(struct diff *d, bool has_all_texts)
     d->err = err == DI_LIMIT ? DI_OK : err;
     for (size_t i = 0; i < found.finding_count; i++) {
         const struct rfc_finding *f = &found.findings[i];
-        const struct diff_text *t = diff_later_text(d, f->rfc);
+        const struct diff_text *t = diff_find_later_text(d, f->rfc);
         struct diff_part *old = &d->texts->parts[f->old_section + 1];
-        struct diff_part *later = diff_part_of(t, rfc_text_section(t->text, f->section));
+        struct diff_part *later = diff_part_for_section(t, rfc_text_section(t->text, f->section));
 
         if (f->rank == 0)
             is_unpaired = old->successor_count == 0;
-        if (is_unpaired && !later->is_copy)
+        if (is_unpaired && !later->is_exact_copy)
             add_successor(old, later);
     }
     rfc_notes_fini(&found);
@@ -152,9 +151,9 @@ static void pair_similar(struct diff *d, bool has_all_texts)
 
 void diff_find_successors(struct diff *d, bool has_all_texts)
 {
-    pair_identical(d, TRAIT_NUMBER | TRAIT_HEADING | TRAIT_BODY);
-    pair_identical(d, TRAIT_HEADING | TRAIT_BODY);
-    pair_similar(d, has_all_texts);
-    pair_identical(d, TRAIT_NUMBER | TRAIT_HEADING);
-    pair_identical(d, TRAIT_BODY);
+    pair_identical_parts(d, TRAIT_NUMBER | TRAIT_HEADING | TRAIT_BODY);
+    pair_identical_parts(d, TRAIT_HEADING | TRAIT_BODY);
+    pair_similar_parts(d, has_all_texts);
+    pair_identical_parts(d, TRAIT_NUMBER | TRAIT_HEADING);
+    pair_identical_parts(d, TRAIT_BODY);
 }

@@ -1,7 +1,7 @@
 /*
- * Pairs the requirements of two sides by their common words. If a requirement is not found on the
- * other side, the whole of the other RFC is searched, so that a move is not reported as a removal.
- * *Twins* are requirements with identical sentences; they are paired first. Pure.
+ * Matches the requirements of the old and the later sections by their common words. If a
+ * requirement has no match there, the whole of the other RFC is searched, so that a move is not
+ * reported as a removal. Requirements with identical sentences (twins) are matched first. Pure.
  */
 #include "diff_impl.h"
 
@@ -51,18 +51,20 @@ struct diff_rule {
     uint64_t hash;
     bool is_old;
     uint16_t hash_next; /* the next entry in the hash chain: index + 1, or 0 */
-    int surplus; /* copies of this sentence on its side (old or later), minus those on the other */
-    /* The last comparison (diff.pair_id) that matched it with an identical sentence. */
+    /* copies of this sentence on its side (old or later) minus copies on the other side */
+    int surplus_copies;
+    /* ID of the last comparison (diff.pair_id) that found an identical sentence for this one. */
     unsigned matched_pair_id;
     unsigned levels;              /* one bit for each key word of levels[] in the sentence */
     uint64_t word_set[SET_WORDS]; /* hashed bit set of the sentence's words, without key words */
     int word_count;
     /* Only for requirements of later texts: */
-    const struct diff_rule *origin; /* the most similar old requirement; NULL until found */
-    unsigned counted_pair_id;       /* the last comparison (diff.pair_id) that accounted for it */
+    const struct diff_rule
+        *closest_old_rule;    /* the most similar old requirement; NULL until found */
+    unsigned counted_pair_id; /* the last comparison (diff.pair_id) that accounted for it */
 };
 
-static void read_words(struct diff_rule *r)
+static void index_rule_words(struct diff_rule *r)
 {
     struct slice key = rfc_key_word_next(r->text, r->text);
 
@@ -94,16 +96,16 @@ static void read_words(struct diff_rule *r)
         r->word_count += __builtin_popcountll(r->word_set[i]);
 }
 
-struct text_reader {
+struct rule_collector {
     struct diff *d;
     const struct diff_text *text;
 };
 
 static void add_rule(void *arg, const struct rfc_requirement *found)
 {
-    const struct text_reader *reader = arg;
+    const struct rule_collector *reader = arg;
     struct diff *d = reader->d;
-    struct diff_rule r = {diff_part_of(reader->text, found->section), .surplus = 1,
+    struct diff_rule r = {diff_part_for_section(reader->text, found->section), .surplus_copies = 1,
                           .is_old = reader->text == d->texts,
                           .hash = diff_hash(0, slice_of(found->text))};
 
@@ -116,25 +118,25 @@ static void add_rule(void *arg, const struct rfc_requirement *found)
         d->err = DI_NOMEM;
         return;
     }
-    read_words(&r);
+    index_rule_words(&r);
     if (r.part->rule_count++ == 0)
         r.part->first_rule = d->rule_count;
-    r.hash_next = d->buckets[r.hash % DIFF_BUCKETS];
+    r.hash_next = d->rule_buckets[r.hash % DIFF_BUCKETS];
     for (size_t i = r.hash_next; i > 0; i = d->rules[i - 1].hash_next)
         if (d->rules[i - 1].hash == r.hash) {
-            d->rules[i - 1].surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
-            r.surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
+            d->rules[i - 1].surplus_copies += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
+            r.surplus_copies += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
         }
     d->rules[d->rule_count++] = r;
-    d->buckets[r.hash % DIFF_BUCKETS] = (uint16_t)d->rule_count;
+    d->rule_buckets[r.hash % DIFF_BUCKETS] = (uint16_t)d->rule_count;
 }
 
-void diff_read_rules(struct diff *d)
+void diff_load_requirements(struct diff *d)
 {
     for (size_t i = 0; i < d->text_count && d->err == DI_OK; i++) {
         const enum di_err err =
             rfc_requirements_find(d->texts[i].text, NULL, &(struct rfc_notes){0}, add_rule,
-                                  &(struct text_reader){d, &d->texts[i]});
+                                  &(struct rule_collector){d, &d->texts[i]});
 
         if (err != DI_OK)
             d->err = err;
@@ -143,7 +145,7 @@ void diff_read_rules(struct diff *d)
     }
 }
 
-void diff_free_rules(struct diff *d)
+void diff_free_requirements(struct diff *d)
 {
     for (size_t i = 0; i < d->rule_count; i++)
         free(d->rules[i].text);
@@ -152,7 +154,7 @@ void diff_free_rules(struct diff *d)
 
 /* ---- pairing --------------------------------------------------------------------------------- */
 
-static bool is_in_pair(const struct diff *d, const struct diff_rule *r)
+static bool is_in_current_pair(const struct diff *d, const struct diff_rule *r)
 {
     return r->part->pair_id == d->pair_id;
 }
@@ -175,25 +177,25 @@ static float similarity(const struct diff_rule *a, const struct diff_rule *b)
 static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
 {
     return a->part->owner->text->rfc != b->part->owner->text->rfc ||
-           (is_in_pair(d, a) && is_in_pair(d, b));
+           (is_in_current_pair(d, a) && is_in_current_pair(d, b));
 }
 
 /*
  * Returns an identical requirement on the other side, or NULL. Prefers one in the compared
  * sections, and among those an unmatched one.
  */
-static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule *r)
+static struct diff_rule *find_identical_rule(const struct diff *d, const struct diff_rule *r)
 {
     struct diff_rule *best = NULL;
 
-    for (size_t i = d->buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].hash_next) {
+    for (size_t i = d->rule_buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].hash_next) {
         struct diff_rule *t = &d->rules[i - 1];
 
         if (t->hash != r->hash || t->is_old == r->is_old || !may_pair(d, r, t))
             continue;
-        if (is_in_pair(d, t) && t->matched_pair_id != d->pair_id)
+        if (is_in_current_pair(d, t) && t->matched_pair_id != d->pair_id)
             return t;
-        if (best == NULL || is_in_pair(d, t))
+        if (best == NULL || is_in_current_pair(d, t))
             best = t;
     }
     return best;
@@ -201,14 +203,14 @@ static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule 
 
 static bool has_changed(const struct diff *d, const struct diff_rule *r)
 {
-    return (r->surplus > 0 || d->has_explicit_sections) && r->matched_pair_id != d->pair_id;
+    return (r->surplus_copies > 0 || d->has_explicit_sections) && r->matched_pair_id != d->pair_id;
 }
 
 /*
  * Returns the changed requirement on the other side that is most similar to r, or NULL if none
  * exceeds SIMILARITY_CERTAIN.
  */
-static struct diff_rule *find_similar(const struct diff *d, const struct diff_rule *r)
+static struct diff_rule *find_similar_rule(const struct diff *d, const struct diff_rule *r)
 {
     struct diff_rule *best = NULL;
 
@@ -227,30 +229,31 @@ static float best_similarity(const struct diff *d, struct diff_rule *later)
 {
     float best = 0;
 
-    if (later->origin != NULL)
-        return similarity(later->origin, later);
+    if (later->closest_old_rule != NULL)
+        return similarity(later->closest_old_rule, later);
     for (const struct diff_rule *r = d->rules; r < d->rules + d->old_rule_count; r++)
         if (has_changed(d, r) && may_pair(d, r, later) && similarity(r, later) > best) {
             best = similarity(r, later);
-            later->origin = r;
+            later->closest_old_rule = r;
         }
     return best;
 }
 
 /* Returns the later counterpart of an old requirement, or NULL if it was removed. */
-static struct diff_rule *find_later(const struct diff *d, const struct diff_rule *old)
+static struct diff_rule *find_later_counterpart(const struct diff *d, const struct diff_rule *old)
 {
-    struct diff_rule *best = has_changed(d, old) ? find_similar(d, old) : NULL;
+    struct diff_rule *best = has_changed(d, old) ? find_similar_rule(d, old) : NULL;
     float most = 0; /* by how much the best match exceeds its threshold */
 
-    if (best != NULL && find_similar(d, best) == old)
+    if (best != NULL && find_similar_rule(d, best) == old)
         return best;
-    best = find_twin(d, old);
+    best = find_identical_rule(d, old);
     if (best != NULL)
         return best;
     for (struct diff_rule *r = d->rules + d->old_rule_count; r < d->rules + d->rule_count; r++) {
         const float like = has_changed(d, r) ? similarity(old, r) : 0;
-        const float lead = like - (is_in_pair(d, r) ? SIMILARITY_MIN : SIMILARITY_MOVED_MIN);
+        const float lead =
+            like - (is_in_current_pair(d, r) ? SIMILARITY_MIN : SIMILARITY_MOVED_MIN);
 
         if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_similarity(d, r)) {
             most = lead;
@@ -267,7 +270,7 @@ static enum change classify_change(const struct diff *d, const struct diff_rule 
         return REMOVED;
     if (old->levels != later->levels)
         return LEVEL_CHANGED;
-    if (!is_in_pair(d, later))
+    if (!is_in_current_pair(d, later))
         return MOVED;
     return old->hash == later->hash ? SAME : REWORDED;
 }
@@ -314,11 +317,11 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
 
     struct rfc_diff_item *item = diff_add_item(d, RFC_DIFF_REQUIREMENT, &text);
 
-    item->change = changes[change].key;
+    item->change_type = changes[change].key;
     if (old != NULL)
-        item->old = rule_location(old);
+        item->old_location = rule_location(old);
     if (later != NULL)
-        item->later[item->later_count++] = rule_location(later);
+        item->later_locations[item->later_count++] = rule_location(later);
     if (is_opposed) {
         SET_SUMMARY(item, "the key words differ; these may be two different rules");
     } else if (change == LEVEL_CHANGED && both != 0) {
@@ -327,14 +330,14 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
     }
 }
 
-bool diff_compare_rules(struct diff *d, bool adds_items, struct buf *counts)
+bool diff_compare_requirements(struct diff *d, bool adds_items, struct buf *counts)
 {
     size_t count[CHANGE_COUNT] = {0};
 
     for (size_t i = 0; i < d->pair_rule_count && d->pair_rules[i] < d->old_rule_count; i++) {
-        struct diff_rule *old = &d->rules[d->pair_rules[i]], *twin = find_twin(d, old);
+        struct diff_rule *old = &d->rules[d->pair_rules[i]], *twin = find_identical_rule(d, old);
 
-        if (twin != NULL && is_in_pair(d, twin) && twin->matched_pair_id != d->pair_id)
+        if (twin != NULL && is_in_current_pair(d, twin) && twin->matched_pair_id != d->pair_id)
             old->matched_pair_id = twin->matched_pair_id = twin->counted_pair_id = d->pair_id;
     }
     for (size_t i = 0; i < d->pair_rule_count && d->err == DI_OK; i++) {
@@ -346,13 +349,13 @@ bool diff_compare_rules(struct diff *d, bool adds_items, struct buf *counts)
             continue;
         d->work_left -= (int64_t)d->rule_count * SET_WORDS;
         if (old != NULL) {
-            later = find_later(d, old);
+            later = find_later_counterpart(d, old);
             change = classify_change(d, old, later);
-        } else if (find_twin(d, later) != NULL) {
-            change = is_in_pair(d, find_twin(d, later)) ? SAME : FROM_ELSEWHERE;
+        } else if (find_identical_rule(d, later) != NULL) {
+            change = is_in_current_pair(d, find_identical_rule(d, later)) ? SAME : FROM_ELSEWHERE;
         } else if (best_similarity(d, later) > SIMILARITY_MOVED_MIN &&
-                   !is_in_pair(d, later->origin)) {
-            old = later->origin;
+                   !is_in_current_pair(d, later->closest_old_rule)) {
+            old = later->closest_old_rule;
             change = old->levels == later->levels ? FROM_ELSEWHERE : LEVEL_CHANGED;
         }
         if (later != NULL)

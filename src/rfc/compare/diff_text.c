@@ -59,7 +59,8 @@ static void put_word(struct line_writer *l, const char *word, const char *end)
 }
 
 /* Wraps and appends the first line of s, starting at column `used`. Returns the next line of s. */
-static const char *put_line(struct line_writer *l, const char *s, size_t used, size_t hanging)
+static const char *put_wrapped_line(struct line_writer *l, const char *s, size_t used,
+                                    size_t hanging)
 {
     for (bool is_first = true; *s != '\0' && *s != '\n'; is_first = false) {
         size_t spaces = strspn(s, " ");
@@ -88,7 +89,7 @@ static void put_text(struct line_writer *l, const char *s, size_t margin)
         const size_t hanging = margin + indent + (marker <= 3 && gap > 1 ? marker + gap : 0);
 
         buf_printf(l->out, "%*s", (int)margin, "");
-        s = put_line(l, s, margin, DI_MIN(hanging, l->columns / 2));
+        s = put_wrapped_line(l, s, margin, DI_MIN(hanging, l->columns / 2));
     }
 }
 
@@ -100,15 +101,15 @@ static void append_location(struct buf *out, const char *before, const struct rf
         buf_printf(out, "%s%s", location->section[0] != '\0' ? " " : "", location->title);
 }
 
-static void append_head(struct buf *out, const struct rfc_diff_item *item)
+static void append_item_locations(struct buf *out, const struct rfc_diff_item *item)
 {
-    if (item->old.rfc != 0)
-        append_location(out, "", &item->old, true);
+    if (item->old_location.rfc != 0)
+        append_location(out, "", &item->old_location, true);
     for (size_t i = 0; i < item->later_count; i++) {
-        const char *before = item->old.rfc != 0 ? " -> " : "";
+        const char *before = item->old_location.rfc != 0 ? " -> " : "";
 
-        append_location(out, i > 0 ? ", " : before, &item->later[i],
-                        strcmp(item->later[i].title, item->old.title) != 0);
+        append_location(out, i > 0 ? ", " : before, &item->later_locations[i],
+                        strcmp(item->later_locations[i].title, item->old_location.title) != 0);
     }
 }
 
@@ -132,18 +133,18 @@ void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size
         buf_append_char(out, '\n');
     buf_init(&head, SIZE_MAX / 2);
     if (is_listed)
-        buf_printf(&head, "%-*s", LABEL_COLUMNS, it->change);
+        buf_printf(&head, "%-*s", LABEL_COLUMNS, it->change_type);
     else if (it->kind != RFC_DIFF_NOTE)
         buf_append_str(&head, it->kind == RFC_DIFF_TEXT ? "-- " : "== ");
-    append_head(&head, it);
+    append_item_locations(&head, it);
     if (it->kind == RFC_DIFF_SECTION)
-        buf_printf(&head, "\n   %s%s", it->change, it->summary[0] != '\0' ? ": " : "");
+        buf_printf(&head, "\n   %s%s", it->change_type, it->summary[0] != '\0' ? ": " : "");
     else if (it->kind != RFC_DIFF_NOTE && it->summary[0] != '\0')
         buf_printf(&head, "\n%*s", (int)hanging_indent(it->kind), "");
     buf_printf(&head, "%s%c", it->summary, '\0');
     if (buf_status(&head) == DI_OK)
         for (const char *s = buf_bytes(&head); *s != '\0';)
-            s = put_line(&l, s, 0, hanging_indent(it->kind));
+            s = put_wrapped_line(&l, s, 0, hanging_indent(it->kind));
     buf_fini(&head);
     if (it->text == NULL)
         return;
@@ -161,13 +162,13 @@ void rfc_diff_json(struct buf *out, const struct rfc_diff_item *item)
     static const char *const marks[] = {"text", "went", "came", "text"};
 
     json_text(out, "kind", kinds[item->kind]);
-    if (item->change[0] != '\0')
-        json_text(out, "change", item->change);
-    if (item->old.rfc != 0)
-        rfc_finding_json(out, "old", &item->old);
+    if (item->change_type[0] != '\0')
+        json_text(out, "change", item->change_type);
+    if (item->old_location.rfc != 0)
+        rfc_finding_json(out, "old", &item->old_location);
     json_array_begin(out, "later");
     for (size_t i = 0; i < item->later_count; i++)
-        rfc_finding_json(out, NULL, &item->later[i]);
+        rfc_finding_json(out, NULL, &item->later_locations[i]);
     json_array_end(out);
     json_text(out, "summary", item->summary);
     json_array_begin(out, "pieces");

@@ -18,7 +18,7 @@
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
-static bool is_bare_bar(const struct rfc_line *l)
+static bool has_only_vertical_bars(const struct rfc_line *l)
 {
     return l->text[strspn(l->text, " |")] == '\0';
 }
@@ -37,8 +37,8 @@ enum di_err diff_find_paragraphs(struct diff_text *t)
     for (size_t i = 0; i < count; i++)
         for (size_t line = blocks[i].line + 1; line < blocks[i].end; line++)
             t->continues_paragraph[line] = blocks[i].kind != RFC_BLOCK_PREFORMATTED &&
-                                           !is_bare_bar(&lines[line]) &&
-                                           !is_bare_bar(&lines[line - 1]);
+                                           !has_only_vertical_bars(&lines[line]) &&
+                                           !has_only_vertical_bars(&lines[line - 1]);
     free(blocks);
     return err;
 }
@@ -74,9 +74,9 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
 
 struct word_list {
     struct word {
-        struct slice lead, text; /* lead: the white space and bullets before the word */
+        struct slice prefix, text; /* `prefix` is the white space and bullets before the word */
     } * words;
-    uint64_t *keys;
+    uint64_t *hashes;
     bool *is_unchanged;
     size_t count, cap;
 };
@@ -84,17 +84,18 @@ struct word_list {
 static void word_list_fini(struct word_list *s)
 {
     free(s->words);
-    free(s->keys);
+    free(s->hashes);
     free(s->is_unchanged);
 }
 
 static bool begins_line(const struct word_list *s, size_t i)
 {
-    return i == 0 || i >= s->count || memchr(s->words[i].lead.p, '\n', s->words[i].lead.n) != NULL;
+    return i == 0 || i >= s->count ||
+           memchr(s->words[i].prefix.p, '\n', s->words[i].prefix.n) != NULL;
 }
 
 /* Skips white space, and bars and bullets at the left margin, whose style differs between RFCs. */
-static const char *skip_lead(const char *p, const char *end, bool is_margin)
+static const char *skip_word_prefix(const char *p, const char *end, bool is_margin)
 {
     for (; p < end; p++) {
         const bool is_bullet =
@@ -110,7 +111,7 @@ static const char *skip_lead(const char *p, const char *end, bool is_margin)
 static bool split_words(struct slice text, struct word_list *s)
 {
     for (const char *p = text.p, *end = p + text.n, *lead = p; p < end; lead = p) {
-        const char *word = p = skip_lead(p, end, p == text.p);
+        const char *word = p = skip_word_prefix(p, end, p == text.p);
 
         while (p < end && *p != ' ' && *p != '\n')
             p++;
@@ -120,15 +121,15 @@ static bool split_words(struct slice text, struct word_list *s)
             s->words[s->count++] =
                 (struct word){{lead, (size_t)(word - lead)}, {word, (size_t)(p - word)}};
     }
-    s->keys = calloc(s->count + 1, sizeof(*s->keys));
+    s->hashes = calloc(s->count + 1, sizeof(*s->hashes));
     s->is_unchanged = calloc(s->count + 1, sizeof(*s->is_unchanged));
-    for (size_t i = 0; i < s->count && s->keys != NULL; i++)
-        s->keys[i] = rfc_changes_key(s->words[i].text);
-    return s->keys != NULL && s->is_unchanged != NULL;
+    for (size_t i = 0; i < s->count && s->hashes != NULL; i++)
+        s->hashes[i] = rfc_changes_key(s->words[i].text);
+    return s->hashes != NULL && s->is_unchanged != NULL;
 }
 
 /* Counts the consecutive changed words from index `from` on. */
-static size_t count_changed(const struct word_list *s, size_t from)
+static size_t count_changed_words(const struct word_list *s, size_t from)
 {
     size_t end = from;
 
@@ -141,7 +142,7 @@ static size_t count_changed(const struct word_list *s, size_t from)
  * Marks short runs of unchanged words between longer changes as changed too. Returns the number of
  * words that remain unchanged.
  */
-static size_t drop_islands(struct word_list *a, struct word_list *b)
+static size_t drop_chance_matches(struct word_list *a, struct word_list *b)
 {
     size_t kept = 0, before = 0; /* the length of the last change */
 
@@ -151,7 +152,7 @@ static size_t drop_islands(struct word_list *a, struct word_list *b)
         while (a->is_unchanged[i + n] && b->is_unchanged[k + n])
             n++;
 
-        const size_t removed = count_changed(a, i + n), added = count_changed(b, k + n);
+        const size_t removed = count_changed_words(a, i + n), added = count_changed_words(b, k + n);
         const size_t after = DI_MAX(removed, added);
         const bool is_island = n <= ISLAND_MAX && before > n && after > n;
 
@@ -166,12 +167,12 @@ static size_t drop_islands(struct word_list *a, struct word_list *b)
     return kept;
 }
 
-struct merger {
+struct marked_text_writer {
     struct buf *out;
     enum rfc_diff_mark mark; /* the change mark that is open in the output */
 };
 
-static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lead,
+static void put_word(struct marked_text_writer *m, enum rfc_diff_mark mark, struct slice lead,
                      struct slice text)
 {
     if (m->mark != RFC_DIFF_PLAIN && (mark != m->mark || memchr(lead.p, '\n', lead.n) != NULL)) {
@@ -188,22 +189,22 @@ static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lea
 /*
  * Writes both texts as one, with the line breaks of b. Removed words keep their line breaks from a.
  */
-static void merge(const struct word_list *a, const struct word_list *b, struct buf *out)
+static void write_merged_text(const struct word_list *a, const struct word_list *b, struct buf *out)
 {
-    struct merger m = {out, RFC_DIFF_PLAIN};
+    struct marked_text_writer m = {out, RFC_DIFF_PLAIN};
 
     for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
-        const size_t removed = count_changed(a, i);
+        const size_t removed = count_changed_words(a, i);
         bool has_line_break = false; /* the removed words started a new line */
 
         for (const size_t end = i + removed; i < end; i++) {
             has_line_break |= begins_line(a, i);
-            put_word(&m, RFC_DIFF_REMOVED, a->words[i].lead, a->words[i].text);
+            put_word(&m, RFC_DIFF_REMOVED, a->words[i].prefix, a->words[i].text);
         }
         if (k == b->count)
             break;
 
-        struct slice lead = b->words[k].lead;
+        struct slice lead = b->words[k].prefix;
 
         if (has_line_break && !begins_line(a, i))
             lead = SLICE(" ");
@@ -217,24 +218,25 @@ static void merge(const struct word_list *a, const struct word_list *b, struct b
     put_word(&m, RFC_DIFF_PLAIN, SLICE(""), SLICE(""));
 }
 
-struct diff_words diff_words(struct diff *d, struct slice before, struct slice after,
-                             struct buf *marked)
+struct diff_word_counts diff_words(struct diff *d, struct slice before_count,
+                                   struct slice after_count, struct buf *marked)
 {
     struct word_list a = {0}, b = {0};
-    struct diff_words words = {0};
-    enum di_err err = split_words(before, &a) && split_words(after, &b) ? DI_OK : DI_NOMEM;
+    struct diff_word_counts words = {0};
+    enum di_err err =
+        split_words(before_count, &a) && split_words(after_count, &b) ? DI_OK : DI_NOMEM;
     uint64_t pairs = (uint64_t)DIFF_WORDS_MAX * DIFF_WORDS_MAX;
 
     if (err == DI_OK) {
-        err = rfc_changes_align((struct rfc_words){a.keys, a.is_unchanged, a.count},
-                                (struct rfc_words){b.keys, b.is_unchanged, b.count}, &pairs);
+        err = rfc_changes_align((struct rfc_words){a.hashes, a.is_unchanged, a.count},
+                                (struct rfc_words){b.hashes, b.is_unchanged, b.count}, &pairs);
         d->work_left -= (int64_t)pairs;
-        words = (struct diff_words){a.count, b.count, 0, err == DI_LIMIT};
+        words = (struct diff_word_counts){a.count, b.count, 0, err == DI_LIMIT};
     }
     if (err == DI_OK)
-        words.unchanged = drop_islands(&a, &b);
+        words.unchanged_count = drop_chance_matches(&a, &b);
     if (err == DI_OK && marked != NULL)
-        merge(&a, &b, marked);
+        write_merged_text(&a, &b, marked);
     if (err == DI_NOMEM)
         d->err = err;
     word_list_fini(&a);

@@ -1,4 +1,4 @@
-/* Reads the later RFCs, and gathers what section_match.c and updates.c find in them. Pure. */
+/* Reads the later RFCs, and gathers what section_match.c and mentions.c find in them. Pure. */
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
 #include "p2pdi/rfc/compare/updates.h"
@@ -8,8 +8,8 @@
 
 #define TEXT_MAX ((size_t)16 << 20)
 
-enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
-                              struct rfc_text **out)
+enum di_err rfc_findings_load_text(uint32_t rfc, rfc_read_fn *read, void *arg,
+                                   struct rfc_cancel cancel, struct rfc_text **out)
 {
     struct buf bytes;
 
@@ -34,7 +34,7 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
     for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
-        err = rfc_findings_read(notes->current.rfcs[i], read, arg, t->cancel, &later);
+        err = rfc_findings_load_text(notes->current.rfcs[i], read, arg, t->cancel, &later);
         has_all_texts = has_all_texts && later != NULL;
         if (later != NULL)
             err = section_match_add(m, later);
@@ -49,7 +49,7 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
 /* For each section of a text, its best mention in a later RFC. */
 struct section_mentions {
     const struct rfc_text *text;
-    struct rfc_mention *best;
+    struct rfc_mention *best_mentions;
 };
 
 static void record_mention(void *arg, const char *number, struct rfc_mention mention)
@@ -58,25 +58,25 @@ static void record_mention(void *arg, const char *number, struct rfc_mention men
     const struct rfc_section *s = rfc_text_section(named->text, number);
 
     if (s != NULL)
-        rfc_mention_keep_better(&named->best[s - named->text->sections], mention);
+        rfc_mention_keep_better(&named->best_mentions[s - named->text->sections], mention);
 }
 
-static enum di_err add_update(struct rfc_notes *notes, const struct rfc_text *t,
-                              const struct rfc_text *later)
+static enum di_err add_update_findings(struct rfc_notes *notes, const struct rfc_text *t,
+                                       const struct rfc_text *later)
 {
-    struct section_mentions named = {t, calloc(t->section_count + 1, sizeof(*named.best))};
-    bool has_room = named.best != NULL;
+    struct section_mentions named = {t, calloc(t->section_count + 1, sizeof(*named.best_mentions))};
+    bool has_room = named.best_mentions != NULL;
 
     if (has_room)
         rfc_mentions_find(later, t->rfc, record_mention, &named);
     for (size_t i = 0; i < t->section_count && has_room; i++)
-        if (named.best[i].weight != RFC_MENTION_NONE) {
+        if (named.best_mentions[i].weight != RFC_MENTION_NONE) {
             const struct rfc_finding f =
-                rfc_finding_make(later, named.best[i].section, RFC_FINDING_UPDATE, i);
+                rfc_finding_make(later, named.best_mentions[i].section, RFC_FINDING_UPDATE, i);
 
             has_room = rfc_notes_add_finding(notes, &f);
         }
-    free(named.best);
+    free(named.best_mentions);
     return has_room ? DI_OK : DI_NOMEM;
 }
 
@@ -108,9 +108,9 @@ enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, 
     for (size_t i = 0; i < updates && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
-        err = rfc_findings_read(notes->updated_by.rfcs[i], read, arg, t->cancel, &later);
+        err = rfc_findings_load_text(notes->updated_by.rfcs[i], read, arg, t->cancel, &later);
         if (later != NULL)
-            err = add_update(notes, t, later);
+            err = add_update_findings(notes, t, later);
         rfc_text_free(later);
     }
     if (notes->finding_count > 0)

@@ -57,41 +57,42 @@
 #define FAR_COSINE 0.4F
 
 /*
- * A successor is certain if it reaches a row's score, and all rivals score below rival_share times
- * its score.
+ * A successor is certain if, for some row, it scores at least `score` and every rival scores less
+ * than `rival_share` times as much as the successor.
  */
 static const struct {
-    float score, rival_share;
+    float score_candidates, rival_share;
     bool needs_all_texts; /* a missing RFC might have the true successor */
 } certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
 /* The occurrence of a word in a section. */
-struct word_use {
+struct word_occurrence {
     uint16_t word, section;
-    bool is_repeated_title; /* the word is in both the section's title and its body */
-    float weight;           /* the word's count, until apply_tf_idf converts it */
+    bool is_in_title_and_body;
+    float weight; /* the word's count, until apply_tf_idf converts it */
 };
 
-struct vectors {
-    struct word_use *uses; /* sorted by section */
+struct word_vectors {
+    struct word_occurrence *uses; /* sorted by section */
     size_t count, cap;
-    uint32_t first[SECTIONS_MAX + 1]; /* for each section: the index of its first entry in `uses` */
-    uint32_t last[1 << WORD_BITS];    /* for each word: index + 1 of its last entry */
-    uint16_t section_frequency[1 << WORD_BITS]; /* for each word: how many sections contain it */
-    struct word_use
-        *by_word; /* `uses` sorted by word, then section; once built, `last` indexes this */
+    uint32_t section_start[SECTIONS_MAX +
+                           1]; /* for each section: the index of its first entry in `uses` */
+    uint32_t word_end[1 << WORD_BITS];          /* for each word: index + 1 of its last entry */
+    uint16_t sections_per_word[1 << WORD_BITS]; /* for each word: how many sections contain it */
+    struct word_occurrence
+        *by_word; /* `uses` sorted by word, then section; once built, `word_end` indexes this */
 };
 
 /* A text's sections are added in reverse order, so each section follows its subsections. */
 struct section_match {
-    struct vectors texts, titles;
+    struct word_vectors text_vectors, title_vectors;
     struct rfc_finding *sections;
     size_t count, cap;
     size_t old_count; /* the first old_count sections are those of the old RFC */
     uint32_t old_rfc;
-    uint16_t parents[SECTIONS_MAX];   /* index of each section's parent; 0: none */
-    uint16_t origins[SECTIONS_MAX];   /* for each new section: the most similar old section */
-    bool lists_changes[SECTIONS_MAX]; /* the section is a list of changes, and is never paired */
+    uint16_t parents[SECTIONS_MAX];     /* index of each section's parent; 0: none */
+    uint16_t closest_old[SECTIONS_MAX]; /* for each new section: the most similar old section */
+    bool is_change_list[SECTIONS_MAX];  /* the section is a list of changes, and is never paired */
     enum di_err err;
 };
 
@@ -108,10 +109,10 @@ void section_match_free(struct section_match *m)
 {
     if (m == NULL)
         return;
-    free(m->texts.uses);
-    free(m->texts.by_word);
-    free(m->titles.uses);
-    free(m->titles.by_word);
+    free(m->text_vectors.uses);
+    free(m->text_vectors.by_word);
+    free(m->title_vectors.uses);
+    free(m->title_vectors.by_word);
     free(m->sections);
     free(m);
 }
@@ -119,16 +120,16 @@ void section_match_free(struct section_match *m)
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* Counts a word for the section that is being added. */
-static void add_word(struct section_match *m, struct vectors *v, uint16_t word, float times)
+static void add_word(struct section_match *m, struct word_vectors *v, uint16_t word, float times)
 {
-    if (v->last[word] > v->first[m->count]) {
-        v->uses[v->last[word] - 1].weight += times;
+    if (v->word_end[word] > v->section_start[m->count]) {
+        v->uses[v->word_end[word] - 1].weight += times;
     } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
         m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
     } else {
-        v->uses[v->count++] = (struct word_use){word, (uint16_t)m->count, false, times};
-        v->last[word] = (uint32_t)v->count;
-        v->section_frequency[word]++;
+        v->uses[v->count++] = (struct word_occurrence){word, (uint16_t)m->count, false, times};
+        v->word_end[word] = (uint32_t)v->count;
+        v->sections_per_word[word]++;
     }
 }
 
@@ -136,7 +137,7 @@ static void add_word(struct section_match *m, struct vectors *v, uint16_t word, 
  * Counts the words of p. Ignores case, and a final "s" except in a quoted word in a title, such as
  * "https".
  */
-static void add_words(struct section_match *m, struct vectors *v, const char *p)
+static void add_words(struct section_match *m, struct word_vectors *v, const char *p)
 {
     while (*p != '\0') {
         uint32_t hash = 0, stem = 0;
@@ -145,7 +146,7 @@ static void add_words(struct section_match *m, struct vectors *v, const char *p)
             stem = hash;
             hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
         }
-        if (hash != 0 && (p[-1] | 0x20) == 's' && (*p != '"' || v == &m->texts))
+        if (hash != 0 && (p[-1] | 0x20) == 's' && (*p != '"' || v == &m->text_vectors))
             hash = stem;
         if (hash != 0)
             add_word(m, v, (uint16_t)(hash >> (32 - WORD_BITS)), 1);
@@ -159,41 +160,41 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
 {
     const size_t index = (size_t)(s - t->sections);
     const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
-    const enum rfc_change_list list = rfc_change_list_grade(s->title, 0);
-    struct vectors *v = &m->texts;
+    const enum rfc_change_list_match list = rfc_change_list_grade(s->title, 0);
+    struct word_vectors *v = &m->text_vectors;
 
     m->sections[m->count] = rfc_finding_make(t, s, RFC_FINDING_SUCCESSOR, index);
-    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_POSSIBLE;
+    m->is_change_list[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_POSSIBLE;
     /*
-     * Subsections count as lists too, unless they compare protocol versions: a later RFC may copy
-     * those.
+     * The subsections of a change list are change lists too, unless it compares protocol versions:
+     * a later RFC may copy such subsections.
      */
     const bool has_lists_below =
-        m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
+        m->is_change_list[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
 
-    add_words(m, &m->titles, s->title);
+    add_words(m, &m->title_vectors, s->title);
     for (size_t i = s->line + (s->body_offset > 0 ? 0 : s->heading_lines); i < end; i++)
         if (t->lines[i].note == RFC_NOTE_NONE)
             add_words(m, v, line_words(&t->lines[i]));
     for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
                                 t->sections[m->sections[sub].old_section].line < s->end;) {
-        m->lists_changes[sub] |= has_lists_below;
+        m->is_change_list[sub] |= has_lists_below;
         if (m->parents[sub] != 0)
             continue;
         m->parents[sub] = (uint16_t)m->count;
-        for (size_t k = v->first[sub]; k < v->first[sub + 1]; k++)
+        for (size_t k = v->section_start[sub]; k < v->section_start[sub + 1]; k++)
             add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
     }
-    for (size_t k = m->titles.first[m->count]; k < m->titles.count; k++) {
-        const struct word_use *u = &m->titles.uses[k];
+    for (size_t k = m->title_vectors.section_start[m->count]; k < m->title_vectors.count; k++) {
+        const struct word_occurrence *u = &m->title_vectors.uses[k];
 
-        if (v->last[u->word] > v->first[m->count])
-            v->uses[v->last[u->word] - 1].is_repeated_title = true;
+        if (v->word_end[u->word] > v->section_start[m->count])
+            v->uses[v->word_end[u->word] - 1].is_in_title_and_body = true;
         add_word(m, v, u->word, u->weight);
     }
     m->count++;
-    v->first[m->count] = (uint32_t)v->count;
-    m->titles.first[m->count] = (uint32_t)m->titles.count;
+    v->section_start[m->count] = (uint32_t)v->count;
+    m->title_vectors.section_start[m->count] = (uint32_t)m->title_vectors.count;
 }
 
 enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
@@ -220,14 +221,14 @@ enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
 /* ---- comparing ------------------------------------------------------------------------------- */
 
 /* Converts the word counts to unit-length tf-idf vectors. */
-static void apply_tf_idf(struct vectors *v, size_t sections)
+static void apply_tf_idf(struct word_vectors *v, size_t sections)
 {
     for (size_t i = 0; i < sections; i++) {
         float squares = 0;
 
-        for (size_t k = v->first[i]; k < v->first[i + 1]; k++) {
-            struct word_use *u = &v->uses[k];
-            const float spread = v->section_frequency[u->word];
+        for (size_t k = v->section_start[i]; k < v->section_start[i + 1]; k++) {
+            struct word_occurrence *u = &v->uses[k];
+            const float spread = v->sections_per_word[u->word];
 
             if (spread > COMMON_SECTIONS)
                 u->weight = 0;
@@ -235,36 +236,38 @@ static void apply_tf_idf(struct vectors *v, size_t sections)
                 u->weight = logf(1 + u->weight) * logf((float)(sections + 1) / spread);
             squares += u->weight * u->weight;
         }
-        for (size_t k = v->first[i]; k < v->first[i + 1] && squares > 0; k++)
+        for (size_t k = v->section_start[i]; k < v->section_start[i + 1] && squares > 0; k++)
             v->uses[k].weight /= sqrtf(squares);
     }
 }
 
 /* Returns false if out of memory. */
-static bool sort_by_word(struct vectors *v)
+static bool sort_by_word(struct word_vectors *v)
 {
     uint32_t end = 0;
 
     v->by_word = calloc(v->count + 1, sizeof(*v->by_word));
     if (v->by_word == NULL)
         return false;
-    for (size_t word = 0; word < 1 << WORD_BITS; end += v->section_frequency[word++])
-        v->last[word] = end;
+    for (size_t word = 0; word < 1 << WORD_BITS; end += v->sections_per_word[word++])
+        v->word_end[word] = end;
     for (size_t k = 0; k < v->count; k++)
-        v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
+        v->by_word[v->word_end[v->uses[k].word]++] = v->uses[k];
     return true;
 }
 
 static int compare_sections(const void *a, const void *b)
 {
-    return ((const struct word_use *)a)->section - ((const struct word_use *)b)->section;
+    return ((const struct word_occurrence *)a)->section -
+           ((const struct word_occurrence *)b)->section;
 }
 
-static bool has_word(const struct vectors *v, size_t section, uint16_t word)
+static bool has_word(const struct word_vectors *v, size_t section, uint16_t word)
 {
-    return bsearch(&(struct word_use){.section = (uint16_t)section},
-                   v->by_word + v->last[word] - v->section_frequency[word],
-                   v->section_frequency[word], sizeof(struct word_use), compare_sections) != NULL;
+    return bsearch(&(struct word_occurrence){.section = (uint16_t)section},
+                   v->by_word + v->word_end[word] - v->sections_per_word[word],
+                   v->sections_per_word[word], sizeof(struct word_occurrence),
+                   compare_sections) != NULL;
 }
 
 /*
@@ -272,47 +275,48 @@ static bool has_word(const struct vectors *v, size_t section, uint16_t word)
  * section's words together weigh 1.
  */
 struct residual_weight {
-    float all, found; /* found: the part of `all` that is in the new section */
+    float total, in_new_section;
 };
 
-static struct residual_weight weigh_residual(const struct vectors *v, size_t old,
+static struct residual_weight weigh_residual(const struct word_vectors *v, size_t old,
                                              const size_t *others, size_t count, size_t new)
 {
     struct residual_weight rest = {0};
 
-    for (const struct word_use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
+    for (const struct word_occurrence *u = v->uses + v->section_start[old];
+         u < v->uses + v->section_start[old + 1]; u++) {
         size_t i = 0;
 
         while (i < count && !has_word(v, others[i], u->word))
             i++;
         if (i < count)
             continue;
-        rest.all += u->weight * u->weight;
-        rest.found += has_word(v, new, u->word) ? u->weight * u->weight : 0;
+        rest.total += u->weight * u->weight;
+        rest.in_new_section += has_word(v, new, u->word) ? u->weight * u->weight : 0;
     }
     return rest;
 }
 
 /* Computes the cosine between an old section and each new one. */
-static void find_cosines(const struct section_match *m, const struct vectors *v, size_t old,
+static void find_cosines(const struct section_match *m, const struct word_vectors *v, size_t old,
                          float *out)
 {
     for (size_t i = 0; i < m->count; i++)
         out[i] = 0;
-    for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
-        const struct word_use own = v->uses[k];
+    for (size_t k = v->section_start[old]; k < v->section_start[old + 1]; k++) {
+        const struct word_occurrence own = v->uses[k];
 
         /*
-         * Old sections sort first, and one has this word, so the loop stays within the word's
-         * entries.
+         * The entries of old sections sort first, and at least one old section has this word, so
+         * the loop stops before it reaches another word's entries.
          */
-        for (const struct word_use *u = v->by_word + v->last[own.word] - 1;
+        for (const struct word_occurrence *u = v->by_word + v->word_end[own.word] - 1;
              own.weight > 0 && u->section >= m->old_count; u--)
             out[u->section] += own.weight * u->weight;
     }
 }
 
-static bool is_within(const struct section_match *m, size_t inner, size_t outer)
+static bool is_within_section(const struct section_match *m, size_t inner, size_t outer)
 {
     while (inner < outer && m->parents[inner] != 0)
         inner = m->parents[inner];
@@ -322,39 +326,41 @@ static bool is_within(const struct section_match *m, size_t inner, size_t outer)
 /* Are a and b the same section, or does one contain the other? */
 static bool sections_overlap(const struct section_match *m, size_t a, size_t b)
 {
-    return is_within(m, a, b) || is_within(m, b, a);
+    return is_within_section(m, a, b) || is_within_section(m, b, a);
 }
 
 /* The search for the successors of one old section. The float arrays are indexed by section. */
 struct successor_search {
-    size_t old;
+    size_t old_section;
     bool has_same_title; /* some new section has the same title as the old one */
-    const float *cosines;
-    float *titles, *scores;
-    size_t found[RFC_SUCCESSORS_MAX], count;
+    const float *text_cosines;
+    float *title_cosines, *scores;
+    size_t successors[RFC_SUCCESSORS_MAX], successor_count;
 };
 
-/* Scores each new section as a successor of c->old. `cosines` has a row for each old section. */
-static void score(const struct section_match *m, const float *cosines, struct successor_search *c)
+/* Scores each new section as a successor of the old one. `cosines` has a row per old section. */
+static void score_candidates(const struct section_match *m, const float *cosines,
+                             struct successor_search *c)
 {
-    const float *above = cosines + m->parents[c->old] * m->count;
+    const float *above = cosines + m->parents[c->old_section] * m->count;
 
-    find_cosines(m, &m->titles, c->old, c->titles);
+    find_cosines(m, &m->title_vectors, c->old_section, c->title_cosines);
     for (size_t i = m->old_count; i < m->count; i++) {
-        const float titles =
-            TITLE_BONUS * c->titles[i] + (c->titles[i] > SAME_TITLE ? SAME_TITLE_BONUS : 0);
+        const float titles = TITLE_BONUS * c->title_cosines[i] +
+                             (c->title_cosines[i] > SAME_TITLE ? SAME_TITLE_BONUS : 0);
 
-        c->scores[i] = c->cosines[i] + fminf(titles, TITLE_LIMIT * c->cosines[i]);
-        if (m->parents[c->old] != 0 && m->parents[i] != 0)
+        c->scores[i] = c->text_cosines[i] + fminf(titles, TITLE_LIMIT * c->text_cosines[i]);
+        if (m->parents[c->old_section] != 0 && m->parents[i] != 0)
             c->scores[i] += PARENT_BONUS * above[m->parents[i]];
-        c->has_same_title |= c->titles[i] > SAME_TITLE;
-        if (m->lists_changes[i])
+        c->has_same_title |= c->title_cosines[i] > SAME_TITLE;
+        if (m->is_change_list[i])
             c->scores[i] = 0;
     }
 }
 
-/* Returns the best new section that does not overlap any in c->found, or 0. */
-static size_t best_remaining(const struct section_match *m, const struct successor_search *c)
+/* Returns the best new section that overlaps none of c->successors, or 0. */
+static size_t best_remaining_candidate(const struct section_match *m,
+                                       const struct successor_search *c)
 {
     size_t best = 0;
     float most = 0;
@@ -362,8 +368,8 @@ static size_t best_remaining(const struct section_match *m, const struct success
     for (size_t i = m->old_count; i < m->count; i++) {
         bool is_other = c->scores[i] > most;
 
-        for (size_t k = 0; k < c->count && is_other; k++)
-            is_other = !sections_overlap(m, i, c->found[k]);
+        for (size_t k = 0; k < c->successor_count && is_other; k++)
+            is_other = !sections_overlap(m, i, c->successors[k]);
         if (is_other) {
             best = i;
             most = c->scores[i];
@@ -375,7 +381,7 @@ static size_t best_remaining(const struct section_match *m, const struct success
 /* Is the word absent from all new sections? */
 static bool is_only_in_old(const struct section_match *m, uint16_t word)
 {
-    return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
+    return m->text_vectors.by_word[m->text_vectors.word_end[word] - 1].section < m->old_count;
 }
 
 /*
@@ -384,12 +390,13 @@ static bool is_only_in_old(const struct section_match *m, uint16_t word)
  */
 static float missing_subject_share(const struct section_match *m, size_t old, size_t new)
 {
-    const struct vectors *v = &m->texts;
+    const struct word_vectors *v = &m->text_vectors;
     float all = 0, missing = 0;
 
-    for (const struct word_use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
-        if (u->is_repeated_title ||
-            (has_word(&m->titles, old, u->word) && is_only_in_old(m, u->word))) {
+    for (const struct word_occurrence *u = v->uses + v->section_start[old];
+         u < v->uses + v->section_start[old + 1]; u++)
+        if (u->is_in_title_and_body ||
+            (has_word(&m->title_vectors, old, u->word) && is_only_in_old(m, u->word))) {
             all += u->weight * u->weight;
             missing += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
         }
@@ -397,95 +404,102 @@ static float missing_subject_share(const struct section_match *m, size_t old, si
 }
 
 /*
- * Does `new` have the title of a different old section, while c->old's title also occurs in a new
- * RFC?
+ * Does `new` have the title of a different old section, while the title of c->old_section also
+ * occurs in a new RFC?
  */
-static bool has_sibling_title(const struct section_match *m, const struct successor_search *c,
-                              size_t new)
+static bool has_other_section_title(const struct section_match *m, const struct successor_search *c,
+                                    size_t new)
 {
     const char *title = m->sections[new].title;
 
-    if (c->has_same_title && strcasecmp(m->sections[c->old].title, title) != 0)
+    if (c->has_same_title && strcasecmp(m->sections[c->old_section].title, title) != 0)
         for (size_t i = 0; i < m->old_count; i++)
-            if (strcasecmp(m->sections[i].title, title) == 0 && !sections_overlap(m, i, c->old))
+            if (strcasecmp(m->sections[i].title, title) == 0 &&
+                !sections_overlap(m, i, c->old_section))
                 return true;
     return false;
 }
 
-/* Does `new` resemble c->old only because both resemble another old section, its real predecessor? */
-static bool succeeds_sibling(const struct section_match *m, const struct successor_search *c,
-                             size_t new)
+/*
+ * Does `new` resemble c->old_section only because both resemble another old section, its real
+ * predecessor?
+ */
+static bool succeeds_other_section(const struct section_match *m, const struct successor_search *c,
+                                   size_t new)
 {
-    const size_t origin = m->origins[new];
+    const size_t origin = m->closest_old[new];
 
-    if (sections_overlap(m, origin, c->old))
+    if (sections_overlap(m, origin, c->old_section))
         return false;
 
-    const struct residual_weight own = weigh_residual(&m->texts, c->old, &origin, 1, new);
-    const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
+    const struct residual_weight own =
+        weigh_residual(&m->text_vectors, c->old_section, &origin, 1, new);
+    const bool is_far = c->title_cosines[new] <= 0 && c->text_cosines[new] < FAR_COSINE;
 
-    return own.found < OWN_WORDS_MIN * own.all &&
-           (is_far || missing_subject_share(m, c->old, new) > SIBLING_MISSING_MAX);
+    return own.in_new_section < OWN_WORDS_MIN * own.total &&
+           (is_far || missing_subject_share(m, c->old_section, new) > SIBLING_MISSING_MAX);
 }
 
 static bool is_additional_part(const struct section_match *m, const struct successor_search *c,
                                size_t new)
 {
-    return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
-           weigh_residual(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
+    return m->closest_old[new] == c->old_section && c->text_cosines[new] >= PART_COSINE_MIN &&
+           weigh_residual(&m->text_vectors, c->old_section, c->successors, c->successor_count, new)
+                   .in_new_section >= PART_WORDS_MIN;
 }
 
-static bool is_certain(float score, float rival, bool has_all_texts)
+static bool is_certain_match(float score_candidates, float rival, bool has_all_texts)
 {
     for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
-        if (score >= certainties[i].score && rival < score * certainties[i].rival_share &&
+        if (score_candidates >= certainties[i].score_candidates &&
+            rival < score_candidates * certainties[i].rival_share &&
             (has_all_texts || !certainties[i].needs_all_texts))
             return true;
     return false;
 }
 
-/* Fills c->found with the successors, best first. Leaves it empty if the best is uncertain. */
+/* Fills c->successors, best first. Leaves it empty if the best candidate is uncertain. */
 static void choose_successors(const struct section_match *m, struct successor_search *c,
                               bool has_all_texts)
 {
-    size_t next = best_remaining(m, c);
+    size_t next = best_remaining_candidate(m, c);
     float rival = 0;
 
-    if (next != 0 && (has_sibling_title(m, c, next) || succeeds_sibling(m, c, next))) {
+    if (next != 0 && (has_other_section_title(m, c, next) || succeeds_other_section(m, c, next))) {
         /*
-         * Only a section with the old title still qualifies. It may state that the feature was
-         * withdrawn.
+         * The best candidate belongs to another old section. Consider only the sections with the
+         * same title as this one: such a section may state that the feature was withdrawn.
          */
         for (size_t i = m->old_count; i < m->count; i++)
-            if (c->titles[i] <= SAME_TITLE || i == next)
+            if (c->title_cosines[i] <= SAME_TITLE || i == next)
                 c->scores[i] = 0;
-        next = best_remaining(m, c);
+        next = best_remaining_candidate(m, c);
     }
-    if (next == 0 || (c->cosines[next] < WEAK_COSINE &&
-                      missing_subject_share(m, c->old, next) > WEAK_MISSING_MAX))
+    if (next == 0 || (c->text_cosines[next] < WEAK_COSINE &&
+                      missing_subject_share(m, c->old_section, next) > WEAK_MISSING_MAX))
         return;
-    c->found[c->count++] = next;
-    for (size_t i = 0; i < PARTS_TRIED && (next = best_remaining(m, c)) != 0; i++) {
-        if (c->count < RFC_SUCCESSORS_MAX && is_additional_part(m, c, next))
-            c->found[c->count++] = next;
+    c->successors[c->successor_count++] = next;
+    for (size_t i = 0; i < PARTS_TRIED && (next = best_remaining_candidate(m, c)) != 0; i++) {
+        if (c->successor_count < RFC_SUCCESSORS_MAX && is_additional_part(m, c, next))
+            c->successors[c->successor_count++] = next;
         else
             rival = fmaxf(rival, c->scores[next]);
         c->scores[next] = 0;
     }
-    if (!is_certain(c->scores[c->found[0]], rival, has_all_texts))
-        c->count = 0;
+    if (!is_certain_match(c->scores[c->successors[0]], rival, has_all_texts))
+        c->successor_count = 0;
 }
 
 /* Fills a row of cosines for each old section, and finds the origins. */
-static void compare_all(struct section_match *m, float *cosines)
+static void compute_all_cosines(struct section_match *m, float *cosines)
 {
     for (size_t old = 0; old < m->old_count; old++) {
         float *row = cosines + old * m->count;
 
-        find_cosines(m, &m->texts, old, row);
+        find_cosines(m, &m->text_vectors, old, row);
         for (size_t i = m->old_count; i < m->count; i++)
-            if (row[i] > cosines[m->origins[i] * m->count + i])
-                m->origins[i] = (uint16_t)old;
+            if (row[i] > cosines[m->closest_old[i] * m->count + i])
+                m->closest_old[i] = (uint16_t)old;
     }
 }
 
@@ -494,26 +508,27 @@ enum di_err section_match_find(struct section_match *m, bool has_all_texts, stru
     if (m->count == m->old_count)
         return DI_OK;
 
-    apply_tf_idf(&m->texts, m->count);
-    apply_tf_idf(&m->titles, m->count);
+    apply_tf_idf(&m->text_vectors, m->count);
+    apply_tf_idf(&m->title_vectors, m->count);
 
     float *cosines = calloc((m->old_count + 2) * m->count, sizeof(*cosines));
-    bool has_room = cosines != NULL && sort_by_word(&m->texts) && sort_by_word(&m->titles);
+    bool has_room =
+        cosines != NULL && sort_by_word(&m->text_vectors) && sort_by_word(&m->title_vectors);
 
     if (has_room)
-        compare_all(m, cosines);
+        compute_all_cosines(m, cosines);
     for (size_t old = m->old_count; old-- > 0 && has_room;) {
-        struct successor_search c = {.old = old,
-                                     .cosines = cosines + old * m->count,
-                                     .titles = cosines + m->old_count * m->count,
+        struct successor_search c = {.old_section = old,
+                                     .text_cosines = cosines + old * m->count,
+                                     .title_cosines = cosines + m->old_count * m->count,
                                      .scores = cosines + (m->old_count + 1) * m->count};
 
-        if (m->lists_changes[old])
+        if (m->is_change_list[old])
             continue;
-        score(m, cosines, &c);
+        score_candidates(m, cosines, &c);
         choose_successors(m, &c, has_all_texts);
-        for (size_t i = 0; i < c.count && has_room; i++) {
-            struct rfc_finding found = m->sections[c.found[i]];
+        for (size_t i = 0; i < c.successor_count && has_room; i++) {
+            struct rfc_finding found = m->sections[c.successors[i]];
 
             found.old_section = m->sections[old].old_section;
             found.rank = (unsigned)i;

@@ -28,7 +28,7 @@ static bool has_change_word(const char *text)
     return false;
 }
 
-static bool is_near_change(const struct rfc_text *t, size_t line)
+static bool is_near_change_word(const struct rfc_text *t, size_t line)
 {
     size_t first = line;
 
@@ -43,7 +43,7 @@ static bool is_near_change(const struct rfc_text *t, size_t line)
 static struct rfc_mention classify_mention(const struct rfc_text *t, size_t line)
 {
     const struct rfc_section *s = rfc_text_section_at(t, line);
-    const bool is_change = is_near_change(t, line) || (s != NULL && has_change_word(s->title));
+    const bool is_change = is_near_change_word(t, line) || (s != NULL && has_change_word(s->title));
 
     if (s == NULL || scan_word(s->title, ASIDE_TITLES) > 0)
         return (struct rfc_mention){is_change ? RFC_MENTION_SUMMARY : RFC_MENTION_ASIDE, is_change,
@@ -54,7 +54,7 @@ static struct rfc_mention classify_mention(const struct rfc_text *t, size_t line
 }
 
 /* Returns the RFC that a heading cites, or 0. */
-static uint32_t cited_by_heading(const struct rfc_text *t, const struct rfc_section *s)
+static uint32_t rfc_cited_in_heading(const struct rfc_text *t, const struct rfc_section *s)
 {
     for (size_t line = s->line, count = 0; line < s->line + s->heading_lines; line++) {
         const struct rfc_link *links = rfc_text_links(t, line, &count);
@@ -70,7 +70,8 @@ static uint32_t cited_by_heading(const struct rfc_text *t, const struct rfc_sect
  * Reports headings such as "Update to Section 4.2". They refer to the RFC that the heading or a
  * parent heading cites, or else to the only RFC that the text updates.
  */
-static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn *each, void *arg)
+static void report_heading_mentions(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn *each,
+                                    void *arg)
 {
     const struct rfc_section *above = NULL;
     struct rfc_head head;
@@ -80,7 +81,7 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
         const char *word = strcasestr(s->title, "Section ");
-        uint32_t target_rfc = cited_by_heading(t, s);
+        uint32_t target_rfc = rfc_cited_in_heading(t, s);
         char number[RFC_SECTION_SIZE];
 
         if (above == NULL || s->line >= above->end) {
@@ -113,7 +114,7 @@ static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char
             (*wanted == '\0' || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
             each(arg, link->section, classify_mention(later, link->line));
     }
-    read_headings(later, rfc, each, arg);
+    report_heading_mentions(later, rfc, each, arg);
 }
 
 void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg)
@@ -137,7 +138,7 @@ void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mentio
 
 struct wanted_section {
     const char *number;
-    struct rfc_mention direct, parent;
+    struct rfc_mention direct_mention, parent_mention;
 };
 
 static void record_wanted_mention(void *arg, const char *number, struct rfc_mention mention)
@@ -148,9 +149,9 @@ static void record_wanted_mention(void *arg, const char *number, struct rfc_ment
     if (strncasecmp(number, w->number, n) != 0)
         return;
     if (w->number[n] == '\0')
-        rfc_mention_keep_better(&w->direct, mention);
+        rfc_mention_keep_better(&w->direct_mention, mention);
     else if (w->number[n] == '.' && mention.is_change)
-        rfc_mention_keep_better(&w->parent, mention);
+        rfc_mention_keep_better(&w->parent_mention, mention);
 }
 
 struct rfc_mention rfc_mention_find_best(const struct rfc_text *later, uint32_t rfc,
@@ -159,5 +160,6 @@ struct rfc_mention rfc_mention_find_best(const struct rfc_text *later, uint32_t 
     struct wanted_section w = {.number = number};
 
     find_mentions(later, rfc, number, record_wanted_mention, &w);
-    return w.direct.is_change || !w.parent.is_change ? w.direct : w.parent;
+    return w.direct_mention.is_change || !w.parent_mention.is_change ? w.direct_mention
+                                                                     : w.parent_mention;
 }

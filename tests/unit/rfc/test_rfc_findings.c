@@ -215,11 +215,11 @@ TEST(the_list_of_changes_is_known_by_its_title)
     };
 
     for (size_t i = 0; i < COUNT(cases); i++) {
-        struct rfc_change_search best = {.old = 7231};
+        struct rfc_change_search best = {.old_rfc = 7231};
 
         for (size_t k = 0; k < COUNT(cases[i].titles); k++)
-            rfc_change_list_try(&best, k + 1, cases[i].titles[k]);
-        assert_int_equal(best.section, cases[i].best);
+            rfc_change_list_keep_best(&best, k + 1, cases[i].titles[k]);
+        assert_int_equal(best.section_index, cases[i].best);
     }
 }
 

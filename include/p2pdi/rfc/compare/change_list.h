@@ -4,7 +4,7 @@
 
 #include "p2pdi/rfc/text/text.h"
 
-enum rfc_change_list {
+enum rfc_change_list_match {
     RFC_CHANGES_NONE,         /* no list of changes, or one about a different RFC */
     RFC_CHANGES_FROM_VERSION, /* "Major Differences from TLS 1.2" */
     RFC_CHANGES_FROM_ANY,     /* "Summary of Changes" */
@@ -17,17 +17,17 @@ enum rfc_change_list {
  * Grades how likely a section title is to announce the changes from RFC `old`, or from any RFC if
  * `old` is 0.
  */
-enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old);
+enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old);
 
 /*
- * The best change list that rfc_change_list_try has seen; the first wins a tie. Initialise only
- * `old`.
+ * The best change list that rfc_change_list_keep_best has seen; the first wins a tie. Initialise
+ * only `old_rfc`.
  */
 struct rfc_change_search {
-    uint32_t old;
-    enum rfc_change_list grade;
-    size_t section;
+    uint32_t old_rfc;
+    enum rfc_change_list_match grade;
+    size_t section_index;
 };
-void rfc_change_list_try(struct rfc_change_search *best, size_t section, const char *title);
+void rfc_change_list_keep_best(struct rfc_change_search *best, size_t section, const char *title);
 
 #endif

@@ -40,9 +40,9 @@ struct rfc_diff_item {
      * For a section: "same", "changed", "unknown" (no successor was found) or "new". For a
      * requirement: "came", "went", "level", "reworded" or "moved". Otherwise "".
      */
-    const char *change;
-    struct rfc_finding old; /* the location in the old RFC; old.rfc is 0 if there is none */
-    struct rfc_finding later[RFC_SUCCESSORS_MAX];
+    const char *change_type;
+    struct rfc_finding old_location; /* its `rfc` is 0 if the item has no location in the old RFC */
+    struct rfc_finding later_locations[RFC_SUCCESSORS_MAX];
     size_t later_count;
     char summary[256];
     char *text; /* may be NULL; each paragraph is one line */
@@ -58,7 +58,8 @@ struct rfc_diff {
 
 struct rfc_diff_request {
     const char *anchor; /* the section of the old text; "" for an overview of all sections */
-    uint32_t against;   /* the RFC to compare with; 0: the current RFCs that replace the old one */
+    uint32_t
+        against_rfc; /* the RFC to compare with; 0: the current RFCs that replace the old one */
     const char *against_anchor; /* the section to compare with; "" to find it automatically */
 };
 
@@ -74,8 +75,8 @@ enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_tex
  * Appends a note if the later RFC `rfc`, whose metadata is `notes`, is obsolete or updated. Errors:
  * DI_NOMEM.
  */
-enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct rfc_notes *notes)
-    DI_MUST_CHECK;
+enum di_err rfc_diff_add_standing_note(struct rfc_diff *d, uint32_t rfc,
+                                       const struct rfc_notes *notes) DI_MUST_CHECK;
 void rfc_diff_fini(struct rfc_diff *d);
 
 /* ---- as text (diff_text.c) ------------------------------------------------------------------- */
@@ -83,7 +84,9 @@ void rfc_diff_fini(struct rfc_diff *d);
 /* Appends a piece of a line, optionally in colour. */
 typedef void rfc_diff_put_fn(struct buf *out, enum rfc_diff_mark mark, struct slice text);
 
-/* Appends an item, wrapped at `columns`, with [-removed-] and {+added+} words. put may be NULL. */
+/*
+ * Appends an item, wrapped at `columns`, with [-removed-] and {+added+} words. `put` may be NULL.
+ */
 void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size_t columns,
                     rfc_diff_put_fn *put);
 /* Appends the item's members to a JSON object that the caller has opened. */
