@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct rfc_text *t = NULL;
     if (rfc_text_new(0, bytes, &t) != DI_OK)
         return 0;
-    struct rfc_grammar asked[] = {{.rule = NULL}, {.rule = "lamp", .within = t->sections}};
+    struct rfc_grammar asked[] = {{.rule_name = NULL},
+                                  {.rule_name = "lamp", .section = t->sections}};
     for (struct rfc_grammar *g = asked; g < asked + (t->section_count > 0 ? 2 : 1); g++) {
         const enum di_err err = rfc_grammar_make(t, &(struct rfc_notes){0}, open_text, &bytes, g);
         CHECK(err == DI_OK || err == DI_LIMIT || err == DI_NOMEM);

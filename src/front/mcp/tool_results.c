@@ -232,7 +232,7 @@ static void write_grammar(struct tool_result *a)
     if (a->doc.grammar.abnf.len == 0)
         a->exit_code =
             events_fail(a->session->events, CLI_EXIT_NOBODY, "call the search tool",
-                        buf_bytes(&a->doc.grammar.left_out), "RFC %u has no %s%s", a->doc.rfc,
+                        buf_bytes(&a->doc.grammar.omitted_rules), "RFC %u has no %s%s", a->doc.rfc,
                         rule[0] != '\0' ? "rule named " : "ABNF rules in the requested text", rule);
     write_paged(a, &a->doc.grammar.abnf);
 }
@@ -308,7 +308,7 @@ static enum di_err run_section_tool(struct tool_result *a)
     }
     (void)lookup_title(a->session->lookup, a->doc.rfc, true, title);
     const bool is_grammar = a->call->tool == MCP_GRAMMAR;
-    a->doc.grammar = (struct rfc_grammar){.rule = a->call->rule, .within = s};
+    a->doc.grammar = (struct rfc_grammar){.rule_name = a->call->rule, .section = s};
     err = open_rfc(a, LOOKUP_PLACES | (is_grammar ? LOOKUP_GRAMMAR : LOOKUP_FINDINGS));
     if (err != DI_OK)
         return err;

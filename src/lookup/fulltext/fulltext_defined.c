@@ -214,7 +214,7 @@ static void find_definitions_of_kind(struct definition_query *a, const struct qu
     }
     if (__builtin_popcount(others) > other_terms_max(name, is_number))
         return;
-    if (is_number && row->max == 0)
+    if (is_number && row->max_number == 0)
         return;
 
     const bool is_alone = a->part_count == 1;

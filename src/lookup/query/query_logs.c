@@ -11,7 +11,7 @@
 static bool begins_with_kind(const char *text)
 {
     for (unsigned k = 0; k < RFC_KINDS; k++)
-        if ((rfc_kinds[k].max > 0 || k == RFC_KIND_MAIL) &&
+        if ((rfc_kinds[k].max_number > 0 || k == RFC_KIND_MAIL) &&
             rfc_kind_match_phrase(rfc_kinds[k].query_words, text) > 0)
             return true;
     return false;

@@ -14,8 +14,8 @@
 #define SUBJECT_MENTIONS_MIN                                                                       \
     3 /* mentions of a protocol needed in the first lines, unless in the title */
 /*
- * Lines examined in a form or at the start of a section. A longer enum probably lists values that
- * other RFCs define.
+ * Lines examined in a registration form or at the start of a section. An enum longer than this
+ * probably lists values that other RFCs define.
  */
 #define NEAR_LINES 10
 #define ENUM_LINES 80
@@ -36,12 +36,12 @@ struct definition_scanner {
      * Bit sets over rfc_kinds: the kinds that this text may define, and those for which it gets a
      * bonus.
      */
-    unsigned kinds, preferred_kinds;
+    unsigned allowed_kinds, preferred_kinds;
     /* Indexed by a word's hash: bit set of the kinds whose cues may begin with that word. */
-    unsigned cue_starts[CUE_BUCKETS];
+    unsigned cue_kinds_by_word[CUE_BUCKETS];
     size_t section_start, paragraph_start; /* the first lines of this section and paragraph */
     size_t iana_end, enum_end; /* the lines where the latest IANA section and the latest enum end */
-    bool is_aside, lists_codes, is_short_enum;
+    bool is_minor_section, lists_status_codes, is_short_enum;
     /* Bit set of kinds with a cue in this heading, or earlier in this IANA section. */
     unsigned section_cue_kinds;
     struct slice media_type; /* the top-level type ("text") of the current registration form */
@@ -49,9 +49,10 @@ struct definition_scanner {
      * Positions, counted in words. A cue applies up to the next barrier: a number or a sentence's
      * end.
      */
-    size_t word_count, barrier, cue_ends[RFC_KINDS];
+    size_t word_count, cue_barrier, cue_ends[RFC_KINDS];
     unsigned cue_strengths[RFC_KINDS];
-    struct slice prev_word, number; /* the previous word; the value at `barrier`, or empty */
+    struct slice prev_word,
+        last_number; /* the previous word; the value at `cue_barrier`, or empty */
 };
 
 /*
@@ -89,16 +90,16 @@ static void report_definition(const struct definition_scanner *m, unsigned kind,
 {
     if ((m->preferred_kinds >> kind & 1) != 0)
         strength += BONUS;
-    if (m->is_aside)
+    if (m->is_minor_section)
         strength -= BONUS;
-    if ((m->kinds >> kind & 1) != 0 && name.n > 0 && name.n < RFC_NAME_SIZE)
+    if ((m->allowed_kinds >> kind & 1) != 0 && name.n > 0 && name.n < RFC_NAME_SIZE)
         m->visit(m->arg, &(struct rfc_definition){kind, name, line, strength});
 }
 
 static bool is_status_code(struct slice word)
 {
     uint32_t number = 0;
-    return word.n == 3 && text_parse_u32(word, rfc_kinds[RFC_KIND_STATUS].max, &number) &&
+    return word.n == 3 && text_parse_u32(word, rfc_kinds[RFC_KIND_STATUS].max_number, &number) &&
            number >= 100;
 }
 
@@ -138,9 +139,9 @@ static void read_heading(const struct definition_scanner *m, const char *title, 
             (name.p == title || has_phrase("status code|response code", title)))
             report_definition(m, RFC_KIND_STATUS, name, m->section_start, RFC_SCORE_HEADING);
         for (unsigned k = 0; k < RFC_KINDS; k++) {
-            if (rfc_kinds[k].nouns == NULL || (m->kinds >> k & 1) == 0)
+            if (rfc_kinds[k].heading_nouns == NULL || (m->allowed_kinds >> k & 1) == 0)
                 continue;
-            const size_t words = match_noun_after(text, name, rfc_kinds[k].nouns);
+            const size_t words = match_noun_after(text, name, rfc_kinds[k].heading_nouns);
             /*
              * "TCP Header" and "UTF-8 Header" are not header fields, but "Retry-After Header" is.
              */
@@ -158,10 +159,10 @@ static void begin_section(struct definition_scanner *m, const struct rfc_section
     if (s->end > m->iana_end && has_phrase("iana", s->title))
         m->iana_end = s->end;
     m->section_start = s->line;
-    m->barrier = m->word_count;
-    m->is_aside = (s->is_appendix && *s->number != 'X') || /* "X.7.1" is not an appendix */
-                  has_phrase("collected|example|examples", s->title);
-    m->lists_codes = has_phrase("reply codes|response codes|status codes", s->title);
+    m->cue_barrier = m->word_count;
+    m->is_minor_section = (s->is_appendix && *s->number != 'X') || /* "X.7.1" is not an appendix */
+                          has_phrase("collected|example|examples", s->title);
+    m->lists_status_codes = has_phrase("reply codes|response codes|status codes", s->title);
     m->section_cue_kinds = 0;
     const size_t first = s->line + s->heading_lines;
     if (strchr(s->title, ' ') == NULL)
@@ -189,7 +190,7 @@ size_t rfc_rule_name_length(const struct rfc_line *line)
  * Reports a grammar rule, unless it is an import such as <see [URI]>. "Name:" also defines a header
  * field.
  */
-static void read_rule(const struct definition_scanner *m, size_t line)
+static void read_grammar_rule(const struct definition_scanner *m, size_t line)
 {
     const struct slice name = {line_words(&m->text->lines[line]),
                                rfc_rule_name_length(&m->text->lines[line])};
@@ -206,7 +207,7 @@ static void read_rule(const struct definition_scanner *m, size_t line)
  * Returns the line of the section that a registration form refers to, or else of the current
  * section.
  */
-static size_t form_target(const struct definition_scanner *m, size_t line)
+static size_t form_target_line(const struct definition_scanner *m, size_t line)
 {
     for (size_t i = line, count = 0; i < line + NEAR_LINES && i < m->text->count; i++) {
         const struct rfc_link *link = rfc_text_links(m->text, i, &count);
@@ -220,7 +221,7 @@ static size_t form_target(const struct definition_scanner *m, size_t line)
 }
 
 /* Parses "Label: value". The value may be on a later line. */
-static void read_form(struct definition_scanner *m, size_t line)
+static void read_registration_form(struct definition_scanner *m, size_t line)
 {
     const char *label = line_words(&m->text->lines[line]), *rest = strchr(label, ':');
     char name[2 * RFC_NAME_SIZE];
@@ -235,20 +236,20 @@ static void read_form(struct definition_scanner *m, size_t line)
     if (rfc_kind_match_phrase(MEDIA_TYPES, value.p) > 0 && has_phrase("type", label))
         m->media_type = value;
     for (unsigned k = 0; k < RFC_KINDS; k++) {
-        if (rfc_kind_match_phrase(rfc_kinds[k].labels, label) == 0)
+        if (rfc_kind_match_phrase(rfc_kinds[k].form_labels, label) == 0)
             continue;
         const struct slice type = memchr(value.p, '/', value.n) == NULL ? m->media_type : SLICE("");
         (void)snprintf(name, sizeof name, "%.*s/%.*s", (int)type.n, type.p, (int)value.n, value.p);
         if (k == RFC_KIND_MEDIA)
             report_definition(m, k, slice_of(name), m->section_start, RFC_SCORE_HEADING + BONUS);
         else
-            report_definition(m, k, value, form_target(m, line),
-                              RFC_SCORE_CLEAR + (rfc_kinds[k].max > 0 ? BONUS : 3));
+            report_definition(m, k, value, form_target_line(m, line),
+                              RFC_SCORE_CLEAR + (rfc_kinds[k].max_number > 0 ? BONUS : 3));
     }
 }
 
 /* Reads "X.7.1 Text", "Code: X.7.26", "535 5.7.8 Text" and "421 Text". */
-static void read_code(const struct definition_scanner *m, size_t line)
+static void read_status_code(const struct definition_scanner *m, size_t line)
 {
     const char *rest = line_words(&m->text->lines[line]);
     if (rest[1] == ')') /* skips an item's number, such as "1)" */
@@ -259,7 +260,7 @@ static void read_code(const struct definition_scanner *m, size_t line)
     const bool is_reply = is_status_code(first), is_form = slice_equal(first, SLICE("Code"));
     const struct slice code = is_reply || is_form ? next_word(&rest) : first;
     char name[sizeof "X.123.123"];
-    if (is_reply && m->lists_codes && code.n > 0)
+    if (is_reply && m->lists_status_codes && code.n > 0)
         report_definition(m, RFC_KIND_STATUS, first, line, RFC_SCORE_CLEAR);
     if (code.n < 5 || code.n >= sizeof name || code.p[1] != '.' ||
         strchr(is_reply ? "245" : "X", *code.p) == NULL)
@@ -311,8 +312,8 @@ static void read_number(struct definition_scanner *m, size_t line, struct slice 
         read_enum_member(m, line, word);
     for (unsigned k = 0; k < RFC_KINDS; k++) {
         const bool is_cued =
-            m->cue_ends[k] > m->barrier && m->word_count < m->cue_ends[k] + NEAR_WORDS;
-        if ((!is_cued && (m->section_cue_kinds >> k & 1) == 0) || number > rfc_kinds[k].max)
+            m->cue_ends[k] > m->cue_barrier && m->word_count < m->cue_ends[k] + NEAR_WORDS;
+        if ((!is_cued && (m->section_cue_kinds >> k & 1) == 0) || number > rfc_kinds[k].max_number)
             continue;
         unsigned strength =
             is_cued && m->word_count <= m->cue_ends[k] + 2 ? m->cue_strengths[k] : RFC_SCORE_HINT;
@@ -333,7 +334,7 @@ static void read_number(struct definition_scanner *m, size_t line, struct slice 
  */
 static void read_cue(struct definition_scanner *m, size_t line, struct slice word, unsigned k)
 {
-    const size_t words = rfc_kind_match_phrase(rfc_kinds[k].cues, word.p);
+    const size_t words = rfc_kind_match_phrase(rfc_kinds[k].number_cues, word.p);
     const size_t end = m->word_count + (memchr(word.p, '-', word.n) != NULL ? 1 : words);
     if (words == 0 || end <= m->cue_ends[k])
         return;
@@ -342,8 +343,8 @@ static void read_cue(struct definition_scanner *m, size_t line, struct slice wor
     m->cue_strengths[k] = opens || words > 2 ? RFC_SCORE_HEADING : RFC_SCORE_LISTED;
     if (line == m->section_start || line < m->iana_end)
         m->section_cue_kinds |= 1U << k;
-    if (words > 1 && m->word_count < m->barrier + NEAR_WORDS)
-        report_definition(m, k, m->number, m->paragraph_start,
+    if (words > 1 && m->word_count < m->cue_barrier + NEAR_WORDS)
+        report_definition(m, k, m->last_number, m->paragraph_start,
                           RFC_SCORE_HINT + (line < m->iana_end ? BONUS : 0));
 }
 
@@ -367,7 +368,7 @@ static void read_words(struct definition_scanner *m, size_t line)
     for (struct slice word; (word = next_word(&rest)).n > 0; m->prev_word = word) {
         uint32_t number = 0;
         m->word_count++;
-        for (unsigned some = m->cue_starts[hash_word(word.p)]; some != 0; some &= some - 1)
+        for (unsigned some = m->cue_kinds_by_word[hash_word(word.p)]; some != 0; some &= some - 1)
             read_cue(m, line, word, (unsigned)__builtin_ctz(some));
         const bool is_number =
             text_is_digit(*word.p) && *rest != ']' && text_parse_u32(word, UINT16_MAX, &number);
@@ -378,8 +379,8 @@ static void read_words(struct definition_scanner *m, size_t line)
         if (is_value)
             read_number(m, line, word, number);
         if (is_number || *rest == '.') {
-            m->barrier = m->word_count;
-            m->number = is_value && *rest != '.' ? word : SLICE("");
+            m->cue_barrier = m->word_count;
+            m->last_number = is_value && *rest != '.' ? word : SLICE("");
         }
     }
 }
@@ -390,7 +391,7 @@ static void read_words(struct definition_scanner *m, size_t line)
  * Counts, for each kind, how often a line names its protocol in capitals, such as "DNS" or
  * "DHCPv6".
  */
-static void count_subjects(const char *line, unsigned named[RFC_KINDS])
+static void count_protocol_mentions(const char *line, unsigned named[RFC_KINDS])
 {
     for (const char *p = line; *p != '\0'; p++) {
         const bool begins_acronym =
@@ -398,7 +399,8 @@ static void count_subjects(const char *line, unsigned named[RFC_KINDS])
         if (!begins_acronym)
             continue;
         for (unsigned k = 0; k < RFC_KINDS; k++)
-            if (rfc_kinds[k].subject != NULL && rfc_kind_match_phrase(rfc_kinds[k].subject, p) > 0)
+            if (rfc_kinds[k].protocol_names != NULL &&
+                rfc_kind_match_phrase(rfc_kinds[k].protocol_names, p) > 0)
                 named[k]++;
     }
 }
@@ -406,36 +408,36 @@ static void count_subjects(const char *line, unsigned named[RFC_KINDS])
 /*
  * May a text define names of this kind? `mentions` is how often its first pages name the protocol.
  */
-static bool may_define(const struct rfc_kind *kind, const char *title, unsigned mentions)
+static bool may_define_kind(const struct rfc_kind *kind, const char *title, unsigned mentions)
 {
-    if (has_phrase(kind->subject, title))
+    if (has_phrase(kind->protocol_names, title))
         return true;
-    if (kind->subject != NULL && mentions < SUBJECT_MENTIONS_MIN)
+    if (kind->protocol_names != NULL && mentions < SUBJECT_MENTIONS_MIN)
         return false;
     return !has_phrase(kind->excluded_titles, title);
 }
 
-static void choose_kinds(struct definition_scanner *m, const char *title)
+static void choose_allowed_kinds(struct definition_scanner *m, const char *title)
 {
     unsigned named[RFC_KINDS] = {0};
     for (size_t i = 0; i < m->text->count; i++) {
         const char *line = m->text->lines[i].text;
         if (strstr(line, "BNF") != NULL)
-            m->kinds = 1U << RFC_KIND_RULE;
+            m->allowed_kinds = 1U << RFC_KIND_RULE;
         if (i < SUBJECT_LINES)
-            count_subjects(line, named);
+            count_protocol_mentions(line, named);
     }
     for (unsigned k = RFC_KIND_RULE + 1; k < RFC_KINDS; k++) {
         const struct rfc_kind *row = &rfc_kinds[k];
-        if (!may_define(row, title, named[k]))
+        if (!may_define_kind(row, title, named[k]))
             continue;
-        m->kinds |= 1U << k;
+        m->allowed_kinds |= 1U << k;
         if (has_phrase(row->preferred_titles, title))
             m->preferred_kinds |= 1U << k;
-        for (const char *cue = row->cues; cue != NULL; cue = strchr(cue, '|')) {
+        for (const char *cue = row->number_cues; cue != NULL; cue = strchr(cue, '|')) {
             if (*cue == '|')
                 cue++;
-            m->cue_starts[hash_word(cue)] |= 1U << k;
+            m->cue_kinds_by_word[hash_word(cue)] |= 1U << k;
         }
     }
 }
@@ -465,9 +467,12 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
     struct definition_scanner m = {
         .text = t, .prev_word = SLICE(""), .media_type = SLICE(""), .visit = visit, .arg = arg};
     bool has_begun = false;
-    /* Three bits: do this line and the next two have a number? Words far from numbers are skipped. */
+    /*
+     * A sliding window of three bits: whether this line and the next two contain a number. Words
+     * far from any number are skipped.
+     */
     unsigned numbered = 7;
-    choose_kinds(&m, title);
+    choose_allowed_kinds(&m, title);
     for (size_t i = 0, section = 0; i < t->count && !rfc_text_is_cancelled(t, i); i++) {
         numbered >>= 1;
         if (has_number(t, i + 2))
@@ -483,14 +488,14 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
         has_begun = true;
         if (i == 0 || t->lines[i - 1].len == 0)
             m.paragraph_start = i;
-        read_code(&m, i);
-        read_rule(&m, i);
-        read_form(&m, i);
+        read_status_code(&m, i);
+        read_grammar_rule(&m, i);
+        read_registration_form(&m, i);
         if (i == m.section_start || i < m.iana_end || numbered != 0) {
             read_words(&m, i);
         } else {
             m.word_count += NEAR_WORDS;
-            m.barrier = m.word_count;
+            m.cue_barrier = m.word_count;
         }
     }
 }

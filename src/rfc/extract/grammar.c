@@ -8,15 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void write_name(struct buf *out, const struct grammar_item *it)
+static void write_rule_name(struct buf *out, const struct grammar_item *it)
 {
     if (it == NULL)
         return;
     buf_append(out, it->canonical->name.p, it->canonical->name.n);
     if (it->canonical->is_renamed)
         buf_printf(out, "-rfc%u", it->canonical->source->rfc);
-    if (it->canonical->twin_index > 0)
-        buf_printf(out, "-case%u", it->canonical->twin_index + 1);
+    if (it->canonical->case_variant_index > 0)
+        buf_printf(out, "-case%u", it->canonical->case_variant_index + 1);
 }
 
 /* Does the erratum redefine the rule `name`, or quote any copy of that rule? */
@@ -27,8 +27,8 @@ static bool erratum_corrects_rule(const struct grammar_source *s, const struct r
          at += name.n)
         if (at[name.n + strspn(at + name.n, " \t")] == '=')
             return true;
-    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
-        if (p->placement == RFC_PLACED_BY_TEXT && r->line < p->end && p->line < r->end &&
+    for (const struct grammar_rule *r = s->rules.items; r != s->rules.end; r++)
+        if (p->placement == RFC_PLACED_BY_TEXT && r->line < p->end && p->line < r->end_line &&
             slice_equal_nocase(r->name, name))
             return true;
     return false;
@@ -60,18 +60,18 @@ static void write_rule(struct grammar_collection *c, const struct grammar_item *
             buf_printf(c->out,
                        "; verified erratum %u affects the next rule but has not been applied\n",
                        p->erratum->id);
-    if (r->has_list)
+    if (r->has_list_notation)
         buf_append_str(c->out, "; the \"#\" list notation in the next rule has been expanded\n");
-    write_name(c->out, it);
-    if (!r->is_extension && it->import != NULL) {
+    write_rule_name(c->out, it);
+    if (!r->is_extension && it->imported_item != NULL) {
         buf_append_str(c->out, " = ");
-        write_name(c->out, it->import);
+        write_rule_name(c->out, it->imported_item);
     }
-    for (const char *rest = grammar_is_rule_of(it, r) ? grammar_rule_body(s, r) : "";
+    for (const char *rest = grammar_rule_defines_item(it, r) ? grammar_rule_body(s, r) : "";
          *rest != '\0';) {
         buf_append(c->out, rest, strcspn(rest, (char[]){GRAMMAR_NAME_MARK, '\0'}));
         const struct slice name = grammar_next_name(&rest);
-        write_name(c->out, name.n > 0 ? grammar_resolve(c, s, name, r) : NULL);
+        write_rule_name(c->out, name.n > 0 ? grammar_resolve_name(c, s, name, r) : NULL);
     }
     if (r->omitted_line != NULL) {
         buf_append_str(c->out, "\n; the next line in the RFC was omitted: ");
@@ -88,10 +88,10 @@ static void write_same_name_rules(struct grammar_collection *c, const struct gra
 {
     const struct grammar_source *s = it->source;
     const struct grammar_rule *reported = NULL;
-    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
+    for (const struct grammar_rule *r = s->rules.items; r != s->rules.end; r++) {
         if (!grammar_is_same_name(s, r->name, it->name) ||
             (s != c->sources && s->preferred_section != NULL &&
-             !grammar_is_within(r, s->preferred_section)))
+             !grammar_rule_in_section(r, s->preferred_section)))
             continue;
         if (r->is_extension && !r->is_broken) {
             write_rule(c, it, r);
@@ -112,10 +112,10 @@ static void write_item(struct grammar_collection *c, const struct grammar_item *
     if (it->rule != NULL) {
         write_rule(c, it, it->rule);
     } else {
-        write_name(c->out, it);
+        write_rule_name(c->out, it);
         buf_append_str(c->out, " = <not found>\n");
         buf_append_str(missing, missing->len > 0 ? ", " : "");
-        write_name(missing, it);
+        write_rule_name(missing, it);
     }
     for (const struct grammar_item *user = c->items; user < c->items + c->item_count; user++)
         if (user->canonical == it && grammar_charge_work(c, user->source->rules.count))
@@ -123,30 +123,30 @@ static void write_item(struct grammar_collection *c, const struct grammar_item *
 }
 
 /* Lists the requested rules that are not in the result, since they may not be ABNF. */
-static void list_omitted(struct grammar_collection *c, struct rfc_grammar *g)
+static void list_omitted_rules(struct grammar_collection *c, struct rfc_grammar *g)
 {
     const struct grammar_rules *all = &c->sources->rules;
-    const bool is_named = g->rule != NULL && g->rule[0] != '\0';
+    const bool is_named = g->rule_name != NULL && g->rule_name[0] != '\0';
     size_t count = c->item_count; /* listed names are stored past item_count, to avoid duplicates */
-    for (const struct grammar_rule *r = all->at; r != all->end && grammar_charge_work(c, count);
+    for (const struct grammar_rule *r = all->items; r != all->end && grammar_charge_work(c, count);
          r++) {
-        bool is_new = is_named ? slice_equal_nocase(r->name, slice_of(g->rule))
-                               : g->within == NULL || grammar_is_within(r, g->within);
+        bool is_new = is_named ? slice_equal_nocase(r->name, slice_of(g->rule_name))
+                               : g->section == NULL || grammar_rule_in_section(r, g->section);
         for (const struct grammar_item *it = c->items; is_new && it < c->items + count; it++)
             is_new = it->source != c->sources || !slice_equal_nocase(it->name, r->name);
         if (is_new && count < ITEMS_MAX)
             c->items[count++] = (struct grammar_item){c->sources, .name = r->name};
         if (is_new)
-            buf_printf(&g->left_out, "%s%.*s",
-                       g->left_out.len > 0 ? ", " : "omitted because they may not be ABNF: ",
+            buf_printf(&g->omitted_rules, "%s%.*s",
+                       g->omitted_rules.len > 0 ? ", " : "omitted because they may not be ABNF: ",
                        (int)r->name.n, r->name.p);
     }
-    buf_append_char(&g->left_out, '\0');
+    buf_append_char(&g->omitted_rules, '\0');
     if (c->err == DI_OK)
-        c->err = buf_status(&g->left_out);
+        c->err = buf_status(&g->omitted_rules);
 }
 
-static void write_remarks(struct grammar_collection *c, const struct rfc_grammar *g)
+static void write_closing_comments(struct grammar_collection *c, const struct rfc_grammar *g)
 {
     buf_append_str(c->out, "\n; End of the grammar\n");
     for (const struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++) {
@@ -154,10 +154,10 @@ static void write_remarks(struct grammar_collection *c, const struct rfc_grammar
         bool is_used = false;
         for (const struct grammar_item *it = c->items; it < c->items + c->item_count; it++) {
             is_used |= it->source == s;
-            if (it->source == s && it->rule == NULL && it->import != NULL &&
-                it->import->source->rfc != CORE_RFC)
+            if (it->source == s && it->rule == NULL && it->imported_item != NULL &&
+                it->imported_item->source->rfc != CORE_RFC)
                 buf_printf(c->out, "; %.*s is assumed to come from RFC %u, based on a citation\n",
-                           (int)it->name.n, it->name.p, it->import->source->rfc);
+                           (int)it->name.n, it->name.p, it->imported_item->source->rfc);
         }
         if (s->text == NULL)
             buf_printf(c->out, "; RFC %u could not be read\n", s->rfc);
@@ -167,27 +167,28 @@ static void write_remarks(struct grammar_collection *c, const struct rfc_grammar
             buf_append_char(c->out, '\n');
         }
     }
-    if (g->left_out.len > 1)
-        buf_printf(c->out, "; %s\n", buf_bytes(&g->left_out));
-    if (g->missing.len > 0)
-        buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing.len, buf_bytes(&g->missing));
+    if (g->omitted_rules.len > 1)
+        buf_printf(c->out, "; %s\n", buf_bytes(&g->omitted_rules));
+    if (g->missing_names.len > 0)
+        buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing_names.len,
+                   buf_bytes(&g->missing_names));
 }
 
 /* Writes the requested rule first, then the others in text order. */
 static void write_grammar(struct grammar_collection *c, struct rfc_grammar *g)
 {
     const struct grammar_item *first =
-        g->rule != NULL && g->rule[0] != '\0' ? c->items->canonical : NULL;
+        g->rule_name != NULL && g->rule_name[0] != '\0' ? c->items->canonical : NULL;
     const struct grammar_item *end = c->items + c->item_count;
     if (first != NULL)
-        write_item(c, first, &g->missing);
+        write_item(c, first, &g->missing_names);
     for (const struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++)
         for (size_t i = 0; i <= s->rules.count && grammar_charge_work(c, c->item_count); i++)
             for (const struct grammar_item *it = c->items; it < end; it++)
                 if (it->source == s && it->canonical == it && it != first &&
-                    it->rule == (i < s->rules.count ? &s->rules.at[i] : NULL))
-                    write_item(c, it, &g->missing);
-    write_remarks(c, g);
+                    it->rule == (i < s->rules.count ? &s->rules.items[i] : NULL))
+                    write_item(c, it, &g->missing_names);
+    write_closing_comments(c, g);
 }
 
 enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *notes,
@@ -197,34 +198,34 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
     if (c == NULL)
         return DI_NOMEM;
     buf_init(&g->abnf, SIZE_MAX / 2);
-    buf_init(&g->missing, SIZE_MAX / 2);
-    buf_init(&g->left_out, SIZE_MAX / 2);
-    c->open = open;
+    buf_init(&g->missing_names, SIZE_MAX / 2);
+    buf_init(&g->omitted_rules, SIZE_MAX / 2);
+    c->open_rfc = open;
     c->arg = arg;
     c->out = &g->abnf;
     c->sources[c->source_count++] =
-        (struct grammar_source){t->rfc, t, notes, .preferred_section = g->within};
+        (struct grammar_source){t->rfc, t, notes, .preferred_section = g->section};
     grammar_prepare_source(c, c->sources);
-    grammar_add_roots(c, g);
-    grammar_add_referenced(c);
-    list_omitted(c, g);
+    grammar_add_requested_rules(c, g);
+    grammar_add_referenced_rules(c);
+    list_omitted_rules(c, g);
     if (c->err == DI_OK && c->item_count > 0)
         write_grammar(c, g);
     const enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
     for (struct grammar_source *s = c->sources; s < c->sources + c->source_count; s++) {
         free(s->errata_places);
-        free(s->rules.at);
+        free(s->rules.items);
         buf_fini(&s->rules.bodies);
         rfc_notes_fini(&s->own_notes);
         rfc_text_free(s->own_text);
     }
     free(c);
-    return err != DI_OK ? err : buf_status(&g->missing);
+    return err != DI_OK ? err : buf_status(&g->missing_names);
 }
 
 void rfc_grammar_fini(struct rfc_grammar *g)
 {
     buf_fini(&g->abnf);
-    buf_fini(&g->missing);
-    buf_fini(&g->left_out);
+    buf_fini(&g->missing_names);
+    buf_fini(&g->omitted_rules);
 }

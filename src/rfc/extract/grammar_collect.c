@@ -20,8 +20,8 @@ bool grammar_charge_work(struct grammar_collection *c, size_t steps)
 {
     if (c->err != DI_OK)
         return false;
-    c->work += steps;
-    if (c->work > WORK_MAX)
+    c->work_done += steps;
+    if (c->work_done > WORK_MAX)
         c->err = DI_LIMIT;
     return c->err == DI_OK;
 }
@@ -47,7 +47,7 @@ static struct grammar_source *open_source(struct grammar_collection *c, uint32_t
         return NULL;
     if (s == c->sources + c->source_count) {
         c->source_count++;
-        c->err = c->open(c->arg, rfc, &s->own_text, &s->own_notes);
+        c->err = c->open_rfc(c->arg, rfc, &s->own_text, &s->own_notes);
         s->rfc = rfc;
         s->text = s->own_text;
         s->notes = &s->own_notes;
@@ -57,7 +57,7 @@ static struct grammar_source *open_source(struct grammar_collection *c, uint32_t
     return s;
 }
 
-bool grammar_is_within(const struct grammar_rule *r, const struct rfc_section *s)
+bool grammar_rule_in_section(const struct grammar_rule *r, const struct rfc_section *s)
 {
     return s != NULL && r->line >= s->line && r->line < s->end;
 }
@@ -65,7 +65,7 @@ bool grammar_is_within(const struct grammar_rule *r, const struct rfc_section *s
 struct slice grammar_next_name(const char **rest)
 {
     const char *mark = strchr(*rest, GRAMMAR_NAME_MARK);
-    const struct slice name = grammar_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
+    const struct slice name = grammar_scan_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
     *rest = name.p + name.n;
     return name;
 }
@@ -78,8 +78,8 @@ const char *grammar_rule_body(const struct grammar_source *s, const struct gramm
 bool grammar_is_same_name(const struct grammar_source *s, struct slice a, struct slice b)
 {
     bool is_same = slice_equal_nocase(a, b);
-    for (size_t i = 0; i < TWINS_MAX && s->twins[i].n > 0 && is_same; i++)
-        is_same = slice_equal(a, s->twins[i]) == slice_equal(b, s->twins[i]);
+    for (size_t i = 0; i < CASE_VARIANTS_MAX && s->case_variants[i].n > 0 && is_same; i++)
+        is_same = slice_equal(a, s->case_variants[i]) == slice_equal(b, s->case_variants[i]);
     return is_same;
 }
 
@@ -96,7 +96,7 @@ static bool rule_defines(const struct grammar_source *s, const struct grammar_ru
 static const struct grammar_rule *
 find_referring_rule(struct grammar_collection *c, const struct grammar_source *s, struct slice name)
 {
-    for (const struct grammar_rule *r = s->rules.at;
+    for (const struct grammar_rule *r = s->rules.items;
          r != s->rules.end && grammar_charge_work(c, r->body_len); r++)
         for (const char *rest = grammar_rule_body(s, r); !r->is_broken && *rest != '\0';)
             if (slice_equal_nocase(grammar_next_name(&rest), name) &&
@@ -132,10 +132,10 @@ static const struct grammar_rule *find_rule(struct grammar_collection *c,
     const struct grammar_rule *best = NULL;
     if (s == NULL || !grammar_charge_work(c, 2 * s->rules.count))
         return NULL;
-    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
+    for (const struct grammar_rule *r = s->rules.items; r != s->rules.end; r++) {
         if (!rule_defines(s, r, name))
             continue;
-        if (grammar_is_within(r, s->preferred_section))
+        if (grammar_rule_in_section(r, s->preferred_section))
             return r;
         if (best != NULL && user == NULL)
             user = find_referring_rule(c, s, name);
@@ -145,17 +145,17 @@ static const struct grammar_rule *find_rule(struct grammar_collection *c,
     return best;
 }
 
-static struct grammar_source *find_core(struct grammar_collection *c, struct slice name)
+static struct grammar_source *find_core_rule_source(struct grammar_collection *c, struct slice name)
 {
     struct grammar_source *s = open_source(c, CORE_RFC);
     const struct grammar_rule *r = find_rule(c, s, name, NULL);
-    return r != NULL && grammar_is_within(r, s->preferred_section) ? s : NULL;
+    return r != NULL && grammar_rule_in_section(r, s->preferred_section) ? s : NULL;
 }
 
 const char *grammar_find_word(const char *text, struct slice word)
 {
     for (struct slice at = {text, 0}; *at.p != '\0'; at.p += at.n > 0 ? at.n : 1)
-        if (slice_equal_nocase(at = grammar_name(at.p), word))
+        if (slice_equal_nocase(at = grammar_scan_name(at.p), word))
             return at.p;
     return NULL;
 }
@@ -200,9 +200,9 @@ static void add_nearby_rfcs(struct grammar_collection *c, const struct grammar_s
 }
 
 /* Returns an RFC that defines `name`, among those cited nearest to `word`, or NULL. */
-static struct grammar_source *find_cited(struct grammar_collection *c,
-                                         const struct grammar_source *s, struct slice word,
-                                         struct slice name)
+static struct grammar_source *find_cited_source(struct grammar_collection *c,
+                                                const struct grammar_source *s, struct slice word,
+                                                struct slice name)
 {
     const struct rfc_text *t = s->text;
     struct nearby_rfc near[NEARBY_RFCS_MAX + 1] = {0};
@@ -222,29 +222,30 @@ static struct grammar_source *find_cited(struct grammar_collection *c,
 /*
  * Finds the RFC from which an item is imported, or NULL. Sets *name to the rule's name in that RFC.
  */
-static struct grammar_source *find_import(struct grammar_collection *c,
-                                          const struct grammar_item *it, struct slice *name)
+static struct grammar_source *find_import_source(struct grammar_collection *c,
+                                                 const struct grammar_item *it, struct slice *name)
 {
     /* These appear in sentences such as "Terminals that are not defined here are from [1]". */
     static const char *const general[] = {"ABNF", "BNF", "terminals", "non-terminals", "syntax"};
     const struct grammar_rule *r = it->rule;
     struct grammar_source *s = NULL;
     if (r == NULL) {
-        if ((s = find_core(c, *name)) == NULL)
-            s = find_cited(c, it->source, *name, *name);
+        if ((s = find_core_rule_source(c, *name)) == NULL)
+            s = find_cited_source(c, it->source, *name, *name);
         for (size_t i = 0; s == NULL && i < sizeof general / sizeof *general; i++)
-            s = find_cited(c, it->source, slice_of(general[i]), *name);
+            s = find_cited_source(c, it->source, slice_of(general[i]), *name);
         return s;
     }
-    if (r->prose.n == 0 || grammar_find_word(r->prose.p, SLICE("except")) != NULL)
+    if (r->prose_value.n == 0 || grammar_find_word(r->prose_value.p, SLICE("except")) != NULL)
         return NULL;
-    for (size_t i = r->line, count = 0; i < r->end && s == NULL; i++) {
+    for (size_t i = r->line, count = 0; i < r->end_line && s == NULL; i++) {
         const struct rfc_link *links = rfc_text_links(it->source->text, i, &count);
         for (size_t k = 0; k < count && s == NULL; k++)
             s = links[k].rfc != 0 ? open_source(c, links[k].rfc) : NULL;
     }
-    if (find_rule(c, s, grammar_name(r->prose.p), NULL) != NULL) /* "<host, see [URI]>" */
-        *name = grammar_name(r->prose.p);
+    if (find_rule(c, s, grammar_scan_name(r->prose_value.p), NULL) !=
+        NULL) /* "<host, see [URI]>" */
+        *name = grammar_scan_name(r->prose_value.p);
     return find_rule(c, s, *name, NULL) != NULL ? s : NULL;
 }
 
@@ -252,14 +253,15 @@ static struct grammar_source *find_import(struct grammar_collection *c,
  * Records the spellings that differ from a rule's name only in case, and that have their own rule
  * in this or a cited RFC.
  */
-static void find_twins(struct grammar_collection *c, struct grammar_source *s)
+static void find_case_variants(struct grammar_collection *c, struct grammar_source *s)
 {
-    struct slice *twin = s->twins;
-    s->has_scanned_twins = true;
-    for (const struct grammar_rule *r = s->rules.at;
-         r != s->rules.end && twin < s->twins + TWINS_MAX && grammar_charge_work(c, s->rules.count);
+    struct slice *twin = s->case_variants;
+    s->has_scanned_case_variants = true;
+    for (const struct grammar_rule *r = s->rules.items;
+         r != s->rules.end && twin < s->case_variants + CASE_VARIANTS_MAX &&
+         grammar_charge_work(c, s->rules.count);
          r++) {
-        for (const struct grammar_rule *before = s->rules.at; before != r; before++)
+        for (const struct grammar_rule *before = s->rules.items; before != r; before++)
             if (rule_defines(s, before, r->name) && rule_defines(s, r, before->name) &&
                 before->body_hash != r->body_hash && !slice_equal(before->name, r->name))
                 *twin = r->name;
@@ -267,8 +269,8 @@ static void find_twins(struct grammar_collection *c, struct grammar_source *s)
              twin->n == 0 && !r->is_broken && *rest != '\0';) {
             const struct slice used = grammar_next_name(&rest);
             if (rule_defines(s, r, used) && !slice_equal(used, r->name) &&
-                find_import(c, &(struct grammar_item){.source = s},
-                            &(struct slice){used.p, used.n}) != NULL)
+                find_import_source(c, &(struct grammar_item){.source = s},
+                                   &(struct slice){used.p, used.n}) != NULL)
                 *twin = used;
         }
         if (twin->n > 0)
@@ -276,67 +278,71 @@ static void find_twins(struct grammar_collection *c, struct grammar_source *s)
     }
 }
 
-/* Returns the first identical copy of the item's chosen rule, since the RFC explains the rule there. */
-static const struct grammar_rule *first_copy(const struct grammar_item *it)
+/* Returns the first rule identical to it->best_copy, since the RFC explains the rule there. */
+static const struct grammar_rule *first_identical_rule(const struct grammar_item *it)
 {
-    if (it->chosen == NULL || grammar_is_within(it->chosen, it->source->preferred_section))
-        return it->chosen;
-    for (const struct grammar_rule *r = it->source->rules.at; r != it->chosen; r++)
-        if (r->body_hash == it->chosen->body_hash && rule_defines(it->source, r, it->name))
+    if (it->best_copy == NULL ||
+        grammar_rule_in_section(it->best_copy, it->source->preferred_section))
+        return it->best_copy;
+    for (const struct grammar_rule *r = it->source->rules.items; r != it->best_copy; r++)
+        if (r->body_hash == it->best_copy->body_hash && rule_defines(it->source, r, it->name))
             return r;
-    return it->chosen;
+    return it->best_copy;
 }
 
-struct grammar_item *grammar_resolve(struct grammar_collection *c, struct grammar_source *s,
-                                     struct slice name, const struct grammar_rule *user)
+struct grammar_item *grammar_resolve_name(struct grammar_collection *c, struct grammar_source *s,
+                                          struct slice name, const struct grammar_rule *user)
 {
     struct grammar_item *it = c->items;
-    if (!s->has_scanned_twins)
-        find_twins(c, s);
+    if (!s->has_scanned_case_variants)
+        find_case_variants(c, s);
     if (!grammar_charge_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
         return NULL;
     for (; it < c->items + c->item_count; it++)
         if (it->source == s && grammar_is_same_name(s, it->name, name))
             return it;
     c->item_count++;
-    *it = (struct grammar_item){s, name, .chosen = find_rule(c, s, name, user)};
-    it->rule = first_copy(it);
+    *it = (struct grammar_item){s, name, .best_copy = find_rule(c, s, name, user)};
+    it->rule = first_identical_rule(it);
 
-    struct grammar_source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
+    struct grammar_source *from =
+        c->import_depth < IMPORTS_MAX ? find_import_source(c, it, &name) : NULL;
     if (from != NULL) {
-        c->depth++;
-        struct grammar_item *import = grammar_resolve(c, from, name, NULL);
-        c->depth--;
+        c->import_depth++;
+        struct grammar_item *import = grammar_resolve_name(c, from, name, NULL);
+        c->import_depth--;
         /* An import without `canonical` is still being resolved: the imports form a cycle. */
         if (import != NULL && import->canonical != NULL)
-            it->import = import;
+            it->imported_item = import;
     }
     it->canonical = it;
-    if (it->import != NULL && slice_equal_nocase(name, it->name))
-        it->canonical = it->import->canonical;
+    if (it->imported_item != NULL && slice_equal_nocase(name, it->name))
+        it->canonical = it->imported_item->canonical;
     if (it->rule != NULL)
         it->name = it->rule->name;
     return it;
 }
 
-bool grammar_is_rule_of(const struct grammar_item *it, const struct grammar_rule *r)
+bool grammar_rule_defines_item(const struct grammar_item *it, const struct grammar_rule *r)
 {
     if (r->is_extension)
         return !r->is_broken && grammar_is_same_name(it->source, r->name, it->name);
-    return r == it->rule && it->import == NULL;
+    return r == it->rule && it->imported_item == NULL;
 }
 
-void grammar_add_referenced(struct grammar_collection *c)
+void grammar_add_referenced_rules(struct grammar_collection *c)
 {
     for (struct grammar_item *it = c->items;
          it < c->items + c->item_count && grammar_charge_work(c, it->source->rules.count); it++) {
-        for (const struct grammar_rule *r = it->source->rules.at; r != it->source->rules.end; r++)
-            for (const char *rest = grammar_is_rule_of(it, r) ? grammar_rule_body(it->source, r)
-                                                              : "";
+        for (const struct grammar_rule *r = it->source->rules.items; r != it->source->rules.end;
+             r++)
+            for (const char *rest =
+                     grammar_rule_defines_item(it, r) ? grammar_rule_body(it->source, r) : "";
                  *rest != '\0';) {
                 const struct slice name = grammar_next_name(&rest);
                 if (name.n > 0)
-                    (void)grammar_resolve(c, it->source, name, r->is_extension ? r : it->chosen);
+                    (void)grammar_resolve_name(c, it->source, name,
+                                               r->is_extension ? r : it->best_copy);
             }
     }
     for (struct grammar_item *it = c->items; it < c->items + c->item_count; it++)
@@ -344,7 +350,7 @@ void grammar_add_referenced(struct grammar_collection *c)
             if (other->canonical == other && slice_equal_nocase(other->name, it->name)) {
                 it->is_renamed |= other->source < it->source;
                 if (other->source == it->source && other < it)
-                    it->twin_index++;
+                    it->case_variant_index++;
             }
 }
 
@@ -354,10 +360,10 @@ static bool is_genuine_rule(struct grammar_collection *c, const struct grammar_r
     const char *rest = grammar_rule_body(c->sources, r);
     size_t known = 0, all = 0;
     for (struct slice name; !r->has_literal && (name = grammar_next_name(&rest)).n > 0; all++)
-        if (!slice_equal_nocase(name, r->name) &&
-            (find_rule(c, c->sources, name, NULL) != NULL || find_core(c, name) != NULL))
+        if (!slice_equal_nocase(name, r->name) && (find_rule(c, c->sources, name, NULL) != NULL ||
+                                                   find_core_rule_source(c, name) != NULL))
             known++;
-    if (r->prose.n > 0) /* a prose value needs a citation: "<host, see [URI]>" */
+    if (r->prose_value.n > 0) /* a prose value needs a citation: "<host, see [URI]>" */
         (void)rfc_text_links(c->sources->text, r->line, &known);
     return r->has_literal || r->has_abnf_syntax || r->is_extension || 3 * known > all;
 }
@@ -377,7 +383,7 @@ static bool has_word(const struct rfc_text *t, struct slice word)
 static bool has_grammar(const struct grammar_source *s)
 {
     const bool has_cddl = has_word(s->text, SLICE("CDDL"));
-    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
+    for (const struct grammar_rule *r = s->rules.items; r != s->rules.end; r++)
         if (r->has_abnf_syntax && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl &&
             (strpbrk(grammar_rule_body(s, r), "/*[%") != NULL ||
              strstr(grammar_rule_body(s, r), "\" \"") != NULL))
@@ -385,22 +391,25 @@ static bool has_grammar(const struct grammar_source *s)
     return has_word(s->text, SLICE("ABNF")) || has_word(s->text, SLICE("BNF"));
 }
 
-void grammar_add_roots(struct grammar_collection *c, const struct rfc_grammar *g)
+void grammar_add_requested_rules(struct grammar_collection *c, const struct rfc_grammar *g)
 {
     const struct rfc_text *t = c->sources->text;
-    if (g->rule != NULL && g->rule[0] != '\0') {
+    if (g->rule_name != NULL && g->rule_name[0] != '\0') {
         const struct grammar_item *it =
-            has_word(t, slice_of(g->rule)) ? grammar_resolve(c, c->sources, slice_of(g->rule), NULL)
-                                           : NULL;
-        bool is_found = it != NULL && (it->rule != NULL || it->import != NULL);
-        for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
-            is_found |= it != NULL && grammar_is_rule_of(it, r);
+            has_word(t, slice_of(g->rule_name))
+                ? grammar_resolve_name(c, c->sources, slice_of(g->rule_name), NULL)
+                : NULL;
+        bool is_found = it != NULL && (it->rule != NULL || it->imported_item != NULL);
+        for (const struct grammar_rule *r = c->sources->rules.items; r != c->sources->rules.end;
+             r++)
+            is_found |= it != NULL && grammar_rule_defines_item(it, r);
         if (!is_found)
             c->item_count = 0;
     } else if (has_grammar(c->sources)) {
-        for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
-            if ((g->within == NULL || grammar_is_within(r, g->within)) && !r->is_broken &&
+        for (const struct grammar_rule *r = c->sources->rules.items; r != c->sources->rules.end;
+             r++)
+            if ((g->section == NULL || grammar_rule_in_section(r, g->section)) && !r->is_broken &&
                 is_genuine_rule(c, r))
-                (void)grammar_resolve(c, c->sources, r->name, NULL);
+                (void)grammar_resolve_name(c, c->sources, r->name, NULL);
     }
 }

@@ -18,14 +18,14 @@
 struct rule_parser {
     struct buf *out;
     struct grammar_rule rule;
-    char closers[DEPTH_MAX];
-    size_t depth, elements;
+    char closing_brackets[DEPTH_MAX];
+    size_t depth, element_count;
     bool expects_element, is_in_prose, is_in_list;
     size_t list_offset, list_depth;  /* output offset and bracket depth of the element after "#" */
     uint32_t min_repeat, max_repeat; /* bounds of a "#" list; max_repeat 0 means no limit */
 };
 
-struct slice grammar_name(const char *p)
+struct slice grammar_scan_name(const char *p)
 {
     return (struct slice){p, strspn(p, LETTERS) > 0 ? strspn(p, LETTERS DIGITS "-") : 0};
 }
@@ -54,9 +54,9 @@ static const char *append_to_rule(struct rule_parser *s, const char *p, size_t n
 static void end_element(struct rule_parser *s)
 {
     s->expects_element = false;
-    s->elements++;
+    s->element_count++;
     s->rule.body_hash = s->rule.body_hash * 131 + s->min_repeat + s->max_repeat;
-    s->rule.has_abnf_syntax |= s->rule.has_literal && s->elements > 1;
+    s->rule.has_abnf_syntax |= s->rule.has_literal && s->element_count > 1;
     if (!s->is_in_list || s->depth != s->list_depth)
         return;
     const size_t len = s->out->len - s->list_offset;
@@ -87,7 +87,7 @@ static const char *read_repeat(struct rule_parser *s, const char *p)
         if (!text_parse_u32(most, UINT32_MAX, &s->max_repeat))
             s->max_repeat = 0;
         append_to_rule(s, s->min_repeat == 0 ? "[ " : "( ", 2);
-        s->is_in_list = s->rule.has_list = true;
+        s->is_in_list = s->rule.has_list_notation = true;
         s->list_offset = s->out->len;
         s->list_depth = s->depth;
     }
@@ -112,7 +112,7 @@ static size_t literal_length(const char *p)
 }
 
 /* Reads a prose value, "<...>", which may continue in the next line. */
-static const char *read_prose(struct rule_parser *s, const char *p)
+static const char *read_prose_value(struct rule_parser *s, const char *p)
 {
     const size_t shortest = s->is_in_prose ? 2 : 3;
     size_t n = strcspn(p, ">");
@@ -135,19 +135,19 @@ static const char *read_element(struct rule_parser *s, const char *p)
 {
     if (s->out->len > 0 && strchr(" ([/", buf_bytes(s->out)[s->out->len - 1]) == NULL)
         buf_append_char(s->out, ' ');
-    if (*p == '<' && s->elements == 0)
-        s->rule.prose = slice_of(p + 1);
+    if (*p == '<' && s->element_count == 0)
+        s->rule.prose_value = slice_of(p + 1);
     s->rule.has_abnf_syntax |= scan_word(p, "1*|1#|%x") > 0;
     if ((p = read_repeat(s, p)) == NULL)
         return NULL;
     s->expects_element = true;
     if ((*p == '(' || *p == '[') && s->depth < DEPTH_MAX) {
-        s->closers[s->depth++] = *p == '(' ? ')' : ']';
+        s->closing_brackets[s->depth++] = *p == '(' ? ')' : ']';
         return append_to_rule(s, p, 1);
     }
     if (*p == '<')
-        return read_prose(s, p);
-    const size_t name = grammar_name(p).n, n = name > 0 ? name : literal_length(p);
+        return read_prose_value(s, p);
+    const size_t name = grammar_scan_name(p).n, n = name > 0 ? name : literal_length(p);
     if (name > 0)
         buf_append_char(s->out, GRAMMAR_NAME_MARK);
     s->rule.has_literal |= name == 0;
@@ -161,7 +161,7 @@ static bool read_line(struct rule_parser *s, const char *p)
 {
     while (p != NULL && *p != '\0') {
         if (s->is_in_prose) {
-            p = read_prose(s, p);
+            p = read_prose_value(s, p);
         } else if (*p == ' ') {
             buf_append_char(s->out, *p++);
         } else if (*p == ';') {
@@ -171,7 +171,7 @@ static bool read_line(struct rule_parser *s, const char *p)
             s->expects_element = true;
             append_to_rule(s, "/", 1);
             p++;
-        } else if (s->depth > 0 && *p == s->closers[s->depth - 1] && !s->expects_element) {
+        } else if (s->depth > 0 && *p == s->closing_brackets[s->depth - 1] && !s->expects_element) {
             s->depth--;
             p = append_to_rule(s, p, 1);
             end_element(s);
@@ -189,7 +189,7 @@ static bool read_line(struct rule_parser *s, const char *p)
 static struct slice leading_name(const struct rfc_line *l)
 {
     const char *p = line_words(l);
-    return (struct slice){p, grammar_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
+    return (struct slice){p, grammar_scan_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
 }
 
 /* Returns the "=" of the rule that begins on line i, or NULL. The "=" may be on the next line. */
@@ -232,7 +232,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
     struct rule_parser before = {
         0}; /* the state at the last empty line, if the rule may end there */
     size_t len = 0, least = indent;
-    for (size_t i = s->rule.end; i < t->count && find_equals_sign(t, i) == NULL; i++) {
+    for (size_t i = s->rule.end_line; i < t->count && find_equals_sign(t, i) == NULL; i++) {
         const struct rfc_line *l = &t->lines[i];
         const char *p = line_words(l);
         const bool may_end = !is_incomplete(s) && *p != '/' && *p != '|';
@@ -245,7 +245,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
             s->rule.omitted_line = l->indent >= indent ? possible_continuation(l) : NULL;
             break;
         }
-        if (i > s->rule.end) {
+        if (i > s->rule.end_line) {
             before = may_end ? *s : (struct rule_parser){0};
             before.rule.omitted_line = possible_continuation(l);
             len = s->out->len;
@@ -261,7 +261,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
             s->out->len = len;
             break;
         }
-        s->rule.end = i + 1;
+        s->rule.end_line = i + 1;
         least = indent;
     }
     return !is_incomplete(s);
@@ -276,16 +276,16 @@ static bool read_rule(struct rule_parser *s, const struct rfc_text *t, size_t fi
     r->name = leading_name(head);
     const bool is_below = r->name.p[r->name.n] == '\0';
     const size_t column = (size_t)(sign - head[is_below ? 1 : 0].text);
-    r->end = first + (is_below ? 2 : 1);
+    r->end_line = first + (is_below ? 2 : 1);
     r->is_extension = sign[1] == '/';
     buf_printf(s->out, "%*s%s", (int)strspn(r->name.p + r->name.n, " "), "",
                r->is_extension ? "=/" : "=");
     const bool is_valid =
         read_line(s, sign + (r->is_extension ? 2 : 1)) && read_continuation(s, t, column);
-    r->is_broken = !is_valid || r->name.n != grammar_name(r->name.p).n;
+    r->is_broken = !is_valid || r->name.n != grammar_scan_name(r->name.p).n;
     r->body_len = s->out->len - r->body_offset;
-    if (s->elements != 1)
-        r->prose.n = 0;
+    if (s->element_count != 1)
+        r->prose_value.n = 0;
     buf_append_char(s->out, '\0');
     /* Without a space around "=", the line is probably an example such as realm="x". */
     return sign != r->name.p + r->name.n || sign[1] == ' ' || r->is_extension ||
@@ -303,19 +303,19 @@ enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *o
             &out->bodies, {.line = i, .body_offset = out->bodies.len}, .expects_element = true};
         if (sign == NULL || !read_rule(&s, t, i, sign))
             continue;
-        if (!ARRAY_ROOM(out->at, out->count, out->cap))
+        if (!ARRAY_ROOM(out->items, out->count, out->cap))
             return DI_NOMEM;
         s.rule.section = rfc_text_section_at(t, i);
-        out->at[out->count++] = s.rule;
-        out->end = out->at + out->count;
+        out->items[out->count++] = s.rule;
+        out->end = out->items + out->count;
     }
     for (size_t first = 0, end = 0; first < out->count; first = end) {
         size_t good = 0;
-        for (; end < out->count && out->at[end].section == out->at[first].section; end++)
-            if (!out->at[end].is_broken)
+        for (; end < out->count && out->items[end].section == out->items[first].section; end++)
+            if (!out->items[end].is_broken)
                 good++;
         for (size_t i = first; i < end; i++)
-            out->at[i].section_rule_count = good;
+            out->items[i].section_rule_count = good;
     }
     return buf_status(&out->bodies);
 }

@@ -35,9 +35,9 @@ static const struct key_word {
 struct requirement_scanner {
     const struct rfc_text *text;
     const struct rfc_block *block, *blocks_end;
-    struct rfc_erratum_place *places;
-    size_t place_count;
-    size_t line, end;           /* the lines of the current paragraph */
+    struct rfc_erratum_place *errata_places;
+    size_t errata_count;
+    size_t line, end_line;      /* the lines of the current paragraph */
     char lead_in[LEAD_IN_SIZE]; /* the sentence that introduces the current list, or "" */
     size_t lead_in_indent;
     rfc_requirement_fn *callback;
@@ -140,8 +140,8 @@ static bool erratum_quotes(const struct rfc_erratum *e, const char *sentence)
  */
 static void add_errata(const struct requirement_scanner *f, size_t end, struct rfc_requirement *r)
 {
-    for (size_t i = 0; i < f->place_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
-        const struct rfc_erratum_place *p = &f->places[i];
+    for (size_t i = 0; i < f->errata_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
+        const struct rfc_erratum_place *p = &f->errata_places[i];
         const bool is_near = p->placement == RFC_PLACED_BY_SECTION
                                  ? r->section != NULL && r->section->line == p->line
                                  : p->line < end && p->end > f->line;
@@ -185,7 +185,8 @@ static size_t sentence_length(const char *s)
 }
 
 /* Is the block an item or an example below a paragraph with that indentation? */
-static bool is_nested_under(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
+static bool is_nested_under_indent(const struct rfc_text *t, const struct rfc_block *b,
+                                   size_t indent)
 {
     const char *s = line_words(&t->lines[b->line]);
     const bool is_item = b->marker_len > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
@@ -195,7 +196,8 @@ static bool is_nested_under(const struct rfc_text *t, const struct rfc_block *b,
 
 static size_t indent_of_text(const struct requirement_scanner *f)
 {
-    return f->text->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker_len : 0U);
+    return f->text->lines[f->end_line - 1].indent +
+           (f->end_line - f->line == 1 ? f->block->marker_len : 0U);
 }
 
 /* Does the last sentence of the paragraph continue in a list or an example? */
@@ -204,7 +206,7 @@ static bool introduces_list(const struct requirement_scanner *f, char last)
     if (last == ':' || last == '.')
         return last == ':';
     return f->block->kind == RFC_BLOCK_PARAGRAPH && f->block + 1 < f->blocks_end &&
-           is_nested_under(f->text, f->block + 1, indent_of_text(f));
+           is_nested_under_indent(f->text, f->block + 1, indent_of_text(f));
 }
 
 /* Returns the first line after the list or example that the current paragraph introduces. */
@@ -214,8 +216,9 @@ static size_t list_end(const struct requirement_scanner *f)
     size_t end = f->block->end;
 
     for (const struct rfc_block *b = f->block + 1;
-         b < f->blocks_end && end - f->end < TEXT_SIZE &&
-         (is_nested_under(f->text, b, indent) || (end == f->end && b->kind != RFC_BLOCK_HEADING));
+         b < f->blocks_end && end - f->end_line < TEXT_SIZE &&
+         (is_nested_under_indent(f->text, b, indent) ||
+          (end == f->end_line && b->kind != RFC_BLOCK_HEADING));
          b++)
         end = b->end;
     return end;
@@ -230,16 +233,16 @@ static void report_requirement(const struct requirement_scanner *f, const char *
         .section = rfc_text_section_at(f->text, f->line),
         .level = strongest_key_word(sentence, f->block->kind == RFC_BLOCK_PREFORMATTED),
         .text = text};
-    size_t n = 0, end = f->end;
+    size_t n = 0, end = f->end_line;
 
     if (r.level == NULL)
         return;
     if (has_lead_in)
         n = (size_t)snprintf(text, sizeof(text), "%s" ELLIPSIS " ", f->lead_in);
     n += text_sanitise(text + n, TEXT_SIZE - n, slice_of(sentence));
-    if (is_open && (end = list_end(f)) > f->end && n + 8 < TEXT_SIZE) {
+    if (is_open && (end = list_end(f)) > f->end_line && n + 8 < TEXT_SIZE) {
         text[n++] = ' ';
-        join_lines(f->text, f->end, end, text + n, TEXT_SIZE - n);
+        join_lines(f->text, f->end_line, end, text + n, TEXT_SIZE - n);
         n += strlen(text + n);
     }
     if (n + 8 >= TEXT_SIZE)
@@ -264,7 +267,7 @@ static void read_sentences(struct requirement_scanner *f, char *s)
         const bool is_open = is_last && introduces_list(f, s[n - 1]);
 
         /* A title such as "REQUIRED Attributes" is not a sentence. */
-        if (f->block->kind != RFC_BLOCK_HEADING || !is_alnum(s[n - 1]) || f->end - f->line > 1)
+        if (f->block->kind != RFC_BLOCK_HEADING || !is_alnum(s[n - 1]) || f->end_line - f->line > 1)
             report_requirement(f, s, has_lead_in, is_open);
         if (is_open && f->lead_in[0] == '\0' && n < LEAD_IN_SIZE) {
             memcpy(f->lead_in, s, n + 1);
@@ -300,7 +303,8 @@ static size_t paragraph_end(const struct requirement_scanner *f)
 }
 
 /* Joins a term or a heading with the block that continues its sentence. Returns the new count. */
-static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, size_t count)
+static size_t join_continued_blocks(const struct rfc_text *t, struct rfc_block *blocks,
+                                    size_t count)
 {
     size_t n = 0;
 
@@ -317,7 +321,8 @@ static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, si
 }
 
 /* Treats the "|" before each line of an aside as indentation. */
-static void hide_bars(const struct rfc_text *t, const struct rfc_block *b, struct rfc_line *copy)
+static void hide_aside_bars(const struct rfc_text *t, const struct rfc_block *b,
+                            struct rfc_line *copy)
 {
     for (size_t i = b->line; i < b->end; i++)
         copy[i].indent = (uint16_t)strspn(t->lines[i].text, " |");
@@ -327,24 +332,24 @@ static enum di_err read_block(struct requirement_scanner *f)
 {
     const struct rfc_line *lines = f->text->lines;
 
-    if (!is_nested_under(f->text, f->block, f->lead_in_indent))
+    if (!is_nested_under_indent(f->text, f->block, f->lead_in_indent))
         f->lead_in[0] = '\0';
-    for (f->line = f->block->line; f->line < f->block->end; f->line = f->end) {
-        f->end = f->line + 1;
+    for (f->line = f->block->line; f->line < f->block->end; f->line = f->end_line) {
+        f->end_line = f->line + 1;
         if (!has_words(&lines[f->line]) || lines[f->line].part > RFC_PART_ABSTRACT)
             continue;
-        f->end = paragraph_end(f);
+        f->end_line = paragraph_end(f);
 
         size_t size = 8;
 
-        for (size_t i = f->line; i < f->end; i++)
+        for (size_t i = f->line; i < f->end_line; i++)
             size += lines[i].len + 1U;
 
         char *paragraph = malloc(size);
 
         if (paragraph == NULL)
             return DI_NOMEM;
-        join_lines(f->text, f->line, f->end, paragraph, size);
+        join_lines(f->text, f->line, f->end_line, paragraph, size);
 
         char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker_len);
 
@@ -358,10 +363,11 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
                                   const struct rfc_notes *notes, rfc_requirement_fn *each,
                                   void *arg)
 {
-    struct rfc_text view = *t; /* gets a copy of the lines, which hide_bars changes */
+    struct rfc_text view = *t; /* gets its own copy of the lines, which hide_aside_bars changes */
     struct requirement_scanner f = {.text = &view,
-                                    .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
-                                    .place_count = notes->errata_count,
+                                    .errata_places =
+                                        calloc(notes->errata_count + 1, sizeof(*f.errata_places)),
+                                    .errata_count = notes->errata_count,
                                     .callback = each,
                                     .arg = arg};
     struct rfc_block *blocks = NULL;
@@ -369,17 +375,18 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
 
     view.lines = calloc(t->count + 1, sizeof(*view.lines));
 
-    enum di_err err =
-        f.places == NULL || view.lines == NULL ? DI_NOMEM : rfc_blocks_find(t, &blocks, &count);
+    enum di_err err = f.errata_places == NULL || view.lines == NULL
+                          ? DI_NOMEM
+                          : rfc_blocks_find(t, &blocks, &count);
 
     if (err == DI_OK)
-        err = rfc_errata_place(t, notes->errata, notes->errata_count, f.places);
+        err = rfc_errata_place(t, notes->errata, notes->errata_count, f.errata_places);
     if (view.lines != NULL && t->count > 0)
         memcpy(view.lines, t->lines, t->count * sizeof(*view.lines));
     for (size_t i = 0; i < count; i++)
         if (blocks[i].kind == RFC_BLOCK_ASIDE)
-            hide_bars(t, &blocks[i], view.lines);
-    count = join_blocks(t, blocks, count);
+            hide_aside_bars(t, &blocks[i], view.lines);
+    count = join_continued_blocks(t, blocks, count);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         f.block = &blocks[i];
         f.blocks_end = blocks + count;
@@ -388,7 +395,7 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
     }
     free(blocks);
     free(view.lines);
-    free(f.places);
+    free(f.errata_places);
     return err == DI_OK && rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : err;
 }
 

@@ -33,16 +33,18 @@ enum {
 struct rfc_kind {
     const char *query_words;    /* query words that select this kind */
     const char *optional_words; /* also allowed in a query, but do not select this kind */
-    const char *subject; /* if set, an RFC's title or first pages must mention one of these */
-    const char *excluded_titles; /* title words that exclude this kind, unless `subject` matches */
+    const char
+        *protocol_names; /* if set, an RFC's title or first pages must mention one of these */
+    /* title words that exclude this kind, unless `protocol_names` match */
+    const char *excluded_titles;
     const char
         *preferred_titles; /* title words that rank an RFC's definitions above other protocols' */
-    const char *nouns;     /* words that follow a defined name, in or just below a heading */
-    const char *labels;    /* labels that precede a defined name in an IANA registration form */
-    const char *cues;      /* words near a defined number in a sentence, or above it in a table */
-    const char *enum_name; /* the name of an enum that lists the names and numbers */
-    uint32_t max;          /* the highest valid number of this kind */
-    bool needs_query_word; /* a query must contain one of `query_words` */
+    const char *heading_nouns; /* words that follow a defined name, in or just below a heading */
+    const char *form_labels;   /* labels that precede a defined name in an IANA registration form */
+    const char *number_cues; /* words near a defined number in a sentence, or above it in a table */
+    const char *enum_name;   /* the name of an enum that lists the names and numbers */
+    uint32_t max_number;     /* the highest valid number of this kind */
+    bool needs_query_word;   /* a query must contain one of `query_words` */
 };
 
 extern const struct rfc_kind rfc_kinds[RFC_KINDS];

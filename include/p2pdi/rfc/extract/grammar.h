@@ -7,13 +7,13 @@
 #include "p2pdi/rfc/notes/annotations.h"
 
 struct rfc_grammar {
-    /* The caller sets `rule` and `within`, and leaves the rest zero. */
-    const char *rule; /* the rule's name, case-insensitive; NULL or "" for all rules */
-    const struct rfc_section *within; /* the section to take rules from; NULL: the whole text */
+    /* The caller sets `rule_name` and `section`, and leaves the rest zero. */
+    const char *rule_name;             /* case-insensitive; NULL or "" for all rules */
+    const struct rfc_section *section; /* the section to take rules from; NULL: the whole text */
 
-    struct buf abnf;     /* printable ASCII with LF line ends; empty if no rule was found */
-    struct buf missing;  /* the names that were not found, separated by ", " */
-    struct buf left_out; /* a string, often empty, listing lines that only resemble rules */
+    struct buf abnf;          /* printable ASCII with LF line ends; empty if no rule was found */
+    struct buf missing_names; /* the names that were not found, separated by ", " */
+    struct buf omitted_rules; /* a string, often empty, listing lines that only resemble rules */
 };
 
 /*
@@ -24,7 +24,7 @@ typedef enum di_err rfc_open_fn(void *arg, uint32_t rfc, struct rfc_text **text,
                                 struct rfc_notes *notes);
 
 /*
- * Collects the grammar that g specifies. t must have no inserted notes; t->rfc may be 0. Call
+ * Collects the grammar that `g` specifies. `t` must have no inserted notes; t->rfc may be 0. Call
  * rfc_grammar_fini even on failure. Returns DI_LIMIT if the grammar is far larger than any real
  * one; other errors are DI_NOMEM, DI_CANCELLED and those of `open`.
  */
