@@ -37,7 +37,7 @@ enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out)
     out->card.rfc = number;
     out->has_text = out->has_errata = true;
     const struct slice head = {bytes.p, DI_MIN(bytes.n, (size_t)TITLE_HEAD_BYTES)};
-    enum di_err err = rfc_card_from_head(head, &out->card);
+    enum di_err err = rfc_card_from_first_page(head, &out->card);
     char *name = strstr(out->card.title, " draft-"); /* the draft's name follows the title */
     if (name != NULL)
         *name = '\0';

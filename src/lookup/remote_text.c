@@ -16,12 +16,13 @@ struct downloaded_text {
  * local copy, which does not exist.
  */
 static size_t list_editions(const struct wire_index_row *offers, size_t count,
-                            struct candidate all[VERDICT_CANDIDATES_MAX])
+                            struct edition_candidate all[VERDICT_CANDIDATES_MAX])
 {
     size_t editions = 1;
-    all[0] = (struct candidate){.evidence.flaw = FLAW_NO_TEXT};
+    all[0] = (struct edition_candidate){.evidence.flaw = FLAW_NO_TEXT};
     for (const struct wire_index_row *o = offers; o < offers + count; o++) {
-        struct candidate other = {.size_bytes = o->size_bytes, .sha256 = o->sha256}, *c = all + 1;
+        struct edition_candidate other = {.size_bytes = o->size_bytes, .sha256 = o->sha256},
+                                 *c = all + 1;
         while (c < all + editions &&
                (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
@@ -33,8 +34,9 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
 }
 
 /* Each holder but the last gets half of the remaining time, so a silent one cannot use it all. */
-static enum di_err try_holders(struct oneshot *client, uint32_t rfc, const struct candidate *c,
-                               int64_t deadline_us, struct downloaded_text *out)
+static enum di_err try_holders(struct oneshot *client, uint32_t rfc,
+                               const struct edition_candidate *c, int64_t deadline_us,
+                               struct downloaded_text *out)
 {
     size_t count = c->holder_count < CANDIDATE_ADDRS_MAX ? c->holder_count : CANDIDATE_ADDRS_MAX;
     enum di_err err = DI_NOT_FOUND;
@@ -58,7 +60,7 @@ static enum di_err try_holders(struct oneshot *client, uint32_t rfc, const struc
 enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_row *offers,
                               size_t count, int64_t deadline_us, struct buf *out)
 {
-    struct candidate all[VERDICT_CANDIDATES_MAX];
+    struct edition_candidate all[VERDICT_CANDIDATES_MAX];
     struct downloaded_text texts[VERDICT_CANDIDATES_MAX] = {0};
     size_t editions = list_editions(offers, count, all), chosen = 0;
     enum di_err err = DI_NOT_FOUND;
@@ -66,7 +68,7 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
         struct downloaded_text *text = &texts[chosen];
         err = try_holders(client, offers->rfc, &all[chosen], deadline_us, text);
         if (err == DI_OK)
-            verdict_examine(all, editions, chosen, (struct slice){text->bytes, text->len});
+            verdict_examine_text(all, editions, chosen, (struct slice){text->bytes, text->len});
         else
             all[chosen].holder_count = 0;
     }

@@ -222,7 +222,7 @@ static void on_document(void *arg, struct wire_index_row *row, struct slice head
 {
     struct survey_peer *p = arg;
     struct survey *s = p->survey;
-    (void)title_from_head(head, row->title);
+    (void)first_page_title(head, row->title);
     lock_acquire(&s->lock);
     (void)number_set_add(&s->probe_hits, row->rfc);
     (void)add_row(s, &p->probed_offers, row);

@@ -41,7 +41,7 @@ static void check_copied_line(const struct rfc_text *t)
 {
     for (size_t i = t->count; i-- > 0;) {
         const struct rfc_line *l = &t->lines[i];
-        struct rfc_erratum e = {.section = "", .original = l->text};
+        struct rfc_erratum e = {.section = "", .original_text = l->text};
         struct rfc_erratum_place place;
 
         if (l->len == 0 || strspn(l->text, " abcdefghijklmnopqrstuvwxyz") < l->len)
@@ -68,8 +68,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         errata[notes.errata_count] = (struct rfc_erratum){.id = (uint32_t)notes.errata_count,
                                                           .state = RFC_ERRATUM_VERIFIED,
                                                           .section = s,
-                                                          .original = old,
-                                                          .corrected = s,
+                                                          .original_text = old,
+                                                          .corrected_text = s,
                                                           .notes = old};
         notes.errata_count++;
         s = strchr(old, '\0') + 1;

@@ -28,7 +28,7 @@ static bool check_entry(void *ctx, const struct rfc_card *e)
 static bool check_erratum(void *ctx, const struct rfc_erratum *e)
 {
     ++*(size_t *)ctx;
-    must(e->rfc > 0 && e->state < RFC_ERRATUM_STATE_COUNT && e->original != NULL);
+    must(e->rfc > 0 && e->state < RFC_ERRATUM_STATE_COUNT && e->original_text != NULL);
     return true;
 }
 
@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t entries = 0, errata = 0;
     struct rfc_list_edition index = rfc_index_txt_read(text, NOW_S, check_entry, &entries);
     struct rfc_list_edition list = rfc_errata_read(text, NOW_S, check_erratum, &errata);
-    must(entries <= index.count && errata == list.count);
+    must(entries <= index.entry_count && errata == list.entry_count);
     must(list.date_s <= NOW_S + RFC_LIST_MAX_AHEAD_S);
     return 0;
 }

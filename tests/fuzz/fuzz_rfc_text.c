@@ -90,7 +90,8 @@ static void check_requirement(void *arg, const struct rfc_requirement *r)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char title[RFC_TITLE_SIZE], end[64] = "";
-    struct rfc_erratum erratum = {.section = end, .original = end, .corrected = end, .notes = end};
+    struct rfc_erratum erratum = {
+        .section = end, .original_text = end, .corrected_text = end, .notes = end};
     struct rfc_notes notes = {.errata = &erratum, .errata_count = 1};
     size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
     struct rfc_erratum_place place;

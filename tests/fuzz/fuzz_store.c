@@ -45,17 +45,17 @@ static void try_name(const char *name)
 static void try_head(struct slice head)
 {
     char title[RFC_TITLE_SIZE];
-    must(title_from_head(head, title) == (title[0] != '\0'));
+    must(first_page_title(head, title) == (title[0] != '\0'));
     check_title(title);
     uint32_t number = 1;
     must(first_page_is_rfc(head, &number) || number == 0);
 
     /* The verdict does not depend on the pieces in which a file comes. */
     struct content_check whole = {0}, pieces = {0};
-    content_check_add(&whole, head);
+    content_check_feed(&whole, head);
     for (size_t i = 0; i < head.n; i++)
-        content_check_add(&pieces, (struct slice){head.p + i, 1});
-    must(content_check_reason(&whole) == content_check_reason(&pieces));
+        content_check_feed(&pieces, (struct slice){head.p + i, 1});
+    must(content_check_reject_reason(&whole) == content_check_reject_reason(&pieces));
 }
 
 static void try_index(struct slice text)

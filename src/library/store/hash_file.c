@@ -54,18 +54,18 @@ static enum di_err read_and_hash(const char *name, int fd, enum library_format f
         if (err != DI_OK || len < want) /* a short read: the file has shrunk */
             return err != DI_OK ? err : DI_IN_USE;
         if (at == 0 && format == LIBRARY_TXT)
-            (void)title_from_head((struct slice){block, len}, out->title);
+            (void)first_page_title((struct slice){block, len}, out->title);
         if (at == 0 && format == LIBRARY_TXT && name != NULL)
             warn_if_number_differs(name, (struct slice){block, len});
         if (format == LIBRARY_TXT)
-            content_check_add(&seen, (struct slice){block, len});
+            content_check_feed(&seen, (struct slice){block, len});
         sha256_add(&stream, block, len);
     }
     if (fstat(fd, &st) != 0)
         return di_err_from_errno(errno);
     file_id_from_stat(&st, &after);
     sha256_finish(&stream, &out->sha256);
-    out->why_not_text = format == LIBRARY_TXT ? content_check_reason(&seen) : NULL;
+    out->why_not_text = format == LIBRARY_TXT ? content_check_reject_reason(&seen) : NULL;
     return file_id_equal(&after, &out->id) ? DI_OK : DI_IN_USE;
 }
 
@@ -142,10 +142,10 @@ const char *hash_why_not_text(int dir_fd, const char *name)
         return NULL;
     do {
         err = file_read(fd, seen.size_bytes, block, sizeof block, &len);
-        content_check_add(&seen, (struct slice){block, len});
+        content_check_feed(&seen, (struct slice){block, len});
     } while (err == DI_OK && len == sizeof block);
     (void)close(fd);
-    return err == DI_OK ? content_check_reason(&seen) : NULL;
+    return err == DI_OK ? content_check_reject_reason(&seen) : NULL;
 }
 
 bool hash_looks_like_text(int dir_fd, const char *name)
@@ -158,12 +158,12 @@ bool hash_looks_like_text(int dir_fd, const char *name)
     if (file_open_follow_links(dir_fd, name, &fd, &id) != DI_OK)
         return false;
     enum di_err err = file_read(fd, 0, block, sizeof block, &len);
-    content_check_add(&seen, (struct slice){block, len});
+    content_check_feed(&seen, (struct slice){block, len});
     if (err == DI_OK && id.size_bytes > len) { /* also check the end, where a crash leaves zeros */
         const uint64_t at = id.size_bytes > 2 * len ? id.size_bytes - len : len;
         err = file_read(fd, at, block, sizeof block, &len);
-        content_check_add(&seen, (struct slice){block, len});
+        content_check_feed(&seen, (struct slice){block, len});
     }
     (void)close(fd);
-    return err == DI_OK && content_check_reason(&seen) == NULL;
+    return err == DI_OK && content_check_reject_reason(&seen) == NULL;
 }

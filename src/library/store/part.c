@@ -67,9 +67,9 @@ enum di_err library_part_reset(struct library_part *p)
 static void account_stored_bytes(struct library_part *p, const char *bytes, size_t len)
 {
     if (p->stored_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
-        (void)title_from_head((struct slice){bytes, len}, p->text.title);
+        (void)first_page_title((struct slice){bytes, len}, p->text.title);
     p->stored_bytes += len;
-    content_check_add(&p->content_check, (struct slice){bytes, len});
+    content_check_feed(&p->content_check, (struct slice){bytes, len});
     sha256_add(&p->hash, bytes, len);
 }
 
@@ -171,7 +171,7 @@ enum di_err library_part_verify(struct library_part *p)
 
 const char *library_part_why_not_text(const struct library_part *p)
 {
-    return content_check_reason(&p->content_check);
+    return content_check_reject_reason(&p->content_check);
 }
 
 enum di_err library_part_read(const struct library_part *p, void *out)

@@ -44,7 +44,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
         got = 0;
         err = file_read(fd, at, bytes, sizeof bytes, &got);
         sha256_add(&hash, bytes, got);
-        content_check_add(&text, (struct slice){bytes, got});
+        content_check_feed(&text, (struct slice){bytes, got});
         if (got > 0)
             s->seems_truncated = library_seems_truncated(at + got, bytes[got - 1]);
         if (at == 0)
@@ -54,7 +54,8 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file_number < SUMS_COMPANION(0) && (s->problem = content_check_reason(&text)) == NULL)
+    if (s->file_number < SUMS_COMPANION(0) &&
+        (s->problem = content_check_reject_reason(&text)) == NULL)
         s->problem = from_windows;
     return DI_OK;
 }

@@ -159,11 +159,11 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
 {
     const struct sha256 *listed =
         u->signed_list != NULL ? sums_find(u->signed_list, item->file) : NULL;
-    struct candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
-                                {.size_bytes = theirs.n}};
+    struct edition_candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
+                                        {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
-    verdict_examine(both, 2, 0, ours);
-    verdict_examine(both, 2, 1, theirs);
+    verdict_examine_text(both, 2, 0, ours);
+    verdict_examine_text(both, 2, 1, theirs);
     const bool is_ours_listed = listed != NULL && sha256_equal(listed, &item->sha256);
     if (both[1].evidence.flaw == FLAW_CUT ||
         (is_ours_listed && theirs.n < ours.n && memcmp(theirs.p, ours.p, theirs.n) == 0))
@@ -354,7 +354,7 @@ static enum di_err stage_item(struct update *u, struct update_item *item,
     item->is_staged = item->is_intact = true;
     item->sha256 = *digest;
     item->seems_truncated = bytes.n > 0 && library_seems_truncated(bytes.n, bytes.p[bytes.n - 1]);
-    if (item_is_text(item) && title_from_head(bytes, title))
+    if (item_is_text(item) && first_page_title(bytes, title))
         item->title = strdup(title);
     return DI_OK;
 }

@@ -211,10 +211,10 @@ void search_json_write_notes(struct buf *out, const struct rfc_notes *n)
         json_text(out, "state", rfc_erratum_state_word(e->state));
         json_text(out, "type", e->is_technical ? "technical" : "editorial");
         json_text(out, "section", e->section);
-        json_text(out, "original", e->original);
-        json_text(out, "corrected", e->corrected);
+        json_text(out, "original", e->original_text);
+        json_text(out, "corrected", e->corrected_text);
         json_text(out, "notes", e->notes);
-        json_text(out, "submitted", e->submitted);
+        json_text(out, "submitted", e->submit_date);
         json_text(out, "submitter", e->submitter);
         json_object_end(out);
     }
@@ -241,10 +241,10 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
                                       .is_technical =
                                           slice_equal(text_at(from, "type"), SLICE("technical")),
                                       .section = text_at(from, "section").p,
-                                      .original = text_at(from, "original").p,
-                                      .corrected = text_at(from, "corrected").p,
+                                      .original_text = text_at(from, "original").p,
+                                      .corrected_text = text_at(from, "corrected").p,
                                       .notes = text_at(from, "notes").p,
-                                      .submitted = text_at(from, "submitted").p,
+                                      .submit_date = text_at(from, "submitted").p,
                                       .submitter = text_at(from, "submitter").p};
         accepts_errata = rfc_notes_add_erratum(to, &e);
     }

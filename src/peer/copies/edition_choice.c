@@ -41,7 +41,7 @@ static int compare_by_edition(const void *a, const void *b)
 static void add_offers(struct edition_choice *t, const struct peer_env *env, struct holding *offers,
                        size_t count)
 {
-    struct candidate *own = &t->candidates[0], other = {0};
+    struct edition_candidate *own = &t->candidates[0], other = {0};
     bool has_twin = false;
 
     if (count > 0)
@@ -59,7 +59,7 @@ static void add_offers(struct edition_choice *t, const struct peer_env *env, str
             h + 1 == offers + count || compare_by_edition(h, h + 1) != 0;
         if (is_last_of_edition) {
             t->candidate_count = candidates_add(t->candidates, t->candidate_count, &other);
-            other = (struct candidate){0};
+            other = (struct edition_candidate){0};
         }
     }
 }
@@ -74,7 +74,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
     *t = (struct edition_choice){.rfc = rfc};
     if (doc == NULL)
         return DI_OK;
-    t->candidates[t->candidate_count++] = (struct candidate){
+    t->candidates[t->candidate_count++] = (struct edition_candidate){
         .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_bit_rot = doc->has_rotted};
     library_doc_unref(doc);
     enum di_err err = select_offers(
@@ -97,13 +97,13 @@ void edition_choice_fini(struct edition_choice *t)
 static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
                               const struct copies_deps *parts, size_t which)
 {
-    struct candidate *c = &t->candidates[which];
+    struct edition_candidate *c = &t->candidates[which];
     struct fetched_text *text = &t->texts[which];
     const enum di_err err = which == 0 ? texts_read_own(env, t->rfc, c, &text->body)
                                        : texts_fetch(env, parts, t->rfc, c, text);
 
     if (err == DI_OK) {
-        verdict_examine(t->candidates, t->candidate_count, which, buf_slice(&text->body));
+        verdict_examine_text(t->candidates, t->candidate_count, which, buf_slice(&text->body));
         return true;
     }
     c->holder_count = 0;
@@ -115,7 +115,7 @@ static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
 
 static size_t find_winner(struct edition_choice *t, struct peer_env *env,
                           const struct copies_deps *parts,
-                          size_t (*choose)(const struct candidate *all, size_t count))
+                          size_t (*choose)(const struct edition_candidate *all, size_t count))
 {
     size_t chosen = 0;
 
@@ -174,7 +174,7 @@ static void on_published(void *arg, enum di_err err, const char *backup_path)
 static enum di_err write_partial_file(const struct edition_choice *t, struct library *lib,
                                       struct library_part **out)
 {
-    const struct candidate *c = &t->candidates[t->winner_index];
+    const struct edition_candidate *c = &t->candidates[t->winner_index];
     uint64_t have = 0;
 
     enum di_err err = library_part_open(lib, t->rfc, &c->sha256, c->size_bytes, out, &have);

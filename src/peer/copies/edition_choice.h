@@ -7,7 +7,7 @@
 /* One comparison of our copy of an RFC, candidates[0], with the editions that other peers hold. */
 struct edition_choice {
     uint32_t rfc;
-    struct candidate candidates[VERDICT_CANDIDATES_MAX];
+    struct edition_candidate candidates[VERDICT_CANDIDATES_MAX];
     size_t candidate_count;
     /* Set by edition_choice_run: */
     struct fetched_text texts[VERDICT_CANDIDATES_MAX];

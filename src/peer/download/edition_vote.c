@@ -23,13 +23,13 @@ static bool is_pinned_to_holder(struct session *s, const struct transfer *t)
  * counts as flawless, so that it is not downloaded again for examination. Returns the buffer that
  * holds the text, which the caller frees.
  */
-static char *examine_text(const struct transfer *t, struct candidate *all, size_t count)
+static char *examine_text(const struct transfer *t, struct edition_candidate *all, size_t count)
 {
     const size_t len = (size_t)t->request.size_bytes;
     char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
 
     if (text != NULL && library_part_read(t->part, text) == DI_OK) {
-        verdict_examine(all, count, 0, (struct slice){text, len});
+        verdict_examine_text(all, count, 0, (struct slice){text, len});
     } else {
         all[0].evidence.text_state = TEXT_ENDS_PROPERLY;
         all[0].evidence.needs_rereading = false;
@@ -40,7 +40,7 @@ static char *examine_text(const struct transfer *t, struct candidate *all, size_
 bool edition_vote_is_won(struct session *s, const struct transfer *t)
 {
     struct downloads *d = s->owner;
-    struct candidate all[VERDICT_CANDIDATES_MAX];
+    struct edition_candidate all[VERDICT_CANDIDATES_MAX];
 
     if (is_pinned_to_holder(s, t))
         return true;

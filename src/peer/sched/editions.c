@@ -8,9 +8,9 @@
 
 #include <utlist.h>
 
-static struct candidate make_candidate(const struct wanted_doc *d, const struct edition *ed)
+static struct edition_candidate make_candidate(const struct wanted_doc *d, const struct edition *ed)
 {
-    struct candidate c = {
+    struct edition_candidate c = {
         .size_bytes = ed->size_bytes, .sha256 = ed->sha256, .evidence = ed->evidence};
     const struct offer *o;
 
@@ -21,7 +21,7 @@ static struct candidate make_candidate(const struct wanted_doc *d, const struct 
 }
 
 size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
-                        struct candidate out[VERDICT_CANDIDATES_MAX])
+                        struct edition_candidate out[VERDICT_CANDIDATES_MAX])
 {
     const struct request *r = connection_find_request(connection_find(s, link), id);
     size_t count = 0;
@@ -32,14 +32,14 @@ size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
     for (const struct edition *ed = r->doc->editions; ed != NULL; ed = ed->next) {
         if (ed == r->edition || ed->live_offer_count == 0 || ed->evidence.flaw != FLAW_NONE)
             continue;
-        struct candidate c = make_candidate(r->doc, ed);
+        struct edition_candidate c = make_candidate(r->doc, ed);
         count = candidates_add(out, count, &c);
     }
     return count;
 }
 
-void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct candidate *all,
-                      size_t count, size_t chosen)
+void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id,
+                      const struct edition_candidate *all, size_t count, size_t chosen)
 {
     const struct request *r = connection_find_request(connection_find(s, link), id);
 

@@ -74,8 +74,8 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
 
 void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
 {
-    const struct slice before = trim_empty_lines(e->original),
-                       after = trim_empty_lines(e->corrected);
+    const struct slice before = trim_empty_lines(e->original_text),
+                       after = trim_empty_lines(e->corrected_text);
     const struct slice notes = trim_empty_lines(e->notes);
     char *marks = malloc(before.n + after.n + 1);
     char *after_marks = marks != NULL ? marks + before.n : NULL;
@@ -92,7 +92,7 @@ void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
     if (notes.n > 0)
         html_printf(out, "<p>%.*s</p>", (int)notes.n, notes.p);
     html_printf(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
-                e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
+                e->submit_date, e->section[0] != '\0' ? ". Section: " : "", e->section);
     free(marks);
 }
 

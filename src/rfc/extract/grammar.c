@@ -23,7 +23,7 @@ static void write_rule_name(struct buf *out, const struct grammar_item *it)
 static bool erratum_corrects_rule(const struct grammar_source *s, const struct rfc_erratum_place *p,
                                   struct slice name)
 {
-    for (const char *at = p->erratum->corrected; (at = grammar_find_word(at, name)) != NULL;
+    for (const char *at = p->erratum->corrected_text; (at = grammar_find_word(at, name)) != NULL;
          at += name.n)
         if (at[name.n + strspn(at + name.n, " \t")] == '=')
             return true;
@@ -55,7 +55,7 @@ static void write_rule(struct grammar_collection *c, const struct grammar_item *
     for (const struct rfc_erratum_place *p = s->errata_places;
          p < s->errata_places + s->notes->errata_count; p++)
         if (p->erratum->state == RFC_ERRATUM_VERIFIED &&
-            grammar_charge_work(c, s->rules.count + strlen(p->erratum->corrected)) &&
+            grammar_charge_work(c, s->rules.count + strlen(p->erratum->corrected_text)) &&
             erratum_corrects_rule(s, p, r->name))
             buf_printf(c->out,
                        "; verified erratum %u affects the next rule but has not been applied\n",

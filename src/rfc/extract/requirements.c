@@ -125,7 +125,7 @@ static size_t copy_alnum(const char *s, char out[TEXT_SIZE])
 static bool erratum_quotes(const struct rfc_erratum *e, const char *sentence)
 {
     char old[TEXT_SIZE], ours[TEXT_SIZE];
-    const size_t old_len = copy_alnum(e->original, old), len = copy_alnum(sentence, ours);
+    const size_t old_len = copy_alnum(e->original_text, old), len = copy_alnum(sentence, ours);
     const size_t shorter = DI_MIN(old_len, len);
     const size_t run = DI_MIN(shorter, QUOTE_MATCH_MIN);
 

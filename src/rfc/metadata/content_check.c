@@ -80,7 +80,7 @@ static void add_to_head(struct content_check *t, struct slice bytes)
     }
 }
 
-void content_check_add(struct content_check *t, struct slice bytes)
+void content_check_feed(struct content_check *t, struct slice bytes)
 {
     add_to_head(t, bytes);
     t->size_bytes += bytes.n;
@@ -88,12 +88,12 @@ void content_check_add(struct content_check *t, struct slice bytes)
         if (bytes.p[at] != '\0') {
             const char *zero = memchr(bytes.p + at, '\0', bytes.n - at);
             at = zero != NULL ? (size_t)(zero - bytes.p) : bytes.n;
-            t->nul_run = 0;
+            t->trailing_nul_count = 0;
             continue;
         }
         at++;
-        if (++t->nul_run > t->longest_nul_run)
-            t->longest_nul_run = t->nul_run;
+        if (++t->trailing_nul_count > t->longest_nul_run)
+            t->longest_nul_run = t->trailing_nul_count;
     }
 }
 
@@ -121,7 +121,7 @@ static size_t count_lines(struct slice s)
     return n;
 }
 
-const char *content_check_reason(const struct content_check *t)
+const char *content_check_reject_reason(const struct content_check *t)
 {
     const struct slice head = {t->head, t->head_len};
     char text[sizeof t->head + 1] = ""; /* a NUL-terminated copy of the head */
@@ -151,6 +151,6 @@ const char *content_check_reason(const struct content_check *t)
 const char *content_check_bytes(struct slice bytes)
 {
     struct content_check seen = {0};
-    content_check_add(&seen, bytes);
-    return content_check_reason(&seen);
+    content_check_feed(&seen, bytes);
+    return content_check_reject_reason(&seen);
 }

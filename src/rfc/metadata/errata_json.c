@@ -1,6 +1,6 @@
 /*
- * Parses errata.json, an array of flat objects of 11 MB in all. This file walks the array, and
- * jansson reads one object at a time. Pure.
+ * Parses errata.json, an 11 MB array of flat objects. This file walks the array, and jansson parses
+ * one object at a time. Pure.
  */
 #include "p2pdi/rfc/metadata/errata_json.h"
 
@@ -48,7 +48,7 @@ static bool read_id(const json_t *object, uint32_t *id)
 }
 
 /* Reads "RFC0791". Returns 0 for anything else. */
-static uint32_t read_rfc(struct slice doc)
+static uint32_t parse_doc_id(struct slice doc)
 {
     uint32_t rfc = 0;
     return slice_strip_prefix(&doc, SLICE("RFC")) && text_parse_u32(doc, RFC_NUMBER_MAX, &rfc) ? rfc
@@ -61,15 +61,15 @@ static bool read_erratum(const json_t *object, struct rfc_erratum *e)
         .state = RFC_ERRATUM_REPORTED,
         .is_technical = strcmp(string_member(object, "errata_type_code"), "Technical") == 0,
         .section = string_member(object, "section"),
-        .original = string_member(object, "orig_text"),
-        .corrected = string_member(object, "correct_text"),
+        .original_text = string_member(object, "orig_text"),
+        .corrected_text = string_member(object, "correct_text"),
         .notes = string_member(object, "notes"),
-        .submitted = string_member(object, "submit_date"),
+        .submit_date = string_member(object, "submit_date"),
         .submitter = string_member(object, "submitter_name")};
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
         if (strcmp(string_member(object, "errata_status_code"), states[state].text) == 0)
             e->state = state;
-    e->rfc = read_rfc(slice_of(string_member(object, "doc-id")));
+    e->rfc = parse_doc_id(slice_of(string_member(object, "doc-id")));
     return read_id(object, &e->id) && e->rfc != 0;
 }
 
@@ -139,7 +139,7 @@ static size_t find_next_object(struct slice s)
 }
 
 /* Returns the RFC that the damaged bytes belong to, or 0 if they may have held other errata too. */
-static uint32_t rfc_of_damaged(struct slice bytes)
+static uint32_t damaged_entry_rfc(struct slice bytes)
 {
     uint32_t rfc = 0;
     size_t names = 0;
@@ -149,7 +149,7 @@ static uint32_t rfc_of_damaged(struct slice bytes)
         if (consume_token(&bytes, SLICE("\"doc-id\""))) {
             names++;
             if (consume_token(&bytes, SLICE(":")) && consume_token(&bytes, SLICE("\"")))
-                rfc = read_rfc(slice_split(bytes, '"', &(struct slice){0}));
+                rfc = parse_doc_id(slice_split(bytes, '"', &(struct slice){0}));
         } else {
             bytes = slice_after(bytes, 1);
         }
@@ -157,7 +157,7 @@ static uint32_t rfc_of_damaged(struct slice bytes)
     return names == 1 ? rfc : 0;
 }
 
-static bool ends_list(struct slice s)
+static bool ends_with_bracket(struct slice s)
 {
     while (s.n > 0 && is_json_space(s.p[s.n - 1]))
         s.n--;
@@ -165,8 +165,8 @@ static bool ends_list(struct slice s)
 }
 
 /* Counts the erratum in the edition, and passes it on. Returns whether to continue. */
-static bool add_object(struct rfc_list_edition *edition, const json_t *object, int64_t now_s,
-                       rfc_erratum_fn *each, void *ctx)
+static bool report_erratum(struct rfc_list_edition *edition, const json_t *object, int64_t now_s,
+                           rfc_erratum_fn *each, void *ctx)
 {
     struct rfc_erratum erratum;
     if (!read_erratum(object, &erratum))
@@ -174,7 +174,7 @@ static bool add_object(struct rfc_list_edition *edition, const json_t *object, i
     const int64_t date_s = read_date(string_member(object, "update_date"));
     if (date_s > edition->date_s && date_s <= now_s + RFC_LIST_MAX_AHEAD_S)
         edition->date_s = date_s;
-    edition->count++;
+    edition->entry_count++;
     return each == NULL || each(ctx, &erratum);
 }
 
@@ -193,7 +193,7 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
         bool is_truncated = false;
         json_t *object = consume_value(&json, &is_truncated);
         if (json_is_object(object)) {
-            continues = add_object(&edition, object, now_s, each, ctx);
+            continues = report_erratum(&edition, object, now_s, each, ctx);
             if (continues && !consume_token(&json, SLICE(",")) &&
                 consume_token(&json, SLICE("]"))) {
                 is_complete = json.n == 0;
@@ -202,19 +202,19 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
         } else if (edition.damaged_count < RFC_LIST_DAMAGED_MAX) {
             const size_t next = find_next_object(from);
             json = slice_after(from, next);
-            is_complete = json.n == 0 && !is_truncated && ends_list(from);
+            is_complete = json.n == 0 && !is_truncated && ends_with_bracket(from);
             if (json.n > 0 || is_complete)
-                edition.damaged[edition.damaged_count++] =
-                    rfc_of_damaged((struct slice){from.p, next});
+                edition.damaged_rfcs[edition.damaged_count++] =
+                    damaged_entry_rfc((struct slice){from.p, next});
         } else {
             continues = false;
         }
         json_decref(object);
     }
     for (size_t i = 0; i < edition.damaged_count; i++)
-        if (edition.damaged[i] == 0) /* the gap may have held any number of errata */
+        if (edition.damaged_rfcs[i] == 0) /* the damaged bytes may have held any number of errata */
             is_complete = false;
-    if (edition.count > 0)
+    if (edition.entry_count > 0)
         edition.verdict = is_complete ? RFC_LIST_COMPLETE : RFC_LIST_TRUNCATED;
     return edition;
 }

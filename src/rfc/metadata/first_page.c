@@ -24,7 +24,7 @@
 #define CENTRED_INDENT_MIN 6 /* minimum indentation of a centred line */
 
 /* Consecutive non-empty lines, with tabs expanded and trailing spaces removed. */
-struct block {
+struct line_block {
     struct slice lines[BLOCK_LINES]; /* each is NUL-terminated */
     size_t count;
     bool is_too_long; /* the block has more than BLOCK_LINES lines */
@@ -43,7 +43,7 @@ static bool is_ruler(struct slice line)
 }
 
 /* Reads the next block from *rest. Returns false at the end. Form feeds also separate blocks. */
-static bool next_block(struct slice *rest, struct block *out)
+static bool next_block(struct slice *rest, struct line_block *out)
 {
     out->count = 0;
     out->is_too_long = false;
@@ -64,7 +64,7 @@ static bool next_block(struct slice *rest, struct block *out)
 }
 
 /* Is s a label in the header's left column, such as "Category: Informational" or "NIC #7131"? */
-static bool is_label(const char *s)
+static bool is_header_label(const char *s)
 {
     const size_t n =
         scan_word(s, "RFC|NWG/RFC|NIC|Category|Updates|Obsoletes|ISSN|STD|BCP|FYI|IEN");
@@ -80,10 +80,10 @@ static bool is_header_line(struct slice line)
     if (indent >= RIGHT_START_MIN && line.n >= RIGHT_END_MIN)
         return true;
     return strstr(line.p + indent, COLUMN_GAP) != NULL ||
-           (indent < CENTRED_INDENT_MIN && is_label(line.p + indent));
+           (indent < CENTRED_INDENT_MIN && is_header_label(line.p + indent));
 }
 
-static bool is_header(const struct block *b)
+static bool is_header_block(const struct line_block *b)
 {
     for (size_t i = 0; i < b->count; i++)
         if (is_header_line(b->lines[i]))
@@ -94,7 +94,7 @@ static bool is_header(const struct block *b)
 /*
  * Is the line a first heading such as "Abstract"? A title that only begins with such a word is not.
  */
-static bool is_heading(struct slice line)
+static bool is_opening_heading(struct slice line)
 {
     static const char headings[] =
         "Abstract|Introduction|Overview|Preface|Contents|Table of Contents|Copyright Notice";
@@ -102,7 +102,7 @@ static bool is_heading(struct slice line)
     return scan_word(line.p, headings) == line.n || scan_word(line.p, "Status of this") > 0;
 }
 
-static bool is_centred(const struct block *b)
+static bool is_centred(const struct line_block *b)
 {
     for (size_t i = 0; i < b->count; i++)
         if (indent_of(b->lines[i]) < CENTRED_INDENT_MIN)
@@ -118,7 +118,7 @@ static size_t distance_from_centre(struct slice line)
 }
 
 /* Is the block prose? It is if it is long, or has several lines that are not all centred. */
-static bool is_prose(const struct block *b)
+static bool is_prose(const struct line_block *b)
 {
     for (size_t i = 0; b->count > 1 && i < b->count; i++)
         if (distance_from_centre(b->lines[i]) > OFF_CENTRE_MAX)
@@ -127,10 +127,10 @@ static bool is_prose(const struct block *b)
 }
 
 /* Appends the words of the block from line `first` up to a heading. Returns the new length. */
-static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct block *b,
-                           size_t first)
+static size_t append_title_lines(char title[RFC_TITLE_SIZE], size_t len, const struct line_block *b,
+                                 size_t first)
 {
-    for (size_t i = first; i < b->count && !is_heading(b->lines[i]); i++) {
+    for (size_t i = first; i < b->count && !is_opening_heading(b->lines[i]); i++) {
         struct slice line = b->lines[i];
         bool space = len > 0; /* a run of spaces becomes one */
         if (is_ruler(line))
@@ -155,7 +155,7 @@ static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct 
  * Returns the index of the first title line at the end of a header block; b->count if there is
  * none.
  */
-static size_t title_start_in_header(const struct block *b)
+static size_t title_start_in_header(const struct line_block *b)
 {
     size_t i = b->count;
     while (i > 0 && !is_header_line(b->lines[i - 1]) &&
@@ -166,18 +166,18 @@ static size_t title_start_in_header(const struct block *b)
 
 static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
 {
-    struct block b;
+    struct line_block b;
     size_t len = 0;
     bool more = next_block(&head, &b);
-    for (int n = 0; more && n < HEADER_BLOCKS && (n == 0 || is_header(&b)); n++) {
-        len = append_lines(title, 0, &b, title_start_in_header(&b));
+    for (int n = 0; more && n < HEADER_BLOCKS && (n == 0 || is_header_block(&b)); n++) {
+        len = append_title_lines(title, 0, &b, title_start_in_header(&b));
         more = next_block(&head, &b);
     }
-    if (!more || is_heading(b.lines[0]))
+    if (!more || is_opening_heading(b.lines[0]))
         return len;
     if (is_prose(&b))
         return 0;
-    len = append_lines(title, 0, &b, 0);
+    len = append_title_lines(title, 0, &b, 0);
     /* Further blocks belong to the title if all blocks before the text are centred. */
     size_t full_len = len;
     for (int n = 1; n < TITLE_BLOCKS && next_block(&head, &b); n++) {
@@ -185,7 +185,7 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
             return full_len;
         if (b.is_too_long || !is_centred(&b))
             break;
-        full_len = append_lines(title, full_len, &b, 0);
+        full_len = append_title_lines(title, full_len, &b, 0);
     }
     return len;
 }
@@ -196,17 +196,17 @@ struct slice rfc_decode_text(struct slice text, struct buf *plain)
 }
 
 /* Returns the start of the text, decoded and without a byte order mark. */
-static struct slice first_page(struct slice text, struct buf *plain)
+static struct slice decode_first_page(struct slice text, struct buf *plain)
 {
     text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
     return lines_decode(text, plain);
 }
 
-bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])
+bool first_page_title(struct slice head, char out[RFC_TITLE_SIZE])
 {
     char title[RFC_TITLE_SIZE];
     struct buf plain;
-    head = first_page(head, &plain);
+    head = decode_first_page(head, &plain);
     size_t len = head.n == 0 ? 0 : find_title(head, title);
     if (len > 1 && title[len - 1] == '.')
         len--;
@@ -241,10 +241,10 @@ static uint32_t parse_rfc_number(struct slice line)
 
 bool first_page_is_rfc(struct slice head, uint32_t *number)
 {
-    struct block b; /* holds a copy of the lines, so it outlives `plain` */
+    struct line_block b; /* holds a copy of the lines, so it outlives `plain` */
     struct buf plain;
     *number = 0;
-    head = first_page(head, &plain);
+    head = decode_first_page(head, &plain);
     bool is_rfc = next_block(&head, &b) && names_publisher(b.lines[0]);
     buf_fini(&plain);
     for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)

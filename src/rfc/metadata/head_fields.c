@@ -17,42 +17,42 @@
 #define TOP_LINES 48
 #define RIGHT_START_MIN 28 /* the header's right-hand column begins at this offset or later */
 
-struct head_reader {
+struct header_parser {
     struct rfc_head *head;
-    uint32_t *list; /* the list of numbers that may continue on the next line */
-    size_t *count;
+    uint32_t *open_list; /* the list of numbers that may continue on the next line */
+    size_t *open_list_count;
 };
 
 /* Adds the RFC numbers of "RFCs 882, #883 (NIC 41952)". Stops at another series, such as IEN. */
-static void add_numbers(struct head_reader *r, const char *s)
+static void add_rfc_numbers(struct header_parser *r, const char *s)
 {
     uint32_t rfc;
 
     while (*s != '\0' && scan_word(s, "NIC|IEN|STD|BCP|FYI|draft") == 0) {
         size_t n = *s == '(' ? strcspn(s, ")") : strspn(s, "0123456789");
 
-        if (scan_number(s, &rfc) > 0 && *r->count < RFC_HEAD_NUMBERS_MAX)
-            r->list[(*r->count)++] = rfc;
+        if (scan_number(s, &rfc) > 0 && *r->open_list_count < RFC_HEAD_NUMBERS_MAX)
+            r->open_list[(*r->open_list_count)++] = rfc;
         s += n > 0 ? n : 1;
     }
 }
 
-static void read_left_column(struct head_reader *r, const char *s)
+static void read_left_column(struct header_parser *r, const char *s)
 {
     struct rfc_head *h = r->head;
     size_t n;
 
     if (scan_word(s, "Obsoletes|Replaces|Supersedes") > 0) {
-        r->list = h->obsoletes;
-        r->count = &h->obsoletes_count;
+        r->open_list = h->obsoletes;
+        r->open_list_count = &h->obsoletes_count;
     } else if (scan_word(s, "Updates") > 0) {
-        r->list = h->updates;
-        r->count = &h->updates_count;
+        r->open_list = h->updates;
+        r->open_list_count = &h->updates_count;
     } else if (!text_is_digit(*s) && (scan_word(s, "RFC") == 0 || strchr(s, ':') != NULL)) {
-        r->list = NULL;
+        r->open_list = NULL;
     }
-    if (r->list != NULL)
-        add_numbers(r, s);
+    if (r->open_list != NULL)
+        add_rfc_numbers(r, s);
     else if ((n = scan_word(s, "Category:")) > 0)
         text_sanitise(h->category, sizeof(h->category), slice_trim(slice_of(s + n)));
 }
@@ -89,7 +89,7 @@ static void read_author(struct rfc_head *h, const char *s)
  * Returns the start of the right column, which follows the last gap, or the line's length if there
  * is none.
  */
-static size_t right_column(const struct rfc_line *l)
+static size_t right_column_offset(const struct rfc_line *l)
 {
     for (size_t at = l->len; at >= RIGHT_START_MIN; at--)
         if (l->text[at - 1] == ' ' && l->text[at - 2] == ' ')
@@ -99,7 +99,7 @@ static size_t right_column(const struct rfc_line *l)
 
 void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
 {
-    struct head_reader r = {.head = out};
+    struct header_parser r = {.head = out};
     size_t end = t->section_count > 0 ? t->sections[0].line : t->count;
     char left[RFC_LINE_SIZE];
     bool first_block = true;
@@ -107,12 +107,12 @@ void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
     *out = (struct rfc_head){0};
     for (size_t i = 0; i < end && i < TOP_LINES; i++) {
         const struct rfc_line *l = &t->lines[i];
-        size_t right = right_column(l);
+        size_t right = right_column_offset(l);
 
         first_block &= l->len > 0;
         text_sanitise(left, sizeof(left), slice_trim((struct slice){l->text, right}));
         /* A title may begin with "Updates" too, but has no colon and is indented. */
-        if (first_block || r.list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
+        if (first_block || r.open_list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
             read_left_column(&r, left);
         if (out->year == 0 && !read_date(out, l->text + right) && !read_date(out, left) &&
             first_block)
@@ -126,7 +126,7 @@ static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t 
     memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
 }
 
-enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
+enum di_err rfc_card_from_first_page(struct slice head, struct rfc_card *card)
 {
     struct rfc_text *text = NULL;
     struct rfc_head header;
@@ -136,7 +136,7 @@ enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
         return err;
     rfc_text_head(text, &header);
     rfc_text_free(text);
-    (void)title_from_head(head, card->title);
+    (void)first_page_title(head, card->title);
     (void)text_sanitise(card->authors, sizeof card->authors, slice_of(header.authors));
     card->year = (unsigned)header.year;
     card->month = (unsigned)header.month;

@@ -29,8 +29,8 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
 {
     struct rfc_notes *n = notes;
     struct rfc_erratum copy = *e;
-    const char **strings[] = {&copy.section, &copy.original,  &copy.corrected,
-                              &copy.notes,   &copy.submitted, &copy.submitter};
+    const char **strings[] = {&copy.section, &copy.original_text, &copy.corrected_text,
+                              &copy.notes,   &copy.submit_date,   &copy.submitter};
     size_t count = sizeof(strings) / sizeof(strings[0]), size = 0;
 
     if (e->state == RFC_ERRATUM_REJECTED || n->errata_count == ERRATA_MAX)
@@ -297,8 +297,8 @@ static size_t add_quoted(struct note_writer *w, const char *title, const char *t
 
 static void add_change(struct note_writer *w, const struct rfc_erratum *e)
 {
-    const size_t old = add_quoted(w, "The RFC says:", e->original), old_end = w->bytes.len;
-    const size_t corrected = add_quoted(w, "It should say:", e->corrected);
+    const size_t old = add_quoted(w, "The RFC says:", e->original_text), old_end = w->bytes.len;
+    const size_t corrected = add_quoted(w, "It should say:", e->corrected_text);
 
     if (!w->has_failed)
         rfc_changes_mark((struct slice){w->bytes.data + old, old_end - old},

@@ -226,7 +226,7 @@ static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_err
     const struct rfc_text *t = p->t;
     struct rfc_text old = {0};
     struct stripped_text wanted = {0};
-    enum di_err err = lines_read(&old, slice_of(e->original));
+    enum di_err err = lines_read(&old, slice_of(e->original_text));
 
     p->budget += BUDGET_PASSES * old.size_bytes;
 

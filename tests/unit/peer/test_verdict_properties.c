@@ -22,7 +22,7 @@ enum edit { JOIN, LOSE_FORM_FEEDS, MOVE_EMPTY_LINES, NOTE, CRLF, CUT, FINAL_NEWL
 struct edition {
     struct buf text, content;
     unsigned changes; /* a bit for each enum edit */
-    struct candidate offered;
+    struct edition_candidate offered;
 };
 
 static struct prng prng;
@@ -103,7 +103,7 @@ static void extract_content(struct slice text, struct buf *out)
     }
 }
 
-static struct edition *find(const struct candidate *c)
+static struct edition *find(const struct edition_candidate *c)
 {
     for (size_t i = 0; i < edition_count; i++)
         if (sha256_equal(&editions[i].offered.sha256, &c->sha256))
@@ -166,7 +166,7 @@ static bool is_damaged(const struct edition *e)
  * Returns false for the one exception: a text that ends within a line looks cut from its copy with a
  * note.
  */
-static bool check_original_is_sound(const struct candidate *all, size_t count)
+static bool check_original_is_sound(const struct edition_candidate *all, size_t count)
 {
     bool has_note = false;
 
@@ -186,8 +186,8 @@ static bool check_original_is_sound(const struct candidate *all, size_t count)
 WRAPS(texts_read_own);
 WRAPS(texts_fetch);
 
-enum di_err __wrap_texts_read_own(struct peer_env *env, uint32_t rfc, const struct candidate *c,
-                                  struct buf *out)
+enum di_err __wrap_texts_read_own(struct peer_env *env, uint32_t rfc,
+                                  const struct edition_candidate *c, struct buf *out)
 {
     (void)env, (void)rfc;
     buf_init(out, VERDICT_TEXT_MAX);
@@ -196,27 +196,27 @@ enum di_err __wrap_texts_read_own(struct peer_env *env, uint32_t rfc, const stru
 }
 
 enum di_err __wrap_texts_fetch(struct peer_env *env, const struct copies_deps *with, uint32_t rfc,
-                               const struct candidate *c, struct fetched_text *out)
+                               const struct edition_candidate *c, struct fetched_text *out)
 {
     (void)with;
     out->has_arrived = true;
     return __wrap_texts_read_own(env, rfc, c, &out->body);
 }
 
-static void shuffle(struct candidate *all, size_t count)
+static void shuffle(struct edition_candidate *all, size_t count)
 {
     for (size_t i = count; i > 1; i--) {
         const size_t k = (size_t)prng_below(&prng, i);
-        const struct candidate last = all[i - 1];
+        const struct edition_candidate last = all[i - 1];
         all[i - 1] = all[k];
         all[k] = last;
     }
 }
 
 /* A mirror has all[0], and checks it again whenever the holders of another edition arrive. */
-static void play_mirror(const struct candidate *all)
+static void play_mirror(const struct edition_candidate *all)
 {
-    struct candidate local = all[0];
+    struct edition_candidate local = all[0];
 
     for (size_t arrived = 2; arrived <= edition_count; arrived++) {
         struct edition_choice t = {.candidates = {local}, .candidate_count = 1};
@@ -241,15 +241,15 @@ static void play_mirror(const struct candidate *all)
 }
 
 /* A get downloads all[0] first. It keeps the evidence of each download, but not the text. */
-static void play_get(struct candidate *all)
+static void play_get(struct edition_candidate *all)
 {
     for (size_t downloads = 1;; downloads++) {
         require(downloads <= edition_count * edition_count + 1, "the downloads do not end");
-        verdict_examine(all, edition_count, 0, buf_slice(&find(&all[0])->text));
+        verdict_examine_text(all, edition_count, 0, buf_slice(&find(&all[0])->text));
         const size_t chosen = verdict_choose(all, edition_count);
         if (chosen == 0)
             break;
-        struct candidate rejected = all[0];
+        struct edition_candidate rejected = all[0];
         rejected.text = (struct slice){0};
         all[0] = all[chosen];
         all[chosen] = rejected;
@@ -260,7 +260,7 @@ static void play_get(struct candidate *all)
 
 static void play_round(struct slice original)
 {
-    struct candidate all[EDITIONS_MAX] = {0};
+    struct edition_candidate all[EDITIONS_MAX] = {0};
 
     counts.rounds++;
     add_edition(original, false);

@@ -19,8 +19,8 @@ static bool describe(void *ctx, const struct rfc_erratum *e)
 {
     char *all = ctx;
     (void)snprintf(all + strlen(all), 100, "%u %u %s %d %s|%s|%s|%s;", e->id, e->rfc,
-                   rfc_erratum_state_word(e->state), e->is_technical, e->section, e->original,
-                   e->corrected, e->notes);
+                   rfc_erratum_state_word(e->state), e->is_technical, e->section, e->original_text,
+                   e->corrected_text, e->notes);
     return true;
 }
 
@@ -30,7 +30,7 @@ TEST(errata_are_read_and_dates_in_the_future_do_not_count)
     struct rfc_list_edition e = rfc_errata_read(SLICE(LIST "\n"), NOW_S, describe, all);
     assert_string_equal(all, "7 791 verified 1 4.1|a]\r\nb|\xC3\xA9|;8 12 held 0 |||;");
     assert_int_equal(e.verdict, RFC_LIST_COMPLETE);
-    assert_int_equal(e.count, 2);
+    assert_int_equal(e.entry_count, 2);
     assert_int_equal(e.date_s, 1767323045);
 }
 
@@ -68,9 +68,9 @@ TEST(a_damaged_erratum_costs_only_itself)
             const struct rfc_list_edition e = rfc_errata_read(slice_of(list), NOW_S, NULL, NULL);
             assert_int_equal(e.verdict,
                              damaged[i].rfc != 0 ? RFC_LIST_COMPLETE : RFC_LIST_TRUNCATED);
-            assert_int_equal(e.count, 2);
+            assert_int_equal(e.entry_count, 2);
             assert_int_equal(e.damaged_count, 1);
-            assert_int_equal(e.damaged[0], damaged[i].rfc);
+            assert_int_equal(e.damaged_rfcs[0], damaged[i].rfc);
             for (struct slice cut = {list, strlen(list) - 2}; cut.n > 0; cut.n--)
                 assert_int_not_equal(rfc_errata_read(cut, NOW_S, NULL, NULL).verdict,
                                      RFC_LIST_COMPLETE);

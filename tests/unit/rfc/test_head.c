@@ -16,7 +16,7 @@
 static void assert_title(const char *head, const char *expect)
 {
     char title[RFC_TITLE_SIZE];
-    bool found = title_from_head(slice_of(head), title);
+    bool found = first_page_title(slice_of(head), title);
     assert_string_equal(title, expect);
     assert_int_equal(found, expect[0] != '\0');
 }
@@ -61,7 +61,7 @@ TEST(a_text_may_be_in_utf16_or_have_lines_that_end_with_cr)
     for (size_t i = 0; i < 2; i++) {
         char title[RFC_TITLE_SIZE];
         uint32_t number = 0;
-        assert_true(title_from_head(heads[i], title));
+        assert_true(first_page_title(heads[i], title));
         assert_string_equal(title, "A Plain Title");
         assert_true(first_page_is_rfc(heads[i], &number));
         assert_int_equal(number, 7);
@@ -120,13 +120,13 @@ TEST(titles_are_clean_and_bounded)
     int n = snprintf(head, sizeof head, "%s\n\n", HEADER);
     for (int line = 0; line < 7; line++)
         n += snprintf(head + n, sizeof head - (size_t)n, "   %069d\n", line);
-    assert_true(title_from_head((struct slice){head, (size_t)n}, title));
+    assert_true(first_page_title((struct slice){head, (size_t)n}, title));
     assert_int_equal(strlen(title), RFC_TITLE_SIZE - 1);
     /* Wherever the text ends, no byte behind it is read. */
     for (size_t cut = 0; cut < (size_t)n; cut++) {
         char *exact = malloc(cut + 1);
         memcpy(exact, head, cut);
-        (void)title_from_head((struct slice){exact, cut}, title);
+        (void)first_page_title((struct slice){exact, cut}, title);
         free(exact);
     }
 }
@@ -159,7 +159,7 @@ TEST(the_documents_of_the_experiment_have_titles)
         if (!help_exists(dir, name))
             continue;
         size_t n = read_head(dir, name, head, sizeof head);
-        if (!title_from_head((struct slice){head, n}, title))
+        if (!first_page_title((struct slice){head, n}, title))
             fail_msg("%s has no title", name);
         count++;
         if (rfc == 8609)

@@ -10,12 +10,12 @@ static const char *why(const char *start, size_t zeros, const char *end)
 {
     static const char none[100];
     struct content_check t = {0};
-    content_check_add(&t, slice_of(start));
+    content_check_feed(&t, slice_of(start));
     for (size_t at = 0; at < zeros; at += sizeof none)
-        content_check_add(
+        content_check_feed(
             &t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
-    content_check_add(&t, slice_of(end));
-    return content_check_reason(&t);
+    content_check_feed(&t, slice_of(end));
+    return content_check_reject_reason(&t);
 }
 
 TEST(what_went_wrong_is_named)
@@ -52,10 +52,11 @@ TEST(what_went_wrong_is_named)
 static const char *why_in_utf16(const char *mark, bool is_big_endian, const char *text)
 {
     struct content_check t = {0};
-    content_check_add(&t, slice_of(mark));
+    content_check_feed(&t, slice_of(mark));
     for (size_t i = 0; i < 2 * strlen(text); i++)
-        content_check_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
-    return content_check_reason(&t);
+        content_check_feed(&t,
+                           (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
+    return content_check_reject_reason(&t);
 }
 
 TEST(utf16_hides_no_page)

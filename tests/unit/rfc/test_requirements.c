@@ -94,8 +94,11 @@ TEST(a_section_has_those_of_its_subsections)
 TEST(only_a_verified_erratum_that_quotes_the_sentence_is_named)
 {
     struct rfc_erratum errata[] = {
-        {.id = 7, .section = "1", .original = "The tank MUST hold\n| two litres."},
-        {.id = 8, .section = "1", .original = "The wick MUST be short.", .state = RFC_ERRATUM_HELD},
+        {.id = 7, .section = "1", .original_text = "The tank MUST hold\n| two litres."},
+        {.id = 8,
+         .section = "1",
+         .original_text = "The wick MUST be short.",
+         .state = RFC_ERRATUM_HELD},
     };
 
     expect("   The wick MUST be short.  The tank MUST hold two litres.\n", "",

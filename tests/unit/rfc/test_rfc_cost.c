@@ -198,9 +198,9 @@ static void read_text(struct slice text, struct slice errata)
     struct document *d = NULL;
     struct buf page;
 
-    content_check_add(&seen, text);
-    (void)content_check_reason(&seen);
-    (void)title_from_head(text, title);
+    content_check_feed(&seen, text);
+    (void)content_check_reject_reason(&seen);
+    (void)first_page_title(text, title);
     (void)rfc_errata_read(errata, NOW_S, rfc_notes_add_erratum, &notes);
     assert_int_equal(notes.errata_count > 0, errata.n > 0);
     assert_int_equal(document_new(1, text.p, text.n, &d), DI_OK);

@@ -185,7 +185,7 @@ TEST(whole_entries_are_read_in_both_forms)
     struct rfc_list_edition e = rfc_index_txt_read(SLICE(PREAMBLE PADDED PLAIN), NOW_S, keep, &all);
     assert_int_equal(e.verdict, RFC_LIST_COMPLETE);
     assert_int_equal(e.date_s, 1787270400);
-    assert_int_equal(e.count, 2);
+    assert_int_equal(e.entry_count, 2);
     assert_int_equal(all.count, 2);
     const struct rfc_card *a = &all.at[0], *b = &all.at[1];
     assert_int_equal(a->rfc, 12);

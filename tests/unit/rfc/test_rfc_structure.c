@@ -330,7 +330,7 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
 
     read_text("Top\n\n1.  One" WORDS PROSE "\n2.  Two" WORDS);
     for (size_t i = 0; i < COUNT(cases); i++) {
-        struct rfc_erratum e = {.section = cases[i].section, .original = cases[i].original};
+        struct rfc_erratum e = {.section = cases[i].section, .original_text = cases[i].original};
         struct rfc_erratum_place p;
 
         assert_int_equal(rfc_errata_place(t, &e, 1, &p), DI_OK);

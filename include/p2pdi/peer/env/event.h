@@ -112,7 +112,7 @@ struct peer_event {
     bool uses_tunnel;
     const struct wire_peer_row *rows;
     const struct sched_attempt *attempts;
-    const struct candidate *candidates;
+    const struct edition_candidate *candidates;
     size_t count;
     enum flaw flaw;
     enum di_err err;

@@ -15,18 +15,17 @@ struct content_check {
     char head[CONTENT_CHECK_HEAD_BYTES]; /* the first bytes, without NULs and leading white space */
     size_t head_len;
     uint64_t size_bytes;
-    uint64_t nul_run;         /* consecutive NUL bytes at the end of the input so far */
-    uint64_t longest_nul_run; /* the longest run of NUL bytes */
+    uint64_t trailing_nul_count; /* consecutive NUL bytes at the end of the input so far */
+    uint64_t longest_nul_run;
 };
 
-/* Feeds the next bytes of the file to the check. */
-void content_check_add(struct content_check *t, struct slice bytes);
+void content_check_feed(struct content_check *t, struct slice bytes);
 /*
  * Call after the last byte. Returns why the file is not an RFC ("it is a web page"), or NULL if it
  * may be one.
  */
-const char *content_check_reason(const struct content_check *t);
-/* Runs content_check_add and content_check_reason on a complete file in memory. */
+const char *content_check_reject_reason(const struct content_check *t);
+/* Runs content_check_feed and content_check_reject_reason on a complete file in memory. */
 const char *content_check_bytes(struct slice bytes);
 /* Do the bytes begin with a UTF-16 byte order mark? */
 bool content_check_is_utf16(struct slice bytes);

@@ -32,9 +32,9 @@ struct rfc_erratum {
     enum rfc_erratum_state state; /* an unknown state counts as reported */
     bool is_technical;            /* false for an editorial erratum */
     const char *section;          /* free text: "4.1", "Appendix A", "GLOBAL" */
-    const char *original, *corrected, *notes;
+    const char *original_text, *corrected_text, *notes;
     /* The date of the report, unparsed, and the reporter's name. */
-    const char *submitted, *submitter;
+    const char *submit_date, *submitter;
 };
 
 /* The erratum is valid only during the call. Return false to stop. */

@@ -16,11 +16,11 @@
  * Extracts the title from the first bytes of a .txt document. Returns false, with `out` empty, if
  * there is none.
  */
-bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE]);
+bool first_page_title(struct slice head, char out[RFC_TITLE_SIZE]);
 /*
  * Fills in a card from the first page of its RFC. The caller sets only card->rfc. Errors: DI_NOMEM.
  */
-enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
+enum di_err rfc_card_from_first_page(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*
  * Converts UTF-16 text, and lines that end with a bare CR, to plain text that is valid until

@@ -17,13 +17,13 @@ struct rfc_list_edition {
         RFC_LIST_FUTURE,       /* an index that is dated in the future */
         RFC_LIST_UTF16         /* the file was saved as UTF-16, as Windows tools do */
     } verdict;
-    int64_t date_s; /* Unix time; 0 if the list has no date */
-    size_t count;   /* the number of complete entries */
+    int64_t date_s;     /* Unix time; 0 if the list has no date */
+    size_t entry_count; /* the number of complete entries */
     /*
      * The RFC of each damaged entry that was skipped, or 0 if unknown. The list may still count as
      * complete.
      */
-    uint32_t damaged[RFC_LIST_DAMAGED_MAX];
+    uint32_t damaged_rfcs[RFC_LIST_DAMAGED_MAX];
     size_t damaged_count;
 };
 

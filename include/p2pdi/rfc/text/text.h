@@ -189,7 +189,7 @@ struct rfc_head {
     size_t obsoletes_count, updates_count;
 };
 
-/* Reads the metadata on the first page, except for the title (see title_from_head). */
+/* Reads the metadata on the first page, except for the title (see first_page_title). */
 void rfc_text_head(const struct rfc_text *t, struct rfc_head *out);
 
 #endif

@@ -87,7 +87,7 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
 
     if (fd >= 0)
         (void)close(fd);
-    content_check_add(&seen, raw);
+    content_check_feed(&seen, raw);
 
     const struct slice head = {seen.head, seen.head_len}; /* readable even if the file is UTF-16 */
 
@@ -102,8 +102,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
     else if (strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
         fail_needs_other_key(key,
-                             content_check_reason(&seen) != NULL
-                                 ? content_check_reason(&seen)
+                             content_check_reject_reason(&seen) != NULL
+                                 ? content_check_reject_reason(&seen)
                                  : "it is not a private key in OpenSSH format",
                              p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
