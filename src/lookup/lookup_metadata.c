@@ -330,9 +330,9 @@ static enum di_err query_notes(struct lookup *c, void *arg)
         out->updated_by = card.relatives[RFC_UPDATED_BY];
     }
     n->is_unchecked = cards_is_card_unchecked(cards, n->rfc);
-    lineage_list_current(cards_lineage(cards), n->rfc, &out->current);
-    for (size_t i = 0; i < out->current.count; i++)
-        n->is_unchecked |= cards_is_card_unchecked(cards, out->current.rfcs[i]);
+    lineage_list_current(cards_lineage(cards), n->rfc, &out->current_replacements);
+    for (size_t i = 0; i < out->current_replacements.count; i++)
+        n->is_unchecked |= cards_is_card_unchecked(cards, out->current_replacements.rfcs[i]);
     out->index_date_s = cards_index_date_s(cards);
     out->has_index = out->year != 0 && out->index_date_s != 0;
     out->has_errata = cards_each_erratum(cards, n->rfc, rfc_notes_add_erratum, out);
@@ -351,8 +351,8 @@ static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
         if (own->year == 0)
             own->year = received->year;
         own->status = briefs_better_status(own->status, received->status);
-        if (received->current.count > own->current.count)
-            own->current = received->current;
+        if (received->current_replacements.count > own->current_replacements.count)
+            own->current_replacements = received->current_replacements;
         if (received->updated_by.count > own->updated_by.count)
             own->updated_by = received->updated_by;
     }
@@ -361,7 +361,7 @@ static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
             (void)rfc_notes_add_erratum(own, &received->errata[i]);
     return own->year != before.year || own->status != before.status ||
            own->has_index != before.has_index || own->has_errata != before.has_errata ||
-           own->current.count != before.current.count ||
+           own->current_replacements.count != before.current_replacements.count ||
            own->updated_by.count != before.updated_by.count ||
            own->errata_count != before.errata_count;
 }

@@ -119,7 +119,7 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
     }
     if (!info->has_rfc_index && doc->notes.has_index) {
         number_set_fini(&lists[INFO_CURRENT]);
-        add_relatives(&lists[INFO_CURRENT], &doc->notes.current);
+        add_relatives(&lists[INFO_CURRENT], &doc->notes.current_replacements);
         add_relatives(&lists[INFO_UPDATED_BY], &doc->notes.updated_by);
         info->has_rfc_index = true;
         info->is_unchecked |= c->is_trusting;
@@ -163,7 +163,7 @@ static enum di_err download_updaters(struct later_texts *f, const struct rfc_not
         const uint32_t rfc = notes->updated_by.rfcs[i];
         struct buf *text = &f->texts[f->missing_updaters.count];
         buf_init(text, LOOKUP_BORROW_MAX);
-        if (!rfc_relatives_has(&notes->current, rfc) &&
+        if (!rfc_relatives_has(&notes->current_replacements, rfc) &&
             lookup_read_local_text(f->lookup, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
             f->missing_updaters.rfcs[f->missing_updaters.count++] = rfc;
         else
@@ -268,12 +268,14 @@ static enum di_err add_diff_standing(struct lookup *c, uint32_t rfc, struct rfc_
 static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct rfc_relatives named = {{doc->diff_request.against_rfc}, 1};
-    const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
+    const struct rfc_relatives *later =
+        named.rfcs[0] != 0 ? &named : &doc->notes.current_replacements;
     struct rfc_relatives replacers = {0};
     if (doc->shown_text == NULL)
         return DI_OK;
-    enum di_err err =
-        doc->notes.current.count > 0 ? find_direct_successors(c, doc->rfc, &replacers) : DI_OK;
+    enum di_err err = doc->notes.current_replacements.count > 0
+                          ? find_direct_successors(c, doc->rfc, &replacers)
+                          : DI_OK;
     if (err == DI_OK)
         err = rfc_diff_make(&doc->diff_request, doc->shown_text, &doc->notes, &replacers,
                             read_later_text, &(struct later_texts){.lookup = c}, &doc->diff);

@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct rfc_diff_request questions[] = {
         {"", 0, ""}, {"1", 0, ""}, {"1", 7002, "1"}, {"1", 7001, "2"}};
-    struct rfc_notes notes = {.current = {{7002}, 1}, .updated_by = {{7002}, 1}};
+    struct rfc_notes notes = {.current_replacements = {{7002}, 1}, .updated_by = {{7002}, 1}};
     struct slice later, old = slice_split((struct slice){(const char *)data, size}, '@', &later);
     struct rfc_text *t = NULL;
 
@@ -62,8 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++) {
         struct rfc_diff d = {0};
 
-        if (rfc_diff_make(&questions[i], t, &notes, &notes.current, read_later, &later, &d) ==
-            DI_OK)
+        if (rfc_diff_make(&questions[i], t, &notes, &notes.current_replacements, read_later, &later,
+                          &d) == DI_OK)
             check_diff(&d);
         rfc_diff_fini(&d);
     }

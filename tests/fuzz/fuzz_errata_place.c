@@ -79,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_copied_line(t);
     must(rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK);
     for (size_t i = 0; i < t->count; i++) {
-        const char *marks = rfc_notes_marks(t, i);
+        const char *marks = rfc_notes_change_marks(t, i);
 
         must(strlen(t->lines[i].text) == t->lines[i].len);
         for (size_t k = 0; marks != NULL && k < t->lines[i].len; k++)

@@ -177,7 +177,8 @@ static void child_look_up(void *library, unsigned parts, struct lookup_rfc *doc)
         out->updated_by = (struct rfc_relatives){{8641}, 1};
     if (doc->rfc != WITH_NOTES || parts == LOOKUP_ABSENCE)
         return;
-    *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
+    *out = (struct rfc_notes){
+        .year = 2020, .status = RFC_STATUS_HISTORIC, .current_replacements = {{8600}, 1}};
     (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));
 }
 

@@ -101,8 +101,8 @@ static void write_rfc_header(struct tool_result *a, const char *title)
     if (n->year != 0)
         buf_printf(a->out, ", %u", n->year);
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
-        write_rfc_list(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs,
-                       n->current.count);
+        write_rfc_list(a, ". OBSOLETE. Current replacement: RFC ", n->current_replacements.rfcs,
+                       n->current_replacements.count);
     else if (!n->has_index) /* a trailing note explains why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index_date[0] != '\0')
@@ -136,8 +136,8 @@ static void write_section_header(struct tool_result *a, const struct rfc_section
         return;
     a->last_section = s;
     write_heading(a, s->number, s->title);
-    rfc_notes_describe(a->out, &a->doc.notes, a->doc.text, s);
-    if (a->doc.notes.current.count > 0 &&
+    rfc_notes_describe_section(a->out, &a->doc.notes, a->doc.text, s);
+    if (a->doc.notes.current_replacements.count > 0 &&
         rfc_notes_successor(&a->doc.notes, (size_t)(s - a->doc.text->sections)) == NULL)
         buf_append_str(a->out, "No replacement for this section was found in the current RFCs. Try "
                                "searching with current=true.\n");
@@ -257,7 +257,7 @@ static void write_info(struct tool_result *a, const struct rfc_info *info)
         buf_append_str(a->out, a->doc.text == NULL
                                    ? " unknown, because the RFC's text is not available\n"
                                    : "\n");
-    if (a->doc.notes.current.count > 0)
+    if (a->doc.notes.current_replacements.count > 0)
         buf_append_str(a->out, "(-> points to the section's current replacement, as "
                                "determined " RFC_COMPARISON_DISCLAIMER ")\n");
     for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
@@ -386,12 +386,13 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
     if (hit->is_unchecked)
         a->doc.info.is_unchecked = true;
     /* If the notes have not arrived from a slow peer, use the hit's list of current RFCs. */
-    if (a->doc.notes.current.count == 0) {
-        a->doc.notes.current.count = hit->current_count;
-        memcpy(a->doc.notes.current.rfcs, hit->current_rfcs, sizeof hit->current_rfcs);
+    if (a->doc.notes.current_replacements.count == 0) {
+        a->doc.notes.current_replacements.count = hit->current_count;
+        memcpy(a->doc.notes.current_replacements.rfcs, hit->current_rfcs, sizeof hit->current_rfcs);
     }
     /* Download the text if necessary: it is needed to assign errata and successors to sections. */
-    if (err == DI_OK && (count_verified_errata(a) > 0 || a->doc.notes.current.count > 0))
+    if (err == DI_OK &&
+        (count_verified_errata(a) > 0 || a->doc.notes.current_replacements.count > 0))
         err = open_rfc(a, LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;

@@ -66,7 +66,8 @@ static void report_difference(struct lookup_session *session, const struct looku
                rfc_standing_word(standing));
     if (standing >= RFC_STANDING_UPDATED)
         buf_append_str(&b, "; see ");
-    rfc_notes_append_rfcs(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
+    rfc_notes_append_rfcs(&b, standing == RFC_STANDING_OBSOLETE ? &n->current_replacements
+                                                                : &n->updated_by);
     if (doc->gaps.old_index_date[0] != '\0')
         buf_printf(&b, " (status as of %s)", doc->gaps.old_index_date);
     if (doc->gaps.is_unchecked)

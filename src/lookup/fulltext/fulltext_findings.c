@@ -52,15 +52,16 @@ static bool find_inputs(struct cards *cards, uint32_t rfc, struct finding_inputs
     *out = (struct finding_inputs){.stamp = rules_stamp()};
     (void)cards_get(cards, rfc, &card);
     out->notes.updated_by = card.relatives[RFC_UPDATED_BY];
-    lineage_list_current(cards_lineage(cards), rfc, &out->notes.current);
+    lineage_list_current(cards_lineage(cards), rfc, &out->notes.current_replacements);
     out->is_complete = mix_text_stamp(cards, rfc, &out->stamp);
-    for (size_t i = 0; i < out->notes.current.count; i++)
-        out->is_complete &= mix_text_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
+    for (size_t i = 0; i < out->notes.current_replacements.count; i++)
+        out->is_complete &=
+            mix_text_stamp(cards, out->notes.current_replacements.rfcs[i], &out->stamp);
     /* The stamp must change if an updater becomes a successor. */
-    out->stamp ^= (int64_t)out->notes.current.count;
+    out->stamp ^= (int64_t)out->notes.current_replacements.count;
     for (size_t i = 0; i < out->notes.updated_by.count; i++)
         (void)mix_text_stamp(cards, out->notes.updated_by.rfcs[i], &out->stamp);
-    return out->notes.current.count + out->notes.updated_by.count > 0;
+    return out->notes.current_replacements.count + out->notes.updated_by.count > 0;
 }
 
 struct text_reader {

@@ -199,7 +199,7 @@ void search_json_write_notes(struct buf *out, const struct rfc_notes *n)
 {
     json_u64(out, "year", n->year);
     json_text(out, "status", rfc_status_text(n->status));
-    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
     json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
     json_bool(out, "index_known", n->has_index);
     write_index_date(out, n->index_date_s);
@@ -231,7 +231,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     to->has_index |= READ_FLAG(root, "index_known");
     read_index_date(root, &to->index_date_s);
     to->has_errata |= READ_FLAG(root, "errata_known");
-    read_relatives(json_object_get(root, "current"), &to->current);
+    read_relatives(json_object_get(root, "current"), &to->current_replacements);
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
     for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && accepts_errata; i++) {
         const json_t *from = json_array_get(errata, i);

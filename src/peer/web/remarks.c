@@ -49,7 +49,7 @@ static void begin_quote(struct buf *out, struct slice quote)
 }
 
 /*
- * Writes a quotation, wrapping its changes in the element `tag`. `marks` is from rfc_changes_mark,
+ * Writes a quotation, wrapping its changes in the element `tag`. `marks` is from word_diff_mark_changes,
  * or NULL.
  */
 static void put_quote(struct buf *out, const char *caption, struct slice quote, const char *marks,
@@ -81,7 +81,7 @@ void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
     char *after_marks = marks != NULL ? marks + before.n : NULL;
 
     if (marks != NULL)
-        rfc_changes_mark(before, after, marks, after_marks);
+        word_diff_mark_changes(before, after, marks, after_marks);
     html_printf(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
     html_printf(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
     html_printf(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");

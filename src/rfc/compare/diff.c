@@ -429,7 +429,7 @@ static bool check_request(struct diff *d, const struct rfc_diff_request *q,
     } else if (q->against_rfc == old->rfc && q->against_anchor[0] == '\0') {
         FAIL(d, "cannot compare RFC %u with itself; specify a different RFC or two sections",
              old->rfc);
-    } else if (q->against_rfc == 0 && notes->current.count == 0) {
+    } else if (q->against_rfc == 0 && notes->current_replacements.count == 0) {
         struct rfc_diff_item *note = diff_add_item(d, RFC_DIFF_NOTE, NULL);
         const char *hint = "";
 
@@ -447,7 +447,7 @@ enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_tex
                           rfc_read_fn *read, void *arg, struct rfc_diff *out)
 {
     const struct rfc_relatives named = {{q->against_rfc}, 1};
-    const struct rfc_relatives *later = q->against_rfc != 0 ? &named : &notes->current;
+    const struct rfc_relatives *later = q->against_rfc != 0 ? &named : &notes->current_replacements;
     const bool is_overview = q->anchor[0] == '\0';
     struct rfc_text own = *old;
     struct diff d = {

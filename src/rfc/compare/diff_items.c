@@ -39,8 +39,9 @@ struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, str
 enum di_err rfc_diff_add_standing_note(struct rfc_diff *d, uint32_t rfc,
                                        const struct rfc_notes *notes)
 {
-    const bool is_obsolete = notes->current.count > 0;
-    const struct rfc_relatives *later = is_obsolete ? &notes->current : &notes->updated_by;
+    const bool is_obsolete = notes->current_replacements.count > 0;
+    const struct rfc_relatives *later =
+        is_obsolete ? &notes->current_replacements : &notes->updated_by;
     struct diff adding = {.out = d};
     struct buf list;
 

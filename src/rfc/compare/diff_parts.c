@@ -42,7 +42,7 @@ static void hash_part(struct diff_part *p)
          * In boxes and sequence diagrams the position of a "|" matters, so spaces are hashed too.
          */
         if (strchr(body, '|') != strrchr(body, '|') && (*body == '|' || l->text[l->len - 1] == '|'))
-            p->drawings_hash += rfc_changes_key(slice_of(body));
+            p->drawings_hash += word_diff_hash_word(slice_of(body));
     }
 }
 

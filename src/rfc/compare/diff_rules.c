@@ -85,7 +85,7 @@ static void index_rule_words(struct diff_rule *r)
             word[n++] = text_lower(*p);
         if (n >= WORD_MIN || (n > 0 && text_is_digit(word[0]))) {
             const size_t stem = word[n - 1] == 's' ? n - 1 : n;
-            const uint64_t bit = rfc_changes_key((struct slice){word, stem});
+            const uint64_t bit = word_diff_hash_word((struct slice){word, stem});
 
             r->word_set[bit / 64 % SET_WORDS] |= UINT64_C(1) << bit % 64;
         }

@@ -124,7 +124,7 @@ static bool split_words(struct slice text, struct word_list *s)
     s->hashes = calloc(s->count + 1, sizeof(*s->hashes));
     s->is_unchanged = calloc(s->count + 1, sizeof(*s->is_unchanged));
     for (size_t i = 0; i < s->count && s->hashes != NULL; i++)
-        s->hashes[i] = rfc_changes_key(s->words[i].text);
+        s->hashes[i] = word_diff_hash_word(s->words[i].text);
     return s->hashes != NULL && s->is_unchanged != NULL;
 }
 
@@ -228,8 +228,8 @@ struct diff_word_counts diff_words(struct diff *d, struct slice before_count,
     uint64_t pairs = (uint64_t)DIFF_WORDS_MAX * DIFF_WORDS_MAX;
 
     if (err == DI_OK) {
-        err = rfc_changes_align((struct rfc_words){a.hashes, a.is_unchanged, a.count},
-                                (struct rfc_words){b.hashes, b.is_unchanged, b.count}, &pairs);
+        err = word_diff_align((struct hashed_words){a.hashes, a.is_unchanged, a.count},
+                              (struct hashed_words){b.hashes, b.is_unchanged, b.count}, &pairs);
         d->work_left -= (int64_t)pairs;
         words = (struct diff_word_counts){a.count, b.count, 0, err == DI_LIMIT};
     }

@@ -31,10 +31,11 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
     enum di_err err = m == NULL ? DI_NOMEM : section_match_add(m, t);
     bool has_all_texts = true;
 
-    for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
+    for (size_t i = 0; i < notes->current_replacements.count && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
-        err = rfc_findings_load_text(notes->current.rfcs[i], read, arg, t->cancel, &later);
+        err = rfc_findings_load_text(notes->current_replacements.rfcs[i], read, arg, t->cancel,
+                                     &later);
         has_all_texts = has_all_texts && later != NULL;
         if (later != NULL)
             err = section_match_add(m, later);
@@ -103,7 +104,7 @@ enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, 
 
     if (t->section_count == 0)
         return DI_OK;
-    if ((kinds & RFC_FINDING_SUCCESSOR) != 0 && notes->current.count > 0)
+    if ((kinds & RFC_FINDING_SUCCESSOR) != 0 && notes->current_replacements.count > 0)
         err = add_successors(notes, t, read, arg);
     for (size_t i = 0; i < updates && err == DI_OK; i++) {
         struct rfc_text *later = NULL;

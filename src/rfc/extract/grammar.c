@@ -163,7 +163,8 @@ static void write_closing_comments(struct grammar_collection *c, const struct rf
             buf_printf(c->out, "; RFC %u could not be read\n", s->rfc);
         if (is_used && rfc_notes_standing(s->notes) >= RFC_STANDING_UPDATED) {
             buf_printf(c->out, "; RFC %u is %s by ", s->rfc, is_obsolete ? "replaced" : "updated");
-            rfc_notes_append_rfcs(c->out, is_obsolete ? &s->notes->current : &s->notes->updated_by);
+            rfc_notes_append_rfcs(c->out, is_obsolete ? &s->notes->current_replacements
+                                                      : &s->notes->updated_by);
             buf_append_char(c->out, '\n');
         }
     }

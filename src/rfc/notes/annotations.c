@@ -18,8 +18,8 @@
 void rfc_notes_fini(struct rfc_notes *n)
 {
     for (size_t i = 0; i < n->errata_count; i++)
-        free(n->strings[i]);
-    free((void *)n->strings);
+        free(n->errata_strings[i]);
+    free((void *)n->errata_strings);
     free(n->errata);
     free(n->findings);
     *n = (struct rfc_notes){0};
@@ -41,14 +41,14 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
     for (size_t i = 0; i < count; i++)
         size += strlen(*strings[i]) + 1;
     if (!ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) ||
-        !ARRAY_ROOM(n->strings, n->errata_count, n->strings_cap))
+        !ARRAY_ROOM(n->errata_strings, n->errata_count, n->errata_strings_cap))
         return false;
 
     char *block = malloc(size);
 
     if (block == NULL)
         return false;
-    n->strings[n->errata_count] = block;
+    n->errata_strings[n->errata_count] = block;
     for (size_t i = 0; i < count; i++, block += size) {
         size = strlen(*strings[i]) + 1;
         *strings[i] = memcpy(block, *strings[i], size);
@@ -79,7 +79,7 @@ void rfc_notes_append_rfcs(struct buf *out, const struct rfc_relatives *list)
  */
 enum rfc_standing rfc_notes_standing(const struct rfc_notes *n)
 {
-    return rfc_standing_of(n->current.count > 0, n->updated_by.count > 0,
+    return rfc_standing_of(n->current_replacements.count > 0, n->updated_by.count > 0,
                            n->has_index && n->year != 0);
 }
 
@@ -91,14 +91,14 @@ void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_not
         return;
     buf_printf(out, "RFC %u is %s ", rfc,
                is_obsolete ? "obsolete. In force in its place:" : "updated by");
-    rfc_notes_append_rfcs(out, is_obsolete ? &n->current : &n->updated_by);
+    rfc_notes_append_rfcs(out, is_obsolete ? &n->current_replacements : &n->updated_by);
     buf_append_char(out, '\n');
 }
 
 void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n)
 {
     json_text(out, "standing", rfc_standing_word(rfc_notes_standing(n)));
-    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
     json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
 }
 
@@ -183,8 +183,8 @@ void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_
     rfc_finding_json(out, "successor", f);
 }
 
-void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
-                        const struct rfc_section *s)
+void rfc_notes_describe_section(struct buf *out, const struct rfc_notes *n,
+                                const struct rfc_text *t, const struct rfc_section *s)
 {
     size_t count;
     const struct rfc_finding *all = rfc_notes_findings(n, (size_t)(s - t->sections), &count);
@@ -221,7 +221,7 @@ struct note_writer {
     } * lines;
     size_t count, cap;
     size_t insert_before;
-    enum rfc_note note;
+    enum rfc_note note_kind;
     bool has_failed;
 };
 
@@ -237,7 +237,7 @@ static void add_line(struct note_writer *w, const char *margin, struct slice wor
                      !ARRAY_ROOM(w->lines, w->count, w->cap);
     if (!w->has_failed)
         w->lines[w->count++] = (struct added_line){
-            w->insert_before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
+            w->insert_before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note_kind}};
 }
 
 /*
@@ -284,7 +284,7 @@ static void add_text(struct note_writer *w, const char *margin, struct slice tex
 }
 
 /* Adds a title and an indented text. Returns the text's offset in w->bytes. */
-static size_t add_quoted(struct note_writer *w, const char *title, const char *text)
+static size_t add_titled_quote(struct note_writer *w, const char *title, const char *text)
 {
     if (text[strspn(text, " \r\n")] != '\0')
         add_line(w, RFC_NOTE_MARK, slice_of(title));
@@ -295,15 +295,16 @@ static size_t add_quoted(struct note_writer *w, const char *title, const char *t
     return start;
 }
 
-static void add_change(struct note_writer *w, const struct rfc_erratum *e)
+static void add_erratum_quotes(struct note_writer *w, const struct rfc_erratum *e)
 {
-    const size_t old = add_quoted(w, "The RFC says:", e->original_text), old_end = w->bytes.len;
-    const size_t corrected = add_quoted(w, "It should say:", e->corrected_text);
+    const size_t old = add_titled_quote(w, "The RFC says:", e->original_text),
+                 old_end = w->bytes.len;
+    const size_t corrected = add_titled_quote(w, "It should say:", e->corrected_text);
 
     if (!w->has_failed)
-        rfc_changes_mark((struct slice){w->bytes.data + old, old_end - old},
-                         (struct slice){w->bytes.data + corrected, w->bytes.len - corrected},
-                         w->marks.data + old, w->marks.data + corrected);
+        word_diff_mark_changes((struct slice){w->bytes.data + old, old_end - old},
+                               (struct slice){w->bytes.data + corrected, w->bytes.len - corrected},
+                               w->marks.data + old, w->marks.data + corrected);
 }
 
 static void add_and_free_text(struct note_writer *w, struct buf *text)
@@ -313,7 +314,7 @@ static void add_and_free_text(struct note_writer *w, struct buf *text)
     buf_fini(text);
 }
 
-static void add_list(struct note_writer *w, const char *title, const struct rfc_relatives *list)
+static void add_rfc_list(struct note_writer *w, const char *title, const struct rfc_relatives *list)
 {
     struct buf text;
 
@@ -330,9 +331,9 @@ static void add_erratum(struct note_writer *w, const struct rfc_erratum_place *p
     const struct rfc_erratum *e = place->erratum;
     struct buf text;
 
-    w->note = RFC_NOTE_UNVERIFIED;
+    w->note_kind = RFC_NOTE_UNVERIFIED;
     if (e->state == RFC_ERRATUM_VERIFIED)
-        w->note = e->is_technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
+        w->note_kind = e->is_technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
     w->insert_before = place->insert_before;
     if (w->insert_before > 0)
         add_line(w, "", SLICE(""));
@@ -342,13 +343,16 @@ static void add_erratum(struct note_writer *w, const struct rfc_erratum_place *p
     if (place->placement == RFC_PLACED_AT_TOP && *e->section != '\0')
         buf_printf(&text, ". Section: %s", e->section);
     add_and_free_text(w, &text);
-    add_change(w, e);
-    (void)add_quoted(w, "Notes:", e->notes);
+    add_erratum_quotes(w, e);
+    (void)add_titled_quote(w, "Notes:", e->notes);
     if (w->insert_before == 0)
         add_line(w, "", SLICE(""));
 }
 
-/* Adds the notes below the headings, from section *next up to `line`. Advances *next. */
+/*
+ * Adds the notes that go below section headings, for the sections from *next up to `line`. Advances
+ * *next.
+ */
 static void add_findings(struct note_writer *w, const struct rfc_text *t, const struct rfc_notes *n,
                          size_t *next, size_t line)
 {
@@ -359,10 +363,10 @@ static void add_findings(struct note_writer *w, const struct rfc_text *t, const 
 
         if (before > line)
             return;
-        w->note = RFC_NOTE_SUCCESSORS;
+        w->note_kind = RFC_NOTE_SUCCESSORS;
         w->insert_before = before;
         buf_init(&text, SIZE_MAX / 2);
-        rfc_notes_describe(&text, n, t, s);
+        rfc_notes_describe_section(&text, n, t, s);
         add_and_free_text(w, &text);
     }
 }
@@ -376,8 +380,8 @@ static enum di_err write_notes(struct note_writer *w, const struct rfc_text *t,
     size_t section = (shown & RFC_NOTES_SUCCESSORS) != 0 ? 0 : t->section_count;
 
     if ((shown & RFC_NOTES_SUCCESSORS) != 0) {
-        add_list(w, "Obsolete. Replaced by: ", &n->current);
-        add_list(w, "Updated by: ", &n->updated_by);
+        add_rfc_list(w, "Obsolete. Replaced by: ", &n->current_replacements);
+        add_rfc_list(w, "Updated by: ", &n->updated_by);
         if (w->count > 0)
             add_line(w, "", SLICE(""));
     }
@@ -467,7 +471,7 @@ static void merge_notes(struct rfc_text *t, const struct note_writer *w, struct 
 
 enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
 {
-    struct note_writer w = {.note = RFC_NOTE_SUCCESSORS};
+    struct note_writer w = {.note_kind = RFC_NOTE_SUCCESSORS};
     size_t link_count = t->link_count, size;
     char *at;
 
@@ -503,7 +507,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
     return err;
 }
 
-const char *rfc_notes_marks(const struct rfc_text *t, size_t line)
+const char *rfc_notes_change_marks(const struct rfc_text *t, size_t line)
 {
     const struct rfc_line *l = &t->lines[line];
 
@@ -513,10 +517,11 @@ const char *rfc_notes_marks(const struct rfc_text *t, size_t line)
     return t->note_marks + (l->text - t->note_bytes);
 }
 
-void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
+void rfc_notes_underline_changes(struct buf *out, const struct rfc_text *t, size_t line)
 {
     const struct rfc_line *l = &t->lines[line];
-    const char *marks = rfc_notes_marks(t, line), *sign = l->note == RFC_NOTE_EDITORIAL ? "~" : "^";
+    const char *marks = rfc_notes_change_marks(t, line),
+               *sign = l->note == RFC_NOTE_EDITORIAL ? "~" : "^";
     const char *last = marks == NULL ? NULL : text_find_last(marks, RFC_CHANGED, l->len);
 
     if (last == NULL)

@@ -26,14 +26,14 @@ static const bool is_ignored_char[256] = {
 
 struct stripped_text {
     char *bytes;
-    size_t *starts; /* each line's offset in `bytes`, and then the total length */
-    size_t count;   /* the number of lines */
+    size_t *line_offsets; /* each line's offset in `bytes`, and then the total length */
+    size_t line_count;
 };
 
 static void stripped_text_fini(struct stripped_text *s)
 {
     free(s->bytes);
-    free(s->starts);
+    free(s->line_offsets);
 }
 
 static enum di_err strip_text(const struct rfc_text *t, struct stripped_text *out)
@@ -43,7 +43,7 @@ static enum di_err strip_text(const struct rfc_text *t, struct stripped_text *ou
     for (size_t i = 0; i < t->count; i++)
         size += t->lines[i].len;
     *out = (struct stripped_text){malloc(size), calloc(t->count + 1, sizeof(size_t)), t->count};
-    if (out->bytes == NULL || out->starts == NULL)
+    if (out->bytes == NULL || out->line_offsets == NULL)
         return DI_NOMEM;
 
     char *bytes = out->bytes;
@@ -54,25 +54,26 @@ static enum di_err strip_text(const struct rfc_text *t, struct stripped_text *ou
             bytes[n] = *s;
             n += is_ignored_char[(uint8_t)*s] ? 0 : 1;
         }
-        out->starts[i + 1] = n;
+        out->line_offsets[i + 1] = n;
     }
     return DI_OK;
 }
 
 static struct slice line_range(const struct stripped_text *s, size_t line, size_t end)
 {
-    return (struct slice){s->bytes + s->starts[line], s->starts[end] - s->starts[line]};
+    return (struct slice){s->bytes + s->line_offsets[line],
+                          s->line_offsets[end] - s->line_offsets[line]};
 }
 
 /* Returns the number of lines that begin before offset `byte`. */
-static size_t lines_before(const struct stripped_text *s, size_t byte)
+static size_t count_lines_before(const struct stripped_text *s, size_t byte)
 {
-    size_t low = 0, high = s->count;
+    size_t low = 0, high = s->line_count;
 
     while (low < high) {
         size_t middle = (low + high) / 2;
 
-        if (s->starts[middle] < byte)
+        if (s->line_offsets[middle] < byte)
             low = middle + 1;
         else
             high = middle;
@@ -83,7 +84,7 @@ static size_t lines_before(const struct stripped_text *s, size_t byte)
 /* ---- finding a piece of text ----------------------------------------------------------------- */
 
 struct erratum_locator {
-    const struct rfc_text *t;
+    const struct rfc_text *text;
     struct stripped_text stripped;
     /*
      * Hash chains of the text's 8-byte grams, in text order. Grams are numbered from 1; 0 ends a
@@ -92,14 +93,14 @@ struct erratum_locator {
     uint32_t *chain_heads; /* for each hash value: the first gram of its chain */
     uint32_t *chain_next;  /* for each gram: the next one in its chain */
     uint32_t gram_count;
-    size_t budget; /* how many more bytes the search may read */
+    size_t budget_bytes; /* how many more bytes the search may read */
 };
 
 /* Charges `cost` to the budget. Returns false if the budget is exhausted. */
 static bool spend_budget(struct erratum_locator *p, size_t cost)
 {
-    p->budget -= DI_MIN(cost, p->budget);
-    return p->budget > 0;
+    p->budget_bytes -= DI_MIN(cost, p->budget_bytes);
+    return p->budget_bytes > 0;
 }
 
 static uint32_t *chain_head(const struct erratum_locator *p, const char *gram)
@@ -112,7 +113,7 @@ static uint32_t *chain_head(const struct erratum_locator *p, const char *gram)
 
 static enum di_err index_grams(struct erratum_locator *p)
 {
-    p->gram_count = (uint32_t)(p->stripped.starts[p->stripped.count] / GRAM_BYTES);
+    p->gram_count = (uint32_t)(p->stripped.line_offsets[p->stripped.line_count] / GRAM_BYTES);
     p->chain_heads = calloc(p->gram_count + (size_t)1, sizeof(*p->chain_heads));
     p->chain_next = calloc(p->gram_count + (size_t)1, sizeof(*p->chain_next));
     if (p->chain_heads == NULL || p->chain_next == NULL)
@@ -165,7 +166,7 @@ static const char *find_piece(struct erratum_locator *p, struct slice range, str
 static bool place_piece(struct erratum_locator *p, const struct rfc_section *section,
                         struct slice piece, struct rfc_erratum_place *out)
 {
-    struct slice all = line_range(&p->stripped, 0, p->stripped.count);
+    struct slice all = line_range(&p->stripped, 0, p->stripped.line_count);
     const char *at = NULL;
 
     if (section != NULL)
@@ -175,27 +176,27 @@ static bool place_piece(struct erratum_locator *p, const struct rfc_section *sec
         if (at == NULL ||
             find_piece(p, (struct slice){at + 1, (size_t)(all.p + all.n - at - 1)}, piece) !=
                 NULL ||
-            p->budget == 0)
+            p->budget_bytes == 0)
             return false;
     }
 
     size_t byte = (size_t)(at - all.p);
 
     *out = (struct rfc_erratum_place){.placement = RFC_PLACED_BY_TEXT,
-                                      .line = lines_before(&p->stripped, byte + 1) - 1,
-                                      .end = lines_before(&p->stripped, byte + piece.n)};
+                                      .line = count_lines_before(&p->stripped, byte + 1) - 1,
+                                      .end = count_lines_before(&p->stripped, byte + piece.n)};
     return true;
 }
 
 /* Locates the complete quotation, or else the longest of its lines that can be located. */
-static void place_old_text(struct erratum_locator *p, const struct rfc_section *section,
-                           const struct stripped_text *old, struct rfc_erratum_place *out)
+static void place_quotation(struct erratum_locator *p, const struct rfc_section *section,
+                            const struct stripped_text *old, struct rfc_erratum_place *out)
 {
     size_t longest = PIECE_MIN - 1;
 
-    if (place_piece(p, section, line_range(old, 0, old->count), out))
+    if (place_piece(p, section, line_range(old, 0, old->line_count), out))
         return;
-    for (size_t i = 0; i < old->count; i++) {
+    for (size_t i = 0; i < old->line_count; i++) {
         struct slice piece = line_range(old, i, i + 1);
 
         if (piece.n > longest && place_piece(p, section, piece, out))
@@ -206,7 +207,7 @@ static void place_old_text(struct erratum_locator *p, const struct rfc_section *
 /* Finds the first section named in a string such as "Appendix A", "4.1." or "2, pg.3". */
 static const struct rfc_section *find_section(struct erratum_locator *p, const char *words)
 {
-    const struct rfc_text *t = p->t;
+    const struct rfc_text *t = p->text;
     const struct rfc_section *found = NULL;
     char number[RFC_SECTION_SIZE];
 
@@ -223,12 +224,12 @@ static const struct rfc_section *find_section(struct erratum_locator *p, const c
 static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_erratum *e,
                                  struct rfc_erratum_place *out)
 {
-    const struct rfc_text *t = p->t;
+    const struct rfc_text *t = p->text;
     struct rfc_text old = {0};
     struct stripped_text wanted = {0};
     enum di_err err = lines_read(&old, slice_of(e->original_text));
 
-    p->budget += BUDGET_PASSES * old.size_bytes;
+    p->budget_bytes += BUDGET_PASSES * old.size_bytes;
 
     const struct rfc_section *s = find_section(p, e->section);
 
@@ -241,7 +242,7 @@ static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_err
         err = strip_text(&old, &wanted);
     }
     if (err == DI_OK)
-        place_old_text(p, s, &wanted, out);
+        place_quotation(p, s, &wanted, out);
     out->erratum = e;
     out->insert_before = out->end;
     while (out->placement == RFC_PLACED_BY_TEXT && out->insert_before < t->count &&
@@ -267,7 +268,7 @@ static int compare_places(const void *x, const void *y)
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
                              size_t count, struct rfc_erratum_place *places)
 {
-    struct erratum_locator p = {.t = t, .budget = BUDGET_PASSES * t->size_bytes};
+    struct erratum_locator p = {.text = t, .budget_bytes = BUDGET_PASSES * t->size_bytes};
 
     if (count == 0)
         return DI_OK;

@@ -61,16 +61,17 @@ static void mark_word(const struct diff_side *s, size_t i)
         s->marks[at - 1] = RFC_CHANGED;
 }
 
-uint64_t rfc_changes_key(struct slice word)
+uint64_t word_diff_hash_word(struct slice word)
 {
     return hash_sip13((const uint64_t[2]){0}, word.p, word.n);
 }
 
 /*
- * Computes the longest common subsequence. Sets bit (i, k) of skips if the best path skips a's word
- * i.
+ * Computes the longest common subsequence. Sets bit (i, k) of `skips` if the best path from a[i]
+ * and b[k] skips a[i].
  */
-static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *lengths, uint8_t *skips)
+static void compute_lcs_skips(struct hashed_words a, struct hashed_words b, uint32_t *lengths,
+                              uint8_t *skips)
 {
     /* lengths[k] is the length of the longest common subsequence of a[i..] and b[k..]. */
     for (size_t i = a.count; i-- > 0;)
@@ -79,21 +80,21 @@ static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *lengths
             const size_t bit = i * b.count + k;
 
             lengths[k] = DI_MAX(below, beside);
-            if (a.keys[i] == b.keys[k])
+            if (a.hashes[i] == b.hashes[k])
                 lengths[k] = (uint32_t)diagonal + 1;
             skips[bit / 8] |= (uint8_t)((below >= beside) << bit % 8);
             diagonal = below;
         }
 }
 
-enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
+enum di_err word_diff_align(struct hashed_words a, struct hashed_words b, uint64_t *pairs)
 {
-    for (; a.count > 0 && b.count > 0 && *a.keys == *b.keys; a.count--, b.count--) {
+    for (; a.count > 0 && b.count > 0 && *a.hashes == *b.hashes; a.count--, b.count--) {
         *a.is_unchanged++ = *b.is_unchanged++ = true;
-        a.keys++;
-        b.keys++;
+        a.hashes++;
+        b.hashes++;
     }
-    while (a.count > 0 && b.count > 0 && a.keys[a.count - 1] == b.keys[b.count - 1])
+    while (a.count > 0 && b.count > 0 && a.hashes[a.count - 1] == b.hashes[b.count - 1])
         a.is_unchanged[--a.count] = b.is_unchanged[--b.count] = true;
 
     const bool is_too_long = (uint64_t)a.count * b.count > *pairs;
@@ -107,11 +108,11 @@ enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *
     const bool has_room = lengths != NULL && skips != NULL;
 
     if (has_room)
-        find_skips(a, b, lengths, skips);
+        compute_lcs_skips(a, b, lengths, skips);
     for (size_t i = 0, k = 0; has_room && i < a.count && k < b.count;) {
         const size_t bit = i * b.count + k;
 
-        if (a.keys[i] == b.keys[k])
+        if (a.hashes[i] == b.hashes[k])
             a.is_unchanged[i++] = b.is_unchanged[k++] = true;
         else if ((skips[bit / 8] >> bit % 8 & 1) != 0)
             i++;
@@ -137,16 +138,16 @@ static void mark_changed(const struct diff_side *s, const bool *is_unchanged)
 static size_t align_sides(const struct diff_side *a, const struct diff_side *b, uint64_t *keys,
                           bool *is_unchanged)
 {
-    const struct rfc_words before = {keys, is_unchanged, a->count};
-    const struct rfc_words after = {keys + a->count, is_unchanged + a->count, b->count};
+    const struct hashed_words before = {keys, is_unchanged, a->count};
+    const struct hashed_words after = {keys + a->count, is_unchanged + a->count, b->count};
     uint64_t pairs = PAIRS_MAX;
     size_t kept = 0;
 
     for (size_t i = 0; i < a->count; i++)
-        keys[i] = rfc_changes_key(a->words[i]);
+        keys[i] = word_diff_hash_word(a->words[i]);
     for (size_t i = 0; i < b->count; i++)
-        keys[a->count + i] = rfc_changes_key(b->words[i]);
-    if (rfc_changes_align(before, after, &pairs) != DI_OK)
+        keys[a->count + i] = word_diff_hash_word(b->words[i]);
+    if (word_diff_align(before, after, &pairs) != DI_OK)
         return 0;
     for (size_t i = 0; i < a->count; i++)
         if (is_unchanged[i])
@@ -170,8 +171,8 @@ static void compare_and_mark(const struct diff_side *a, const struct diff_side *
     free(is_unchanged);
 }
 
-void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
-                      char *after_marks)
+void word_diff_mark_changes(struct slice before, struct slice after, char *before_marks,
+                            char *after_marks)
 {
     struct diff_side a = {.text = before, .marks = before_marks};
     struct diff_side b = {.text = after, .marks = after_marks};

@@ -80,7 +80,7 @@ static void append_span(struct flow_writer *w, size_t line, size_t from, size_t 
     struct rfc_text *t = &w->flow->text;
     size_t count = 0, at = w->bytes.len - w->row_start;
     const struct rfc_link *links = rfc_text_links(w->source, line, &count);
-    const char *marks = rfc_notes_marks(w->source, line);
+    const char *marks = rfc_notes_change_marks(w->source, line);
 
     for (size_t i = 0; i < count && !w->failed; i++) {
         struct rfc_link link = links[i];

@@ -213,7 +213,7 @@ bool reader_next_erratum(struct reader *r)
         const struct rfc_line *l = &t->lines[line];
         const bool begins_paragraph = l->len > 0 && (line == 0 || l[-1].len == 0);
 
-        if (begins_paragraph && rfc_notes_marks(t, line) != NULL) {
+        if (begins_paragraph && rfc_notes_change_marks(t, line) != NULL) {
             r->has_match = true;
             r->match_line = line;
             scroll_to(r, line > above ? line - above : 0);

@@ -84,7 +84,7 @@ static void draw_links(const struct reader *r, size_t line)
 static void draw_changes(const struct reader *r, size_t line, unsigned style)
 {
     const struct rfc_line *l = &r->text->lines[line];
-    const char *marks = rfc_notes_marks(r->text, line);
+    const char *marks = rfc_notes_change_marks(r->text, line);
 
     style |= l->note == RFC_NOTE_EDITORIAL ? STYLE_UNDERLINE : STYLE_REVERSE;
     for (size_t from = 0, to = 0; marks != NULL && from < l->len; from = to + 1) {
@@ -240,7 +240,7 @@ static void draw_status_banner(const struct document *d, struct rect line)
         return;
     buf_init(&text, 4096);
     buf_append_str(&text, words);
-    rfc_notes_append_rfcs(&text, is_obsolete ? &notes->current : &notes->updated_by);
+    rfc_notes_append_rfcs(&text, is_obsolete ? &notes->current_replacements : &notes->updated_by);
     buf_append_char(&text, '\0');
     draw_blank(line.y, line.x, line.w, style);
     draw_text(line.y, line.x, line.w, style, buf_status(&text) == DI_OK ? buf_bytes(&text) : words);

@@ -223,7 +223,8 @@ TEST_WITH(the_index_of_the_second_library_tells_of_a_text_in_the_first, shelf_se
         *state, (struct lookup_config){.second_library = ((struct shelf *)other)->library});
     assert_int_equal(lookup_open(c, LOOKUP_CONTENTS | LOOKUP_NOTES, &doc), DI_OK);
     assert_true(doc.info.has_text && doc.info.erratum_count == 1 && doc.notes.errata_count == 1);
-    assert_true(doc.info.related_rfcs[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
+    assert_true(doc.info.related_rfcs[INFO_CURRENT].count == 1 &&
+                doc.notes.current_replacements.count == 1);
     lookup_close(&doc);
     lookup_free(c);
     assert_int_equal(shelf_teardown(&other), 0);

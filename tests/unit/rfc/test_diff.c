@@ -30,7 +30,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 static const char *diff(const char *old, const char *later, struct rfc_diff_request q,
                         size_t columns)
 {
-    const struct rfc_notes notes = {.current = {{7002}, 1}};
+    const struct rfc_notes notes = {.current_replacements = {{7002}, 1}};
     struct rfc_text *t = NULL;
     struct rfc_diff d = {0};
     struct buf out;
@@ -38,7 +38,8 @@ static const char *diff(const char *old, const char *later, struct rfc_diff_requ
     later_text = later;
     buf_init(&out, SIZE_MAX / 2);
     assert_int_equal(rfc_text_new(7001, slice_of(old), &t), DI_OK);
-    assert_int_equal(rfc_diff_make(&q, t, &notes, &notes.current, read_later, NULL, &d), DI_OK);
+    assert_int_equal(
+        rfc_diff_make(&q, t, &notes, &notes.current_replacements, read_later, NULL, &d), DI_OK);
     for (size_t i = 0; i < d.count; i++)
         rfc_diff_write(&out, &d, i, columns, NULL);
     buf_printf(&out, "%s%c", d.failure, '\0');

@@ -58,7 +58,8 @@ static bool differs(const struct rfc_text *old, char *later)
     struct rfc_diff d = {0};
     bool found = false;
 
-    assert_int_equal(rfc_diff_make(&q, old, &notes, &notes.current, read_later, later, &d), DI_OK);
+    assert_int_equal(
+        rfc_diff_make(&q, old, &notes, &notes.current_replacements, read_later, later, &d), DI_OK);
     for (size_t i = 0; i < d.count; i++)
         if (d.items[i].kind == RFC_DIFF_ROW)
             found |= strcmp(d.items[i].change_type, "same") != 0 || d.items[i].summary[0] != '\0';

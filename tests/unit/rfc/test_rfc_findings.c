@@ -59,7 +59,7 @@ static struct rfc_text *find(struct rfc_notes *notes, uint32_t missing)
 {
     struct rfc_text *t = NULL;
 
-    *notes = (struct rfc_notes){.current = {{2, 3}, 2}, .updated_by = {{4}, 1}};
+    *notes = (struct rfc_notes){.current_replacements = {{2, 3}, 2}, .updated_by = {{4}, 1}};
     assert_int_equal(rfc_text_new(1, slice_of(texts[1]), &t), DI_OK);
     assert_int_equal(rfc_findings_add(notes, t, RFC_FINDINGS_ALL, read_text, &missing), DI_OK);
     return t;
@@ -107,7 +107,7 @@ static enum di_err read_later(void *text, uint32_t rfc, struct buf *out)
 /* Writes "1>2.1 " for each finding of RFC 1 in the later RFC 2. */
 static void assert_leads(const char *old, const char *later, unsigned kind, const char *expected)
 {
-    struct rfc_notes notes = {.current = {{2}, 1}, .updated_by = {{2}, 1}};
+    struct rfc_notes notes = {.current_replacements = {{2}, 1}, .updated_by = {{2}, 1}};
     struct rfc_text *t = NULL;
     char seen[256] = "", copy[4096];
 
@@ -155,7 +155,7 @@ TEST(a_loose_likeness_counts_only_if_no_later_text_is_missing)
 {
     static const char old[] = COMMON SECTION("3.  Rings", RINGS);
     char later[] = COMMON SECTION("3.  Identity", "A numbered ring of plastic tells the keeper whose leg it is.");
-    struct rfc_notes notes = {.current = {{2, 3}, 2}};
+    struct rfc_notes notes = {.current_replacements = {{2, 3}, 2}};
     struct rfc_text *t = NULL;
 
     assert_leads(old, later, RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 ");
@@ -275,7 +275,7 @@ TEST(an_erratum_marks_the_words_that_change)
     for (size_t i = 0; i < COUNT(cases); i++) {
         char before[64] = "", after[64] = "";
 
-        rfc_changes_mark(slice_of(cases[i].before), slice_of(cases[i].after), before, after);
+        word_diff_mark_changes(slice_of(cases[i].before), slice_of(cases[i].after), before, after);
         assert_string_equal(before, cases[i].before_marks);
         assert_string_equal(after, cases[i].after_marks);
     }

@@ -377,7 +377,7 @@ TEXT_TEST(notes_stand_between_the_lines_and_links_still_land)
         {4, 100, RFC_ERRATUM_REPORTED, true, "2", "", "Unsure", "", "", ""},
         {5, 100, RFC_ERRATUM_REJECTED, true, "2", "", "Wrong", "", "", ""},
     };
-    struct rfc_notes notes = {.current = {{7, 8}, 2}};
+    struct rfc_notes notes = {.current_replacements = {{7, 8}, 2}};
 
     for (size_t i = 0; i < COUNT(errata); i++)
         assert_true(rfc_notes_add_erratum(&notes, &errata[i]));

@@ -12,23 +12,23 @@
  * if out of memory. A line ends with "\n" or a NUL. Ignores the position of line breaks, "|" and
  * "!" in the margin, and the "^^^" that people use to point at a word.
  */
-void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
-                      char *after_marks);
+void word_diff_mark_changes(struct slice before, struct slice after, char *before_marks,
+                            char *after_marks);
 
-/* The words of a text, each as its rfc_changes_key. */
-struct rfc_words {
-    const uint64_t *keys;
+/* The words of a text, as hashes from word_diff_hash_word. */
+struct hashed_words {
+    const uint64_t *hashes;
     bool *is_unchanged; /* output, one per word; the caller initialises it to false */
     size_t count;
 };
 
-uint64_t rfc_changes_key(struct slice word);
+uint64_t word_diff_hash_word(struct slice word);
 /*
  * Finds the longest common subsequence, and sets `is_unchanged`. *pairs limits the word comparisons
  * between the first change and the last, and receives their count. Returns DI_LIMIT if more are
  * needed, or DI_NOMEM.
  */
-enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
+enum di_err word_diff_align(struct hashed_words a, struct hashed_words b, uint64_t *pairs)
     DI_MUST_CHECK;
 
 #endif

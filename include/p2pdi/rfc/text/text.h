@@ -132,7 +132,7 @@ struct rfc_text {
     size_t link_count;
     char *bytes; /* storage for the lines' text: consecutive strings, each with its NUL */
     char *note_bytes;
-    char *note_marks; /* a change mark for each byte of note_bytes (rfc_notes_marks) */
+    char *note_marks; /* a change mark for each byte of note_bytes (rfc_notes_change_marks) */
 };
 
 /*

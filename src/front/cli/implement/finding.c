@@ -33,7 +33,7 @@ void finding_append_uri(struct buf *out, const char *path)
 
 static void append_description(struct buf *out, const struct finding *f)
 {
-    const bool is_obsolete = f->notes->current.count > 0;
+    const bool is_obsolete = f->notes->current_replacements.count > 0;
 
     buf_printf(out, "RFC %u", f->rfc);
     if (f->section[0] != '\0')
@@ -51,7 +51,7 @@ static void append_description(struct buf *out, const struct finding *f)
             (void)rfc_notes_list_successors(out, f->notes, f->successor->old_section, true);
             buf_append_str(out, " (found by comparing the texts)");
         } else {
-            rfc_notes_append_rfcs(out, &f->notes->current);
+            rfc_notes_append_rfcs(out, &f->notes->current_replacements);
         }
     } else if (f->errata.count > 0) {
         buf_printf(out, " has %s",
@@ -80,7 +80,8 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
     json_u64(out, "rfc", f->rfc);
     json_text(out, "section", f->section);
     json_text(out, "kind", finding_kinds[f->kind].name);
-    json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
+    json_numbers(out, "current", f->notes->current_replacements.rfcs,
+                 f->notes->current_replacements.count);
     if (f->successor != NULL)
         rfc_notes_successors_json(out, f->notes, f->successor->old_section);
     json_numbers(out, "errata", f->errata.numbers, f->errata.count);
