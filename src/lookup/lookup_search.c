@@ -190,7 +190,7 @@ static enum di_err add_section_hit(struct lookup *c, struct search_request reque
     if (out->count == request.limit ||
         (out->count > 0 && out->hits[out->count - 1].rfc == place->rfc))
         return DI_OK;
-    rfc_anchor_name(place->title, name);
+    rfc_anchor_from_title(place->title, name);
     (void)snprintf(typed, sizeof typed, "rfc%u#%s", place->rfc,
                    place->section[0] != '\0' ? place->section : name);
     enum di_err err = query_parse(slice_of(typed), &request.query);

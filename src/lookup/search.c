@@ -263,7 +263,7 @@ static bool has_named_section(const struct search_results *r)
 {
     char number[RFC_SECTION_SIZE];
     const char *shown = r->hits[0].sections[0].number;
-    if (!rfc_anchor_number(r->query.anchor, number) || strcasecmp(number, shown) == 0)
+    if (!rfc_anchor_parse_number(r->query.anchor, number) || strcasecmp(number, shown) == 0)
         return true;
     number[strcspn(number, "-")] = '\0'; /* "4.2-3" is a paragraph of section 4.2 */
     return strcasecmp(number, shown) == 0;

@@ -50,7 +50,7 @@ static void print_sections(const struct rfc_text *t)
     for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
          s++)
         printf("%u\t%s\t%u\t%d\t%s\n", t->rfc, s->number, t->lines[s->line].source_line,
-               rfc_text_section(t, s->number) == s, s->title);
+               rfc_text_find_section(t, s->number) == s, s->title);
 }
 
 static void print_references(const struct rfc_text *t)
@@ -84,9 +84,9 @@ static void print_blocks(const struct rfc_text *t)
 
 static void print_head(const struct rfc_text *t)
 {
-    struct rfc_head h;
+    struct rfc_header_fields h;
 
-    rfc_text_head(t, &h);
+    rfc_text_parse_header(t, &h);
     printf("%u\t%d\t%d\t%s\t%s\t", t->rfc, h.year, h.month, h.category, h.authors);
     for (size_t i = 0; i < h.obsoletes_count; i++)
         printf("%u ", h.obsoletes[i]);

@@ -22,7 +22,7 @@ static void check_citation(void *arg, const struct rfc_citation *c)
     seen->line = c->line;
     text_sanitise(clean, sizeof(clean), slice_of(c->anchor));
     CHECK(strcmp(clean, c->anchor) == 0);
-    CHECK(!c->is_anchor_certain || rfc_anchor_number(c->anchor, number));
+    CHECK(!c->is_anchor_certain || rfc_anchor_parse_number(c->anchor, number));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

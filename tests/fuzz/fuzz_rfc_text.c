@@ -68,13 +68,13 @@ static void check_anchors(const struct rfc_text *t)
 
     if (rfc_blocks_find(t, &blocks, &count) == DI_OK &&
         rfc_anchors_list(t, blocks, count, &all) == DI_OK) {
-        for (const struct rfc_anchor *a = all.at; a < all.at + all.count; a++) {
+        for (const struct rfc_anchor *a = all.items; a < all.items + all.count; a++) {
             CHECK(a->line < t->count && a->line <= a->end && a->end <= t->count);
-            CHECK(a == all.at || a[-1].line <= a->line);
+            CHECK(a == all.items || a[-1].line <= a->line);
         }
-        CHECK(all.count == 0 || rfc_anchor_lines(t, all.at[all.count - 1].id, &found));
+        CHECK(all.count == 0 || rfc_anchor_find_lines(t, all.items[all.count - 1].id, &found));
     }
-    free(all.at);
+    free(all.items);
     free(blocks);
 }
 
@@ -96,7 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
     struct rfc_erratum_place place;
     struct rfc_phrase p;
-    struct rfc_head head;
+    struct rfc_header_fields head;
     struct rfc_text *t;
 
     if (rfc_text_new(1, (struct slice){(const char *)data, size}, &t) != DI_OK)
@@ -106,7 +106,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const struct rfc_section *s = &t->sections[i];
 
         CHECK(s->line + s->heading_lines <= s->end && s->end <= t->count);
-        CHECK(s->number[0] == '\0' || rfc_text_section(t, s->number) == s);
+        CHECK(s->number[0] == '\0' || rfc_text_find_section(t, s->number) == s);
         check_clean(s->title);
     }
     for (size_t i = 0; i < t->reference_count && i < 8; i++)
@@ -115,7 +115,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_links(t);
     check_blocks(t);
     check_anchors(t);
-    rfc_text_head(t, &head);
+    rfc_text_parse_header(t, &head);
     check_clean(head.authors);
     if (n > 0)
         memcpy(end, data + size - n, n);

@@ -61,8 +61,8 @@ static void collect_section(void *arg, const char *number, struct rfc_mention me
 
 void mentions_extract(struct pending_text *n)
 {
-    struct rfc_head head;
-    rfc_text_head(n->parsed, &head);
+    struct rfc_header_fields head;
+    rfc_text_parse_header(n->parsed, &head);
     buf_init(&n->mentions, ROWS_MAX * sizeof(struct mention_row));
     for (size_t i = 0; i < head.updates_count && buf_status(&n->mentions) == DI_OK; i++)
         rfc_mentions_find(n->parsed, head.updates[i], collect_section,

@@ -204,7 +204,7 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
             article_put_anchors(a, line);
         if (cell.n == 0)
             continue;
-        if (has_words && !rfc_table_wraps(l, column))
+        if (has_words && !rfc_table_cell_is_wrapped(l, column))
             html_printf(a->out, "<br>");
         else if (has_words && !is_joined)
             html_printf(a->out, "\n");
@@ -219,13 +219,13 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
 static void put_table(struct article *a, const struct rfc_table *t)
 {
     const struct rfc_line *lines = a->text->lines;
-    size_t line = (size_t)(t->top - lines), bottom = (size_t)(t->bottom - lines);
+    size_t line = (size_t)(t->top_border - lines), bottom = (size_t)(t->bottom_border - lines);
 
     html_printf(a->out, "<figure tabindex=\"0\">");
     article_put_anchors(a, line);
     html_printf(a->out, "<table>\n");
     while (line < bottom) {
-        const bool is_head = &lines[line] < t->middle;
+        const bool is_head = &lines[line] < t->header_border;
 
         const size_t n = rfc_table_row_height(t, &lines[line]);
         if (n == 0) {
@@ -233,7 +233,7 @@ static void put_table(struct article *a, const struct rfc_table *t)
             continue;
         }
         html_printf(a->out, "<tr>");
-        for (size_t c = 0; c < t->columns; c++) {
+        for (size_t c = 0; c < t->column_count; c++) {
             html_printf(a->out, is_head ? "<th>" : "<td>");
             put_cell(a, line, line + n, c);
             html_printf(a->out, is_head ? "</th>" : "</td>");
@@ -408,12 +408,12 @@ enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_
     if (err == DI_OK)
         err = rfc_anchors_list(t, blocks, count, &a.anchors);
     if (err == DI_OK)
-        err = rfc_anchors_link(t, &a.anchors);
+        err = rfc_anchors_link_figures(t, &a.anchors);
     if (err == DI_OK)
         err = put_article(&a, blocks, count);
     free(blocks);
     free(a.errata);
     free(a.is_link_target);
-    free(a.anchors.at);
+    free(a.anchors.items);
     return err;
 }

@@ -49,10 +49,10 @@ void article_put_anchors(struct article *a, size_t line)
 {
     const struct rfc_anchors *all = &a->anchors;
 
-    for (; a->anchors_written < all->count && all->at[a->anchors_written].line <= line;
+    for (; a->anchors_written < all->count && all->items[a->anchors_written].line <= line;
          a->anchors_written++)
-        if (all->at[a->anchors_written].id != a->heading_id)
-            html_printf(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
+        if (all->items[a->anchors_written].id != a->heading_id)
+            html_printf(a->out, "<span id=\"%s\"></span>", all->items[a->anchors_written].id);
     if (a->is_link_target[line])
         html_printf(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source_line);
     if (a->hit.line == line)
@@ -145,7 +145,7 @@ void article_put_with_links(const struct article *a, size_t line, size_t from, s
 {
     const char *text = a->text->lines[line].text;
     size_t count = 0;
-    const struct rfc_link *l = rfc_text_links(a->text, line, &count);
+    const struct rfc_link *l = rfc_text_line_links(a->text, line, &count);
 
     for (; count > 0; count--, l++) {
         if (l->from < from || l->to > to)

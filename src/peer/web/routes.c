@@ -258,7 +258,7 @@ static void redirect_to_location(const struct search_query *q, struct wire_fault
     char number[RFC_SECTION_SIZE];
     struct buf fragment;
     buf_init(&fragment, sizeof fault->text - sizeof "read/99999999");
-    if (rfc_anchor_number(q->anchor, number)) {
+    if (rfc_anchor_parse_number(q->anchor, number)) {
         markup_fragment(&fragment, number);
     } else if (q->anchor[0] != '\0') {
         buf_append_char(&fragment, '#');

@@ -68,7 +68,7 @@ static void put_section(struct buf *out, const struct search_query *q, const str
                     s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0' || s->snippet[0] != '\0') {
         char name[RFC_ID_SIZE];
-        rfc_anchor_name(s->title, name);
+        rfc_anchor_from_title(s->title, name);
         begin_link_to_hit(out, hit->rfc, name, s->snippet + s->best_sentence.offset);
         html_printf(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }

@@ -186,7 +186,7 @@ static const char *parse_anchor(const char *s, struct cited_sections *out)
     while (is_alnum(hash[n + 1]) || (hash[n + 1] != '\0' && strchr("-_.", hash[n + 1]) != NULL))
         n++;
     snprintf(out->numbers[0], RFC_ANCHOR_SIZE, "%.*s", n < RFC_ANCHOR_SIZE ? (int)n : 0, hash + 1);
-    out->is_certain = rfc_anchor_number(out->numbers[0], number);
+    out->is_certain = rfc_anchor_parse_number(out->numbers[0], number);
     out->count = 1;
     return hash + 1 + n;
 }
@@ -293,7 +293,7 @@ static const char *report_further_rfcs(struct citation_scanner *f, const char *e
         if (next == NULL)
             break;
 
-        const size_t digits = scan_number(next, &rfc);
+        const size_t digits = scan_rfc_number(next, &rfc);
 
         if (digits < 3 || is_alnum(next[digits]))
             break;
@@ -313,7 +313,7 @@ static void parse_citation(struct citation_scanner *f, const char *s)
     if (is_plural || digits == s + 3 || s[3] == ':')
         digits = skip_space(digits);
 
-    const char *end = digits + scan_number(digits, &rfc), *link = find_url_start(f, s);
+    const char *end = digits + scan_rfc_number(digits, &rfc), *link = find_url_start(f, s);
 
     if (end == digits || is_alnum(*end) || (link == NULL && is_part_of_identifier(f, s, end)))
         return;

@@ -61,7 +61,7 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
         return false;
     (void)user_text_skip(&text, USER_TEXT_SPACES);
     (void)text_sanitise(typed, sizeof(typed), text);
-    if (!rfc_anchor_number(typed, number))
+    if (!rfc_anchor_parse_number(typed, number))
         return false;
     (void)text_sanitise(anchor, RFC_ANCHOR_SIZE, slice_of(number));
     return true;

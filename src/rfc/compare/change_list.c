@@ -57,7 +57,7 @@ static struct title_features classify_title(const char *title, uint32_t old)
         uint32_t rfc = 0;
 
         if (text_is_digit(word[1])) {
-            const bool is_rfc = scan_number(word + 1, &rfc) >= RFC_DIGITS_MIN && has_rfc_word;
+            const bool is_rfc = scan_rfc_number(word + 1, &rfc) >= RFC_DIGITS_MIN && has_rfc_word;
             const bool is_old = is_rfc && (rfc == old || old == 0);
 
             t.has_digit = true;

@@ -24,7 +24,7 @@ static void hash_part(struct diff_part *p)
 
     for (size_t i = s->line; i < p->end_line; i++) {
         const struct rfc_line *l = &p->owner->text->lines[i];
-        const char *at = line_words(l), *body = at;
+        const char *at = line_after_indent(l), *body = at;
 
         if (i == s->line && s->body_offset > 0)
             body = l->text + s->body_offset;
@@ -139,7 +139,8 @@ static void pair_similar_parts(struct diff *d, bool has_all_texts)
         const struct rfc_finding *f = &found.findings[i];
         const struct diff_text *t = diff_find_later_text(d, f->rfc);
         struct diff_part *old = &d->texts->parts[f->old_section + 1];
-        struct diff_part *later = diff_part_for_section(t, rfc_text_section(t->text, f->section));
+        struct diff_part *later =
+            diff_part_for_section(t, rfc_text_find_section(t->text, f->section));
 
         if (f->rank == 0)
             is_unpaired = old->successor_count == 0;

@@ -58,7 +58,7 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
 
         if (lines[i].part == RFC_PART_CONTENTS && s->number[0] == '\0' &&
             (lines[i].len == 0 || lines[i].text[lines[i].len - 1] != '.' ||
-             is_contents_row(&lines[i]) || text_is_digit(*line_words(&lines[i]))))
+             is_toc_entry(&lines[i]) || text_is_digit(*line_after_indent(&lines[i]))))
             continue;
         if (i > first && t->continues_paragraph[i]) {
             buf_append_str(out, rfc_line_joins_next(&lines[i - 1]) ? "" : " ");

@@ -56,7 +56,7 @@ struct section_mentions {
 static void record_mention(void *arg, const char *number, struct rfc_mention mention)
 {
     const struct section_mentions *named = arg;
-    const struct rfc_section *s = rfc_text_section(named->text, number);
+    const struct rfc_section *s = rfc_text_find_section(named->text, number);
 
     if (s != NULL)
         rfc_mention_keep_better(&named->best_mentions[s - named->text->sections], mention);

@@ -175,7 +175,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
     add_words(m, &m->title_vectors, s->title);
     for (size_t i = s->line + (s->body_offset > 0 ? 0 : s->heading_lines); i < end; i++)
         if (t->lines[i].note == RFC_NOTE_NONE)
-            add_words(m, v, line_words(&t->lines[i]));
+            add_words(m, v, line_after_indent(&t->lines[i]));
     for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
                                 t->sections[m->sections[sub].old_section].line < s->end;) {
         m->is_change_list[sub] |= has_lists_below;

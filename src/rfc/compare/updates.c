@@ -57,7 +57,7 @@ static struct rfc_mention classify_mention(const struct rfc_text *t, size_t line
 static uint32_t rfc_cited_in_heading(const struct rfc_text *t, const struct rfc_section *s)
 {
     for (size_t line = s->line, count = 0; line < s->line + s->heading_lines; line++) {
-        const struct rfc_link *links = rfc_text_links(t, line, &count);
+        const struct rfc_link *links = rfc_text_line_links(t, line, &count);
 
         for (size_t i = 0; i < count; i++)
             if (links[i].rfc != 0)
@@ -74,10 +74,10 @@ static void report_heading_mentions(const struct rfc_text *t, uint32_t rfc, rfc_
                                     void *arg)
 {
     const struct rfc_section *above = NULL;
-    struct rfc_head head;
+    struct rfc_header_fields head;
     uint32_t above_rfc = 0;
 
-    rfc_text_head(t, &head);
+    rfc_text_parse_header(t, &head);
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
         const char *word = strcasestr(s->title, "Section ");

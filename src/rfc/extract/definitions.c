@@ -176,7 +176,7 @@ static void begin_section(struct definition_scanner *m, const struct rfc_section
 
 size_t rfc_rule_name_length(const struct rfc_line *line)
 {
-    const char *name = line_words(line);
+    const char *name = line_after_indent(line);
     size_t n = 0;
     while (is_alnum(name[n]) || name[n] == '-')
         n++;
@@ -192,7 +192,7 @@ size_t rfc_rule_name_length(const struct rfc_line *line)
  */
 static void read_grammar_rule(const struct definition_scanner *m, size_t line)
 {
-    const struct slice name = {line_words(&m->text->lines[line]),
+    const struct slice name = {line_after_indent(&m->text->lines[line]),
                                rfc_rule_name_length(&m->text->lines[line])};
     const char *rest = name.n > 0 ? name.p + name.n + strspn(name.p + name.n, " :=") : "";
     if (*rest == '<' && (has_phrase("see|defined|section|rfc", rest) || strchr(rest, '[') != NULL))
@@ -210,12 +210,12 @@ static void read_grammar_rule(const struct definition_scanner *m, size_t line)
 static size_t form_target_line(const struct definition_scanner *m, size_t line)
 {
     for (size_t i = line, count = 0; i < line + NEAR_LINES && i < m->text->count; i++) {
-        const struct rfc_link *link = rfc_text_links(m->text, i, &count);
+        const struct rfc_link *link = rfc_text_line_links(m->text, i, &count);
         if (count > 0 && link->kind == RFC_LINK_SECTION && link->rfc == 0)
             return link->target_line;
         if (count > 0 && link->rfc == m->text->rfc &&
-            rfc_text_section(m->text, link->section) != NULL)
-            return rfc_text_section(m->text, link->section)->line;
+            rfc_text_find_section(m->text, link->section) != NULL)
+            return rfc_text_find_section(m->text, link->section)->line;
     }
     return m->section_start;
 }
@@ -223,7 +223,7 @@ static size_t form_target_line(const struct definition_scanner *m, size_t line)
 /* Parses "Label: value". The value may be on a later line. */
 static void read_registration_form(struct definition_scanner *m, size_t line)
 {
-    const char *label = line_words(&m->text->lines[line]), *rest = strchr(label, ':');
+    const char *label = line_after_indent(&m->text->lines[line]), *rest = strchr(label, ':');
     char name[2 * RFC_NAME_SIZE];
     if (rest == NULL || rest - label > (int)sizeof "o  MIME media type name")
         return;
@@ -251,7 +251,7 @@ static void read_registration_form(struct definition_scanner *m, size_t line)
 /* Reads "X.7.1 Text", "Code: X.7.26", "535 5.7.8 Text" and "421 Text". */
 static void read_status_code(const struct definition_scanner *m, size_t line)
 {
-    const char *rest = line_words(&m->text->lines[line]);
+    const char *rest = line_after_indent(&m->text->lines[line]);
     if (rest[1] == ')') /* skips an item's number, such as "1)" */
         rest += 2;
     if (strchr("XC123456 ", *rest) == NULL)
@@ -292,7 +292,7 @@ static void read_enum_member(struct definition_scanner *m, size_t line, struct s
     }
     unsigned strength = m->is_short_enum ? RFC_SCORE_HEADING + BONUS : RFC_SCORE_LISTED;
     size_t count = 0;
-    const struct rfc_link *link = rfc_text_links(m->text, line, &count);
+    const struct rfc_link *link = rfc_text_line_links(m->text, line, &count);
     if (count > 0 && link->rfc != m->text->rfc)
         strength = BONUS + 1;
     for (unsigned k = 0; k < RFC_KINDS; k++)
@@ -317,8 +317,9 @@ static void read_number(struct definition_scanner *m, size_t line, struct slice 
             continue;
         unsigned strength =
             is_cued && m->word_count <= m->cue_ends[k] + 2 ? m->cue_strengths[k] : RFC_SCORE_HINT;
-        if (is_for_iana || (is_cued ? has_phrase("iana|assigned|known|default", text)
-                                    : strstr(line_words(&m->text->lines[line]), "   ") != NULL))
+        if (is_for_iana ||
+            (is_cued ? has_phrase("iana|assigned|known|default", text)
+                     : strstr(line_after_indent(&m->text->lines[line]), "   ") != NULL))
             strength += BONUS;
         report_definition(m, k, word, m->paragraph_start, strength);
         const char *after = rest;
@@ -338,7 +339,7 @@ static void read_cue(struct definition_scanner *m, size_t line, struct slice wor
     const size_t end = m->word_count + (memchr(word.p, '-', word.n) != NULL ? 1 : words);
     if (words == 0 || end <= m->cue_ends[k])
         return;
-    const bool opens = word.p == line_words(&m->text->lines[m->paragraph_start]);
+    const bool opens = word.p == line_after_indent(&m->text->lines[m->paragraph_start]);
     m->cue_ends[k] = end;
     m->cue_strengths[k] = opens || words > 2 ? RFC_SCORE_HEADING : RFC_SCORE_LISTED;
     if (line == m->section_start || line < m->iana_end)
@@ -351,7 +352,7 @@ static void read_cue(struct definition_scanner *m, size_t line, struct slice wor
 /* Does the line have a free-standing number? The bit ruler "0 1 2 3" of a diagram does not count. */
 static bool has_number(const struct rfc_text *t, size_t line)
 {
-    const char *text = line < t->count ? line_words(&t->lines[line]) : "";
+    const char *text = line < t->count ? line_after_indent(&t->lines[line]) : "";
     for (const char *p = text; (p = strpbrk(p, "0123456789")) != NULL;) {
         const bool begins = p == text || (!is_alnum(p[-1]) && p[-1] != '.' && p[-1] != '[');
         while (text_is_digit(*p))
@@ -364,7 +365,7 @@ static bool has_number(const struct rfc_text *t, size_t line)
 
 static void read_words(struct definition_scanner *m, size_t line)
 {
-    const char *first = line_words(&m->text->lines[line]), *rest = first;
+    const char *first = line_after_indent(&m->text->lines[line]), *rest = first;
     for (struct slice word; (word = next_word(&rest)).n > 0; m->prev_word = word) {
         uint32_t number = 0;
         m->word_count++;
@@ -445,9 +446,9 @@ static void choose_allowed_kinds(struct definition_scanner *m, const char *title
 /* Reads "R. Fielding, Ed., J. Reschke". */
 static void read_authors(const struct definition_scanner *m)
 {
-    struct rfc_head head;
+    struct rfc_header_fields head;
     char name[RFC_NAME_SIZE];
-    rfc_text_head(m->text, &head);
+    rfc_text_parse_header(m->text, &head);
     for (struct slice rest = slice_of(head.authors); rest.n > 0;) {
         const struct slice author = slice_trim(slice_split(rest, ',', &rest));
         const char *last = text_find_last(author.p, ' ', author.n);

@@ -35,7 +35,7 @@ void grammar_prepare_source(struct grammar_collection *c, struct grammar_source 
             rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->errata_places);
     if (s->rfc == CORE_RFC &&
         s->preferred_section == NULL) /* the rules outside B.1 are only examples */
-        s->preferred_section = rfc_text_section(s->text, CORE_SECTION);
+        s->preferred_section = rfc_text_find_section(s->text, CORE_SECTION);
 }
 
 static struct grammar_source *open_source(struct grammar_collection *c, uint32_t rfc)
@@ -188,7 +188,7 @@ static void add_nearby_rfcs(struct grammar_collection *c, const struct grammar_s
     const size_t first = line > NEAR_LINES ? line - NEAR_LINES : 0;
     for (size_t i = first; i <= line + NEAR_LINES && i < t->count; i++) {
         size_t count = 0;
-        const struct rfc_link *links = rfc_text_links(t, i, &count);
+        const struct rfc_link *links = rfc_text_line_links(t, i, &count);
         for (size_t k = 0; grammar_charge_work(c, 1) && k < count; k++) {
             const struct rfc_link *l = &links[k];
             const bool is_other_rfc = l->rfc != 0 && l->rfc != s->rfc && l->rfc != CORE_RFC;
@@ -239,7 +239,7 @@ static struct grammar_source *find_import_source(struct grammar_collection *c,
     if (r->prose_value.n == 0 || grammar_find_word(r->prose_value.p, SLICE("except")) != NULL)
         return NULL;
     for (size_t i = r->line, count = 0; i < r->end_line && s == NULL; i++) {
-        const struct rfc_link *links = rfc_text_links(it->source->text, i, &count);
+        const struct rfc_link *links = rfc_text_line_links(it->source->text, i, &count);
         for (size_t k = 0; k < count && s == NULL; k++)
             s = links[k].rfc != 0 ? open_source(c, links[k].rfc) : NULL;
     }
@@ -364,7 +364,7 @@ static bool is_genuine_rule(struct grammar_collection *c, const struct grammar_r
                                                    find_core_rule_source(c, name) != NULL))
             known++;
     if (r->prose_value.n > 0) /* a prose value needs a citation: "<host, see [URI]>" */
-        (void)rfc_text_links(c->sources->text, r->line, &known);
+        (void)rfc_text_line_links(c->sources->text, r->line, &known);
     return r->has_literal || r->has_abnf_syntax || r->is_extension || 3 * known > all;
 }
 

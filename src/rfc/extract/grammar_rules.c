@@ -188,7 +188,7 @@ static bool read_line(struct rule_parser *s, const char *p)
  */
 static struct slice leading_name(const struct rfc_line *l)
 {
-    const char *p = line_words(l);
+    const char *p = line_after_indent(l);
     return (struct slice){p, grammar_scan_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
 }
 
@@ -215,7 +215,7 @@ static bool is_incomplete(const struct rule_parser *s)
 /* Returns the line after a rule if it might belong to the rule; NULL for a sentence or a caption. */
 static const char *possible_continuation(const struct rfc_line *l)
 {
-    const char *p = line_words(l);
+    const char *p = line_after_indent(l);
     const bool is_near = l[-1].len > 0 || l[-1].source_line > l[-2].source_line + 1;
     const bool is_prose =
         (l[-1].len == 0 && is_alnum(*p) && !is_lower(*p)) || l->text[l->len - 1] == '.';
@@ -234,7 +234,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
     size_t len = 0, least = indent;
     for (size_t i = s->rule.end_line; i < t->count && find_equals_sign(t, i) == NULL; i++) {
         const struct rfc_line *l = &t->lines[i];
-        const char *p = line_words(l);
+        const char *p = line_after_indent(l);
         const bool may_end = !is_incomplete(s) && *p != '/' && *p != '|';
         /* An empty line that is not a page break may be followed by an indented paragraph. */
         if (l->len == 0 && (l->source_line == l[-1].source_line + 1 || l[-1].len == 0))

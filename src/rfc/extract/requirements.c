@@ -188,7 +188,7 @@ static size_t sentence_length(const char *s)
 static bool is_nested_under_indent(const struct rfc_text *t, const struct rfc_block *b,
                                    size_t indent)
 {
-    const char *s = line_words(&t->lines[b->line]);
+    const char *s = line_after_indent(&t->lines[b->line]);
     const bool is_item = b->marker_len > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
 
     return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
@@ -281,7 +281,7 @@ static void read_sentences(struct requirement_scanner *f, char *s)
 
 static bool has_words(const struct rfc_line *l)
 {
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
 
     while (*s != '\0' && !is_alnum(*s))
         s++;
@@ -294,7 +294,7 @@ static size_t paragraph_end(const struct requirement_scanner *f)
     size_t end = f->line + 1;
 
     for (; end < f->block->end && has_words(&f->text->lines[end]); end++) {
-        const char *s = line_words(&f->text->lines[end]);
+        const char *s = line_after_indent(&f->text->lines[end]);
 
         if (*s == '|' && s[1 + strspn(s + 1, " ")] != '|' && strchr(s + 1, '|') != NULL)
             break;
@@ -309,7 +309,7 @@ static size_t join_continued_blocks(const struct rfc_text *t, struct rfc_block *
     size_t n = 0;
 
     for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++) {
-        const char *s = line_words(&t->lines[b->line]);
+        const char *s = line_after_indent(&t->lines[b->line]);
 
         if (n > 0 && blocks[n - 1].end == b->line && b->marker_len == 0 &&
             b->kind != RFC_BLOCK_HEADING && (is_lower(*s) || key_word_at(s, s) != NULL))

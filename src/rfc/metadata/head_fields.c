@@ -18,7 +18,7 @@
 #define RIGHT_START_MIN 28 /* the header's right-hand column begins at this offset or later */
 
 struct header_parser {
-    struct rfc_head *head;
+    struct rfc_header_fields *head;
     uint32_t *open_list; /* the list of numbers that may continue on the next line */
     size_t *open_list_count;
 };
@@ -31,7 +31,7 @@ static void add_rfc_numbers(struct header_parser *r, const char *s)
     while (*s != '\0' && scan_word(s, "NIC|IEN|STD|BCP|FYI|draft") == 0) {
         size_t n = *s == '(' ? strcspn(s, ")") : strspn(s, "0123456789");
 
-        if (scan_number(s, &rfc) > 0 && *r->open_list_count < RFC_HEAD_NUMBERS_MAX)
+        if (scan_rfc_number(s, &rfc) > 0 && *r->open_list_count < RFC_HEAD_NUMBERS_MAX)
             r->open_list[(*r->open_list_count)++] = rfc;
         s += n > 0 ? n : 1;
     }
@@ -39,7 +39,7 @@ static void add_rfc_numbers(struct header_parser *r, const char *s)
 
 static void read_left_column(struct header_parser *r, const char *s)
 {
-    struct rfc_head *h = r->head;
+    struct rfc_header_fields *h = r->head;
     size_t n;
 
     if (scan_word(s, "Obsoletes|Replaces|Supersedes") > 0) {
@@ -58,12 +58,13 @@ static void read_left_column(struct header_parser *r, const char *s)
 }
 
 /* Reads "June 2022", "1 April 1990" or "August 13, 1982". */
-static bool read_date(struct rfc_head *h, const char *s)
+static bool read_date(struct rfc_header_fields *h, const char *s)
 {
     size_t len = strlen(s);
     uint32_t year;
 
-    if (len < 8 || len > 20 || scan_number(s + len - 4, &year) != 4 || year < 1968 || year > 2199)
+    if (len < 8 || len > 20 || scan_rfc_number(s + len - 4, &year) != 4 || year < 1968 ||
+        year > 2199)
         return false;
     s += strspn(s, "0123456789 -");
     for (unsigned month = 1; month <= 12; month++)
@@ -76,7 +77,7 @@ static bool read_date(struct rfc_head *h, const char *s)
 }
 
 /* Unlike an organisation, an author has initials: "R. Fielding", "J-M. Valin". */
-static void read_author(struct rfc_head *h, const char *s)
+static void read_author(struct rfc_header_fields *h, const char *s)
 {
     size_t initials = strcspn(s, ". "), len = strlen(h->authors);
 
@@ -97,14 +98,14 @@ static size_t right_column_offset(const struct rfc_line *l)
     return l->len;
 }
 
-void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
+void rfc_text_parse_header(const struct rfc_text *t, struct rfc_header_fields *out)
 {
     struct header_parser r = {.head = out};
     size_t end = t->section_count > 0 ? t->sections[0].line : t->count;
     char left[RFC_LINE_SIZE];
     bool first_block = true;
 
-    *out = (struct rfc_head){0};
+    *out = (struct rfc_header_fields){0};
     for (size_t i = 0; i < end && i < TOP_LINES; i++) {
         const struct rfc_line *l = &t->lines[i];
         size_t right = right_column_offset(l);
@@ -129,12 +130,12 @@ static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t 
 enum di_err rfc_card_from_first_page(struct slice head, struct rfc_card *card)
 {
     struct rfc_text *text = NULL;
-    struct rfc_head header;
+    struct rfc_header_fields header;
     const enum di_err err = rfc_text_new(card->rfc, head, &text);
 
     if (err != DI_OK)
         return err;
-    rfc_text_head(text, &header);
+    rfc_text_parse_header(text, &header);
     rfc_text_free(text);
     (void)first_page_title(head, card->title);
     (void)text_sanitise(card->authors, sizeof card->authors, slice_of(header.authors));

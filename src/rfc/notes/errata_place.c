@@ -50,7 +50,7 @@ static enum di_err strip_text(const struct rfc_text *t, struct stripped_text *ou
 
     for (size_t i = 0; i < t->count; i++) {
         /* Stores every byte and overwrites the unwanted ones, so that the loop needs no branch. */
-        for (const char *s = line_words(&t->lines[i]); *s != '\0'; s++) {
+        for (const char *s = line_after_indent(&t->lines[i]); *s != '\0'; s++) {
             bytes[n] = *s;
             n += is_ignored_char[(uint8_t)*s] ? 0 : 1;
         }
@@ -213,7 +213,7 @@ static const struct rfc_section *find_section(struct erratum_locator *p, const c
 
     for (const char *s = words; *s != '\0' && found == NULL; s++)
         if ((s == words || s[-1] == ' ') && scan_section(s, number) > 0)
-            found = rfc_text_section(t, number);
+            found = rfc_text_find_section(t, number);
     for (size_t i = 0;
          i < t->section_count && found == NULL && *words != '\0' && spend_budget(p, STEP_COST); i++)
         if (strcasecmp(t->sections[i].title, words) == 0)

@@ -11,7 +11,7 @@
 /* The RFC Editor truncates long titles in anchors, so a prefix of this length counts as a match. */
 #define NAME_PREFIX_MIN 24
 
-bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
+bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
 {
     char upper[RFC_SECTION_SIZE];
     size_t n;
@@ -44,11 +44,11 @@ static bool name_matches_title(const char *name, const char *title)
 
 static const struct rfc_section *find_by_number(const struct rfc_text *t, char *number)
 {
-    const struct rfc_section *s = rfc_text_section(t, number);
+    const struct rfc_section *s = rfc_text_find_section(t, number);
 
     /* "A-1" is a section in some old RFCs; otherwise it is the first paragraph of appendix A. */
     number[strcspn(number, "-")] = '\0';
-    return s != NULL ? s : rfc_text_section(t, number);
+    return s != NULL ? s : rfc_text_find_section(t, number);
 }
 
 /*
@@ -61,13 +61,13 @@ static const struct rfc_anchor *find_by_id(const struct rfc_text *t, const char 
     struct rfc_block *blocks = NULL;
     size_t count = 0;
 
-    if (all->at == NULL && (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
-                            rfc_anchors_list(t, blocks, count, all) != DI_OK))
+    if (all->items == NULL && (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
+                               rfc_anchors_list(t, blocks, count, all) != DI_OK))
         all->count = 0;
     free(blocks);
     for (size_t i = 0; i < all->count; i++)
-        if (strcasecmp(all->at[i].id, id) == 0)
-            return &all->at[i];
+        if (strcasecmp(all->items[i].id, id) == 0)
+            return &all->items[i];
     return NULL;
 }
 
@@ -81,16 +81,16 @@ static const struct rfc_section *find_by_title(const struct rfc_text *t, const c
     return NULL;
 }
 
-bool rfc_anchor_lines_cached(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
-                             struct rfc_section *out)
+bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
+                                  struct rfc_anchors *all, struct rfc_section *out)
 {
     char number[RFC_SECTION_SIZE];
     const struct rfc_anchor *listed;
     const struct rfc_section *s =
-        rfc_anchor_number(anchor, number) ? find_by_number(t, number) : NULL;
+        rfc_anchor_parse_number(anchor, number) ? find_by_number(t, number) : NULL;
 
     /* A bare word matches a title before a reference's label. "name-..." tries exact ids first. */
-    if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
+    if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_parse_number(anchor, number))
         s = find_by_title(t, anchor);
     if (s == NULL && anchor[0] != '\0' && (listed = find_by_id(t, anchor, all)) != NULL) {
         s = rfc_text_section_at(t, listed->line);
@@ -106,12 +106,12 @@ bool rfc_anchor_lines_cached(const struct rfc_text *t, const char *anchor, struc
     return s != NULL;
 }
 
-bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
+bool rfc_anchor_find_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
 {
     struct rfc_anchors all = {0};
-    const bool is_found = rfc_anchor_lines_cached(t, anchor, &all, out);
+    const bool is_found = rfc_anchor_find_lines_cached(t, anchor, &all, out);
 
-    free(all.at);
+    free(all.items);
     return is_found;
 }
 
@@ -119,5 +119,5 @@ const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *
 {
     struct rfc_section found;
 
-    return rfc_anchor_lines(t, anchor, &found) ? rfc_text_section_at(t, found.line) : NULL;
+    return rfc_anchor_find_lines(t, anchor, &found) ? rfc_text_section_at(t, found.line) : NULL;
 }

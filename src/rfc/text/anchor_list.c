@@ -47,7 +47,7 @@ __attribute__((format(printf, 4, 5))) static void add_anchor(struct anchor_build
     if (l->anchors.count == ANCHORS_MAX)
         return;
 
-    struct rfc_anchor *a = &l->anchors.at[l->anchors.count];
+    struct rfc_anchor *a = &l->anchors.items[l->anchors.count];
 
     *a = (struct rfc_anchor){"", (uint32_t)line, (uint32_t)end, (uint32_t)l->anchors.count};
     va_start(args, format);
@@ -67,7 +67,7 @@ __attribute__((format(printf, 4, 5))) static void add_anchor(struct anchor_build
 /* ---- names ----------------------------------------------------------------------------------- */
 
 /* Maps a title character to its form in an anchor name, or to 0 if it is dropped. */
-static char name_char(uint32_t c)
+static char anchor_name_char(uint32_t c)
 {
     static const char from_0xc0[] =
         "aaaaaa.ceeeeiiii.nooooo..uuuuy..aaaaaa.ceeeeiiii.nooooo..uuuuy.y";
@@ -80,7 +80,7 @@ static char name_char(uint32_t c)
 }
 
 /* Converts a title to "name-...", truncated at NAME_LEN_MAX, or to "". Ignores trailing spaces. */
-static void write_name(const char *title, char out[RFC_ID_SIZE])
+static void title_to_anchor_name(const char *title, char out[RFC_ID_SIZE])
 {
     const size_t begun = (size_t)snprintf(out, RFC_ID_SIZE, "name-");
     size_t n = begun, kept = begun;
@@ -88,7 +88,7 @@ static void write_name(const char *title, char out[RFC_ID_SIZE])
     for (struct slice s = slice_of(title); s.n > 0 && kept <= NAME_LEN_MAX;) {
         uint32_t typed;
         const size_t len = text_utf8_next(s, &typed);
-        const char c = name_char(typed);
+        const char c = anchor_name_char(typed);
 
         if (c != 0 && (c != '-' || out[n - 1] != '-'))
             out[n++] = c;
@@ -100,20 +100,20 @@ static void write_name(const char *title, char out[RFC_ID_SIZE])
     out[NAME_LEN_MAX] = '\0';
 }
 
-void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE])
+void rfc_anchor_from_title(const char *title, char out[RFC_ID_SIZE])
 {
-    write_name(title, out);
+    title_to_anchor_name(title, out);
     out[NAME_LEN] = '\0';
 }
 
 /* Adds a title's "name-..." anchor. A duplicate gets more of the title, and then a numeric suffix. */
-static void add_name(struct anchor_builder *l, size_t line, size_t end, const char *title)
+static void add_name_anchor(struct anchor_builder *l, size_t line, size_t end, const char *title)
 {
     const size_t before = l->anchors.count;
     char name[RFC_ID_SIZE];
     int cut = NAME_LEN;
 
-    write_name(title, name);
+    title_to_anchor_name(title, name);
     if (name[0] == '\0')
         return;
     do
@@ -124,7 +124,7 @@ static void add_name(struct anchor_builder *l, size_t line, size_t end, const ch
 
     struct rfc_anchor *const *first =
         (struct rfc_anchor *const *)tfind(name, &l->used_ids, compare_ids);
-    uint8_t *tried = first != NULL ? &l->suffixes_tried[*first - l->anchors.at] : NULL;
+    uint8_t *tried = first != NULL ? &l->suffixes_tried[*first - l->anchors.items] : NULL;
 
     while (tried != NULL && l->anchors.count == before && *tried + 2 <= NAME_REPEATS_MAX)
         add_anchor(l, line, end, "%s-%d", name, 2 + (*tried)++);
@@ -137,7 +137,7 @@ static const char *anchor_prefix(const struct rfc_section *s)
     return text_is_digit(s->number[0]) ? "section" : "appendix";
 }
 
-static void add_section(struct anchor_builder *l, const struct rfc_section *s)
+static void add_section_anchors(struct anchor_builder *l, const struct rfc_section *s)
 {
     static const char *const fixed[][2] = {{"Abstract", "abstract"},
                                            {"Status of This Memo", "status-of-memo"},
@@ -147,7 +147,7 @@ static void add_section(struct anchor_builder *l, const struct rfc_section *s)
 
     if (s->number[0] != '\0')
         add_anchor(l, s->line, s->end, "%s-%s", anchor_prefix(s), s->number);
-    add_name(l, s->line, s->end, s->title);
+    add_name_anchor(l, s->line, s->end, s->title);
     /* The public sites have used both "section-A" and "appendix-A", so an appendix gets both. */
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
         add_anchor(l, s->line, s->end, "%s-%s",
@@ -163,7 +163,7 @@ static void add_section(struct anchor_builder *l, const struct rfc_section *s)
  */
 static const char *read_caption(const struct rfc_line *line, char number[RFC_SECTION_SIZE])
 {
-    const char *s = line_words(line);
+    const char *s = line_after_indent(line);
 
     if (*s != 'F' && *s != 'T')
         return NULL;
@@ -181,7 +181,7 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
  * Adds anchors for the captions in a block. They point to *top, the first line of the drawing
  * above.
  */
-static void add_captions(struct anchor_builder *l, const struct rfc_block *b, size_t *top)
+static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block *b, size_t *top)
 {
     const struct rfc_line *lines = l->text->lines;
     const size_t last = b->kind == RFC_BLOCK_PREFORMATTED ? b->end : b->line + 1;
@@ -197,11 +197,11 @@ static void add_captions(struct anchor_builder *l, const struct rfc_block *b, si
             continue;
         while (end < b->end && end < i + 4 && lines[end].len > 0)
             end++;
-        add_anchor(l, *top, end, "%s-%s", *line_words(&lines[i]) == 'F' ? "figure" : "table",
+        add_anchor(l, *top, end, "%s-%s", *line_after_indent(&lines[i]) == 'F' ? "figure" : "table",
                    number);
         join_lines(l->text, i, end, title, sizeof(title));
         if (*rest == ':')
-            add_name(l, *top, end, title + strcspn(title, ":"));
+            add_name_anchor(l, *top, end, title + strcspn(title, ":"));
         *top = SIZE_MAX;
         i = end - 1;
     }
@@ -217,9 +217,9 @@ static void add_titled_anchors(struct anchor_builder *l, const struct rfc_block 
         if (rfc_text_is_cancelled(l->text, i))
             l->err = DI_CANCELLED;
         else if (blocks[i].kind == RFC_BLOCK_HEADING)
-            add_section(l, rfc_text_section_at(l->text, blocks[i].line));
+            add_section_anchors(l, rfc_text_section_at(l->text, blocks[i].line));
         else
-            add_captions(l, &blocks[i], &top);
+            add_caption_anchors(l, &blocks[i], &top);
         if (blocks[i].kind != RFC_BLOCK_PREFORMATTED)
             top = SIZE_MAX;
     }
@@ -227,7 +227,7 @@ static void add_titled_anchors(struct anchor_builder *l, const struct rfc_block 
 
 /* ---- pages and references ---------------------------------------------------------------------- */
 
-static void add_pages(struct anchor_builder *l)
+static void add_page_anchors(struct anchor_builder *l)
 {
     const struct rfc_text *t = l->text;
 
@@ -242,14 +242,17 @@ static void add_pages(struct anchor_builder *l)
     }
 }
 
-static void add_references(struct anchor_builder *l)
+static void add_reference_anchors(struct anchor_builder *l)
 {
     for (size_t i = 0; i < l->text->reference_count; i++) {
         const struct rfc_reference *r = &l->text->references[i];
 
         if (r->label[0] != '\0')
             add_anchor(l, r->line, r->end, "ref-%s", r->label);
-        /* xml2rfc uses the bare label. A capital cannot collide with the page's lower-case ids. */
+        /*
+         * xml2rfc uses the bare label. If capitalised, it cannot collide with the web page's own
+         * lower-case ids.
+         */
         if (is_upper(r->label[0]))
             add_anchor(l, r->line, r->end, "%s", r->label);
     }
@@ -257,7 +260,7 @@ static void add_references(struct anchor_builder *l)
 
 /* ---- paragraphs -------------------------------------------------------------------------------- */
 
-/* xml2rfc counts a whole list as one paragraph, and numbers its items below that. */
+/* xml2rfc counts a whole list as one paragraph, and gives its items sub-numbers. */
 enum list_kind { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
 
 /* Returns the kind of list that an unindented block is an item of. `next` may be NULL. */
@@ -265,7 +268,7 @@ static enum list_kind classify_list(const struct rfc_text *t, const struct rfc_b
                                     const struct rfc_block *next)
 {
     const struct rfc_line *first = &t->lines[b->line];
-    const char *words = line_words(first);
+    const char *words = line_after_indent(first);
 
     if (b->kind != RFC_BLOCK_PARAGRAPH)
         return LIST_NONE;
@@ -282,7 +285,8 @@ static enum list_kind classify_list(const struct rfc_text *t, const struct rfc_b
     return LIST_NONE;
 }
 
-static void add_paragraphs(struct anchor_builder *l, const struct rfc_block *blocks, size_t count)
+static void add_paragraph_anchors(struct anchor_builder *l, const struct rfc_block *blocks,
+                                  size_t count)
 {
     char section[RFC_ID_SIZE] = "", number[RFC_SECTION_SIZE];
     enum list_kind list = LIST_NONE;
@@ -344,7 +348,7 @@ static int compare_by_position(const void *x, const void *y)
     return 0;
 }
 
-static int match_any(const void *a, const void *b)
+static int compare_always_equal(const void *a, const void *b)
 {
     (void)a, (void)b;
     return 0;
@@ -356,18 +360,18 @@ enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *b
     uint8_t repeats[ANCHORS_MAX] = {0};
     struct anchor_builder l = {.text = t,
                                .suffixes_tried = repeats,
-                               .anchors.at = malloc(ANCHORS_MAX * sizeof(*l.anchors.at))};
+                               .anchors.items = malloc(ANCHORS_MAX * sizeof(*l.anchors.items))};
 
     *out = l.anchors;
-    if (l.anchors.at == NULL)
+    if (l.anchors.items == NULL)
         return DI_NOMEM;
     add_titled_anchors(&l, blocks, count);
-    add_pages(&l);
-    add_references(&l);
-    add_paragraphs(&l, blocks, count);
+    add_page_anchors(&l);
+    add_reference_anchors(&l);
+    add_paragraph_anchors(&l, blocks, count);
     while (l.used_ids != NULL)
-        (void)tdelete("", &l.used_ids, match_any);
-    qsort(l.anchors.at, l.anchors.count, sizeof(*l.anchors.at), compare_by_position);
+        (void)tdelete("", &l.used_ids, compare_always_equal);
+    qsort(l.anchors.items, l.anchors.count, sizeof(*l.anchors.items), compare_by_position);
     *out = l.anchors;
     return l.err;
 }
@@ -379,12 +383,12 @@ const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t li
     for (size_t end = all->count; first < end;) {
         const size_t middle = first + (end - first) / 2;
 
-        if (all->at[middle].line < line)
+        if (all->items[middle].line < line)
             first = middle + 1;
         else
             end = middle;
     }
-    for (*count = 0; first + *count < all->count && all->at[first + *count].line == line;)
+    for (*count = 0; first + *count < all->count && all->items[first + *count].line == line;)
         ++*count;
-    return all->at + first;
+    return all->items + first;
 }

@@ -26,49 +26,51 @@ struct block_scanner {
     enum di_err err;     /* the first error, which stops the scan */
     size_t final_count;  /* blocks before this index are final; later ones may still be merged */
     size_t next_section; /* index of the next section heading */
-    bool is_in_module, is_in_table;
+    bool is_in_code_module, is_in_table;
 };
 
 /* ---- runs ------------------------------------------------------------------------------------ */
 
-static bool is_reference(const struct rfc_line *l)
+static bool is_reference_entry(const struct rfc_line *l)
 {
-    return l->part == RFC_PART_REFERENCES && *line_words(l) == '[' && line_marker_length(l) > 0;
+    return l->part == RFC_PART_REFERENCES && *line_after_indent(l) == '[' &&
+           line_marker_length(l) > 0;
 }
 
 /* Reads consecutive lines up to an empty line, a heading or the next reference entry. */
-static struct line_run read_run(const struct rfc_text *t, size_t line, size_t next_heading)
+static struct line_run read_line_run(const struct rfc_text *t, size_t line, size_t next_heading)
 {
     const struct rfc_line *first = &t->lines[line];
     struct line_run r = {.line = line};
     size_t longest = 0;
-    bool is_entry = is_reference(first);
+    bool is_entry = is_reference_entry(first);
 
     for (line++; line < next_heading && t->lines[line].len > 0; line++) {
         const struct rfc_line *l = &t->lines[line];
 
-        if (is_entry && l->indent == first->indent && is_reference(l))
+        if (is_entry && l->indent == first->indent && is_reference_entry(l))
             break;
         longest = DI_MAX(longest, l[-1].len);
     }
     r.end = line;
-    r.width = longest > WIDTH_MIN + SLACK_COLUMNS ? longest - SLACK_COLUMNS : WIDTH_MIN;
+    r.wrap_column = longest > WIDTH_MIN + SLACK_COLUMNS ? longest - SLACK_COLUMNS : WIDTH_MIN;
     /*
-     * A short line may begin a list. Assume a greater width, so that long items do not look
-     * wrapped.
+     * A short line may begin a list. In that case assume a wider margin, so that long items are not
+     * mistaken for wrapped lines.
      */
     for (const struct rfc_line *l = first; l + 1 < &t->lines[r.end]; l++)
-        if (!line_is_filled(l, r.width) && line_marker_length(l + 1) == 0 &&
+        if (!line_is_wrapped(l, r.wrap_column) && line_marker_length(l + 1) == 0 &&
             (l > first || l[1].indent <= l->indent))
-            r.width = DI_MAX(longest, STRICT_WIDTH_MIN);
+            r.wrap_column = DI_MAX(longest, STRICT_WIDTH_MIN);
     return r;
 }
 
 /* Is a code module (ASN.1, <CODE BEGINS>) open after these lines? Its comments look like prose. */
-static bool is_module_open_after(const struct rfc_text *t, size_t line, size_t end, bool in_module)
+static bool is_code_module_open_after(const struct rfc_text *t, size_t line, size_t end,
+                                      bool in_module)
 {
     for (; line < end; line++) {
-        const char *s = line_words(&t->lines[line]);
+        const char *s = line_after_indent(&t->lines[line]);
 
         if (scan_word(s, "<CODE BEGINS>") > 0 || strstr(s, "::= BEGIN") != NULL ||
             strcmp(s, "BEGIN") == 0)
@@ -83,7 +85,7 @@ static bool is_module_open_after(const struct rfc_text *t, size_t line, size_t e
 static bool has_table_head(const struct rfc_text *t, size_t line, size_t end)
 {
     for (; line < end; line++) {
-        const char *s = line_words(&t->lines[line]);
+        const char *s = line_after_indent(&t->lines[line]);
 
         if (t->lines[line].len - t->lines[line].indent > COLUMN_GAP_MIN &&
             s[strspn(s, "-=+ ")] == '\0' && *s != '+')
@@ -98,7 +100,7 @@ static bool has_table_head(const struct rfc_text *t, size_t line, size_t end)
  */
 static bool is_header_field(const struct rfc_line *l)
 {
-    const char *end = line_words(l) + strcspn(line_words(l), " ");
+    const char *end = line_after_indent(l) + strcspn(line_after_indent(l), " ");
 
     return end[-1] == ':' && end[0] == ' ' && end[1] != ' ';
 }
@@ -106,11 +108,12 @@ static bool is_header_field(const struct rfc_line *l)
 /* Could the line be part of an address, a list or a form? */
 static bool looks_like_name(const struct rfc_line *l)
 {
-    return is_upper(line_words(l)[0]) && is_lower(line_words(l)[1]) && !is_header_field(l);
+    return is_upper(line_after_indent(l)[0]) && is_lower(line_after_indent(l)[1]) &&
+           !is_header_field(l);
 }
 
 /* Does the previous paragraph introduce this line, as "An example is:" does? */
-static bool is_example(const struct block_scanner *f, const struct rfc_line *l)
+static bool is_introduced_example(const struct block_scanner *f, const struct rfc_line *l)
 {
     if (f->count == 0 || f->blocks[f->count - 1].kind != RFC_BLOCK_PARAGRAPH ||
         looks_like_name(l) || line_ends_sentence(l))
@@ -141,14 +144,14 @@ static bool has_columns(const struct rfc_text *t, const struct line_run *r,
     return false;
 }
 
-static enum paragraph_grade grade_run(const struct block_scanner *f, const struct line_run *r)
+static enum paragraph_grade grade_line_run(const struct block_scanner *f, const struct line_run *r)
 {
     const struct rfc_line *first = &f->text->lines[r->line];
     size_t lines[GRADE_PROSE + 1] = {0}, parts = 0, names = 0, count = r->end - r->line;
     enum paragraph_grade before = GRADE_PROSE;
     struct rfc_block b = {.end = r->line};
 
-    if (f->is_in_module || first->part == RFC_PART_HEAD || first->part == RFC_PART_CONTENTS ||
+    if (f->is_in_code_module || first->part == RFC_PART_HEAD || first->part == RFC_PART_CONTENTS ||
         (f->is_in_table && line_term_length(first) > 0))
         return GRADE_PREFORMATTED;
     for (; b.end < r->end; parts++) {
@@ -173,7 +176,7 @@ static enum paragraph_grade grade_run(const struct block_scanner *f, const struc
     if (lines[GRADE_PROSE] * 2 >= count || first->part == RFC_PART_BOILERPLATE ||
         first->part == RFC_PART_REFERENCES)
         return first->indent > HANGING_INDENT_MAX ? GRADE_LABEL : GRADE_PROSE;
-    if (is_example(f, first))
+    if (is_introduced_example(f, first))
         return GRADE_PREFORMATTED;
     /* Several short lines are probably a message or code, unless they are names or a definition. */
     bool is_definition = parts == 2 && b.indent > first->indent;
@@ -250,9 +253,7 @@ static void add_final_block(struct block_scanner *f, struct rfc_block b)
     f->final_count = f->count;
 }
 
-/*
- * add_heading, add_lead_in and add_run return the first line after the blocks that they have added.
- */
+/* Returns the first line after the added blocks, as do add_lead_in and add_line_run. */
 
 static size_t add_heading(struct block_scanner *f)
 {
@@ -264,7 +265,7 @@ static size_t add_heading(struct block_scanner *f)
                           .indent = first->indent};
 
     if (s->body_offset > 0) {
-        struct line_run r = read_run(f->text, s->line, heading_line(f, f->next_section + 1));
+        struct line_run r = read_line_run(f->text, s->line, heading_line(f, f->next_section + 1));
         struct rfc_block text = paragraph_read(f->text, &r, s->line);
 
         text.marker_len = (uint16_t)(s->body_offset - first->indent);
@@ -272,7 +273,7 @@ static size_t add_heading(struct block_scanner *f)
         if (paragraph_grade(f->text, &text) == GRADE_PROSE && text.end > b.end)
             b.end = text.end;
     }
-    f->is_in_module = f->is_in_table = false;
+    f->is_in_code_module = f->is_in_table = false;
     add_final_block(f, b);
     return b.end;
 }
@@ -287,10 +288,10 @@ static size_t add_lead_in(struct block_scanner *f, const struct line_run *r)
     struct rfc_block b = paragraph_read(f->text, r, r->line);
     const struct rfc_line *last = &f->text->lines[b.end - 1];
 
-    if (f->is_in_module || first->part != RFC_PART_BODY || b.end == r->end || b.has_term)
+    if (f->is_in_code_module || first->part != RFC_PART_BODY || b.end == r->end || b.has_term)
         return r->line;
 
-    const bool introduces_example = is_upper(*line_words(first)) &&
+    const bool introduces_example = is_upper(*line_after_indent(first)) &&
                                     last->text[last->len - 1] == ':' && last[1].indent > b.indent;
 
     if (!introduces_example || paragraph_grade(f->text, &b) != GRADE_PROSE)
@@ -299,17 +300,17 @@ static size_t add_lead_in(struct block_scanner *f, const struct line_run *r)
     return b.end;
 }
 
-static size_t add_run(struct block_scanner *f, size_t line)
+static size_t add_line_run(struct block_scanner *f, size_t line)
 {
     const struct rfc_line *first = &f->text->lines[line];
-    const struct line_run r = read_run(f->text, line, heading_line(f, f->next_section));
+    const struct line_run r = read_line_run(f->text, line, heading_line(f, f->next_section));
     struct rfc_block b = make_preformatted(f->text, line, r.end);
 
-    if (is_reference(first)) {
+    if (is_reference_entry(first)) {
         b.kind = RFC_BLOCK_PARAGRAPH;
         b.marker_len = (uint16_t)line_marker_length(first);
         b.hanging_indent = (uint16_t)(f->text->lines[r.end - 1].indent - b.indent);
-    } else if (!f->is_in_module && paragraph_is_aside(f->text, line, r.end)) {
+    } else if (!f->is_in_code_module && paragraph_is_aside(f->text, line, r.end)) {
         b.kind = RFC_BLOCK_ASIDE;
     }
     if (b.kind != RFC_BLOCK_PREFORMATTED) {
@@ -317,11 +318,12 @@ static size_t add_run(struct block_scanner *f, size_t line)
         return r.end;
     }
 
-    enum paragraph_grade grade = grade_run(f, &r);
+    enum paragraph_grade grade = grade_line_run(f, &r);
 
     if (grade == GRADE_PREFORMATTED) {
         add_block(f, make_preformatted(f->text, add_lead_in(f, &r), r.end));
-        f->is_in_module = is_module_open_after(f->text, line, r.end, f->is_in_module);
+        f->is_in_code_module =
+            is_code_module_open_after(f->text, line, r.end, f->is_in_code_module);
         f->is_in_table = f->is_in_table || has_table_head(f->text, line, r.end);
         return r.end;
     }
@@ -350,7 +352,7 @@ enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, si
         else if (line == heading_line(&f, f.next_section))
             line = add_heading(&f);
         else
-            line = add_run(&f, line);
+            line = add_line_run(&f, line);
     }
     if (f.err != DI_OK) {
         free(f.blocks);

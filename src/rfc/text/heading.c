@@ -26,7 +26,7 @@ static bool heading_is_ruler(const struct rfc_line *l)
     return l->len >= l->indent + 3 && l->text[strspn(l->text, " -=_~*")] == '\0';
 }
 
-static bool is_gap(const struct rfc_line *l)
+static bool is_empty_or_ruler(const struct rfc_line *l)
 {
     return l->len == 0 || heading_is_ruler(l);
 }
@@ -80,26 +80,28 @@ static bool read_levels(struct heading *h, bool roman, bool is_appendix)
 }
 
 /* Counts the lines of a heading whose title is wrapped, or appears below "APPENDIX A". */
-static size_t count_lines(const struct rfc_text *t, const struct heading *h)
+static size_t count_heading_lines(const struct rfc_text *t, const struct heading *h)
 {
     const struct rfc_line *l = &t->lines[h->line];
     char number[RFC_SECTION_SIZE];
     size_t n = 1;
 
     if (l->text[h->title_offset] == '\0') {
-        while (n < TITLE_LINES_MAX && is_gap(line_at(t, h->line + n)))
+        while (n < TITLE_LINES_MAX && is_empty_or_ruler(line_at(t, h->line + n)))
             n++;
         l = line_at(t, h->line + n);
 
-        bool is_title = h->has_keyword && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
-                        is_upper(*line_words(l)) && strchr(".:", l->text[l->len - 1]) == NULL &&
-                        scan_section(line_words(l), number) < 2;
+        bool looks_like_title = h->has_keyword && !is_empty_or_ruler(l) &&
+                                is_empty_or_ruler(line_at(t, h->line + n + 1)) &&
+                                is_upper(*line_after_indent(l)) &&
+                                strchr(".:", l->text[l->len - 1]) == NULL &&
+                                scan_section(line_after_indent(l), number) < 2;
 
-        return is_title ? n + 1 : 1;
+        return looks_like_title ? n + 1 : 1;
     }
-    for (; !is_gap(line_at(t, h->line + n)); n++)
+    for (; !is_empty_or_ruler(line_at(t, h->line + n)); n++)
         if (n == TITLE_LINES_MAX ||
-            l[n - 1].len + 1 + strcspn(line_words(l + n), " ") < FULL_LINE_MIN ||
+            l[n - 1].len + 1 + strcspn(line_after_indent(l + n), " ") < FULL_LINE_MIN ||
             l[n].text[l[n].len - 1] == ':')
             return 1;
 
@@ -130,16 +132,16 @@ static bool continues_as_prose(const struct rfc_text *t, const struct heading *h
 {
     const struct rfc_line *l = &t->lines[h->line], *last = l + h->line_count - 1;
 
-    if (is_gap(line_at(t, h->line + h->line_count)))
+    if (is_empty_or_ruler(line_at(t, h->line + h->line_count)))
         return strchr(".:", last->text[last->len - 1]) != NULL;
-    return l->len + 1 + strcspn(line_words(l + 1), " ") >= FULL_LINE_MIN;
+    return l->len + 1 + strcspn(line_after_indent(l + 1), " ") >= FULL_LINE_MIN;
 }
 
 /*
  * Returns the end of a short title: a gap, a dash, or the space after a dot or colon. Returns NULL
  * if there is none.
  */
-static const char *end_of_term(const char *title)
+static const char *find_run_in_title_end(const char *title)
 {
     for (const char *s = title; (s = strchr(s, ' ')) != NULL && s - title <= TERM_MAX; s++) {
         bool follows_a_mark = s[-1] == '.' || s[-1] == ':';
@@ -159,10 +161,12 @@ static void find_run_in_text(const struct rfc_text *t, struct heading *h)
 {
     const char *line = t->lines[h->line].text, *title = line + h->title_offset;
 
-    if (!is_upper(*title) || !is_gap(line_at(t, h->line - 1)) || !continues_as_prose(t, h))
+    if (!is_upper(*title) || !is_empty_or_ruler(line_at(t, h->line - 1)) ||
+        !continues_as_prose(t, h))
         return;
 
-    const char *end = end_of_term(title), *text = end == NULL ? "" : end + strspn(end, " -");
+    const char *end = find_run_in_title_end(title),
+               *text = end == NULL ? "" : end + strspn(end, " -");
 
     if (!begins_a_sentence(text))
         return;
@@ -181,28 +185,28 @@ struct numbered_line {
     bool stands_alone; /* followed by an empty line, an underline, or body text on the same line */
 };
 
-static bool follows_a_line(const struct numbered_line *k)
+static bool has_text_above(const struct numbered_line *k)
 {
-    return !is_gap(k->prev_line);
+    return !is_empty_or_ruler(k->prev_line);
 }
 
-static bool follows_a_full_line(const struct numbered_line *k)
+static bool has_full_line_above(const struct numbered_line *k)
 {
-    return follows_a_line(k) && k->prev_line->indent <= k->line->indent &&
+    return has_text_above(k) && k->prev_line->indent <= k->line->indent &&
            k->prev_line->len >= FULL_LINE_MIN - 10;
 }
 
-static bool runs_into_its_text(const struct numbered_line *k)
+static bool has_run_in_text(const struct numbered_line *k)
 {
     return k->heading->body_offset > 0;
 }
 
 /* Does text follow the title as in a list item: after a full stop, or after a single space? */
-static bool runs_on_as_an_item(const struct numbered_line *k)
+static bool has_list_item_layout(const struct numbered_line *k)
 {
     const char *end = k->line->text + k->heading->title_end;
 
-    return runs_into_its_text(k) && (end[-1] == '.' || end[1] != ' ');
+    return has_run_in_text(k) && (end[-1] == '.' || end[1] != ' ');
 }
 
 static bool has_text_below(const struct numbered_line *k)
@@ -224,7 +228,7 @@ static bool ends_as_a_sentence(const struct numbered_line *k)
 {
     const struct rfc_line *last = k->line + k->heading->line_count - 1;
 
-    return k->stands_alone && !runs_into_its_text(k) && *k->title != '\0' &&
+    return k->stands_alone && !has_run_in_text(k) && *k->title != '\0' &&
            strchr(".,;", last->text[last->len - 1]) != NULL;
 }
 
@@ -235,8 +239,7 @@ static bool has_no_initial_capital(const struct numbered_line *k)
 
 static bool is_justified(const struct numbered_line *k)
 {
-    return k->line->len >= FULL_LINE_MIN && !runs_into_its_text(k) &&
-           strstr(k->title, "  ") != NULL;
+    return k->line->len >= FULL_LINE_MIN && !has_run_in_text(k) && strstr(k->title, "  ") != NULL;
 }
 
 static bool is_part_of_a_sentence(const struct numbered_line *k)
@@ -252,7 +255,7 @@ static bool has_no_letter(const struct numbered_line *k)
 
 static bool has_columns(const struct numbered_line *k)
 {
-    return !runs_into_its_text(k) && strstr(k->title, "    ") != NULL;
+    return !has_run_in_text(k) && strstr(k->title, "    ") != NULL;
 }
 
 static bool is_centred_in_capitals(const struct numbered_line *k)
@@ -267,7 +270,7 @@ static bool is_indented(const struct numbered_line *k)
 
 static bool is_indented_without_dot(const struct numbered_line *k)
 {
-    return is_indented(k) && line_words(k->line)[strlen(k->heading->number)] == ' ';
+    return is_indented(k) && line_after_indent(k->line)[strlen(k->heading->number)] == ' ';
 }
 
 /*
@@ -279,10 +282,10 @@ static const struct {
     int simple_weight, other_weight;
 } features[] = {
     /* clang-format off */
-    {follows_a_line,            -7,  -7}, /* "as follows: / 1. Open" */
-    {follows_a_full_line,       -7,  -7}, /* "... as described in Section / 4.2. Then" */
-    {runs_into_its_text,        -6,  -3}, /* "1. LIT   A lamp is called so while" */
-    {runs_on_as_an_item,        -4,   0}, /* "1. Open the file.  Then read it" */
+    {has_text_above,            -7,  -7}, /* "as follows: / 1. Open" */
+    {has_full_line_above,       -7,  -7}, /* "... as described in Section / 4.2. Then" */
+    {has_run_in_text,        -6,  -3}, /* "1. LIT   A lamp is called so while" */
+    {has_list_item_layout,        -4,   0}, /* "1. Open the file.  Then read it" */
     {has_text_below,            -3,  -3}, /* "1. Scope / This memo" */
     {begins_a_paragraph,        -8,   0}, /* "1. The sender waits ... and then / it sends" */
     {is_indented_and_wrapped,   -6,   0}, /* "   1. A title ... so long that it / wraps" */
@@ -304,8 +307,9 @@ static int score_heading(const struct rfc_text *t, const struct heading *h)
                                     .line = &t->lines[h->line],
                                     .prev_line = line_at(t, h->line - 1),
                                     .title = t->lines[h->line].text + h->title_offset,
-                                    .stands_alone = h->body_offset > 0 ||
-                                                    is_gap(line_at(t, h->line + h->line_count))};
+                                    .stands_alone =
+                                        h->body_offset > 0 ||
+                                        is_empty_or_ruler(line_at(t, h->line + h->line_count))};
     bool is_simple = h->level_count == 1 && !h->has_keyword;
     int score = HEADING_GOOD_SCORE;
 
@@ -321,7 +325,7 @@ static int score_heading(const struct rfc_text *t, const struct heading *h)
 /* ---- headings -------------------------------------------------------------------------------- */
 
 /* Can s follow the number of a heading? "A" alone is a word, and "1" needs a space or a dot. */
-static bool ends_number(const char *number, const char *s)
+static bool can_follow_number(const char *number, const char *s)
 {
     bool has_dot = *s == '.' || *s == ':';
 
@@ -335,8 +339,9 @@ static bool ends_number(const char *number, const char *s)
 bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out)
 {
     const struct rfc_line *l = &t->lines[line];
-    const char *s = line_words(l);
-    bool may_be_named = *s == 'A' || *s == 'C' || *s == 'S' || *s == 'P'; /* most lines are not */
+    const char *s = line_after_indent(l);
+    /* quick filter: most lines have no keyword */
+    bool may_be_named = *s == 'A' || *s == 'C' || *s == 'S' || *s == 'P';
     size_t word = may_be_named ? scan_word(s, "Appendix |Annex |Chapter |Section |Part ") : 0;
     bool is_appendix = word > 0 && *s == 'A';
     char number[RFC_SECTION_SIZE];
@@ -355,7 +360,7 @@ bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, s
                             .has_keyword = word > 0};
     memcpy(out->number, number, sizeof(number));
     s += n;
-    if (word == 0 && !ends_number(number, s))
+    if (word == 0 && !can_follow_number(number, s))
         return false;
     if (word > 0 && *s != '\0' && strchr(" .:-", *s) == NULL)
         return false;
@@ -365,20 +370,20 @@ bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, s
     s += scan_word(s, "-- |- |: |\xe2\x80\x94 ");
     s += word > 0 ? strspn(s, " -") : strspn(s, " ");
     out->title_offset = (size_t)(s - l->text);
-    if (!read_levels(out, roman, is_appendix) || is_contents_row(l))
+    if (!read_levels(out, roman, is_appendix) || is_toc_entry(l))
         return false;
-    out->line_count = count_lines(t, out);
+    out->line_count = count_heading_lines(t, out);
     find_run_in_text(t, out);
     out->score = score_heading(t, out);
     /* Rejects a wrapped row of the table of contents, whose page number is in its last line. */
-    return !is_contents_row(l + out->line_count - 1) &&
-           !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_contents_row(l + 1));
+    return !is_toc_entry(l + out->line_count - 1) &&
+           !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_toc_entry(l + 1));
 }
 
 /* Is the line short and capitalised, and free of the punctuation of code and sentences? */
-static bool is_title(const struct rfc_line *l)
+static bool looks_like_title(const struct rfc_line *l)
 {
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
 
     return is_upper(*s) && l->len - l->indent <= FULL_LINE_MIN && l->len - l->indent >= 4 &&
            strchr(".,;", l->text[l->len - 1]) == NULL && strpbrk(s, "={}<>|;@_[") == NULL &&
@@ -397,12 +402,12 @@ bool heading_parse_unnumbered(const struct rfc_text *t, size_t line, struct head
         "IESG Note|Intellectual Property Statement|Intellectual Property|Appendix|Glossary";
     const struct rfc_line *l = &t->lines[line];
 
-    if (line == 0 || l[-1].len > 0 || (l->indent > 0 && !is_gap(line_at(t, line + 1))) ||
-        !is_title(l))
+    if (line == 0 || l[-1].len > 0 || (l->indent > 0 && !is_empty_or_ruler(line_at(t, line + 1))) ||
+        !looks_like_title(l))
         return false;
 
     const struct rfc_line *next = line_at(t, line + 1);
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
     size_t n = scan_word(s, usual);
 
     if (n > 0 && s[n] == ':')
@@ -415,5 +420,5 @@ bool heading_parse_unnumbered(const struct rfc_text *t, size_t line, struct head
                             .is_centred = is_centred(l)};
     if (heading_is_ruler(next) && next->indent == l->indent && abs(next->len - l->len) <= 1)
         out->score = HEADING_GOOD_SCORE;
-    return is_gap(next) || (*is_common && l->indent == 0);
+    return is_empty_or_ruler(next) || (*is_common && l->indent == 0);
 }

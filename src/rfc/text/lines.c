@@ -10,7 +10,7 @@
 #define TAB_STOP 8
 #define CELLS_MAX (RFC_LINE_SIZE / 4 - 1) /* a character takes up to four bytes */
 #define EMPTY_RUN_MAX                                                                              \
-    4 /* further empty lines in a row are dropped, as pages_remove_breaks would do */
+    4 /* maximum consecutive empty lines; pages_remove_breaks would drop the rest anyway */
 
 struct slice lines_decode(struct slice bytes, struct buf *plain)
 {
@@ -137,15 +137,16 @@ enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_
 
 struct line_reader {
     struct rfc_text *text;
-    struct slice rest;
-    size_t cap, bytes_used, bytes_cap;
+    struct slice unread;
+    size_t lines_cap, bytes_used, bytes_cap;
     uint32_t source_line;
-    size_t empty_run;
+    size_t empty_line_count;
 };
 
 static inline enum di_err add_line(struct line_reader *r, struct rfc_line line)
 {
-    enum di_err err = ARRAY_ROOM_UP_TO(LINES_MAX(r->text), r->text->lines, r->text->count, r->cap);
+    enum di_err err =
+        ARRAY_ROOM_UP_TO(LINES_MAX(r->text), r->text->lines, r->text->count, r->lines_cap);
 
     if (err == DI_OK) {
         r->text->lines[r->text->count++] = line;
@@ -167,12 +168,12 @@ static enum di_err read_line(struct line_reader *r)
 
     char *at = r->text->bytes + r->bytes_used;
 
-    line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
+    line.len = (uint16_t)lines_next(&r->unread, at, &page_ends);
     line.indent = (uint16_t)strspn(at, " ");
-    if (r->rest.p[-1] == '\n')
+    if (r->unread.p[-1] == '\n')
         r->source_line++;
-    r->empty_run = line.len > 0 || page_ends ? 0 : r->empty_run + 1;
-    if (r->empty_run > EMPTY_RUN_MAX)
+    r->empty_line_count = line.len > 0 || page_ends ? 0 : r->empty_line_count + 1;
+    if (r->empty_line_count > EMPTY_RUN_MAX)
         return DI_OK;
     if (page_ends) {
         memmove(at + 1, at, line.len + 1U);
@@ -186,7 +187,7 @@ static enum di_err read_line(struct line_reader *r)
 enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
     struct buf plain;
-    struct line_reader r = {.text = t, .rest = lines_decode(bytes, &plain), .source_line = 1};
+    struct line_reader r = {.text = t, .unread = lines_decode(bytes, &plain), .source_line = 1};
 
     t->size_bytes = bytes.n;
     r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */
@@ -194,7 +195,7 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 
     enum di_err err = t->bytes != NULL && buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
 
-    for (size_t step = 0; err == DI_OK && r.rest.n > 0; step++)
+    for (size_t step = 0; err == DI_OK && r.unread.n > 0; step++)
         err = rfc_text_is_cancelled(t, step) ? DI_CANCELLED : read_line(&r);
     buf_fini(&plain);
 

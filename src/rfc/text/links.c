@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Words searched for the citation in "Section 3 of the IPFIX Information Model [RFC5102]". */
+/*
+ * The maximum number of words searched for the citation in "Section 3 of the IPFIX Information
+ * Model [RFC5102]".
+ */
 #define NAME_WORDS_MAX 12
 #define TITLE_BYTES_MAX 100
 #define ITEM_BYTES_MAX 5
@@ -23,14 +26,14 @@ struct citation_target {
 
 struct link_scanner {
     struct rfc_text *text;
-    const struct rfc_reference **by_label;
-    size_t cap, line, steps;
+    const struct rfc_reference **references_by_label;
+    size_t links_cap, line, cancel_check_count;
     enum di_err err;                      /* the first error, which stops the scan */
     const char *paragraph_start;          /* the beginning of the current paragraph */
     struct citation_target last_citation; /* last_citation.end is NULL if there is none */
     const char *pending_citation; /* after "Section 4 of": the start of the citation that follows */
     char pending_section[RFC_SECTION_SIZE]; /* target section of the link at `pending_citation` */
-    struct rfc_anchors figures;             /* the anchors of figures and tables, sorted by id */
+    struct rfc_anchors figure_anchors;      /* the anchors of figures and tables, sorted by id */
     const char *figure_word; /* "figure" or "table" while such a link is read; NULL for sections */
 };
 
@@ -47,7 +50,7 @@ static const char *skip_spaces(const char *s)
 /* Counts a step and polls for cancellation. Returns false if the scan must stop. */
 static bool can_continue(struct link_scanner *f)
 {
-    if (f->err == DI_OK && rfc_text_is_cancelled(f->text, f->steps++))
+    if (f->err == DI_OK && rfc_text_is_cancelled(f->text, f->cancel_check_count++))
         f->err = DI_CANCELLED;
     return f->err == DI_OK;
 }
@@ -65,7 +68,7 @@ static void add_link(struct link_scanner *f, const char *from, const char *to, s
     if (link.rfc == 0 && link.target_line == f->line)
         return;
     if (f->err == DI_OK)
-        f->err = ARRAY_ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->cap);
+        f->err = ARRAY_ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->links_cap);
     if (f->err != DI_OK)
         return;
     link.line = f->line;
@@ -87,22 +90,23 @@ static int compare_labels(const void *a, const void *b)
     return x < y ? -1 : 1;
 }
 
-static const struct rfc_reference *find_label(const struct link_scanner *f, const char *s, size_t n)
+static const struct rfc_reference *find_reference_by_label(const struct link_scanner *f,
+                                                           const char *s, size_t n)
 {
     size_t low = 0, high = f->text->reference_count;
 
     while (low < high) {
         size_t middle = (low + high) / 2;
 
-        if (strncasecmp(f->by_label[middle]->label, s, n) < 0)
+        if (strncasecmp(f->references_by_label[middle]->label, s, n) < 0)
             low = middle + 1;
         else
             high = middle;
     }
     if (n == 0 || low == f->text->reference_count ||
-        !slice_equal_nocase(slice_of(f->by_label[low]->label), (struct slice){s, n}))
+        !slice_equal_nocase(slice_of(f->references_by_label[low]->label), (struct slice){s, n}))
         return NULL;
-    return f->by_label[low];
+    return f->references_by_label[low];
 }
 
 /* Reads "[HTTP]", or the "[1" or ", 2]" of "[1, 2]". */
@@ -115,7 +119,7 @@ static bool read_label(const struct link_scanner *f, const char *s, struct citat
         n++;
     if (label[n] != ']' && label[n] != ',')
         return false;
-    out->reference = find_label(f, label, n);
+    out->reference = find_reference_by_label(f, label, n);
     out->end = label + n;
     if (*out->end == ']')
         out->end++;
@@ -144,13 +148,14 @@ static bool read_citation(const struct link_scanner *f, const char *s, struct ci
     out->end = s + n;
     if (n == 0 && strncmp(s, "RFC ", 4) == 0) {
         s = skip_spaces(s + 3);
-        n = scan_number(s, &out->rfc);
+        n = scan_rfc_number(s, &out->rfc);
         out->end = s + n;
     }
     return n > 0;
 }
 
-static void add_citation(struct link_scanner *f, const char *from, const struct citation_target *c)
+static void add_citation_link(struct link_scanner *f, const char *from,
+                              const struct citation_target *c)
 {
     struct rfc_link link = {.rfc = c->rfc, .reference = c->reference};
     const char *first = *from == ',' ? skip_spaces(from + 1) : from;
@@ -176,13 +181,13 @@ static const char *next_in_list(const char *s)
 }
 
 /* Adds each number of "RFCs 793, 879 and 1122". Returns the end of the list. */
-static const char *add_numbers(struct link_scanner *f, const char *from, const char *s)
+static const char *add_rfc_list_links(struct link_scanner *f, const char *from, const char *s)
 {
     struct citation_target c = {.end = s};
 
-    for (size_t n; (n = scan_number(s, &c.rfc)) > 0; from = s) {
+    for (size_t n; (n = scan_rfc_number(s, &c.rfc)) > 0; from = s) {
         c.end = s + n;
-        add_citation(f, from, &c);
+        add_citation_link(f, from, &c);
         s = next_in_list(c.end);
         if (s == NULL)
             break;
@@ -208,7 +213,7 @@ static const char *skip_title(const char *s)
 }
 
 /* Skips the item after a section number: the rest of "4.e" or "3.2(a)". */
-static const char *skip_item(const char *s)
+static const char *skip_item_suffix(const char *s)
 {
     while ((*s == '.' || *s == '(') && is_alnum(s[1])) {
         size_t n = 2;
@@ -225,7 +230,7 @@ static const char *skip_item(const char *s)
 }
 
 /* Does a proper name begin at s, such as "the Trust Legal Provisions"? */
-static bool begins_name(const char *s)
+static bool begins_proper_name(const char *s)
 {
     s += scan_word(s, "the ");
 
@@ -239,17 +244,17 @@ enum section_owner { OWNER_UNSPECIFIED, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN }
 /*
  * Determines which document is meant from the words after a section number ("of [HTTP]", "above").
  */
-static enum section_owner read_owner(struct link_scanner *f, const char *s,
-                                     struct citation_target *out)
+static enum section_owner read_section_owner(struct link_scanner *f, const char *s,
+                                             struct citation_target *out)
 {
-    const char *words = skip_title(skip_item(s));
+    const char *words = skip_title(skip_item_suffix(s));
     size_t n = scan_word(words, "of |in |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
     s = skip_spaces(n > 0 ? words + n : s);
     if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
-    is_of = is_of || (n > 0 && begins_name(s));
+    is_of = is_of || (n > 0 && begins_proper_name(s));
     for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
         if (i > 0 && *s == '(')
             s++;
@@ -276,15 +281,15 @@ static int compare_anchors(const void *a, const void *b)
 }
 
 /* Adds a link to a figure or table, but not from its own caption. "Figure 3-1" is not figure 3. */
-static void add_figure(struct link_scanner *f, const char *from, const char *to,
-                       struct rfc_link link)
+static void add_figure_link(struct link_scanner *f, const char *from, const char *to,
+                            struct rfc_link link)
 {
     char id[RFC_ID_SIZE];
 
     (void)snprintf(id, sizeof(id), "%s-%s", f->figure_word, link.section);
 
     const struct rfc_anchor *a =
-        bsearch(id, f->figures.at, f->figures.count, sizeof(*a), compare_anchors);
+        bsearch(id, f->figure_anchors.items, f->figure_anchors.count, sizeof(*a), compare_anchors);
 
     f->pending_citation = NULL;
     if (a != NULL && link.rfc == 0 && *to != '-' &&
@@ -292,11 +297,11 @@ static void add_figure(struct link_scanner *f, const char *from, const char *to,
         add_link(f, from, to, (struct rfc_link){.kind = RFC_LINK_FIGURE, .target_line = a->line});
 }
 
-static void add_section(struct link_scanner *f, const char *from, const char *to,
-                        struct rfc_link link)
+static void add_section_link(struct link_scanner *f, const char *from, const char *to,
+                             struct rfc_link link)
 {
     if (link.rfc == 0 || link.rfc == f->text->rfc) {
-        const struct rfc_section *s = rfc_text_section(f->text, link.section);
+        const struct rfc_section *s = rfc_text_find_section(f->text, link.section);
 
         if (s == NULL)
             return;
@@ -309,7 +314,7 @@ static void add_section(struct link_scanner *f, const char *from, const char *to
 }
 
 /* Returns the next number of "Sections 4, 5.1 and 6", or NULL. */
-static const char *next_section(const char *end, bool is_plural, bool is_letter)
+static const char *next_section_number(const char *end, bool is_plural, bool is_letter)
 {
     const char *s = next_in_list(end);
     char number[RFC_SECTION_SIZE];
@@ -340,11 +345,11 @@ static const char *skip_further_sections(const char *s)
     return s;
 }
 
-/* Finds the document that the sections from s to end belong to, by the words after or before them. */
-static enum section_owner find_owner(struct link_scanner *f, const char *s, const char *end,
-                                     struct citation_target *out)
+/* Determines from the surrounding words which document the section numbers in [s, end) refer to. */
+static enum section_owner find_section_owner(struct link_scanner *f, const char *s, const char *end,
+                                             struct citation_target *out)
 {
-    enum section_owner owner_kind = read_owner(f, end, out);
+    enum section_owner owner_kind = read_section_owner(f, end, out);
 
     if (owner_kind == OWNER_THIS || owner_kind == OWNER_CITED)
         return owner_kind;
@@ -370,7 +375,7 @@ static enum section_owner find_owner(struct link_scanner *f, const char *s, cons
  * Adds the links for "Section 4", "Appendices A and B" or "Figure 3" at s. Returns the end of the
  * match.
  */
-static const char *add_sections(struct link_scanner *f, const char *s, size_t word)
+static const char *add_section_list_links(struct link_scanner *f, const char *s, size_t word)
 {
     const char *first = skip_spaces(s + word), *end = NULL;
     bool is_plural = text_lower(s[word - 1]) == 's', is_letter = is_upper(*first);
@@ -380,11 +385,11 @@ static const char *add_sections(struct link_scanner *f, const char *s, size_t wo
     if (scan_section(first, link.section) == 0 || (first == s + word && is_alnum(first[-1])))
         return s + word;
     memcpy(f->pending_section, link.section, sizeof(f->pending_section));
-    for (const char *p = first; p != NULL; p = next_section(end, is_plural, is_letter))
+    for (const char *p = first; p != NULL; p = next_section_number(end, is_plural, is_letter))
         end = p + scan_section(p, link.section);
 
     const char *last = skip_further_sections(end);
-    const enum section_owner owner_kind = find_owner(f, s, last, &owner);
+    const enum section_owner owner_kind = find_section_owner(f, s, last, &owner);
 
     if (owner_kind == OWNER_UNKNOWN || (owner_kind == OWNER_CITED && owner.rfc == 0))
         return end;
@@ -393,12 +398,12 @@ static const char *add_sections(struct link_scanner *f, const char *s, size_t wo
         link.reference = owner.reference;
     }
     for (const char *p = first; p != NULL && can_continue(f);
-         s = p = next_section(end, is_plural, is_letter)) {
+         s = p = next_section_number(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
         if (f->figure_word != NULL)
-            add_figure(f, s, end, link);
+            add_figure_link(f, s, end, link);
         else
-            add_section(f, s, end, link);
+            add_section_link(f, s, end, link);
     }
     /* In "[HTTP], Section 4 and Section 5", the citation applies to the next section, too. */
     if (owner_kind == OWNER_CITED && last > end)
@@ -411,7 +416,7 @@ static const char *add_sections(struct link_scanner *f, const char *s, size_t wo
 #define SCAN_BLOCK_BYTES                                                                           \
     16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
 
-static inline uint8_t has_letters(const char *s, char a, char b, char c)
+static inline uint8_t starts_with_letters(const char *s, char a, char b, char c)
 {
     return (uint8_t)(((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) &
                      ((char)(s[2] | 0x20) == c));
@@ -419,9 +424,10 @@ static inline uint8_t has_letters(const char *s, char a, char b, char c)
 
 static inline uint8_t may_start_link(const char *s)
 {
-    return (uint8_t)((*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
-                     has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a') |
-                     has_letters(s, 'f', 'i', 'g') | has_letters(s, 't', 'a', 'b'));
+    return (uint8_t)((*s == '[') | starts_with_letters(s, 'r', 'f', 'c') |
+                     starts_with_letters(s, 's', 'e', 'c') | starts_with_letters(s, 'a', 'p', 'p') |
+                     starts_with_letters(s, 'c', 'h', 'a') | starts_with_letters(s, 'f', 'i', 'g') |
+                     starts_with_letters(s, 't', 'a', 'b'));
 }
 
 /*
@@ -442,7 +448,7 @@ static const char *next_link_start(const char *s, const char *end)
     return end - s >= 2 ? s : end; /* a link is at least two bytes long */
 }
 
-static void read_paragraph(struct link_scanner *f, const char *s)
+static void scan_paragraph_links(struct link_scanner *f, const char *s)
 {
     const char *end = s + strlen(s);
     struct citation_target c;
@@ -457,19 +463,19 @@ static void read_paragraph(struct link_scanner *f, const char *s)
             bool in_brackets = *s == '[';
 
             do {
-                add_citation(f, s, &c);
+                add_citation_link(f, s, &c);
                 s = c.end;
             } while (in_brackets && s[-1] != ']' && read_citation(f, s, &c));
         } else if ((n = scan_word(s, "RFCs |RFC's ")) > 0) {
-            s = add_numbers(f, s, skip_spaces(s + n));
-        } else if (f->figures.count > 0 &&
+            s = add_rfc_list_links(f, s, skip_spaces(s + n));
+        } else if (f->figure_anchors.count > 0 &&
                    (n = scan_word(s, "Figures|Figure|Fig.|Tables|Table")) > 0) {
             f->figure_word = text_lower(*s) == 'f' ? "figure" : "table";
-            s = add_sections(f, s, n);
+            s = add_section_list_links(f, s, n);
             f->figure_word = NULL;
         } else {
             n = scan_word(s, "Sections|Section|Sec.|Appendix|Appendices|Chapter");
-            s = n > 0 ? add_sections(f, s, n) : s + 1;
+            s = n > 0 ? add_section_list_links(f, s, n) : s + 1;
         }
     }
 }
@@ -481,7 +487,7 @@ static void read_paragraph(struct link_scanner *f, const char *s)
 static void read_bare_numbers(struct link_scanner *f, bool *in_list)
 {
     const struct rfc_line *l = &f->text->lines[f->line];
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
     struct rfc_link link = {0};
     size_t n;
 
@@ -489,15 +495,15 @@ static void read_bare_numbers(struct link_scanner *f, bool *in_list)
         n = scan_word(s, "Obsoletes:|Updates:");
         *in_list = n > 0 || (*in_list && text_is_digit(*s) && l->indent < 20);
         if (*in_list)
-            s = add_numbers(f, skip_spaces(s + n), skip_spaces(s + n));
+            s = add_rfc_list_links(f, skip_spaces(s + n), skip_spaces(s + n));
     } else if ((n = scan_section(s, link.section)) > 0 && (s[n] == '.' || n > 1 || !is_upper(*s))) {
-        add_section(f, s, s + n, link);
+        add_section_link(f, s, s + n, link);
         s += n;
     }
-    read_paragraph(f, s);
+    scan_paragraph_links(f, s);
 }
 
-static void set_separators(struct rfc_text *t, size_t line, size_t end, char c)
+static void set_line_separators(struct rfc_text *t, size_t line, size_t end, char c)
 {
     while (++line < end)
         t->bytes[t->lines[line].text - t->bytes - 1] = c;
@@ -505,15 +511,16 @@ static void set_separators(struct rfc_text *t, size_t line, size_t end, char c)
 
 static enum di_err find_all_links(struct rfc_text *t, struct rfc_anchors figures)
 {
-    struct link_scanner f = {
-        .text = t, .figures = figures, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
+    struct link_scanner f = {.text = t,
+                             .figure_anchors = figures,
+                             .references_by_label = calloc(t->reference_count + 1, sizeof(void *))};
     bool in_list = false;
 
-    if (f.by_label == NULL)
+    if (f.references_by_label == NULL)
         return DI_NOMEM;
     for (size_t i = 0; i < t->reference_count; i++)
-        f.by_label[i] = &t->references[i];
-    qsort((void *)f.by_label, t->reference_count, sizeof(void *), compare_labels);
+        f.references_by_label[i] = &t->references[i];
+    qsort((void *)f.references_by_label, t->reference_count, sizeof(void *), compare_labels);
     for (size_t line = 0, end; line < t->count && can_continue(&f); line = end) {
         const struct rfc_line *l = &t->lines[line];
 
@@ -526,11 +533,11 @@ static enum di_err find_all_links(struct rfc_text *t, struct rfc_anchors figures
         while (l->len > 0 && end < t->count && t->lines[end].len > 0 &&
                t->lines[end].part == l->part)
             end++;
-        set_separators(t, line, end, ' ');
-        read_paragraph(&f, l->text);
-        set_separators(t, line, end, '\0');
+        set_line_separators(t, line, end, ' ');
+        scan_paragraph_links(&f, l->text);
+        set_line_separators(t, line, end, '\0');
     }
-    free((void *)f.by_label);
+    free((void *)f.references_by_label);
     return f.err;
 }
 
@@ -539,24 +546,24 @@ enum di_err links_find(struct rfc_text *t)
     return find_all_links(t, (struct rfc_anchors){0});
 }
 
-enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all)
+enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchors *all)
 {
-    struct rfc_anchors figures = {malloc((all->count + 1) * sizeof(*all->at)), 0};
-    enum di_err err = figures.at != NULL ? DI_OK : DI_NOMEM;
+    struct rfc_anchors figures = {malloc((all->count + 1) * sizeof(*all->items)), 0};
+    enum di_err err = figures.items != NULL ? DI_OK : DI_NOMEM;
 
     for (size_t i = 0; i < all->count && err == DI_OK; i++)
-        if (scan_word(all->at[i].id, "figure-|table-") > 0)
-            figures.at[figures.count++] = all->at[i];
+        if (scan_word(all->items[i].id, "figure-|table-") > 0)
+            figures.items[figures.count++] = all->items[i];
     if (figures.count > 0) {
-        qsort(figures.at, figures.count, sizeof(*figures.at), compare_anchors);
+        qsort(figures.items, figures.count, sizeof(*figures.items), compare_anchors);
         t->link_count = 0;
         err = find_all_links(t, figures);
     }
-    free(figures.at);
+    free(figures.items);
     return err == DI_LIMIT ? DI_OK : err;
 }
 
-const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count)
+const struct rfc_link *rfc_text_line_links(const struct rfc_text *t, size_t line, size_t *count)
 {
     size_t low = 0, high = t->link_count;
 

@@ -17,7 +17,7 @@
 /* Is the line like "Kempf   Standards Track   [Page 12]", or with these parts in reverse order? */
 static bool is_standard_footer(const struct rfc_line *l)
 {
-    const char *words = line_words(l), *at;
+    const char *words = line_after_indent(l), *at;
 
     if (l->len == 0 || (*words != '[' && l->text[l->len - 1] != ']'))
         return false;
@@ -44,7 +44,7 @@ static uint64_t hash_letters(const struct rfc_line *l)
     uint64_t sum = 0;
     unsigned numbers = 0;
 
-    for (const char *s = line_words(l); *s != '\0'; s++) {
+    for (const char *s = line_after_indent(l); *s != '\0'; s++) {
         uint64_t x = (uint64_t)*s * 0x9e3779b97f4a7c15U;
 
         if (is_upper(*s) || is_lower(*s))
@@ -59,7 +59,7 @@ static uint64_t hash_letters(const struct rfc_line *l)
 }
 
 /* Returns the next page break in direction `step` (+1 or -1), or t->count if there is none. */
-static size_t next_break(const struct rfc_text *t, size_t at, int step)
+static size_t next_page_break(const struct rfc_text *t, size_t at, int step)
 {
     do
         at += (size_t)step;
@@ -68,7 +68,8 @@ static size_t next_break(const struct rfc_text *t, size_t at, int step)
 }
 
 /* Returns the nth line of the text block before (step -1) or after (+1) a page break, or NULL. */
-static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step, int nth)
+static struct rfc_line *line_beside_page_break(const struct rfc_text *t, size_t at, int step,
+                                               int nth)
 {
     do
         at += (size_t)step;
@@ -86,20 +87,21 @@ static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step,
  */
 static bool repeats_on_nearby_pages(const struct rfc_text *t, size_t page_break, int step, int nth)
 {
-    const struct rfc_line *line = edge_line(t, page_break, step, nth);
+    const struct rfc_line *line = line_beside_page_break(t, page_break, step, nth);
     uint64_t letters = hash_letters(line);
     char number[RFC_SECTION_SIZE];
-    size_t n = scan_section(line_words(line), number);
+    size_t n = scan_section(line_after_indent(line), number);
     int matches_needed = nth > 0 ? 1 : 2;
 
     if (n > 0 && text_is_digit(*number) &&
-        (strchr(number, '.') != NULL || line_words(line)[n] == '.'))
+        (strchr(number, '.') != NULL || line_after_indent(line)[n] == '.'))
         return false;
     for (int direction = -1; direction <= 1 && letters != 0; direction += 2) {
         size_t at = page_break;
 
-        for (int i = 0; i < NEARBY_PAGES && (at = next_break(t, at, direction)) < t->count; i++) {
-            const struct rfc_line *l = edge_line(t, at, step, nth);
+        for (int i = 0; i < NEARBY_PAGES && (at = next_page_break(t, at, direction)) < t->count;
+             i++) {
+            const struct rfc_line *l = line_beside_page_break(t, at, step, nth);
 
             if (l != NULL && hash_letters(l) == letters && --matches_needed == 0)
                 return true;
@@ -115,22 +117,23 @@ static bool repeats_on_nearby_pages(const struct rfc_text *t, size_t page_break,
  * Marks the footer and header at a page break. Non-standard ones must be short, set apart and
  * repeated.
  */
-static void mark_margins(struct rfc_text *t, size_t page_break)
+static void mark_footer_and_header(struct rfc_text *t, size_t page_break)
 {
-    struct rfc_line *l = edge_line(t, page_break, -1, 0);
-    bool is_apart = edge_line(t, page_break, -1, FOOTER_LINES_MAX) == NULL;
+    struct rfc_line *l = line_beside_page_break(t, page_break, -1, 0);
+    bool is_apart = line_beside_page_break(t, page_break, -1, FOOTER_LINES_MAX) == NULL;
 
     if (l != NULL &&
         (is_standard_footer(l) || (is_apart && strpbrk(l->text, "0123456789") != NULL &&
                                    repeats_on_nearby_pages(t, page_break, -1, 0))))
         l->part = LINE_PAGE_MARGIN;
     /*
-     * Some texts put form feeds around single words. Such a page of up to three lines has no
-     * header.
+     * Some texts put form feeds around single words, so a page of up to three lines is assumed to
+     * have no header.
      */
-    is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
-               next_break(t, page_break, 1) - page_break > 3;
-    for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {
+    is_apart = line_beside_page_break(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
+               next_page_break(t, page_break, 1) - page_break > 3;
+    for (int i = 0;
+         i < HEADER_LINES_MAX && (l = line_beside_page_break(t, page_break, 1, i)) != NULL; i++) {
         if (!(i == 0 && is_standard_header(l)) &&
             !(is_apart && repeats_on_nearby_pages(t, page_break, 1, i)))
             break;
@@ -141,7 +144,7 @@ static void mark_margins(struct rfc_text *t, size_t page_break)
 /* Does the sentence continue across the page break? */
 static bool sentence_continues(const struct rfc_line *before, const struct rfc_line *after)
 {
-    const char *words = line_words(after);
+    const char *words = line_after_indent(after);
     bool is_full = before->len + 1 + strcspn(words, " ") > 69 && strstr(words, "   ") == NULL;
 
     if (strchr(".:;!?", before->text[before->len - 1]) != NULL)
@@ -151,7 +154,7 @@ static bool sentence_continues(const struct rfc_line *before, const struct rfc_l
     if (is_lower(*words))
         return after->indent > 0 || is_full;
 
-    const bool follows_columns = strstr(line_words(before), "   ") != NULL;
+    const bool follows_columns = strstr(line_after_indent(before), "   ") != NULL;
     const bool is_numbered = words[strspn(words, "0123456789")] == '.';
 
     return after->indent > 0 && is_full && !follows_columns && !is_numbered;
@@ -186,7 +189,7 @@ void pages_remove_breaks(struct rfc_text *t)
 
     for (size_t i = 0; i < t->count; i++)
         if (lines[i].part == LINE_PAGE_BREAK)
-            mark_margins(t, i);
+            mark_footer_and_header(t, i);
     /* Compact the remaining lines and their bytes in place. */
     for (size_t i = 0; i < t->count; i++) {
         struct rfc_line l = lines[i];

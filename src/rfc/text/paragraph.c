@@ -24,7 +24,7 @@ struct text_counts {
 
 size_t line_marker_length(const struct rfc_line *l)
 {
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
     size_t n = strcspn(s, " ");
 
     if (*s == '[' && l->part == RFC_PART_REFERENCES)
@@ -39,7 +39,7 @@ size_t line_marker_length(const struct rfc_line *l)
 }
 
 /* Does s begin with symbols that occur only in code and drawings? */
-static bool is_drawn(const char *s)
+static bool starts_with_drawing_chars(const char *s)
 {
     if (s[1] == '\0')
         return strchr("|{}\\", *s) != NULL;
@@ -80,7 +80,7 @@ static bool count_chars(const char *s, size_t gap_limit, struct text_counts *n)
             letters++;
             continue;
         }
-        n->has_drawing_chars |= is_drawn(s);
+        n->has_drawing_chars |= starts_with_drawing_chars(s);
         if (strchr("=;{}<>_*", *s) != NULL)
             n->code_symbols++;
         n->non_letters++;
@@ -124,7 +124,7 @@ bool line_ends_sentence(const struct rfc_line *l)
 
 bool line_is_caption(const struct rfc_line *l)
 {
-    const char *s = line_words(l);
+    const char *s = line_after_indent(l);
     size_t n = scan_word(s, "Figure |Table |Fig. ");
     char next = s[n + strspn(s + n, "0123456789.- ")];
 
@@ -134,7 +134,7 @@ bool line_is_caption(const struct rfc_line *l)
 /*
  * Does a short line have characters that are typical of code? "<...>" around an address is allowed.
  */
-static bool has_code(const char *s)
+static bool has_code_chars(const char *s)
 {
     bool has_address = strstr(s, "<http") != NULL || (strchr(s, '@') != NULL && is_upper(*s));
     bool begins_as_text = is_alnum(*s) || strchr("(\"*", *s) != NULL || (*s & 0x80) != 0 ||
@@ -144,16 +144,16 @@ static bool has_code(const char *s)
            s[strlen(s) - 1] == ';';
 }
 
-bool line_is_filled(const struct rfc_line *l, size_t width)
+bool line_is_wrapped(const struct rfc_line *l, size_t width)
 {
-    return l->len + 1 + strcspn(line_words(l + 1), " ") > width;
+    return l->len + 1 + strcspn(line_after_indent(l + 1), " ") > width;
 }
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
 size_t line_term_length(const struct rfc_line *l)
 {
-    const char *s = line_words(l), *gap = strstr(s, "    ");
+    const char *s = line_after_indent(l), *gap = strstr(s, "    ");
     size_t n = gap != NULL ? (size_t)(gap - s) : 0;
     size_t letters = 0;
 
@@ -167,20 +167,20 @@ size_t line_term_length(const struct rfc_line *l)
 }
 
 /* Is the line after l indented as a continuation of paragraph b, which begins at `first`? */
-static bool next_is_aligned(const struct rfc_block *b, const struct rfc_line *first,
-                            const struct rfc_line *l)
+static bool next_line_is_aligned(const struct rfc_block *b, const struct rfc_line *first,
+                                 const struct rfc_line *l)
 {
     if (l > first)
         return l[1].indent == l->indent;
     if (b->has_term)
         return l[1].indent ==
-               l->indent + b->marker_len + strspn(line_words(l) + b->marker_len, " ");
+               l->indent + b->marker_len + strspn(line_after_indent(l) + b->marker_len, " ");
     return abs(l[1].indent - l->indent) <= HANGING_INDENT_MAX;
 }
 
 /* Does the line after l begin a new list item or numbered row, and so end paragraph b? */
-static bool next_begins_item(const struct rfc_block *b, const struct rfc_line *first,
-                             const struct rfc_line *l)
+static bool next_line_begins_item(const struct rfc_block *b, const struct rfc_line *first,
+                                  const struct rfc_line *l)
 {
     const bool has_marker = line_marker_length(l + 1) > 0;
 
@@ -190,13 +190,13 @@ static bool next_begins_item(const struct rfc_block *b, const struct rfc_line *f
         return false;
     if (b->marker_len > 0)
         return has_marker;
-    return text_is_digit(*line_words(first)) && text_is_digit(*line_words(l + 1));
+    return text_is_digit(*line_after_indent(first)) && text_is_digit(*line_after_indent(l + 1));
 }
 
 static bool breaks_within_sentence(const struct rfc_line *l)
 {
     return l->len >= RAGGED_LINE_MIN && is_lower(l->text[l->len - 1]) &&
-           is_lower(*line_words(l + 1)) && l[1].indent >= l->indent;
+           is_lower(*line_after_indent(l + 1)) && l[1].indent >= l->indent;
 }
 
 struct rfc_block paragraph_read(const struct rfc_text *t, const struct line_run *r, size_t line)
@@ -210,9 +210,10 @@ struct rfc_block paragraph_read(const struct rfc_text *t, const struct line_run 
         b.has_term = b.marker_len > 0;
     }
     for (; l + 1 < &t->lines[r->end]; l++) {
-        const bool is_wrapped = line_is_filled(l, r->width) || breaks_within_sentence(l);
+        const bool is_wrapped = line_is_wrapped(l, r->wrap_column) || breaks_within_sentence(l);
 
-        if (!is_wrapped || !next_is_aligned(&b, first, l) || next_begins_item(&b, first, l))
+        if (!is_wrapped || !next_line_is_aligned(&b, first, l) ||
+            next_line_begins_item(&b, first, l))
             break;
     }
     b.end = (size_t)(l - t->lines) + 1;
@@ -225,15 +226,15 @@ struct rfc_block paragraph_read(const struct rfc_text *t, const struct line_run 
  * Counts a paragraph's characters from `words` on. Returns false if it has code comments or
  * columns.
  */
-static bool count_paragraph(const struct rfc_line *first, const struct rfc_line *last,
-                            const char *words, struct text_counts *n)
+static bool count_paragraph_chars(const struct rfc_line *first, const struct rfc_line *last,
+                                  const char *words, struct text_counts *n)
 {
     bool is_justified = last - first >= 2;
 
     for (const struct rfc_line *l = first; l < last; l++)
         is_justified &= l->len == first->len;
     for (const struct rfc_line *l = first; l <= last; l++) {
-        const char *s = l == first ? words : line_words(l);
+        const char *s = l == first ? words : line_after_indent(l);
         bool has_dash = l > first && l->indent == first->indent && strncmp(s, "-- ", 3) == 0;
 
         if (has_dash)
@@ -249,10 +250,10 @@ static bool count_paragraph(const struct rfc_line *first, const struct rfc_line 
 /* The input of the grading rules. */
 struct paragraph {
     const struct rfc_block *block;
-    const struct rfc_line *first, *last;
-    const char *words;  /* the first line, after its bullet or term */
-    bool is_assignment; /* the paragraph begins with "name =" */
-    bool ends_sentence; /* the paragraph has several words, and ends like a sentence */
+    const struct rfc_line *first_line, *last_line;
+    const char *text_start; /* the first line, after its bullet or term */
+    bool is_assignment;     /* the paragraph begins with "name =" */
+    bool ends_sentence;     /* the paragraph has several words, and ends like a sentence */
     struct text_counts counts;
 };
 
@@ -264,12 +265,12 @@ static size_t weigh_non_letters(const struct paragraph *p)
 
 static bool has_assignment_arrow(const struct paragraph *p)
 {
-    return p->counts.code_symbols > 0 && strstr(p->words, " <- ") != NULL;
+    return p->counts.code_symbols > 0 && strstr(p->text_start, " <- ") != NULL;
 }
 
 static bool is_plain_caption(const struct paragraph *p)
 {
-    return line_is_caption(p->first) && !p->counts.has_drawing_chars;
+    return line_is_caption(p->first_line) && !p->counts.has_drawing_chars;
 }
 
 static bool is_plain_prose(const struct paragraph *p)
@@ -278,7 +279,7 @@ static bool is_plain_prose(const struct paragraph *p)
         return false;
     if (p->ends_sentence)
         return weigh_non_letters(p) * 2 <= p->counts.letters;
-    return p->first < p->last && weigh_non_letters(p) * 8 <= p->counts.letters;
+    return p->first_line < p->last_line && weigh_non_letters(p) * 8 <= p->counts.letters;
 }
 
 static bool is_list_item(const struct paragraph *p)
@@ -288,15 +289,15 @@ static bool is_list_item(const struct paragraph *p)
         return false;
 
     const bool is_mostly_text =
-        is_alnum(*p->words) && p->counts.non_letters * 2 <= p->counts.letters;
-    const bool ends_as_code = strchr("|{}", p->last->text[p->last->len - 1]) != NULL;
+        is_alnum(*p->text_start) && p->counts.non_letters * 2 <= p->counts.letters;
+    const bool ends_as_code = strchr("|{}", p->last_line->text[p->last_line->len - 1]) != NULL;
 
     return (!p->counts.has_drawing_chars || is_mostly_text) && !ends_as_code;
 }
 
 static bool is_grammar_rule(const struct paragraph *p)
 {
-    return p->is_assignment && strpbrk(p->words, ";/") != NULL;
+    return p->is_assignment && strpbrk(p->text_start, ";/") != NULL;
 }
 
 static bool is_sentence_with_code(const struct paragraph *p)
@@ -309,7 +310,8 @@ static bool is_sentence_with_code(const struct paragraph *p)
 
 static bool is_drawing(const struct paragraph *p)
 {
-    return p->counts.has_drawing_chars || (p->counts.letters == 0 && !text_is_digit(*p->words));
+    return p->counts.has_drawing_chars ||
+           (p->counts.letters == 0 && !text_is_digit(*p->text_start));
 }
 
 static bool is_sentence_with_numbers(const struct paragraph *p)
@@ -322,8 +324,8 @@ static bool is_sentence_with_numbers(const struct paragraph *p)
 
 static bool is_table_row(const struct paragraph *p)
 {
-    return p->block->has_term && !p->ends_sentence && p->first == p->last &&
-           line_words(p->first)[p->block->marker_len - 1] != ':';
+    return p->block->has_term && !p->ends_sentence && p->first_line == p->last_line &&
+           line_after_indent(p->first_line)[p->block->marker_len - 1] != ':';
 }
 
 /* A dump has several lines, with many digits or with one word in each. */
@@ -337,7 +339,8 @@ static bool is_data_dump(const struct paragraph *p)
 
 static bool is_code(const struct paragraph *p)
 {
-    return p->is_assignment || p->counts.code_symbols * 6 > p->counts.letters || has_code(p->words);
+    return p->is_assignment || p->counts.code_symbols * 6 > p->counts.letters ||
+           has_code_chars(p->text_start);
 }
 
 struct grading_rule {
@@ -367,25 +370,25 @@ static const struct grading_rule word_rules[] = {
 enum paragraph_grade paragraph_grade(const struct rfc_text *t, const struct rfc_block *b)
 {
     const struct rfc_line *first = &t->lines[b->line], *last = &t->lines[b->end - 1];
-    const char *marker_end = line_words(first) + b->marker_len;
+    const char *marker_end = line_after_indent(first) + b->marker_len;
     const char *words = marker_end + strspn(marker_end, " ");
     const char *word_end = words + strcspn(words, " ");
     struct paragraph p = {.block = b,
-                          .first = first,
-                          .last = last,
-                          .words = words,
+                          .first_line = first,
+                          .last_line = last,
+                          .text_start = words,
                           .is_assignment = word_end[strspn(word_end, " ")] == '=',
                           .ends_sentence =
                               line_ends_sentence(last) && (first < last || *word_end == ' ')};
 
-    if (!count_paragraph(first, last, words, &p.counts))
+    if (!count_paragraph_chars(first, last, words, &p.counts))
         return GRADE_PREFORMATTED;
     for (size_t i = 0; i < sizeof(character_rules) / sizeof(character_rules[0]); i++)
         if (character_rules[i].matches(&p))
             return character_rules[i].grade;
 
     for (const struct rfc_line *l = first; l <= last; l++)
-        count_words(l == first ? words : line_words(l), &p.counts);
+        count_words(l == first ? words : line_after_indent(l), &p.counts);
     for (size_t i = 0; i < sizeof(word_rules) / sizeof(word_rules[0]); i++)
         if (word_rules[i].matches(&p))
             return word_rules[i].grade;
@@ -397,7 +400,7 @@ bool paragraph_is_aside(const struct rfc_text *t, size_t line, size_t end)
     struct text_counts n = {0};
 
     for (const struct rfc_line *l = &t->lines[line]; l < &t->lines[end]; l++) {
-        const char *s = line_words(l), *words = s + 1 + strspn(s + 1, " ");
+        const char *s = line_after_indent(l), *words = s + 1 + strspn(s + 1, " ");
 
         if (*s != '|' || l->indent != t->lines[line].indent || (*words != '\0' && words < s + 3) ||
             !count_chars(words, COLUMN_GAP_MIN, &n))

@@ -17,7 +17,7 @@ enum paragraph_grade {
 /* Consecutive non-empty lines, which may form several paragraphs. */
 struct line_run {
     size_t line, end;
-    size_t width; /* the estimated column at which the lines were wrapped */
+    size_t wrap_column; /* the estimated column at which the lines were wrapped */
 };
 
 /* Returns the length of the bullet, number or label that begins an item, or 0. */
@@ -27,7 +27,7 @@ size_t line_term_length(const struct rfc_line *l);
 bool line_ends_sentence(const struct rfc_line *l);
 bool line_is_caption(const struct rfc_line *l);
 /* Was the line wrapped, because the first word of the next line would not have fitted? */
-bool line_is_filled(const struct rfc_line *l, size_t width);
+bool line_is_wrapped(const struct rfc_line *l, size_t width);
 
 /* Finds the end and indentation of the paragraph that begins at `line`, assuming that it is prose. */
 struct rfc_block paragraph_read(const struct rfc_text *t, const struct line_run *r, size_t line);

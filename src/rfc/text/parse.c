@@ -42,7 +42,7 @@ static size_t count_digits(const char *s)
     return n;
 }
 
-size_t scan_number(const char *s, uint32_t *rfc)
+size_t scan_rfc_number(const char *s, uint32_t *rfc)
 {
     size_t n = count_digits(s);
 
@@ -57,7 +57,7 @@ size_t scan_rfc(const char *s, uint32_t *rfc)
         return 0;
 
     size_t n = 3 + scan_word(s + 3, " # | #|# |#|- | |-|\xc2\xa0"),
-           digits = scan_number(s + n, rfc);
+           digits = scan_rfc_number(s + n, rfc);
 
     return digits > 0 ? n + digits : 0;
 }
@@ -99,7 +99,7 @@ void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, si
         const struct rfc_line *l = &t->lines[line];
         bool needs_space = n > 0 && (out[n - 1] != '-' || (n > 1 && out[n - 2] == ' '));
 
-        for (const char *s = line_words(l); s < l->text + l->len; s++) {
+        for (const char *s = line_after_indent(l); s < l->text + l->len; s++) {
             if (*s == ' ') {
                 needs_space = true;
                 continue;
@@ -118,9 +118,9 @@ void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, si
     out[n] = '\0';
 }
 
-bool is_contents_row(const struct rfc_line *l)
+bool is_toc_entry(const struct rfc_line *l)
 {
-    const char *s = line_words(l), *end = l->text + l->len, *page = end;
+    const char *s = line_after_indent(l), *end = l->text + l->len, *page = end;
 
     while (page > s && (text_is_digit(page[-1]) || strchr("ivx", page[-1]) != NULL))
         page--;

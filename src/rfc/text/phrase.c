@@ -7,11 +7,11 @@
 
 #define ELLIPSIS "..." /* marks where a search snippet is truncated */
 #define MATCH_BYTES_MIN                                                                            \
-    16 /* a snippet must match this far; the rest may differ, as it omits comments */
+    16 /* bytes of a snippet that must match; the rest may differ, since snippets omit comments */
 #define SENTENCE_LINES_MAX 12 /* a longer "sentence" is a list or code */
 
 /* Advances the end of p past spaces, line ends, and the margin of a note or an aside. */
-static void skip_gap(const struct rfc_text *t, struct rfc_phrase *p, char wanted)
+static void skip_space_and_margin(const struct rfc_text *t, struct rfc_phrase *p, char wanted)
 {
     p->to += strspn(t->lines[p->last_line].text + p->to, " ");
     while (p->to == t->lines[p->last_line].len && p->last_line + 1 < t->count)
@@ -31,9 +31,9 @@ static size_t extend_match(const struct rfc_text *t, struct rfc_phrase *p, struc
                 n++;
             if (n == words.n || words.p[n] == '\0')
                 break;
-            skip_gap(t, p, words.p[n]);
+            skip_space_and_margin(t, p, words.p[n]);
         } else if (n > 0 && current == '\0' && (words.p[n - 1] == '-' || words.p[n - 1] == '/')) {
-            skip_gap(t, p, words.p[n]);
+            skip_space_and_margin(t, p, words.p[n]);
         }
         if (text_lower(t->lines[p->last_line].text[p->to]) != text_lower(words.p[n]))
             break;
@@ -65,7 +65,7 @@ static void extend_to_sentence_end(const struct rfc_text *t, size_t end, struct 
 
         struct rfc_phrase next = *p;
 
-        skip_gap(t, &next, ' ');
+        skip_space_and_margin(t, &next, ' ');
 
         const char letter = t->lines[next.last_line].text[next.to];
         const bool has_stop = p->to > 2 && (p->last_line > p->line || p->to > p->from + 3) &&

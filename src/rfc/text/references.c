@@ -47,7 +47,7 @@ static enum rfc_reference_kind kind_from_title(const char *title, enum rfc_refer
 static size_t entry_end(const struct rfc_text *t, size_t first)
 {
     char label[RFC_LABEL_SIZE];
-    bool has_label = scan_label(line_words(&t->lines[first]), label) > 0;
+    bool has_label = scan_label(line_after_indent(&t->lines[first]), label) > 0;
     size_t end = first + 1;
 
     for (; end < t->count && t->lines[end].part == RFC_PART_REFERENCES; end++) {
@@ -58,16 +58,16 @@ static size_t entry_end(const struct rfc_text *t, size_t first)
          */
         if (l->len == 0 &&
             (end + 1 == t->count || l[1].len == 0 || l[1].indent <= t->lines[first].indent + 1 ||
-             !has_label || scan_label(line_words(l + 1), label) > 0))
+             !has_label || scan_label(line_after_indent(l + 1), label) > 0))
             break;
-        if (l->indent <= t->lines[first].indent + 1 && scan_label(line_words(l), label) > 0)
+        if (l->indent <= t->lines[first].indent + 1 && scan_label(line_after_indent(l), label) > 0)
             break;
     }
     return end;
 }
 
 /* Finds the next "RFC n" that is not part of a title. Returns the text after it, or NULL. */
-static const char *next_rfc(const char *s, uint32_t *rfc)
+static const char *next_cited_rfc(const char *s, uint32_t *rfc)
 {
     for (; (s = strpbrk(s, "\"R")) != NULL; s++) {
         const char *closing = *s == '"' ? strchr(s + 1, '"') : NULL;
@@ -100,7 +100,7 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
     const char *s = text + scan_label(text, r.label);
 
     /* A reference to an erratum does not count as a reference to its RFC. */
-    s = strstr(s, "RFC Errata") == NULL ? next_rfc(s, &r.rfc) : NULL;
+    s = strstr(s, "RFC Errata") == NULL ? next_cited_rfc(s, &r.rfc) : NULL;
 
     if (s == NULL && scan_rfc(r.label, &r.rfc) != strlen(r.label))
         r.rfc = 0;
@@ -113,7 +113,7 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
      * An entry may list several RFCs, such as the parts of a standard. Each follows a quoted title.
      */
     while (err == DI_OK && s != NULL && (s = strchr(s, '"')) != NULL &&
-           (s = next_rfc(s, &rfc)) != NULL) {
+           (s = next_cited_rfc(s, &rfc)) != NULL) {
         if (rfc == r.rfc)
             continue;
         r.rfc = rfc;
@@ -126,7 +126,7 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
  * Makes unclassified references informative if the text has a normative list, and otherwise
  * normative.
  */
-static void classify_remaining(struct rfc_text *t)
+static void classify_remaining_references(struct rfc_text *t)
 {
     bool has_normative = false;
 
@@ -154,7 +154,7 @@ enum di_err references_find(struct rfc_text *t)
 
         const struct rfc_section *s = rfc_text_section_at(t, i);
         /* Some lists are divided by a short line that is not a section heading. */
-        bool is_title = s->line == i || (*line_words(l) != '[' && l->len - l->indent < 32);
+        bool is_title = s->line == i || (*line_after_indent(l) != '[' && l->len - l->indent < 32);
         enum rfc_reference_kind named = kind_from_title(is_title ? l->text : "", 0);
 
         if (i >= kind_end)
@@ -172,7 +172,7 @@ enum di_err references_find(struct rfc_text *t)
         }
     }
     if (t->has_split_references)
-        classify_remaining(t);
+        classify_remaining_references(t);
     return err;
 }
 
@@ -190,7 +190,7 @@ bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[R
 
             if (end == NULL)
                 break;
-            if (next_rfc(end + 1, &number) == NULL || number == rfc) {
+            if (next_cited_rfc(end + 1, &number) == NULL || number == rfc) {
                 if (end[-1] == ',')
                     end--;
                 return text_sanitise(out, RFC_TITLE_SIZE,

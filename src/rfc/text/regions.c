@@ -123,7 +123,8 @@ static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line
             prose++;
         else
             prose = 0;
-        if (prose >= 2 && is_lower(*line_words(l)) && l->indent == l[-1].indent && l->indent < 8)
+        if (prose >= 2 && is_lower(*line_after_indent(l)) && l->indent == l[-1].indent &&
+            l->indent < 8)
             return i + 1 - prose;
     }
     return next;

@@ -25,9 +25,9 @@
 
 struct heading_candidate {
     struct heading heading;
-    int chain_score; /* total score of the best chain of headings that ends here */
-    size_t prev;     /* index of the previous heading in the best chain, or NO_INDEX */
-    /* For each depth: the heading that sets the style. */
+    int chain_score;   /* total score of the best chain of headings that ends here */
+    size_t prev_index; /* index of the previous heading in the best chain, or NO_INDEX */
+    /* For each depth: the earlier heading whose indentation and numbering style to expect. */
     const struct heading *style_models[HEADING_LEVELS];
     bool is_chosen;
 };
@@ -40,8 +40,8 @@ struct section_scanner {
     size_t chosen_count;
     size_t section_cap, numbered_cap;
     /* The body text is indented, so lines at the left margin are mostly headings. */
-    bool is_indented;
-    bool is_in_appendix, is_nested;
+    bool is_body_indented;
+    bool is_in_appendix, is_in_renumbered_appendix;
 };
 
 /* ---- the chain ------------------------------------------------------------------------------- */
@@ -50,7 +50,7 @@ struct section_scanner {
  * Returns the penalty for numbers skipped between headings a and b: 0 for 4.2.1, 4.3, 5 or A after
  * 4.2.
  */
-static int step_cost(const struct heading *a, const struct heading *b)
+static int numbering_gap_cost(const struct heading *a, const struct heading *b)
 {
     int same = 0, skipped;
 
@@ -100,12 +100,12 @@ static void try_predecessor(struct section_scanner *f, struct heading_candidate 
         a->heading.line + a->heading.line_count > c->heading.line)
         return;
 
-    int sum = a->chain_score + c->heading.score - step_cost(&a->heading, &c->heading) -
+    int sum = a->chain_score + c->heading.score - numbering_gap_cost(&a->heading, &c->heading) -
               style_cost(a->style_models[c->heading.level_count - 1], &c->heading);
 
     if (sum > c->chain_score) {
         c->chain_score = sum;
-        c->prev = before;
+        c->prev_index = before;
     }
 }
 
@@ -115,10 +115,10 @@ static void try_predecessor(struct section_scanner *f, struct heading_candidate 
  */
 static bool is_certain_heading(const struct section_scanner *f, const struct heading *h)
 {
-    return f->is_indented && h->indent == 0 && h->score >= HEADING_GOOD_SCORE;
+    return f->is_body_indented && h->indent == 0 && h->score >= HEADING_GOOD_SCORE;
 }
 
-static void choose_chain(struct section_scanner *f)
+static void choose_heading_chain(struct section_scanner *f)
 {
     static const struct heading start = {.level_count = 1};
     size_t best = NO_INDEX;
@@ -129,14 +129,14 @@ static void choose_chain(struct section_scanner *f)
 
         if (is_certain_heading(f, &c->heading))
             c->heading.score += HEADING_GOOD_SCORE;
-        c->chain_score = c->heading.score - (is_zero ? 4 : step_cost(&start, &c->heading));
-        c->prev = NO_INDEX;
+        c->chain_score = c->heading.score - (is_zero ? 4 : numbering_gap_cost(&start, &c->heading));
+        c->prev_index = NO_INDEX;
         if (best != NO_INDEX)
             try_predecessor(f, c, best);
         for (size_t k = i; k-- > 0 && i - k <= PREDECESSORS_MAX;)
             try_predecessor(f, c, k);
-        if (c->prev != NO_INDEX)
-            memcpy((void *)c->style_models, (const void *)f->candidates[c->prev].style_models,
+        if (c->prev_index != NO_INDEX)
+            memcpy((void *)c->style_models, (const void *)f->candidates[c->prev_index].style_models,
                    sizeof(c->style_models));
         /* An indented list item that was mistaken for a chapter must not set the chapters' style. */
         if (c->heading.level_count > 1 || c->style_models[0] == NULL ||
@@ -146,13 +146,13 @@ static void choose_chain(struct section_scanner *f)
             (best == NO_INDEX ? HEADING_GOOD_SCORE / 2 + 1 : f->candidates[best].chain_score))
             best = i;
     }
-    for (; best != NO_INDEX; best = f->candidates[best].prev)
+    for (; best != NO_INDEX; best = f->candidates[best].prev_index)
         f->candidates[best].is_chosen = true;
 }
 
 /*
- * Lowers the score of candidates without text or a subsection below: contents rows and short list
- * items.
+ * Lowers the score of candidates that have neither text nor a subsection below them, such as rows
+ * of the table of contents and short list items.
  */
 static void penalise_empty_candidates(struct section_scanner *f)
 {
@@ -169,7 +169,8 @@ static void penalise_empty_candidates(struct section_scanner *f)
 
         const struct heading *b = &f->candidates[k].heading;
 
-        if (b->level_count <= h->level_count && (step_cost(h, b) == 0 || b->level[0] == 1) &&
+        if (b->level_count <= h->level_count &&
+            (numbering_gap_cost(h, b) == 0 || b->level[0] == 1) &&
             f->text->lines[next].indent <= f->text->lines[h->line].indent)
             h->score -= 8;
     }
@@ -181,7 +182,7 @@ static void penalise_empty_candidates(struct section_scanner *f)
  */
 static enum di_err add_candidates(struct section_scanner *f, size_t line, bool is_unnumbered)
 {
-    char first = *line_words(&f->text->lines[line]);
+    char first = *line_after_indent(&f->text->lines[line]);
     int readings = is_upper(first) ? 2 : 1;
     struct heading h;
 
@@ -210,7 +211,7 @@ static enum di_err find_candidates(struct section_scanner *f)
 
     for (size_t i = 0; i < f->text->count && err == DI_OK; i++) {
         const struct rfc_line *l = &f->text->lines[i];
-        char first = *line_words(l);
+        char first = *line_after_indent(l);
 
         if (l->len > 0)
             filled++;
@@ -220,14 +221,14 @@ static enum di_err find_candidates(struct section_scanner *f)
         err =
             rfc_text_is_cancelled(f->text, i) ? DI_CANCELLED : add_candidates(f, i, is_unnumbered);
     }
-    f->is_indented = at_margin * 20 < filled;
+    f->is_body_indented = at_margin * 20 < filled;
     return err;
 }
 
 /* ---- numbers --------------------------------------------------------------------------------- */
 
 /* "3" and "3.0" are the same section. */
-static size_t length_without_zero(const char *number)
+static size_t length_without_dot_zero(const char *number)
 {
     size_t n = strlen(number);
 
@@ -237,14 +238,14 @@ static size_t length_without_zero(const char *number)
 /* Orders shorter numbers first, ignoring case. */
 static int compare_numbers(const char *a, const char *b)
 {
-    size_t n = length_without_zero(a), other = length_without_zero(b);
+    size_t n = length_without_dot_zero(a), other = length_without_dot_zero(b);
 
     if (n != other)
         return n < other ? -1 : 1;
     return strncasecmp(a, b, n);
 }
 
-/* Returns the index in by_number at which a number is, or would be inserted. */
+/* Returns the index in sections_by_number at which a number is, or would be inserted. */
 static size_t number_lower_bound(const struct rfc_text *t, const char *number)
 {
     size_t low = 0, high = t->numbered_count;
@@ -252,7 +253,7 @@ static size_t number_lower_bound(const struct rfc_text *t, const char *number)
     while (low < high) {
         size_t middle = (low + high) / 2;
 
-        if (compare_numbers(t->sections[t->by_number[middle]].number, number) < 0)
+        if (compare_numbers(t->sections[t->sections_by_number[middle]].number, number) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -260,31 +261,31 @@ static size_t number_lower_bound(const struct rfc_text *t, const char *number)
     return low;
 }
 
-const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number)
+const struct rfc_section *rfc_text_find_section(const struct rfc_text *t, const char *number)
 {
     size_t at = number_lower_bound(t, number);
 
     if (at == t->numbered_count)
         return NULL;
 
-    const struct rfc_section *s = &t->sections[t->by_number[at]];
+    const struct rfc_section *s = &t->sections[t->sections_by_number[at]];
 
     return compare_numbers(s->number, number) == 0 ? s : NULL;
 }
 
-/* Inserts the last section into by_number. */
-static enum di_err add_number(struct section_scanner *f)
+/* Inserts the last section into sections_by_number. */
+static enum di_err index_section_number(struct section_scanner *f)
 {
     struct rfc_text *t = f->text;
     size_t at = number_lower_bound(t, t->sections[t->section_count - 1].number);
     enum di_err err =
-        ARRAY_ROOM_UP_TO(HEADINGS_MAX, t->by_number, t->numbered_count, f->numbered_cap);
+        ARRAY_ROOM_UP_TO(HEADINGS_MAX, t->sections_by_number, t->numbered_count, f->numbered_cap);
 
     if (err != DI_OK)
         return err;
-    memmove(&t->by_number[at + 1], &t->by_number[at],
-            (t->numbered_count++ - at) * sizeof(*t->by_number));
-    t->by_number[at] = (uint16_t)(t->section_count - 1);
+    memmove(&t->sections_by_number[at + 1], &t->sections_by_number[at],
+            (t->numbered_count++ - at) * sizeof(*t->sections_by_number));
+    t->sections_by_number[at] = (uint16_t)(t->section_count - 1);
     return DI_OK;
 }
 
@@ -293,7 +294,7 @@ static int compare_strings(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static enum di_err sort_chosen(struct section_scanner *f)
+static enum di_err sort_chosen_numbers(struct section_scanner *f)
 {
     f->chosen_numbers = (const char **)calloc(f->count + 1, sizeof(*f->chosen_numbers));
     if (f->chosen_numbers == NULL)
@@ -305,7 +306,10 @@ static enum di_err sort_chosen(struct section_scanner *f)
     return DI_OK;
 }
 
-/* Does another section have this number? After line `first`, the chosen headings reserve theirs. */
+/*
+ * Does another section have this number? After line `first`, the numbers of all chosen headings
+ * count as taken.
+ */
 static bool is_number_taken(const struct section_scanner *f, const struct heading_candidate *c,
                             size_t first)
 {
@@ -315,7 +319,7 @@ static bool is_number_taken(const struct section_scanner *f, const struct headin
         bsearch((const void *)&number, (const void *)f->chosen_numbers, f->chosen_count,
                 sizeof(number), compare_strings) != NULL)
         return true;
-    return rfc_text_section(f->text, number) != NULL;
+    return rfc_text_find_section(f->text, number) != NULL;
 }
 
 /* ---- sections -------------------------------------------------------------------------------- */
@@ -346,33 +350,34 @@ static enum di_err add_section(struct section_scanner *f, const struct heading *
     }
     join_lines(t, h->line, h->line + h->line_count, s->title, sizeof(s->title));
     *l = whole;
-    return has_number ? add_number(f) : DI_OK;
+    return has_number ? index_section_number(f) : DI_OK;
 }
 
 /*
  * Adds a numbered section. If an appendix restarts numbering at 1, its subsections are left
  * unnumbered.
  */
-static enum di_err add_numbered(struct section_scanner *f, const struct heading_candidate *c,
-                                size_t first)
+static enum di_err add_numbered_section(struct section_scanner *f,
+                                        const struct heading_candidate *c, size_t first)
 {
     const struct heading *h = &c->heading;
     bool is_appendix = h->level[0] >= HEADING_APPENDIX, taken = is_number_taken(f, c, first);
     int depth = h->level_count - 1;
 
-    f->is_nested =
-        !is_appendix && (f->is_nested || (f->is_in_appendix && taken && h->level[0] == 1));
-    f->is_in_appendix = is_appendix || f->is_nested;
-    if (f->is_nested && h->level_count < HEADING_LEVELS)
+    f->is_in_renumbered_appendix =
+        !is_appendix &&
+        (f->is_in_renumbered_appendix || (f->is_in_appendix && taken && h->level[0] == 1));
+    f->is_in_appendix = is_appendix || f->is_in_renumbered_appendix;
+    if (f->is_in_renumbered_appendix && h->level_count < HEADING_LEVELS)
         depth++;
-    return add_section(f, h, !taken && !f->is_nested, depth);
+    return add_section(f, h, !taken && !f->is_in_renumbered_appendix, depth);
 }
 
 /*
  * Adds an unnumbered heading. Between numbered headings it needs a common title, such as
  * "References". Elsewhere it may instead be underlined, or start at the margin of an indented text.
  */
-static enum di_err add_unnumbered(struct section_scanner *f, size_t line, bool is_between)
+static enum di_err add_unnumbered_section(struct section_scanner *f, size_t line, bool is_between)
 {
     static const struct rfc_section none = {0};
     const struct rfc_text *t = f->text;
@@ -388,13 +393,14 @@ static enum di_err add_unnumbered(struct section_scanner *f, size_t line, bool i
             (t->section_count == 0 || h.indent <= t->lines[last->line].indent || h.is_centred) &&
             (h.indent == 0 || !is_between || last->depth == 0);
     else
-        is_accepted = !is_between &&
-                      (h.score > 0 || (h.indent == 0 && f->is_indented && last->number[0] == '\0'));
+        is_accepted =
+            !is_between &&
+            (h.score > 0 || (h.indent == 0 && f->is_body_indented && last->number[0] == '\0'));
     if (!is_accepted)
         return DI_OK;
 
     const bool is_subsection =
-        is_references_title(line_words(&t->lines[line])) && is_references_title(last->title);
+        is_references_title(line_after_indent(&t->lines[line])) && is_references_title(last->title);
 
     return add_section(f, &h, false, is_subsection ? 1 : 0);
 }
@@ -402,7 +408,7 @@ static enum di_err add_unnumbered(struct section_scanner *f, size_t line, bool i
 static enum di_err make_sections(struct section_scanner *f)
 {
     size_t next = 0, first = NO_INDEX, last = 0;
-    enum di_err err = sort_chosen(f);
+    enum di_err err = sort_chosen_numbers(f);
 
     for (size_t i = 0; i < f->count; i++) {
         if (!f->candidates[i].is_chosen)
@@ -426,12 +432,12 @@ static enum di_err make_sections(struct section_scanner *f)
                 c = &f->candidates[next];
         }
         if (c == NULL) {
-            err = add_unnumbered(f, line, line > first && line < last);
+            err = add_unnumbered_section(f, line, line > first && line < last);
             line++;
             continue;
         }
 
-        err = add_numbered(f, c, first);
+        err = add_numbered_section(f, c, first);
         line += c->heading.line_count;
     }
     return err;
@@ -459,7 +465,7 @@ enum di_err sections_find(struct rfc_text *t)
 
     if (err == DI_OK || err == DI_LIMIT) {
         penalise_empty_candidates(&f);
-        choose_chain(&f);
+        choose_heading_chain(&f);
 
         enum di_err made = make_sections(&f);
 

@@ -13,15 +13,16 @@
 #define FULL_WIDTH 70   /* a narrower table has no need to wrap cells */
 #define LIST_ROWS_MIN 3 /* this many rows without borders between them are a table, not a diagram */
 
-static bool has_only(const struct rfc_line *l, const char *bytes)
+static bool has_only_chars(const struct rfc_line *l, const char *bytes)
 {
-    return line_words(l)[strspn(line_words(l), bytes)] == '\0';
+    return line_after_indent(l)[strspn(line_after_indent(l), bytes)] == '\0';
 }
 
 /* Does the line have a "+" or "|" wherever the top border has a "+", and nowhere else? */
 static bool aligns_with_top(const struct rfc_line *l, const struct rfc_line *top)
 {
-    const char *s = line_words(l), *rule = line_words(top), edge = has_only(l, "+-=") ? '+' : '|';
+    const char *s = line_after_indent(l), *rule = line_after_indent(top),
+               edge = has_only_chars(l, "+-=") ? '+' : '|';
 
     for (; *s != '\0' && *rule != '\0' && (*s == edge) == (*rule == '+'); rule++)
         for (s++; (*s & 0xc0) == 0x80;)
@@ -29,9 +30,9 @@ static bool aligns_with_top(const struct rfc_line *l, const struct rfc_line *top
     return l->indent == top->indent && *s == '\0' && *rule == '\0';
 }
 
-static struct slice between_bars(const struct rfc_line *l, size_t column)
+static struct slice untrimmed_cell(const struct rfc_line *l, size_t column)
 {
-    const char *s = line_words(l) + 1;
+    const char *s = line_after_indent(l) + 1;
 
     for (; column > 0; column--)
         s += strcspn(s, "|") + 1;
@@ -40,26 +41,27 @@ static struct slice between_bars(const struct rfc_line *l, size_t column)
 
 struct slice rfc_table_cell(const struct rfc_line *l, size_t column)
 {
-    return slice_trim(between_bars(l, column));
+    return slice_trim(untrimmed_cell(l, column));
 }
 
-bool rfc_table_wraps(const struct rfc_line *l, size_t column)
+bool rfc_table_cell_is_wrapped(const struct rfc_line *l, size_t column)
 {
     const size_t above = rfc_table_cell(l - 1, column).n;
     const size_t spaces = 4; /* one at each bar, and up to two between the words */
 
     return above > 0 && above + strcspn(rfc_table_cell(l, column).p, " |") + spaces >
-                            between_bars(l - 1, column).n;
+                            untrimmed_cell(l - 1, column).n;
 }
 
 static bool is_row_separator(const struct rfc_table *t, const struct rfc_line *l)
 {
-    return *line_words(l) != '|' || (t->row_style == RFC_ROWS_SPACED && has_only(l, "| "));
+    return *line_after_indent(l) != '|' ||
+           (t->row_style == RFC_ROWS_SPACED && has_only_chars(l, "| "));
 }
 
 size_t rfc_table_row_height(const struct rfc_table *t, const struct rfc_line *l)
 {
-    const bool is_compact = t->row_style == RFC_ROWS_COMPACT && l > t->middle;
+    const bool is_compact = t->row_style == RFC_ROWS_COMPACT && l > t->header_border;
     size_t n = 0;
 
     while (!is_row_separator(t, l + n) &&
@@ -69,9 +71,9 @@ size_t rfc_table_row_height(const struct rfc_table *t, const struct rfc_line *l)
 }
 
 /* Does a cell have a layout that must be kept: inner columns, a drawing, or indentation? */
-static bool has_layout(const struct rfc_line *l, size_t column)
+static bool cell_has_layout(const struct rfc_line *l, size_t column)
 {
-    const struct slice all = between_bars(l, column), words = slice_trim(all);
+    const struct slice all = untrimmed_cell(l, column), words = slice_trim(all);
     const size_t left = (size_t)(words.p - all.p), right = all.n - words.n - left;
 
     return words.n > 0 &&
@@ -80,35 +82,37 @@ static bool has_layout(const struct rfc_line *l, size_t column)
 }
 
 /* Do these lines clearly form exactly one row of the table? */
-static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size_t lines)
+static bool is_single_row(const struct rfc_table *t, const struct rfc_line *first, size_t lines)
 {
     for (const struct rfc_line *l = first; l < first + lines; l++) {
         size_t filled = 0, wrapped = 0, lower_case = 0;
 
-        for (size_t c = 0; c < t->columns; c++) {
+        for (size_t c = 0; c < t->column_count; c++) {
             const struct slice cell = rfc_table_cell(l, c);
 
-            if (has_layout(l, c))
+            if (cell_has_layout(l, c))
                 return false;
             if (cell.n == 0)
                 continue;
             filled++;
             if (is_lower(*cell.p))
                 lower_case++;
-            if (*line_words(l - 1) == '|' && rfc_table_wraps(l, c))
+            if (*line_after_indent(l - 1) == '|' && rfc_table_cell_is_wrapped(l, c))
                 wrapped++;
         }
-        if (l < t->middle)
+        if (l < t->header_border)
             continue;
         /* A continuation line with text in several cells may be a separate row. */
         if (l > first && filled > 1 && !t->is_xml2rfc_style &&
             (wrapped < filled || lower_case == 0))
             return false;
-        /* This line may only continue the previous row, if that row's first cell was wrapped. */
+        /*
+         * If the previous row's first cell was wrapped, this line might merely continue that row.
+         */
         const bool may_continue =
-            filled < t->columns || (wrapped == filled && t->top->len >= FULL_WIDTH);
+            filled < t->column_count || (wrapped == filled && t->top_border->len >= FULL_WIDTH);
 
-        if (l == first && t->row_style == RFC_ROWS_COMPACT && l > t->middle + 1 &&
+        if (l == first && t->row_style == RFC_ROWS_COMPACT && l > t->header_border + 1 &&
             (t->is_xml2rfc_style || (may_continue && !text_is_digit(*rfc_table_cell(l, 0).p))))
             return false;
     }
@@ -116,50 +120,53 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
 }
 
 /*
- * Finds the horizontal borders. Do all lines up to the next empty one have the top border's
- * columns?
+ * Finds the horizontal borders. Returns false unless all lines up to the next empty one have the
+ * same columns as the top border.
  */
 static bool read_grid(struct rfc_table *t, const struct rfc_line *end)
 {
-    for (const struct rfc_line *l = t->top + 1; l < end && l->len > 0; t->bottom = l++) {
-        if (!aligns_with_top(l, t->top))
+    for (const struct rfc_line *l = t->top_border + 1; l < end && l->len > 0;
+         t->bottom_border = l++) {
+        if (!aligns_with_top(l, t->top_border))
             return false;
-        if (t->middle == NULL)
-            t->middle = *line_words(l) == '+' ? l : NULL;
-        else if (*line_words(l - 1) == '+' && l - 1 > t->middle)
+        if (t->header_border == NULL)
+            t->header_border = *line_after_indent(l) == '+' ? l : NULL;
+        else if (*line_after_indent(l - 1) == '+' && l - 1 > t->header_border)
             t->row_style = RFC_ROWS_RULED;
-        else if (t->row_style == RFC_ROWS_COMPACT && has_only(l, "| "))
+        else if (t->row_style == RFC_ROWS_COMPACT && has_only_chars(l, "| "))
             t->row_style = RFC_ROWS_SPACED;
     }
-    return t->middle != NULL && t->bottom > t->middle && *line_words(t->bottom) == '+';
+    return t->header_border != NULL && t->bottom_border > t->header_border &&
+           *line_after_indent(t->bottom_border) == '+';
 }
 
 bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, struct rfc_table *t)
 {
     size_t rows = 0;
 
-    if (*line_words(top) != '+' || top->text[top->len - 1] != '+' || !has_only(top, "+-="))
+    if (*line_after_indent(top) != '+' || top->text[top->len - 1] != '+' ||
+        !has_only_chars(top, "+-="))
         return false;
-    *t = (struct rfc_table){.top = top};
-    for (const char *s = line_words(top) + 1; *s != '\0'; s++)
+    *t = (struct rfc_table){.top_border = top};
+    for (const char *s = line_after_indent(top) + 1; *s != '\0'; s++)
         if (*s == '+')
-            t->columns++;
-    if (t->columns < 2 || t->columns > COLUMNS_MAX || !read_grid(t, end))
+            t->column_count++;
+    if (t->column_count < 2 || t->column_count > COLUMNS_MAX || !read_grid(t, end))
         return false;
-    t->is_xml2rfc_style = has_only(top, "+=") && has_only(t->middle, "+=");
-    for (const struct rfc_line *l = top + 1; l < t->bottom;) {
+    t->is_xml2rfc_style = has_only_chars(top, "+=") && has_only_chars(t->header_border, "+=");
+    for (const struct rfc_line *l = top + 1; l < t->bottom_border;) {
         const size_t lines = rfc_table_row_height(t, l);
 
-        if (!is_row(t, l, lines))
+        if (!is_single_row(t, l, lines))
             return false;
-        if (lines > 0 && l > t->middle)
+        if (lines > 0 && l > t->header_border)
             rows++;
         l += lines > 0 ? lines : 1;
     }
 
-    const char *below = end - t->bottom > 2 ? line_words(t->bottom + 2) : "";
+    const char *below = end - t->bottom_border > 2 ? line_after_indent(t->bottom_border + 2) : "";
 
-    t->end = t->bottom + 1;
+    t->end = t->bottom_border + 1;
     if (scan_word(below, "Table |Figure ") > 0)
         for (t->end++; t->end < end && t->end->len > 0;)
             t->end++;
@@ -174,13 +181,13 @@ bool rfc_table_has_column(const struct rfc_line *l)
 {
     if (l[0].len == l[1].len) /* justified text has wide gaps by chance */
         return false;
-    for (const char *gap = line_words(l); (gap = strstr(gap, "  ")) != NULL;) {
+    for (const char *gap = line_after_indent(l); (gap = strstr(gap, "  ")) != NULL;) {
         gap += strspn(gap, " ");
 
         const size_t at = (size_t)(gap - l->text);
         size_t n = 0;
 
-        /* A gap within the first four bytes may only follow a bullet. */
+        /* Ignore a gap within the first four bytes, since it may just follow a bullet. */
         while (n < 3 && at > l[n].indent + 4U && at < l[n].len && l[n].text[at] != ' ' &&
                strncmp(l[n].text + at - 2, "  ", 2) == 0 && l[n].text[at - 3] != '.')
             n++;

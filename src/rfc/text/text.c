@@ -1,4 +1,4 @@
-/* Creates and frees a parsed RFC text. Runs the steps that parse.h declares. Pure. */
+/* Creates and frees a parsed RFC text. Runs the steps that scan_helpers.h declares. Pure. */
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdlib.h>
@@ -11,7 +11,7 @@
     "This file has too many headings or links; some appear as plain text."
 
 /* Appends an empty line and a note. They belong to the sections that reach the end. */
-static enum di_err add_note(struct rfc_text *t, const char *words)
+static enum di_err add_limit_note(struct rfc_text *t, const char *words)
 {
     struct rfc_line *lines = realloc(t->lines, (t->count + 2) * sizeof(*lines));
 
@@ -59,9 +59,9 @@ static enum di_err parse_text(struct rfc_text *t, struct slice bytes)
     if (err == DI_OK)
         err = tolerate_limit(links_find(t), &has_too_many_items);
     if (err == DI_OK && has_too_many_items)
-        err = add_note(t, TOO_MANY_ITEMS_NOTE);
+        err = add_limit_note(t, TOO_MANY_ITEMS_NOTE);
     if (err == DI_OK && has_too_many_lines)
-        err = add_note(t, TOO_MANY_LINES_NOTE);
+        err = add_limit_note(t, TOO_MANY_LINES_NOTE);
     return err;
 }
 
@@ -112,7 +112,7 @@ void rfc_text_free(struct rfc_text *t)
     free(t->links);
     free(t->references);
     free(t->pages);
-    free(t->by_number);
+    free(t->sections_by_number);
     free(t->sections);
     free(t->lines);
     free(t->bytes);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Returns the number of bytes at s that are valid in a URL (RFC 3986, section 2). */
-static size_t url_span(const char *s)
+static size_t url_char_count(const char *s)
 {
     size_t n = 0;
 
@@ -19,7 +19,7 @@ static size_t url_span(const char *s)
 /* Does a URL continue on the line `next`? `last` is the URL's final byte on the previous line. */
 static bool url_continues(char last, bool in_brackets, const char *next)
 {
-    const size_t n = url_span(next);
+    const size_t n = url_char_count(next);
     bool is_path = false;
 
     if (n == 0 || memmem(next, n, "://", 3) != NULL)
@@ -52,14 +52,14 @@ static bool read_url(const struct rfc_text *t, struct rfc_url *a)
     const bool in_brackets = a->from > 0 && s[-1] == '<';
     size_t len = 0, n;
 
-    for (;; s = line_words(++l)) {
-        n = url_span(s);
+    for (;; s = line_after_indent(++l)) {
+        n = url_char_count(s);
         if (len + n >= RFC_URL_SIZE)
             return false;
         memcpy(a->text + len, s, n);
         len += n;
         if (s[n] != '\0' || l + 1 == t->lines + t->count ||
-            !url_continues(s[n - 1], in_brackets, line_words(l + 1)))
+            !url_continues(s[n - 1], in_brackets, line_after_indent(l + 1)))
             break;
     }
 
@@ -94,7 +94,7 @@ bool rfc_url_find(const struct rfc_text *t, size_t line, size_t from, struct rfc
             *out = a;
             return true;
         }
-        s += url_span(s) - 1;
+        s += url_char_count(s) - 1;
     }
     return false;
 }

@@ -37,11 +37,11 @@ enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styl
 
 enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata)
 {
-    struct rfc_head head;
+    struct rfc_header_fields head;
 
     d->notes = *notes;
     if (d->notes.year == 0) {
-        rfc_text_head(d->text, &head);
+        rfc_text_parse_header(d->text, &head);
         d->notes.year = (unsigned)head.year;
         d->notes.status = rfc_status_parse(slice_of(head.category));
     }

@@ -79,7 +79,7 @@ static void append_span(struct flow_writer *w, size_t line, size_t from, size_t 
 {
     struct rfc_text *t = &w->flow->text;
     size_t count = 0, at = w->bytes.len - w->row_start;
-    const struct rfc_link *links = rfc_text_links(w->source, line, &count);
+    const struct rfc_link *links = rfc_text_line_links(w->source, line, &count);
     const char *marks = rfc_notes_change_marks(w->source, line);
 
     for (size_t i = 0; i < count && !w->failed; i++) {
@@ -114,7 +114,7 @@ static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
 {
     const char *text = t->lines[line].text;
     size_t count = 0, to = from + strcspn(text + from, " ");
-    const struct rfc_link *links = rfc_text_links(t, line, &count);
+    const struct rfc_link *links = rfc_text_line_links(t, line, &count);
 
     for (size_t i = 0; i < count; i++)
         if (links[i].from < to && links[i].to > to)
@@ -394,7 +394,7 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
                                 .sections =
                                     calloc(original->section_count + 1, sizeof(struct rfc_section)),
                                 .section_count = original->section_count,
-                                .by_number = original->by_number,
+                                .sections_by_number = original->sections_by_number,
                                 .numbered_count = original->numbered_count,
                                 .links = calloc(original->link_count + 1, sizeof(struct rfc_link))};
     if (f->text.sections == NULL || f->text.links == NULL ||

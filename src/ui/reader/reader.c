@@ -60,7 +60,7 @@ void reader_go(struct reader *r, const struct reader_location *at)
 bool reader_replace(struct reader *r, struct document *d, const struct reader_location *at)
 {
     struct rfc_section place;
-    const bool has_place = rfc_anchor_lines(d->text, at->section, &place);
+    const bool has_place = rfc_anchor_find_lines(d->text, at->section, &place);
     const bool is_section_missing = !has_place && at->section[0] != '\0';
 
     document_free(r->document);
@@ -173,7 +173,7 @@ static void select_link(struct reader *r, bool forward)
     for (size_t i = 0; i <= count; i++) {
         size_t n;
 
-        (void)rfc_text_links(r->text, line, &n);
+        (void)rfc_text_line_links(r->text, line, &n);
 
         size_t at = forward ? 0 : n - 1; /* at >= n if the line has no link */
 
@@ -193,7 +193,7 @@ static void select_link(struct reader *r, bool forward)
 const struct rfc_link *reader_link(const struct reader *r)
 {
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->text, r->location.link_line, &n);
+    const struct rfc_link *links = rfc_text_line_links(r->text, r->location.link_line, &n);
 
     if (!r->location.has_link || !reader_is_visible(r, r->location.link_line) ||
         r->location.link_index >= n)
@@ -343,7 +343,7 @@ static size_t search_start(const struct reader *r, bool from_here)
         return is_match_visible(r) ? r->match_line : r->location.top;
 
     /* A search for "4.2" starts at that section, although "14.2" matches too. */
-    const struct rfc_section *named = rfc_text_section(r->text, r->search);
+    const struct rfc_section *named = rfc_text_find_section(r->text, r->search);
     const bool has_digit = strpbrk(r->search, "0123456789") != NULL;
 
     if (from_here && named != NULL && has_digit)

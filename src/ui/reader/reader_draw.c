@@ -37,7 +37,7 @@ bool reader_click(struct reader *r, int y, int x)
         return false;
 
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
+    const struct rfc_link *links = rfc_text_line_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
         int at = r->body.x + byte_to_column(r, r->text->lines[line].text, links[i].from);
@@ -69,7 +69,7 @@ static void draw_part(const struct reader *r, size_t line, size_t from, size_t t
 static void draw_links(const struct reader *r, size_t line)
 {
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
+    const struct rfc_link *links = rfc_text_line_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
         bool is_selected =

@@ -38,19 +38,19 @@ static void check(const char *text, const struct place *places, size_t count)
     assert_int_equal(rfc_blocks_find(t, &blocks, &block_count), DI_OK);
     assert_int_equal(rfc_anchors_list(t, blocks, block_count, &all), DI_OK);
     for (const struct place *p = places; p < places + count; p++) {
-        const struct rfc_anchor *a = all.at;
+        const struct rfc_anchor *a = all.items;
         struct rfc_section read;
         char number[RFC_SECTION_SIZE];
 
-        while (a < all.at + all.count && strcmp(a->id, p->id) != 0)
+        while (a < all.items + all.count && strcmp(a->id, p->id) != 0)
             a++;
-        if (a == all.at + all.count ? p->first != NULL : p->first == NULL || !has_words(t, a, p))
+        if (a == all.items + all.count ? p->first != NULL : p->first == NULL || !has_words(t, a, p))
             fail_msg("#%s is wrong", p->id);
-        if (p->first != NULL && !rfc_anchor_number(p->id, number) &&
-            !(rfc_anchor_lines(t, p->id, &read) && read.line == a->line && read.end == a->end))
+        if (p->first != NULL && !rfc_anchor_parse_number(p->id, number) &&
+            !(rfc_anchor_find_lines(t, p->id, &read) && read.line == a->line && read.end == a->end))
             fail_msg("#%s is read wrongly", p->id);
     }
-    free(all.at);
+    free(all.items);
     free(blocks);
     rfc_text_free(t);
 }

@@ -37,7 +37,7 @@ static enum di_err collect(const char *body, const char *rule, const char *secti
     buf_init(seen, 1 << 24);
     buf_printf(seen, HEAD "%s", body);
     assert_int_equal(rfc_text_new(0, (struct slice){buf_bytes(seen), seen->len}, &t), DI_OK);
-    struct rfc_grammar g = {.rule_name = rule, .section = rfc_text_section(t, section)};
+    struct rfc_grammar g = {.rule_name = rule, .section = rfc_text_find_section(t, section)};
     const enum di_err err = rfc_grammar_make(t, notes, open_other, NULL, &g);
     buf_clear(seen);
     buf_append(seen, buf_bytes(&g.abnf), g.abnf.len);

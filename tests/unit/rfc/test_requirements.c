@@ -27,7 +27,7 @@ static void expect(const char *body, const char *section, const struct rfc_notes
     buf_init(&seen, 1 << 20);
     buf_printf(&text, HEAD "%s", body);
     assert_int_equal(rfc_text_new(100, (struct slice){buf_bytes(&text), text.len}, &t), DI_OK);
-    assert_int_equal(rfc_requirements_find(t, rfc_text_section(t, section), notes, add, &seen),
+    assert_int_equal(rfc_requirements_find(t, rfc_text_find_section(t, section), notes, add, &seen),
                      DI_OK);
     buf_append_char(&seen, '\0');
     assert_string_equal(buf_bytes(&seen), wanted);

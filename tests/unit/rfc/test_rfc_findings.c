@@ -231,8 +231,8 @@ TEST(a_finding_is_a_link_behind_its_heading)
 
     assert_int_equal(rfc_notes_insert(t, &notes, RFC_NOTES_SUCCESSORS), DI_OK);
 
-    const size_t line = rfc_text_section(t, "2")->line + 1;
-    const struct rfc_link *link = rfc_text_links(t, line, &count);
+    const size_t line = rfc_text_find_section(t, "2")->line + 1;
+    const struct rfc_link *link = rfc_text_line_links(t, line, &count);
 
     assert_string_equal(t->lines[line].text,
                         "!! In force, by p2pdi's comparison of the texts: RFC 3#2 (Identity)");

@@ -106,12 +106,12 @@ TEXT_TEST(headings_of_every_age_are_found)
 TEXT_TEST(a_section_is_found_by_number_or_line_and_includes_its_subsections)
 {
     read_text("Top\n\n1.0  One" WORDS "1.1  Sub" WORDS "2.0  Two" WORDS "A.1.  Extra" WORDS);
-    assert_ptr_equal(rfc_text_section(t, "1"), rfc_text_section(t, "1.0"));
-    assert_int_equal(rfc_text_section(t, "1")->end, rfc_text_section(t, "2")->line);
-    assert_int_equal(rfc_text_section(t, "1.1")->depth, 1);
-    assert_true(rfc_text_section(t, "a.1")->is_appendix);
-    assert_null(rfc_text_section(t, "3"));
-    assert_null(rfc_text_section(t, ""));
+    assert_ptr_equal(rfc_text_find_section(t, "1"), rfc_text_find_section(t, "1.0"));
+    assert_int_equal(rfc_text_find_section(t, "1")->end, rfc_text_find_section(t, "2")->line);
+    assert_int_equal(rfc_text_find_section(t, "1.1")->depth, 1);
+    assert_true(rfc_text_find_section(t, "a.1")->is_appendix);
+    assert_null(rfc_text_find_section(t, "3"));
+    assert_null(rfc_text_find_section(t, ""));
     assert_null(rfc_text_section_at(t, 1));
     assert_string_equal(rfc_text_section_at(t, 8)->number, "1.1");
 }
@@ -213,11 +213,12 @@ TEXT_TEST(links_lead_to_documents_and_sections)
     for (size_t i = 0; i < COUNT(cases); i++) {
         snprintf(text, sizeof(text), "Top\n\n1.  One" WORDS "2.  Two\n\n   %s" LISTS, cases[i][0]);
         read_text(text);
-        for (const struct rfc_link *l = t->links; l->line < rfc_text_section(t, "3")->line; l++) {
+        for (const struct rfc_link *l = t->links; l->line < rfc_text_find_section(t, "3")->line;
+             l++) {
             buf_printf(&seen, "%.*s>%u#%s;", l->to - l->from, t->lines[l->line].text + l->from,
                        l->rfc, l->section);
             if (l->rfc == 0 && l->kind == RFC_LINK_SECTION)
-                assert_int_equal(l->target_line, rfc_text_section(t, l->section)->line);
+                assert_int_equal(l->target_line, rfc_text_find_section(t, l->section)->line);
         }
         assert_seen(cases[i][1]);
     }
@@ -225,7 +226,7 @@ TEXT_TEST(links_lead_to_documents_and_sections)
 
 TEXT_TEST(the_head_tells_authors_date_category_and_older_documents)
 {
-    struct rfc_head h;
+    struct rfc_header_fields h;
     size_t count;
 
     read_text("Request for Comments: 100                          J. Doe, Ed.\n"
@@ -233,7 +234,7 @@ TEXT_TEST(the_head_tells_authors_date_category_and_older_documents)
               "           9                                        A-B. Roe\n"
               "Updates: RFC 12 (NIC 4711)                        1 April 1999\n"
               "Category: Experimental\n\n                 Updates to 20 Things\n\nAbstract" WORDS);
-    rfc_text_head(t, &h);
+    rfc_text_parse_header(t, &h);
     assert_string_equal(h.authors, "J. Doe, Ed., A-B. Roe");
     assert_string_equal(h.category, "Experimental");
     assert_int_equal(h.year * 100 + h.month, 199904);
@@ -241,7 +242,7 @@ TEXT_TEST(the_head_tells_authors_date_category_and_older_documents)
     assert_int_equal(h.obsoletes[2], 9);
     assert_int_equal(h.updates_count, 1);
     assert_int_equal(h.updates[0], 12);
-    assert_int_equal(rfc_text_links(t, 2, &count)->rfc, 9);
+    assert_int_equal(rfc_text_line_links(t, 2, &count)->rfc, 9);
     assert_int_equal(count, 1);
 }
 
@@ -393,6 +394,6 @@ TEXT_TEST(notes_stand_between_the_lines_and_links_still_land)
     assert_int_equal(t->link_count, 4);
     assert_int_equal(t->links[2].target_line, t->count - 1);
     assert_int_equal(t->links[3].rfc, 5);
-    assert_int_equal(rfc_text_section(t, "1")->end, rfc_text_section(t, "2")->line);
-    assert_int_equal(rfc_text_section(t, "2")->line, t->count - 1);
+    assert_int_equal(rfc_text_find_section(t, "1")->end, rfc_text_find_section(t, "2")->line);
+    assert_int_equal(rfc_text_find_section(t, "2")->line, t->count - 1);
 }

@@ -11,7 +11,7 @@
  * Parses the section number in "4.2", "section-4.2", "section-4.2-3" (one of its paragraphs) or
  * "appendix-A". Returns false if the anchor has no number.
  */
-bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE]);
+bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE]);
 /*
  * Finds a section by its number ("section-4.2") or title ("name-freshness", "abstract"). For a
  * figure, table, page or reference, returns the section in which it begins. Returns NULL if not
@@ -22,7 +22,7 @@ const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *
  * Copies the section that rfc_anchor_find finds. For a figure, table, page or reference, the copy
  * spans only the lines of that target. Returns false if the text has no such anchor.
  */
-bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out);
+bool rfc_anchor_find_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out);
 
 /* ---- all anchors of a text (anchor_list.c) ----------------------------------------------------- */
 
@@ -33,7 +33,7 @@ struct rfc_anchor {
 };
 
 struct rfc_anchors {
-    struct rfc_anchor *at; /* in text order, with unique ids; the caller frees it */
+    struct rfc_anchor *items; /* in text order, with unique ids; the caller frees it */
     size_t count;
 };
 
@@ -46,16 +46,17 @@ struct rfc_block;
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out) DI_MUST_CHECK;
 /*
- * Rebuilds the links of a text, and includes links to its figures and tables (links.c). The text
- * must have no inserted notes. DI_NOMEM, DI_CANCELLED.
+ * Rebuilds the links of a text, adding links to its figures and tables (links.c). The text must
+ * have no inserted notes. Errors: DI_NOMEM, DI_CANCELLED.
  */
-enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all) DI_MUST_CHECK;
+enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchors *all)
+    DI_MUST_CHECK;
 /*
- * Like rfc_anchor_lines, for repeated lookups in one text. *all starts empty, and is filled on
+ * Like rfc_anchor_find_lines, for repeated lookups in one text. *all starts empty, and is filled on
  * demand.
  */
-bool rfc_anchor_lines_cached(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
-                             struct rfc_section *out);
+bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
+                                  struct rfc_anchors *all, struct rfc_section *out);
 /*
  * Returns the anchors of a line, and stores their number in *count. For a heading, its number and
  * name come first.
@@ -65,6 +66,6 @@ const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t li
  * Writes the "name-..." anchor for a title, assuming that no earlier title uses it. The result may
  * be "".
  */
-void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE]);
+void rfc_anchor_from_title(const char *title, char out[RFC_ID_SIZE]);
 
 #endif

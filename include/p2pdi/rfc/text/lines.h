@@ -52,8 +52,7 @@ enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_
  */
 enum di_err lines_read(struct rfc_text *t, struct slice bytes) DI_MUST_CHECK;
 
-/* Returns the text of a line without its indentation. */
-static inline const char *line_words(const struct rfc_line *l)
+static inline const char *line_after_indent(const struct rfc_line *l)
 {
     return l->text + l->indent;
 }

@@ -1,6 +1,7 @@
 /*
- * The parsing steps of rfc_text_new, in the order in which they must run, and their helpers. Pure.
- * A step that returns DI_LIMIT has omitted what did not fit (lines.h); the next step can still run.
+ * Scanning helpers for the text parsers, and the parsing steps of rfc_text_new in the order in
+ * which they must run. Pure. A step that returns DI_LIMIT has omitted what did not fit (lines.h);
+ * the next step can still run.
  */
 #ifndef P2PDI_RFC_PARSE_H
 #define P2PDI_RFC_PARSE_H
@@ -37,7 +38,7 @@ size_t scan_word(const char *s, const char *words);
 /* Does s contain one of the "|"-separated words, ignoring case? */
 bool contains_word(const char *s, const char *words);
 /* Parses an RFC number. Returns its digit count, or 0 if there is none. */
-size_t scan_number(const char *s, uint32_t *rfc);
+size_t scan_rfc_number(const char *s, uint32_t *rfc);
 /* Parses "RFC 793", "RFC-793" or "RFC0793". Returns its length, or 0 if s does not match. */
 size_t scan_rfc(const char *s, uint32_t *rfc);
 /*
@@ -49,6 +50,6 @@ size_t scan_section(const char *s, char out[RFC_SECTION_SIZE]);
 void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, size_t size);
 bool is_references_title(const char *title);
 /* Is the line a table of contents entry, with dots or a gap before a page number? */
-bool is_contents_row(const struct rfc_line *l);
+bool is_toc_entry(const struct rfc_line *l);
 
 #endif

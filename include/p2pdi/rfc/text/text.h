@@ -90,7 +90,7 @@ struct rfc_reference {
 enum rfc_link_kind {
     RFC_LINK_CITATION, /* "RFC 793", "[RFC793]", "[HTTP]", "793" in "Obsoletes: 793" */
     RFC_LINK_SECTION,  /* "Section 5.3", "Appendix A", a number in the table of contents */
-    RFC_LINK_FIGURE,   /* "Figure 3", "Table 2"; only rfc_anchors_link finds these */
+    RFC_LINK_FIGURE,   /* "Figure 3", "Table 2"; only rfc_anchors_link_figures finds these */
 };
 
 /*
@@ -101,7 +101,7 @@ struct rfc_link {
     size_t line;
     uint16_t from, to; /* the link's range of bytes within its line */
     enum rfc_link_kind kind;
-    uint32_t rfc;                   /* the target RFC, or 0 for target_line in this document */
+    uint32_t rfc; /* the target RFC, or 0 if the link points to `target_line` in this document */
     char section[RFC_SECTION_SIZE]; /* "" if the target is a whole RFC, or a reference */
     size_t target_line; /* the line of a heading, a figure, or a reference to a non-RFC */
     const struct rfc_reference *reference; /* the entry that a label like [HTTP] names, or NULL */
@@ -121,7 +121,7 @@ struct rfc_text {
     size_t count;
     struct rfc_section *sections;
     size_t section_count;
-    uint16_t *by_number; /* indexes of the numbered sections, sorted by section number */
+    uint16_t *sections_by_number; /* indexes of the numbered sections, sorted by section number */
     size_t numbered_count;
     struct rfc_page *pages;
     size_t page_count;
@@ -167,21 +167,21 @@ static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
 /* Does the next line of a paragraph join this one without a space, as after "Retry-"? */
 bool rfc_line_joins_next(const struct rfc_line *l);
 /* Finds a section by its number, such as "4.2" or "a.1". Returns NULL if there is none. */
-const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
+const struct rfc_section *rfc_text_find_section(const struct rfc_text *t, const char *number);
 /*
  * Returns the innermost section that contains a line, or NULL if the line precedes the first
  * section.
  */
 const struct rfc_section *rfc_text_section_at(const struct rfc_text *t, size_t line);
 /* Returns the links of a line from left to right, and stores their number in *count. */
-const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count);
+const struct rfc_link *rfc_text_line_links(const struct rfc_text *t, size_t line, size_t *count);
 /* Looks up an RFC's title in the text's references. Returns false if it is not there. */
 bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 
 #define RFC_HEAD_NUMBERS_MAX 64
 
 /* The metadata on an RFC's first page. Missing values are "" or 0. */
-struct rfc_head {
+struct rfc_header_fields {
     char authors[256]; /* "R. Fielding, Ed., M. Nottingham, Ed." */
     char category[48]; /* at the time of publication: "Standards Track", "Informational" */
     int year, month;   /* month: 1 to 12 */
@@ -190,6 +190,6 @@ struct rfc_head {
 };
 
 /* Reads the metadata on the first page, except for the title (see first_page_title). */
-void rfc_text_head(const struct rfc_text *t, struct rfc_head *out);
+void rfc_text_parse_header(const struct rfc_text *t, struct rfc_header_fields *out);
 
 #endif

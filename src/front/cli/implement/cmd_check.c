@@ -184,14 +184,15 @@ static void classify_citation(struct cited_rfc *k, const struct rfc_citation *ci
     struct rfc_section place;
     const struct rfc_section *s = NULL;
 
-    if (t != NULL && rfc_anchor_lines_cached(t, citation->anchor, &k->anchors, &place))
+    if (t != NULL && rfc_anchor_find_lines_cached(t, citation->anchor, &k->anchors, &place))
         s = rfc_text_section_at(t, place.line);
     if (k->is_unknown) {
         v->kind = k->doc.info.absence == RFC_NOT_ISSUED ? FINDING_NOT_ISSUED : FINDING_UNKNOWN;
     } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
-    } else if (!citation->is_anchor_certain || !rfc_anchor_number(citation->anchor, v->section)) {
+    } else if (!citation->is_anchor_certain ||
+               !rfc_anchor_parse_number(citation->anchor, v->section)) {
         v->section[0] = '\0';
     } else if (t != NULL && !has_paragraph_numbered(t, v->section)) {
         v->kind = FINDING_NO_SECTION;
@@ -242,8 +243,8 @@ static bool is_covered_by(const struct citation_entry *x, const struct citation_
 
     char ours[RFC_SECTION_SIZE], theirs[RFC_SECTION_SIZE];
 
-    return other < x && rfc_anchor_number(x->citation.anchor, ours) &&
-           rfc_anchor_number(other->citation.anchor, theirs) && strcmp(ours, theirs) == 0;
+    return other < x && rfc_anchor_parse_number(x->citation.anchor, ours) &&
+           rfc_anchor_parse_number(other->citation.anchor, theirs) && strcmp(ours, theirs) == 0;
 }
 
 /* ---- looking up ------------------------------------------------------------------------------ */
@@ -296,7 +297,7 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
             store_finding(c, x, &f);
         number_set_fini(&f.errata);
     }
-    free(k.anchors.at);
+    free(k.anchors.items);
     lookup_session_close_rfc(session, doc);
     return err;
 }
