@@ -193,7 +193,7 @@ enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uin
                                    char why[DI_LONG_WHY_SIZE])
 {
     const struct rs_config cfg = {
-        .listen = addr_ipv4(127, 0, 0, 1, 0), .state_dir = dir, .workers = 4};
+        .listen_addr = addr_ipv4(127, 0, 0, 1, 0), .state_dir = dir, .worker_count = 4};
     struct rs *rs = NULL;
     const enum di_err err = rs_start(&cfg, &rs, why);
 

@@ -245,7 +245,7 @@ static void pass_to_rs(struct leader_server *r, struct server_conn *c)
         if (is_guest_connected(g) && addr_same_host(from, &g->remote_addr))
             has_joined = true;
     if (has_joined && r->rs != NULL)
-        rs_adopt(r->rs, c);
+        rs_adopt_conn(r->rs, c);
     else
         server_conn_close_after_send(c);
     lock_release(&r->lock);

@@ -63,7 +63,7 @@ static bool check_tether(struct registry *g, const struct peer_record *r, uint32
 {
     bool is_alive = net_is_alive(fd, timeout_unscaled(WAIT_CONNECT));
     lock_acquire(&g->lock);
-    if (!is_alive && tethers_find_other(&g->tethers, &r->cookie_digest, run, &r->addr) >= 0)
+    if (!is_alive && tethers_find_other_process(&g->tethers, &r->cookie_digest, run, &r->addr) >= 0)
         tethers_close(&g->tethers, &r->cookie_digest);
     lock_release(&g->lock);
     return is_alive;
@@ -74,7 +74,7 @@ bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_
     struct peer_record listed;
     lock_acquire(&g->lock);
     bool has_tether = tethers_has(&g->tethers, &r->cookie_digest);
-    int fd = tethers_find_other(&g->tethers, &r->cookie_digest, process_id, &r->addr);
+    int fd = tethers_find_other_process(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     if (fd >= 0)
         fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     bool is_elsewhere = peer_index_find(g->index, &r->cookie_digest, clock_mono_us(),

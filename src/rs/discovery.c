@@ -22,13 +22,13 @@
 #define RECENT_NONCES 64
 
 struct discovery {
-    struct net_multicast *group;
+    struct net_multicast *multicast;
     struct net_monitor *monitor; /* NULL if the system does not report network changes */
     struct net_waker *stop_waker;
     uint16_t port;
     struct thread thread;
     /* Only the thread "rs-find" uses the fields below. */
-    struct bucket bucket;
+    struct bucket reply_bucket;
     uint64_t
         recent_nonces[RECENT_NONCES]; /* ring of the last answered nonces; 0 is an empty slot */
     size_t next_slot;
@@ -51,7 +51,7 @@ static bool was_answered(const struct discovery *f, uint64_t nonce)
  * Does the query name our network key, or none if we have none? A server must not attract the
  * clients of another p2pdi network.
  */
-static bool is_for_us(struct slice query)
+static bool matches_our_key(struct slice query)
 {
     struct slice name = wire_discovery_key_name(query);
 
@@ -65,12 +65,12 @@ static void handle_query(struct discovery *f, struct slice message, const struct
     char text[WIRE_DISCOVERY_SIZE];
     uint64_t nonce = 0;
 
-    if (!wire_discovery_parse_request(message, &nonce) || !is_for_us(message) ||
+    if (!wire_discovery_parse_request(message, &nonce) || !matches_our_key(message) ||
         was_answered(f, nonce))
         return;
     size_t len = wire_discovery_format_response(nonce, f->port, text);
-    if (!bucket_take(&f->bucket, REPLY_BYTES, clock_mono_us()) ||
-        !net_multicast_reply(f->group, from, text, len))
+    if (!bucket_take(&f->reply_bucket, REPLY_BYTES, clock_mono_us()) ||
+        !net_multicast_reply(f->multicast, from, text, len))
         return;
     f->recent_nonces[f->next_slot] = nonce;
     f->next_slot = (f->next_slot + 1) % RECENT_NONCES;
@@ -86,8 +86,8 @@ static void run_responder(void *arg)
         struct addr from;
         size_t got = 0;
 
-        err = net_multicast_receive(f->group, f->stop_waker, INT64_MAX, message, sizeof(message),
-                                    &got, &from);
+        err = net_multicast_receive(f->multicast, f->stop_waker, INT64_MAX, message,
+                                    sizeof(message), &got, &from);
         if (err == DI_OK)
             handle_query(f, (struct slice){message, got}, &from);
         else if (err != DI_CANCELLED)
@@ -95,10 +95,10 @@ static void run_responder(void *arg)
     }
 }
 
-static void on_changed(void *arg, bool woke)
+static void on_network_change(void *arg, bool woke)
 {
     (void)woke;
-    net_multicast_join(((struct discovery *)arg)->group);
+    net_multicast_join(((struct discovery *)arg)->multicast);
 }
 
 enum di_err discovery_start(const struct addr *listen, struct discovery **out)
@@ -108,15 +108,15 @@ enum di_err discovery_start(const struct addr *listen, struct discovery **out)
     if (f == NULL)
         return DI_NOMEM;
     f->port = listen->port;
-    bucket_init(&f->bucket, REPLY_RATE, clock_mono_us());
-    bucket_set_burst(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
+    bucket_init(&f->reply_bucket, REPLY_RATE, clock_mono_us());
+    bucket_set_burst(&f->reply_bucket, CLOCK_US_PER_S, clock_mono_us());
     enum di_err err = net_waker_new(&f->stop_waker);
     if (err == DI_OK)
-        err = net_multicast_open(listen, WIRE_DISCOVERY_PORT, &f->group);
+        err = net_multicast_open(listen, WIRE_DISCOVERY_PORT, &f->multicast);
     if (err == DI_OK) {
-        if (net_monitor_start(on_changed, f, &f->monitor) != DI_OK)
+        if (net_monitor_start(on_network_change, f, &f->monitor) != DI_OK)
             f->monitor = NULL;
-        net_multicast_join(f->group);
+        net_multicast_join(f->multicast);
         err = thread_start(&f->thread, "rs-find", run_responder, f);
     }
     if (err != DI_OK) {
@@ -135,7 +135,7 @@ void discovery_stop(struct discovery *f)
     if (f->stop_waker != NULL)
         net_waker_wake(f->stop_waker);
     thread_join(&f->thread);
-    net_multicast_close(f->group);
+    net_multicast_close(f->multicast);
     net_waker_free(f->stop_waker);
     free(f);
 }

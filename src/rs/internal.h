@@ -65,8 +65,8 @@ void probes_submit(struct probes *p, const struct addr *at, int64_t rtt_us,
 void probes_submit_if_idle(struct probes *p, const struct addr *at,
                            void (*done)(void *arg, enum wire_reachable r), void *arg);
 /* Like probes_submit, but the peer must also identify itself with this tunnel tag. */
-void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
-                     void (*done)(void *arg, enum wire_reachable r), void *arg);
+void probes_submit_with_tag(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
+                            void (*done)(void *arg, enum wire_reachable r), void *arg);
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
 
@@ -77,7 +77,7 @@ void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int6
  */
 struct tethers {
     struct tether *by_cookie;
-    struct tether *to_check; /* closed tethers whose peer may be dead, earliest check first */
+    struct tether *check_queue; /* closed tethers whose peer may be dead, earliest check first */
     /* Watches the open tethers. One thread may wait on the poller without the lock. */
     struct poller *poller;
     size_t open_count;
@@ -93,14 +93,14 @@ void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                  const struct addr *at, struct server_conn *c);
 /* Records that the peer's process `process_id` has registered at the new address `at`. */
-void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
-                  const struct addr *at);
+void tethers_update_addr(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
+                         const struct addr *at);
 /*
  * Returns the socket of the cookie's tether if its owner is not the process `process_id` at the
  * address `at`; otherwise returns -1. The caller must not close the socket.
  */
-int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
-                       const struct addr *at);
+int tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
+                               const struct addr *at);
 /* Has the peer with this cookie asked for a tether since it registered? */
 bool tethers_has(struct tethers *t, const struct sha256 *cookie);
 /* Has this peer's tether closed, with no new one announced? */
@@ -113,7 +113,7 @@ bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie);
  */
 void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size_t rings);
 /* Signals the peer with this cookie, over its tether, to pick up a waiting tunnel. */
-void tethers_ring(struct tethers *t, const struct sha256 *cookie);
+void tethers_signal_tunnel(struct tethers *t, const struct sha256 *cookie);
 /* Closes and removes the peer's tether. A peer that is still running notices this. */
 void tethers_close(struct tethers *t, const struct sha256 *cookie);
 /* Closes and removes the tethers of all peers that have registered at `at`. */
@@ -127,14 +127,14 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
  * Schedules a liveness check of a peer that lost its tether when the server restarted. Returns
  * false if the table is full.
  */
-bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
+bool tethers_restore_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /* Reschedules the peer's liveness check, at the end of the queue. A check_us of 0 cancels it. */
 void tethers_schedule_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /*
  * Returns when the next liveness check is due, and sets *cookie to the peer to check. Returns
  * INT64_MAX if no check is scheduled.
  */
-int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie);
+int64_t tethers_next_check_us(const struct tethers *t, struct sha256 *cookie);
 
 /* ---- registry.c ------------------------------------------------------------------------------ */
 
@@ -162,11 +162,12 @@ struct registry {
     void *on_change_arg;
     /* Wall clock minus monotonic clock, as assumed by the stored expiry times. */
     int64_t clock_offset_s;
-    int64_t last_sweep_s; /* wall-clock time of the last sweep for old records */
-    bool has_deleted;     /* old records were deleted, and the dashboard may still show them */
+    int64_t last_sweep_s;     /* wall-clock time of the last sweep for old records */
+    bool has_deleted_records; /* old records were deleted, and the dashboard may still show them */
     struct tethers tethers;
-    bool has_shadowed;               /* two running peers have had the same address and port */
-    struct stored_record unsaved[3]; /* the changed records that registry_save_locked will store */
+    bool has_shadowed_peers; /* two running peers have had the same address and port */
+    struct stored_record
+        unsaved_records[3]; /* the changed records that registry_save_locked will store */
     size_t unsaved_count;
 };
 
@@ -288,7 +289,7 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *c
  * Returns false if no client waits; then the caller keeps `fd`.
  */
 bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd);
-size_t tunnels_waiting(struct tunnels *all, uint32_t peer);
+size_t tunnels_waiting_count(struct tunnels *all, uint32_t peer);
 /* Closes all tunnels to the peer with this id. */
 void tunnels_close_for_peer(struct tunnels *all, uint32_t peer);
 /*
@@ -328,9 +329,9 @@ struct peer_metrics_results {
         bool on_all_interfaces; /* the peer listens on all addresses of the server's machine */
         bool has_responded;     /* if false, the fields below are unknown */
         /* The peer has pages to search and read; older versions only list files. */
-        bool has_library;
-        enum gate_web_access web;
-        uint32_t documents;
+        bool has_library_pages;
+        enum gate_web_access web_access;
+        uint32_t document_count;
     } entries[PEER_METRICS_MAX];
     size_t count;
 };
@@ -378,7 +379,7 @@ enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
  * deltas, which include the peers that have left. A delta's text is empty if the client's version
  * is unknown, or if too much has changed.
  */
-extern const struct list_source rs_lists;
+extern const struct list_source rs_list_source;
 /*
  * Returns the address at which the client has reached this machine. Peers on this machine are
  * listed with that address (struct list_key). Returns all zero if the client is on this machine,
@@ -387,7 +388,8 @@ extern const struct list_source rs_lists;
 struct addr rs_list_local_addr(struct server_conn *c);
 /*
  * Builds a list of at most `n` random active peers, excluding the peer except_id. May fail with
- * DI_NOMEM. With all_holds, the Holds column also has the values of Holds-On-Request.
+ * DI_NOMEM. With all_holds, the Holds column (the RFCs that a peer holds) also includes what peers
+ * sent in Holds-On-Request.
  */
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
                            const struct addr *local, bool all_holds, struct shared_body **out)
@@ -396,7 +398,7 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
  * Sets *out to the list's text without the row of the peer except_id; 0 omits no row. Returns the
  * number of rows in *out.
  */
-size_t rs_list_without(struct shared_body *page, uint32_t except_id, struct service_body *out);
+size_t rs_list_omit_peer(struct shared_body *page, uint32_t except_id, struct service_body *out);
 
 /* ---- the server ------------------------------------------------------------------------------ */
 
@@ -408,7 +410,7 @@ struct rs {
     struct quota registration_quota; /* limits the rate of registrations from each address */
     struct probes *probes;
     struct tunnels *tunnels; /* NULL if the server refuses tunnels */
-    /* The tunnel tags of peers that have just proved that they listen on a contested port. */
+    /* Tunnel tags of peers that a probe has just found listening on a port claimed by two peers. */
     _Atomic(uint64_t) proven_tags[RS_PROVEN_SLOTS];
     struct peer_metrics *peer_metrics;
     struct liveness *liveness;
@@ -417,7 +419,7 @@ struct rs {
     struct service_tracer tracer;
     struct rs_view *view; /* the dashboard's data; NULL without a dashboard */
 };
-static inline struct rs *rs_of(const struct service_request *q)
+static inline struct rs *rs_from_request(const struct service_request *q)
 {
     return q->service->owner;
 }

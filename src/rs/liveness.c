@@ -47,7 +47,7 @@ static size_t collect_suspects_locked(struct liveness *l, struct registry_time t
     struct registry *g = l->rs->registry;
     struct sha256 cookie;
     size_t count = 0;
-    while (count < SUSPECTS_MAX && tethers_next_check(&g->tethers, &cookie) <= t.mono_us) {
+    while (count < SUSPECTS_MAX && tethers_next_check_us(&g->tethers, &cookie) <= t.mono_us) {
         struct peer_record *r = &l->suspects[count];
         const bool was_reached =
             peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->was_reached;
@@ -73,7 +73,7 @@ static void run_detector(void *arg)
         for (int i = 0; i < ready; i++)
             tethers_on_event(&g->tethers, events[i].id, t.mono_us + l->interval_us);
         const size_t count = collect_suspects_locked(l, t);
-        const int64_t next_us = tethers_next_check(&g->tethers, &cookie);
+        const int64_t next_us = tethers_next_check_us(&g->tethers, &cookie);
         lock_release(&g->lock);
         if (count > 0) {
             fanout_run(&(struct fanout){.count = count, .query = check_suspect, .arg = l});
@@ -119,8 +119,8 @@ static bool restore_tether(void *arg, const struct peer_record *r)
     const struct liveness *l = arg;
     if (!r->was_reached || r->is_dead)
         return true;
-    return tethers_restore(&l->rs->registry->tethers, &r->cookie_digest,
-                           clock_mono_us() + l->interval_us);
+    return tethers_restore_check(&l->rs->registry->tethers, &r->cookie_digest,
+                                 clock_mono_us() + l->interval_us);
 }
 
 void liveness_resume(struct liveness *l)
@@ -128,7 +128,7 @@ void liveness_resume(struct liveness *l)
     struct registry *g = l->rs->registry;
     lock_acquire(&g->lock);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, clock_mono_us(), clock_wall_s(), restore_tether, l);
-    const bool has_checks = g->tethers.to_check != NULL;
+    const bool has_checks = g->tethers.check_queue != NULL;
     lock_release(&g->lock);
     if (has_checks) {
         liveness_start(l);

@@ -62,7 +62,7 @@ struct addr rs_list_local_addr(struct server_conn *c)
  * Returns the peer's reachability as listed. That is never "no": a firewall may block the server
  * and still admit other peers.
  */
-static enum wire_reachable reachable_of(const struct peer_record *r)
+static enum wire_reachable listed_reachability(const struct peer_record *r)
 {
     return r->is_reachable ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
 }
@@ -79,7 +79,7 @@ static void write_row(struct buf *b, const struct peer_record *r)
         .ttl_s = r->ttl_s,
         .registration_count = r->registration_count,
         .last_registered_s = r->last_registered_s,
-        .reachable = reachable_of(r),
+        .reachable = listed_reachability(r),
     };
     memcpy(row.version, r->version, sizeof(row.version));
     memcpy(row.name, r->name, sizeof(row.name));
@@ -120,7 +120,7 @@ static void write_json(const struct record_copies *all, struct buf *b)
         json_u64(b, "port", r->addr.port);
         json_u64(b, "registrations", r->registration_count);
         json_text(b, "last_registered", when);
-        json_text(b, "reachable", wire_reachable_name(reachable_of(r)));
+        json_text(b, "reachable", wire_reachable_name(listed_reachability(r)));
         json_text(b, "name", r->name);
         json_text(b, "os", r->os);
         json_text(b, "version", r->version);
@@ -134,7 +134,7 @@ static void write_json(const struct record_copies *all, struct buf *b)
 
 /* ---- for the cache --------------------------------------------------------------------------- */
 
-static size_t count_locked(const struct registry *g, unsigned kind)
+static size_t count_list_rows_locked(const struct registry *g, unsigned kind)
 {
     return kind == RS_LIST_HTML ? peer_index_record_count(g->index)
                                 : peer_index_active_count(g->index);
@@ -148,7 +148,8 @@ static enum list_lifetime read_version(void *ctx, const struct list_key *key,
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g);
     peer_index_version(g->index, version);
-    bool is_long = key->since_version[0] == '\0' && count_locked(g, key->kind) >= LONG_LIST_ROWS;
+    bool is_long =
+        key->since_version[0] == '\0' && count_list_rows_locked(g, key->kind) >= LONG_LIST_ROWS;
     lock_release(&g->lock);
     return is_long ? LIST_ONE_SECOND : LIST_WITH_TTLS;
 }
@@ -165,12 +166,12 @@ static int compare_by_peer_id(const void *a, const void *b)
  * Copies the records for the list `key`. DI_NOT_FOUND: `key` asks for a delta, but its version is
  * unknown, or too much has changed.
  */
-static enum di_err copy_locked(struct registry *g, const struct list_key *key,
-                               struct record_copies *all)
+static enum di_err copy_records_locked(struct registry *g, const struct list_key *key,
+                                       struct record_copies *all)
 {
     struct registry_time t = registry_tick_locked(g);
     bool is_delta = key->since_version[0] != '\0';
-    size_t cap = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
+    size_t cap = is_delta ? DELTA_ROWS_MAX + 1 : count_list_rows_locked(g, key->kind);
     if (key->kind == RS_LIST_HTML)
         cap = DI_MIN(cap, RS_PAGE_ROWS_MAX);
     *all = (struct record_copies){.entries = malloc((cap + 1) * sizeof(*all->entries)), .cap = cap};
@@ -215,7 +216,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     struct registry *g = ((const struct rs *)ctx)->registry;
     struct record_copies all;
     lock_acquire(&g->lock);
-    enum di_err err = copy_locked(g, key, &all);
+    enum di_err err = copy_records_locked(g, key, &all);
     peer_index_version(g->index, meta->version);
     lock_release(&g->lock);
     meta->row_count = 0;
@@ -229,22 +230,22 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     return err;
 }
 
-const struct list_source rs_lists = {.read_version = read_version, .write = write_list};
+const struct list_source rs_list_source = {.read_version = read_version, .write = write_list};
 
 /* ---- for one client -------------------------------------------------------------------------- */
 
-struct sample {
+struct sample_writer {
     struct buf text;
-    const struct addr *local;
-    bool all_holds;
+    const struct addr *local_addr;
+    bool wants_all_holds;
 };
 
-static bool add_sampled(void *arg, const struct peer_record *r)
+static bool write_sampled_row(void *arg, const struct peer_record *r)
 {
-    struct sample *s = arg;
+    struct sample_writer *s = arg;
     struct peer_record placed = *r;
-    rs_rewrite_local_host(&placed, s->local);
-    if (s->all_holds && r->holds_on_request != NULL)
+    rs_rewrite_local_host(&placed, s->local_addr);
+    if (s->wants_all_holds && r->holds_on_request != NULL)
         placed.holds = r->holds_on_request;
     write_row(&s->text, &placed);
     return true;
@@ -254,13 +255,14 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
                            const struct addr *local, bool all_holds, struct shared_body **out)
 {
     uint64_t seed = 0;
-    struct sample sample = {.local = local, .all_holds = all_holds};
+    struct sample_writer sample = {.local_addr = local, .wants_all_holds = all_holds};
     random_secret(&seed, sizeof(seed));
     buf_init(&sample.text, SAMPLE_TEXT_MAX);
     wire_peer_header_format(&sample.text);
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
-    peer_index_sample(g->index, n, except_id, seed, t.mono_us, t.wall_s, add_sampled, &sample);
+    peer_index_sample(g->index, n, except_id, seed, t.mono_us, t.wall_s, write_sampled_row,
+                      &sample);
     lock_release(&g->lock);
     *out = NULL;
     if (buf_status(&sample.text) == DI_OK)
@@ -269,7 +271,7 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-size_t rs_list_without(struct shared_body *page, uint32_t except_id, struct service_body *out)
+size_t rs_list_omit_peer(struct shared_body *page, uint32_t except_id, struct service_body *out)
 {
     const struct shared_body_meta *meta = shared_body_get_meta(page);
     const struct row_offset *rows = meta->writer_data;

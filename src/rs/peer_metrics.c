@@ -18,7 +18,7 @@
 
 struct parked_request {
     struct server_token token;
-    size_t len;
+    size_t message_len;
     char message[];
 };
 
@@ -29,8 +29,8 @@ struct peer_metrics {
     struct lock lock; /* guards what follows */
     struct cond wake;
     struct thread thread;
-    struct parked_request *waiting[WAITING_MAX];
-    size_t waiting_count;
+    struct parked_request *parked_requests[WAITING_MAX];
+    size_t parked_count;
     struct peer_metrics_results results;
     int64_t fresh_until_us;
     bool should_stop;
@@ -60,9 +60,9 @@ static void scrape_peer(void *arg, size_t i)
     if (oneshot_get_metrics(r->client, &a->addr, r->deadline_us, m, 2) != DI_OK)
         return;
     a->has_responded = m[0].is_present;
-    a->documents = m[0].value;
-    a->has_library = m[1].is_present;
-    a->web = (enum gate_web_access)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
+    a->document_count = m[0].value;
+    a->has_library_pages = m[1].is_present;
+    a->web_access = (enum gate_web_access)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
 }
 
 static void scrape_all(struct peer_metrics *c, struct scrape_round *r)
@@ -83,12 +83,13 @@ static void run_scraper(void *arg)
     struct scrape_round round;
     lock_acquire(&c->lock);
     while (!c->should_stop) {
-        if (c->waiting_count == 0) {
+        if (c->parked_count == 0) {
             cond_wait(&c->wake, &c->lock);
         } else if (clock_mono_us() < c->fresh_until_us) {
-            struct parked_request *w = c->waiting[--c->waiting_count];
+            struct parked_request *w = c->parked_requests[--c->parked_count];
             lock_release(&c->lock);
-            server_serve_again(c->rs->service.server, w->token, (struct slice){w->message, w->len});
+            server_serve_again(c->rs->service.server, w->token,
+                               (struct slice){w->message, w->message_len});
             free(w);
             lock_acquire(&c->lock);
         } else {
@@ -106,15 +107,15 @@ bool peer_metrics_park_if_stale(struct peer_metrics *c, struct service_request *
 {
     struct parked_request *w = NULL;
     lock_acquire(&c->lock);
-    const bool should_wait = clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX;
+    const bool should_wait = clock_mono_us() >= c->fresh_until_us && c->parked_count < WAITING_MAX;
     if (should_wait && (c->thread.is_started ||
                         thread_start(&c->thread, "metrics-scrape", run_scraper, c) == DI_OK))
         w = malloc(sizeof(*w) + q->message.n);
     if (w != NULL) {
-        w->len = q->message.n;
-        memcpy(w->message, q->message.p, w->len);
+        w->message_len = q->message.n;
+        memcpy(w->message, q->message.p, w->message_len);
         w->token = server_conn_park(q->conn);
-        c->waiting[c->waiting_count++] = w;
+        c->parked_requests[c->parked_count++] = w;
         cond_signal(&c->wake);
     }
     lock_release(&c->lock);
@@ -155,8 +156,8 @@ void peer_metrics_free(struct peer_metrics *c)
     cond_signal(&c->wake);
     lock_release(&c->lock);
     thread_join(&c->thread);
-    for (size_t i = 0; i < c->waiting_count; i++)
-        free(c->waiting[i]);
+    for (size_t i = 0; i < c->parked_count; i++)
+        free(c->parked_requests[i]);
     oneshot_free(c->client);
     cond_fini(&c->wake);
     lock_fini(&c->lock);

@@ -10,19 +10,19 @@
 #include <string.h>
 
 /* A parked REGISTER, waiting for a probe to show which peer listens on the contested port. */
-struct conflict {
+struct parked_register {
     struct rs *rs;
     struct server_token token;
     struct addr remote;
-    uint64_t tag;
-    size_t len;
+    uint64_t tunnel_tag;
+    size_t request_len;
     char request[];
 };
 
 /* Is a live peer other than the sender listed at `at`? */
 static bool is_addr_taken(const struct service_request *q, const struct addr *at)
 {
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     struct peer_record other;
     struct sha256 own = {0};
 
@@ -41,12 +41,13 @@ static void on_probed(void *arg, enum wire_reachable reachable)
 {
     static const struct wire_fault taken = {
         409, "another peer is already registered at this address and port"};
-    struct conflict *c = arg;
+    struct parked_register *c = arg;
     struct buf response;
 
     if (reachable == WIRE_REACHABLE_YES) {
-        c->rs->proven_tags[c->tag % RS_PROVEN_SLOTS] = c->tag;
-        server_serve_again(c->rs->service.server, c->token, (struct slice){c->request, c->len});
+        c->rs->proven_tags[c->tunnel_tag % RS_PROVEN_SLOTS] = c->tunnel_tag;
+        server_serve_again(c->rs->service.server, c->token,
+                           (struct slice){c->request, c->request_len});
     } else {
         buf_init(&response, WIRE_HEAD_MAX);
         wire_error_format(&response, WIRE_FRAMED, &taken);
@@ -57,7 +58,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
 
 bool rs_park_if_port_conflict(struct service_request *q, const struct addr *at)
 {
-    struct rs *rs = rs_of(q);
+    struct rs *rs = rs_from_request(q);
     const uint64_t tag = rs_tunnel_tag(q);
 
     if (tag == 0)
@@ -65,16 +66,16 @@ bool rs_park_if_port_conflict(struct service_request *q, const struct addr *at)
     const bool has_won_probe = atomic_exchange(&rs->proven_tags[tag % RS_PROVEN_SLOTS], 0) == tag;
     if (has_won_probe || !is_addr_taken(q, at))
         return false;
-    struct conflict *c = malloc(sizeof(*c) + q->message.n);
+    struct parked_register *c = malloc(sizeof(*c) + q->message.n);
     if (c == NULL) {
         service_send_failure(q, DI_NOMEM);
         return true;
     }
     service_close_if_requested(q->conn, q->parsed);
-    *c = (struct conflict){rs, server_conn_park(q->conn), *server_conn_remote(q->conn), tag,
-                           q->message.n};
-    memcpy(c->request, q->message.p, c->len);
+    *c = (struct parked_register){rs, server_conn_park(q->conn), *server_conn_remote(q->conn), tag,
+                                  q->message.n};
+    memcpy(c->request, q->message.p, c->request_len);
     q->status = 409;
-    probes_identify(rs->probes, at, tag, server_conn_rtt_us(q->conn), on_probed, c);
+    probes_submit_with_tag(rs->probes, at, tag, server_conn_rtt_us(q->conn), on_probed, c);
     return true;
 }

@@ -20,12 +20,13 @@
 /* The parameters of a PQUERY, saved while its connection is parked. */
 struct pquery_request {
     bool should_close;
-    uint32_t client_id; /* the client's peer id, or 0 if it sent no cookie */
-    uint16_t port;      /* the client's listening port; if 0, the response has no TTL */
+    uint32_t client_id;   /* the client's peer id, or 0 if it sent no cookie */
+    uint16_t client_port; /* the client's listening port; if 0, the response has no TTL */
     struct sha256 cookie;
-    uint64_t limit;
-    bool all_holds;       /* the client has sent "Holds: all" */
-    struct list_key rows; /* the list version that the client has, and our address as it sees it */
+    uint64_t rows_max;
+    bool wants_all_holds; /* the client has sent "Holds: all" */
+    struct list_key
+        list_key; /* the list version that the client has, and our address as it sees it */
     struct addr remote;
 };
 
@@ -56,7 +57,7 @@ static void read_registry_state(struct rs *rs, const struct pquery_request *k,
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
         if (self.is_active)
             a->active_count--;
-        if (self.addr.port == k->port)
+        if (self.addr.port == k->client_port)
             a->ttl_s = registry_is_shadowed_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
     }
     lock_release(&g->lock);
@@ -77,7 +78,7 @@ static enum di_err get_rows(struct rs *rs, const struct pquery_request *k,
     drop_rows(a);
     enum di_err err = list_cache_get(rs->service.list_cache, key, requested_us, &a->body.page);
     if (err == DI_OK)
-        a->row_count = rs_list_without(a->body.page, k->client_id, &a->body);
+        a->row_count = rs_list_omit_peer(a->body.page, k->client_id, &a->body);
     return err;
 }
 
@@ -85,11 +86,11 @@ static enum di_err get_rows(struct rs *rs, const struct pquery_request *k,
 static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
                               struct pquery_response *a)
 {
-    const size_t n = (size_t)DI_MIN(k->limit, RS_CLIENT_ROWS_MAX);
-    const enum di_err err = rs_list_sample(rs->registry, n, k->client_id, &k->rows.local_addr,
-                                           k->all_holds, &a->body.page);
+    const size_t n = (size_t)DI_MIN(k->rows_max, RS_CLIENT_ROWS_MAX);
+    const enum di_err err = rs_list_sample(rs->registry, n, k->client_id, &k->list_key.local_addr,
+                                           k->wants_all_holds, &a->body.page);
     if (err == DI_OK)
-        a->row_count = rs_list_without(a->body.page, 0, &a->body);
+        a->row_count = rs_list_omit_peer(a->body.page, 0, &a->body);
     return err;
 }
 
@@ -97,21 +98,21 @@ static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
  * Builds the response to a PQUERY. The status is 304 if nothing visible to the client has changed,
  * and 204 if no other peer is active.
  *
- * The cached list may be older or newer than the count of active peers, so Index-Version is the
- * list's. After a 204 the client forgets all peers, so a 204 carries the version in which none was
- * found.
+ * The cached list may be older or newer than the count of active peers, so Index-Version is taken
+ * from the list. After a 204 the client forgets all peers, so a 204 carries the version at which no
+ * peer was active.
  */
 static enum di_err build_response(struct rs *rs, const struct pquery_request *k,
                                   int64_t requested_us, struct pquery_response *a)
 {
-    const struct list_key full_list = {.kind = RS_LIST_ROWS, .local_addr = k->rows.local_addr};
+    const struct list_key full_list = {.kind = RS_LIST_ROWS, .local_addr = k->list_key.local_addr};
     enum di_err err = DI_OK;
     *a = (struct pquery_response){.status = 304};
     read_registry_state(rs, k, a);
-    if (strcmp(k->rows.since_version, a->version) == 0)
+    if (strcmp(k->list_key.since_version, a->version) == 0)
         return DI_OK;
-    if (k->rows.since_version[0] != '\0') {
-        err = get_rows(rs, k, &k->rows, requested_us, a);
+    if (k->list_key.since_version[0] != '\0') {
+        err = get_rows(rs, k, &k->list_key, requested_us, a);
         if (err != DI_OK)
             return err;
         a->is_delta = shared_body_text(a->body.page)->len > 0 && a->row_count <= RS_CLIENT_ROWS_MAX;
@@ -124,7 +125,7 @@ static enum di_err build_response(struct rs *rs, const struct pquery_request *k,
     }
     a->status = is_empty_delta ? 304 : 200;
     const bool gets_sample =
-        k->limit != 0 && (k->limit <= RS_CLIENT_ROWS_MAX || k->limit < a->active_count);
+        k->rows_max != 0 && (k->rows_max <= RS_CLIENT_ROWS_MAX || k->rows_max < a->active_count);
     if (gets_sample)
         return get_sample(rs, k, a);
     if (!a->is_delta) {
@@ -145,7 +146,7 @@ static void format_head(const struct pquery_request *k, const struct pquery_resp
 {
     buf_init(head, HEAD_MAX);
     wire_head_begin(head, WIRE_FRAMED, a->status);
-    if (k->client_id != 0 && k->port != 0)
+    if (k->client_id != 0 && k->client_port != 0)
         wire_head_field_u64(head, "TTL", a->ttl_s);
     wire_head_field_u64(head, "Active-Peers", a->active_count);
     wire_head_field(head, "Index-Version", a->version);
@@ -172,7 +173,7 @@ static bool wait_for_change(struct service_request *q, const struct pquery_reque
      * The list may have changed just before we parked the connection. Wake the listener only in
      * that case, since it then checks all long polls.
      */
-    read_registry_state(rs_of(q), k, &now);
+    read_registry_state(rs_from_request(q), k, &now);
     if (strcmp(now.version, seen) != 0)
         server_wake(q->service->server);
     return true;
@@ -187,7 +188,8 @@ static void send_pickle(struct service_request *q)
     struct shared_body *page = NULL;
     struct buf head, pickle;
     const struct addr local = rs_list_local_addr(q->conn);
-    enum di_err err = rs_list_sample(rs_of(q)->registry, PICKLE_ROWS_MAX, 0, &local, false, &page);
+    enum di_err err =
+        rs_list_sample(rs_from_request(q)->registry, PICKLE_ROWS_MAX, 0, &local, false, &page);
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
@@ -213,17 +215,17 @@ void rs_on_pquery(struct service_request *q)
     const struct wire_request *w = q->parsed;
     struct pquery_request k = {
         .should_close = w->should_close,
-        .limit = w->limit,
-        .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
-        .port = w->has_port ? w->port : 0,
-        .rows = {.kind = RS_LIST_ROWS, .local_addr = rs_list_local_addr(q->conn)},
+        .rows_max = w->limit,
+        .wants_all_holds = slice_equal_nocase(w->holds, SLICE("all")),
+        .client_port = w->has_port ? w->port : 0,
+        .list_key = {.kind = RS_LIST_ROWS, .local_addr = rs_list_local_addr(q->conn)},
         .remote = *server_conn_remote(q->conn),
     };
-    changes_copy_version(k.rows.since_version,
+    changes_copy_version(k.list_key.since_version,
                          w->since_version); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
         struct peer_record self = {0};
-        enum di_err err = registry_renew(rs_of(q)->registry, w, NULL, &self);
+        enum di_err err = registry_renew(rs_from_request(q)->registry, w, NULL, &self);
         if (err != DI_OK && err != DI_CLOSED && w->form != WIRE_LINE) {
             service_send_failure(q, err);
             return;
@@ -238,7 +240,7 @@ void rs_on_pquery(struct service_request *q)
     }
 
     struct pquery_response a;
-    enum di_err err = build_response(rs_of(q), &k, q->now_us, &a);
+    enum di_err err = build_response(rs_from_request(q), &k, q->now_us, &a);
     if (err != DI_OK) {
         shared_body_unref(a.body.page);
         service_send_failure(q, err);

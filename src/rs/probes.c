@@ -25,9 +25,9 @@
 
 struct probe_request {
     struct addr addr;
-    uint64_t tag; /* tunnel tag of the expected peer; 0 if any program will do */
+    uint64_t tunnel_tag; /* tunnel tag of the expected peer; 0 if any program will do */
     int64_t timeout_us;
-    void (*done)(void *arg, enum wire_reachable r);
+    void (*on_done)(void *arg, enum wire_reachable r);
     void *arg;
 };
 
@@ -37,9 +37,9 @@ struct probes {
     /* guarded by lock */
     struct cond changed;
     struct thread threads[PROBE_THREADS];
-    size_t started, idle;
-    struct probe_request waiting[WAITING_MAX]; /* ring buffer of the queued probes */
-    size_t first, count;
+    size_t thread_count, idle_count;
+    struct probe_request queue[WAITING_MAX]; /* ring buffer of the queued probes */
+    size_t queue_head, queue_len;
     bool should_stop;
 };
 
@@ -49,7 +49,7 @@ static enum di_err check_identity(const struct probes *p, const struct probe_req
     struct net_stream *s = NULL;
     enum di_err err = net_stream_open(&q->addr, deadline_us, p->waker, &s);
     if (err == DI_OK)
-        err = net_stream_check_tag(s, q->tag, deadline_us + PROBE_TIMEOUT_US);
+        err = net_stream_check_tag(s, q->tunnel_tag, deadline_us + PROBE_TIMEOUT_US);
     net_stream_close(s);
     return err;
 }
@@ -57,7 +57,7 @@ static enum di_err check_identity(const struct probes *p, const struct probe_req
 static enum wire_reachable probe_peer(const struct probes *p, const struct probe_request *q)
 {
     enum di_err err;
-    if (q->tag != 0)
+    if (q->tunnel_tag != 0)
         err = check_identity(p, q);
     else
         err = net_probe_port(&q->addr, clock_mono_us() + q->timeout_us, p->waker);
@@ -70,18 +70,18 @@ static void run_worker(void *arg)
 {
     struct probes *p = arg;
     lock_acquire(&p->lock);
-    while (!p->should_stop || p->count > 0) {
-        if (p->count == 0) {
-            p->idle++;
+    while (!p->should_stop || p->queue_len > 0) {
+        if (p->queue_len == 0) {
+            p->idle_count++;
             cond_wait(&p->changed, &p->lock);
-            p->idle--;
+            p->idle_count--;
             continue;
         }
-        struct probe_request q = p->waiting[p->first];
-        p->first = (p->first + 1) % WAITING_MAX;
-        p->count--;
+        struct probe_request q = p->queue[p->queue_head];
+        p->queue_head = (p->queue_head + 1) % WAITING_MAX;
+        p->queue_len--;
         lock_release(&p->lock);
-        q.done(q.arg, probe_peer(p, &q));
+        q.on_done(q.arg, probe_peer(p, &q));
         lock_acquire(&p->lock);
     }
     lock_release(&p->lock);
@@ -125,46 +125,49 @@ void probes_free(struct probes *p)
  * Queues the probe, or reports "unknown" at once. A probe that is not urgent is queued only if no
  * other probe waits for a busy thread.
  */
-static void submit(struct probes *p, const struct probe_request *q, bool is_urgent)
+static void queue_probe(struct probes *p, const struct probe_request *q, bool is_urgent)
 {
     lock_acquire(&p->lock);
-    if (p->idle <= p->count && p->started < PROBE_THREADS &&
-        thread_start(&p->threads[p->started], "probe", run_worker, p) == DI_OK)
-        p->started++;
-    const size_t count_max = is_urgent ? WAITING_MAX : p->idle + 1;
-    const bool has_room = p->started > 0 && p->count < count_max;
+    if (p->idle_count <= p->queue_len && p->thread_count < PROBE_THREADS &&
+        thread_start(&p->threads[p->thread_count], "probe", run_worker, p) == DI_OK)
+        p->thread_count++;
+    const size_t count_max = is_urgent ? WAITING_MAX : p->idle_count + 1;
+    const bool has_room = p->thread_count > 0 && p->queue_len < count_max;
     if (has_room) {
-        p->waiting[(p->first + p->count) % WAITING_MAX] = *q;
-        p->count++;
+        p->queue[(p->queue_head + p->queue_len) % WAITING_MAX] = *q;
+        p->queue_len++;
         cond_signal(&p->changed);
     }
     lock_release(&p->lock);
     if (!has_room)
-        q->done(q->arg, WIRE_REACHABLE_UNKNOWN);
+        q->on_done(q->arg, WIRE_REACHABLE_UNKNOWN);
 }
 
 void probes_submit(struct probes *p, const struct addr *at, int64_t rtt_us,
                    void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
-    probes_identify(p, at, 0, rtt_us, done, arg);
+    probes_submit_with_tag(p, at, 0, rtt_us, done, arg);
 }
 
 void probes_submit_if_idle(struct probes *p, const struct addr *at,
                            void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
-    submit(p,
-           &(struct probe_request){
-               .addr = *at, .timeout_us = PROBE_TIMEOUT_US, .done = done, .arg = arg},
-           false);
+    queue_probe(p,
+                &(struct probe_request){
+                    .addr = *at, .timeout_us = PROBE_TIMEOUT_US, .on_done = done, .arg = arg},
+                false);
 }
 
-void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
-                     void (*done)(void *arg, enum wire_reachable r), void *arg)
+void probes_submit_with_tag(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
+                            void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
-    struct probe_request q = {
-        .addr = *at, .tag = tag, .timeout_us = PROBE_TIMEOUT_US, .done = done, .arg = arg};
+    struct probe_request q = {.addr = *at,
+                              .tunnel_tag = tag,
+                              .timeout_us = PROBE_TIMEOUT_US,
+                              .on_done = done,
+                              .arg = arg};
     if (rtt_us > 0)
         q.timeout_us =
             DI_MIN(timeout_unscaled(WAIT_SILENCE) + PROBE_ROUND_TRIPS * rtt_us, PROBE_TIMEOUT_US);
-    submit(p, &q, true);
+    queue_probe(p, &q, true);
 }

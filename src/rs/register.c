@@ -28,7 +28,7 @@
 static const struct quota_rate registration_rate = {.burst = 1000, .actions_per_s = 50};
 
 /* A peer to which the RS tries to connect. */
-struct probe {
+struct probe_target {
     struct registry *registry;
     struct sha256 cookie;
     struct addr addr;
@@ -40,9 +40,9 @@ struct pending_response {
     struct server_token token;
     struct addr remote;
     enum wire_form form;
-    struct buf response; /* if is_probed, the last header fields are still missing */
-    bool is_probed;
-    struct probe probe;
+    struct buf response; /* if needs_probe, the last header fields are still missing */
+    bool needs_probe;
+    struct probe_target probe;
     _Atomic(int) pending_steps; /* unfinished steps: the write to the disk, and the probe */
     enum di_err store_err;
     enum wire_reachable reachable;
@@ -77,7 +77,7 @@ static void finish_step(struct pending_response *o)
         return;
     if (o->store_err != DI_OK) {
         set_store_error(o);
-    } else if (o->is_probed) {
+    } else if (o->needs_probe) {
         wire_head_field(&o->response, "Reachable", wire_reachable_name(o->reachable));
         end_response(&o->response, o->should_close);
     }
@@ -139,9 +139,10 @@ static uint32_t sender_process_id(const struct service_request *q)
 }
 
 /* Applies a REGISTER or LEAVE, in memory only, and updates the peer's tunnels. */
-static enum di_err apply_locked(struct service_request *q, bool must_exist, struct peer_record *r)
+static enum di_err apply_request_locked(struct service_request *q, bool must_exist,
+                                        struct peer_record *r)
 {
-    struct rs *rs = rs_of(q);
+    struct rs *rs = rs_from_request(q);
     if (q->parsed->method == WIRE_REGISTER) {
         const enum di_err err =
             registry_register_locked(rs->registry, r, must_exist, sender_process_id(q));
@@ -165,21 +166,21 @@ static enum di_err apply_locked(struct service_request *q, bool must_exist, stru
 static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie, bool must_exist,
                                      struct peer_record *r)
 {
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     int64_t rtt_us = server_conn_rtt_us(q->conn);
     const bool is_probed = q->parsed->method == WIRE_REGISTER && q->parsed->form != WIRE_LINE;
     struct pending_response *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
-    *o = (struct pending_response){.rs = rs_of(q),
+    *o = (struct pending_response){.rs = rs_from_request(q),
                                    .remote = *server_conn_remote(q->conn),
                                    .form = q->parsed->form,
-                                   .is_probed = is_probed,
+                                   .needs_probe = is_probed,
                                    .pending_steps = 1,
                                    .should_close = q->parsed->should_close};
     buf_init(&o->response, HEAD_MAX);
     lock_acquire(&g->lock);
-    const enum di_err err = apply_locked(q, must_exist, r);
+    const enum di_err err = apply_request_locked(q, must_exist, r);
     if (err != DI_OK) {
         lock_release(&g->lock);
         free(o);
@@ -187,7 +188,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
     }
     format_response(&o->response, q, cookie, r);
     if (is_probed) {
-        o->probe = (struct probe){g, r->cookie_digest, r->addr};
+        o->probe = (struct probe_target){g, r->cookie_digest, r->addr};
         o->pending_steps++;
     }
     service_close_if_requested(q->conn, q->parsed);
@@ -196,7 +197,7 @@ static enum di_err apply_and_persist(struct service_request *q, uint64_t cookie,
     lock_release(&g->lock);
 
     if (is_probed) /* the probe runs while the record is written */
-        probes_submit(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
+        probes_submit(rs_from_request(q)->probes, &r->addr, rtt_us, on_probed, o);
     if (store_err != DI_OK)
         on_durable(o, store_err);
     q->peer_id = r->peer_id;
@@ -226,7 +227,7 @@ static enum di_err register_peer(struct service_request *q, const uint64_t *cook
     enum di_err err = registry_cookie_digest(&known, &r->cookie_digest);
     if (err != DI_OK)
         return err;
-    if (cookie != NULL && registry_has_clone(rs_of(q)->registry, r, sender_process_id(q)))
+    if (cookie != NULL && registry_has_clone(rs_from_request(q)->registry, r, sender_process_id(q)))
         return DI_EXISTS;
     return apply_and_persist(q, known.cookie, cookie != NULL, r);
 }
@@ -239,7 +240,8 @@ void rs_on_register(struct service_request *q)
         return;
     }
     struct peer_record r = {.addr = *server_conn_remote(q->conn)};
-    if (!quota_take(&rs_of(q)->registration_quota, registration_rate, &r.addr, q->now_us)) {
+    if (!quota_take(&rs_from_request(q)->registration_quota, registration_rate, &r.addr,
+                    q->now_us)) {
         STATS_ADD(q->service->stats, registrations_limited_total, 1);
         service_send_error(q, 429,
                            "too many registrations from your address; try again in a second");
@@ -271,7 +273,7 @@ void rs_on_register(struct service_request *q)
     }
 }
 
-/* Handles LEAVE. A peer may leave twice. */
+/* Handles LEAVE. Idempotent. */
 void rs_on_leave(struct service_request *q)
 {
     struct peer_record r = {.addr.port = q->parsed->has_port ? q->parsed->port : 0};
@@ -296,7 +298,7 @@ void rs_on_leave(struct service_request *q)
 static void offer_tether(struct service_request *q, const struct peer_record *r,
                          struct buf *response)
 {
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     char nonce[NONCE_SIZE];
     lock_acquire(&g->lock);
     const bool is_kept =
@@ -311,12 +313,12 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     wire_head_field(response, "Nonce", nonce);
     if (tag != 0)
         wire_head_field_u64(response, "Tunnel", tag);
-    liveness_start(rs_of(q)->liveness);
+    liveness_start(rs_from_request(q)->liveness);
 }
 
 static void on_probed_again(void *arg, enum wire_reachable reachable)
 {
-    struct probe *p = arg;
+    struct probe_target *p = arg;
     registry_on_probed(p->registry, &p->cookie, &p->addr, reachable);
     free(p);
 }
@@ -329,10 +331,10 @@ static void probe_again(struct rs *rs, const struct peer_record *r)
 {
     if (r->is_reachable || !r->is_active)
         return;
-    struct probe *p = malloc(sizeof(*p));
+    struct probe_target *p = malloc(sizeof(*p));
     if (p == NULL)
         return;
-    *p = (struct probe){rs->registry, r->cookie_digest, r->addr};
+    *p = (struct probe_target){rs->registry, r->cookie_digest, r->addr};
     probes_submit_if_idle(rs->probes, &p->addr, on_probed_again, p);
 }
 
@@ -340,7 +342,7 @@ void rs_on_keep_alive(struct service_request *q)
 {
     struct peer_record r = {0};
     const struct addr *from = q->parsed->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
-    enum di_err err = registry_renew(rs_of(q)->registry, q->parsed, from, &r);
+    enum di_err err = registry_renew(rs_from_request(q)->registry, q->parsed, from, &r);
     q->peer_id = r.peer_id;
     if (err != DI_OK) {
         service_send_failure(q, err);
@@ -361,5 +363,5 @@ void rs_on_keep_alive(struct service_request *q)
     STATS_ADD(q->service->stats, keepalive_total, 1);
     service_send(q, &response, NULL);
     if (q->parsed->form != WIRE_LINE)
-        probe_again(rs_of(q), &r);
+        probe_again(rs_from_request(q), &r);
 }

@@ -37,7 +37,7 @@
 
 struct restore_state {
     struct registry *registry;
-    size_t skipped;
+    size_t skipped_count;
 };
 
 /*
@@ -53,7 +53,7 @@ static enum di_err restore_record(void *arg, const struct stored_record *r)
         peer_index_set_version(a->registry->index, &r->record.cookie_digest, WIRE_LINE_VERSION);
     if (err != DI_LIMIT)
         return err;
-    a->skipped++;
+    a->skipped_count++;
     return DI_OK;
 }
 
@@ -73,9 +73,9 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
     err = record_store_load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
     if (err != DI_OK)
         snprintf(why, DI_WHY_SIZE, "cannot read the registration records: %s", di_err_text(err));
-    else if (restoring.skipped > 0)
+    else if (restoring.skipped_count > 0)
         log_write(LOG_WARN, "rs: the registry is full; %zu stored records were not loaded",
-                  restoring.skipped);
+                  restoring.skipped_count);
     return err;
 }
 
@@ -158,10 +158,10 @@ static void handle_clock_jump_locked(struct registry *g, const struct registry_t
  * Call this when the address `at` has become free. Closes the tethers of the peers that were
  * displaced from that address, so that they register again.
  */
-static void unshadow_locked(struct registry *g, const struct addr *at)
+static void release_shadowed_peers_locked(struct registry *g, const struct addr *at)
 {
     lock_assert_held(&g->lock);
-    if (g->has_shadowed)
+    if (g->has_shadowed_peers)
         tethers_close_at(&g->tethers, at);
 }
 
@@ -173,24 +173,25 @@ static void on_expired(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
     tethers_close(&g->tethers, &r->cookie_digest);
-    unshadow_locked(g, &r->addr);
+    release_shadowed_peers_locked(g, &r->addr);
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
 }
 
-struct sweep {
+struct record_sweep {
     struct registry *registry;
     size_t deletes_left;
 };
 
 /*
  * Deletes an old record from the store, and returns whether the index may drop it too. The store
- * keeps the newest record, or the next start would give its id to another peer. A record whose peer
- * has a tether stays: that peer still runs, but another peer has taken its address.
+ * keeps the newest record, or the next start would give its id to another peer. A record is kept if
+ * its peer has a tether (idle connection): that peer still runs, but another peer has taken its
+ * address.
  */
-static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest)
+static bool delete_stored_record(void *arg, const struct sha256 *cookie, bool is_newest)
 {
-    struct sweep *s = arg;
+    struct record_sweep *s = arg;
     if (s->deletes_left == 0 || tethers_has(&s->registry->tethers, cookie))
         return false;
     const struct stored_record gone = {.is_deleted = true, .record.cookie_digest = *cookie};
@@ -201,14 +202,14 @@ static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest
            DI_OK;
 }
 
-static void delete_old_locked(struct registry *g, int64_t wall_s)
+static void delete_old_records_locked(struct registry *g, int64_t wall_s)
 {
     if (llabs(wall_s - g->last_sweep_s) < SWEEP_INTERVAL_S)
         return;
     g->last_sweep_s = wall_s;
-    if (peer_index_delete_old(g->index, wall_s, delete_stored,
-                              &(struct sweep){g, SWEEP_DELETE_MAX}) > 0)
-        g->has_deleted = true;
+    if (peer_index_delete_old(g->index, wall_s, delete_stored_record,
+                              &(struct record_sweep){g, SWEEP_DELETE_MAX}) > 0)
+        g->has_deleted_records = true;
 }
 
 struct registry_time registry_tick_locked(struct registry *g)
@@ -218,7 +219,7 @@ struct registry_time registry_tick_locked(struct registry *g)
     handle_clock_jump_locked(g, &t);
     /* An expiry needs no write to the disk, since the store has the expiry times already. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
-    delete_old_locked(g, t.wall_s);
+    delete_old_records_locked(g, t.wall_s);
     STATS_SET(g->stats, peers_active, (int64_t)peer_index_active_count(g->index));
     STATS_SET(g->stats, peers_known, (int64_t)peer_index_record_count(g->index));
     return t;
@@ -254,7 +255,7 @@ enum di_err registry_cookie_digest(const struct wire_request *w, struct sha256 *
 
 static void stage_change_locked(struct registry *g, const struct peer_record *r)
 {
-    struct stored_record *to = &g->unsaved[g->unsaved_count++];
+    struct stored_record *to = &g->unsaved_records[g->unsaved_count++];
     lock_assert_held(&g->lock);
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
@@ -275,7 +276,7 @@ static void stage_displaced_locked(struct registry *g, struct peer_record *rival
     lock_assert_held(&g->lock);
     bool dropped = peer_index_pop_evicted(g->index, &cookie);
     if (dropped) {
-        struct stored_record *gone = &g->unsaved[g->unsaved_count++];
+        struct stored_record *gone = &g->unsaved_records[g->unsaved_count++];
         gone->is_deleted = true;
         gone->record.cookie_digest = cookie;
     }
@@ -320,7 +321,7 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
                                   wanted.os, t.mono_us, t.wall_s, r);
     if (err != DI_OK)
         return err;
-    tethers_move(&g->tethers, &r->cookie_digest, process_id, &r->addr);
+    tethers_update_addr(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     set_version_locked(g, wanted.version, r);
     const bool displaces = has_rival && rival.peer_id != r->peer_id;
     stage_displaced_locked(g, displaces ? &rival : NULL);
@@ -381,7 +382,7 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
     if (is_dead) {
         peer_index_set_dead(g->index, &r.cookie_digest);
         tethers_close(&g->tethers, &r.cookie_digest);
-        unshadow_locked(g, &r.addr);
+        release_shadowed_peers_locked(g, &r.addr);
         r.is_dead = r.is_active;
         store_status_locked(g, &r);
     }
@@ -400,7 +401,7 @@ enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)
         err = peer_index_leave(g->index, &cookie, t.mono_us, t.wall_s, r);
     if (err == DI_OK && !r->is_active) {
         tethers_close(&g->tethers, &r->cookie_digest);
-        unshadow_locked(g, &r->addr);
+        release_shadowed_peers_locked(g, &r->addr);
     }
     if (err == DI_OK)
         stage_change_locked(g, r);
@@ -411,8 +412,8 @@ enum di_err registry_save_locked(struct registry *g, void (*on_durable)(void *ar
                                  void *arg)
 {
     lock_assert_held(&g->lock);
-    return record_store_put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), on_durable,
-                            arg);
+    return record_store_put(g->store, g->unsaved_records, g->unsaved_count, clock_wall_s(),
+                            on_durable, arg);
 }
 
 /*
@@ -434,7 +435,7 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
         tethers_has(&g->tethers, &r->cookie_digest) &&
         peer_index_find_addr(g->index, &r->addr, clock_mono_us(), clock_wall_s(), &other) == DI_OK;
     if (is_shadowed)
-        g->has_shadowed = true;
+        g->has_shadowed_peers = true;
     return is_shadowed;
 }
 

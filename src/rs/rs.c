@@ -21,10 +21,10 @@ static void on_http(struct service_request *q)
     };
     const bool is_library_request = rs_is_library_request(q->parsed);
     const bool needs_metrics = is_library_request || slice_equal(q->parsed->target, SLICE("/"));
-    if (needs_metrics && peer_metrics_park_if_stale(rs_of(q)->peer_metrics, q))
+    if (needs_metrics && peer_metrics_park_if_stale(rs_from_request(q)->peer_metrics, q))
         return;
     const struct addr local = rs_list_local_addr(q->conn);
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g); /* updates the count of active peers for /metrics */
     tethers_update_gauges(&g->tethers, g->stats);
@@ -106,14 +106,14 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
     rs->service =
         (struct service){.role = &role, .owner = rs, .stats = &rs->stats, .tracer = &rs->tracer};
     if (err == DI_OK)
-        err = service_init(&rs->service, &rs_lists);
+        err = service_init(&rs->service, &rs_list_source);
     if (err == DI_OK && cfg->on_change != NULL)
         err = rs_view_start(rs, cfg);
     if (err == DI_OK)
         err = service_start(&rs->service,
-                            (struct server_config){.listen_addr = cfg->listen,
+                            (struct server_config){.listen_addr = cfg->listen_addr,
                                                    .listen_failed = cfg->listen_failed,
-                                                   .worker_count = cfg->workers,
+                                                   .worker_count = cfg->worker_count,
                                                    .idle_timeout_us = IDLE_TIMEOUT_US},
                             why);
     if (err != DI_OK) {
@@ -150,7 +150,7 @@ const struct addr *rs_addr(const struct rs *rs)
     return server_addr(rs->service.server);
 }
 
-void rs_adopt(struct rs *rs, struct server_conn *c)
+void rs_adopt_conn(struct rs *rs, struct server_conn *c)
 {
     /* The connection counts against our per-address limit, not the other server's. */
     server_conn_exempt_from_quota(c);

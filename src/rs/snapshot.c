@@ -22,17 +22,16 @@ struct rs_view {
     void *on_change_arg;
     _Atomic(bool) is_notified; /* on_change() was called since the last snapshot */
     _Atomic(bool)
-        is_watched; /* a dashboard is open: from the first snapshot until rs_snapshot_end */
+        is_watched; /* a dashboard is open: from the first snapshot until rs_stop_snapshots */
 
     struct lock lock; /* guards all below */
     struct snap_board board;
     uint32_t *row_by_peer; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
     size_t row_by_peer_count, row_by_peer_cap;
-    int64_t second_start_us,
-        minute_start_us; /* when the current per-second and per-minute samples began */
-    int64_t sampled[SNAP_REQUEST_KINDS], sampled_errors;
-    int64_t registrations_before; /* total registrations before the current minute */
-    int64_t refusals_logged;      /* key refusals already reported in the log */
+    int64_t second_start_us, minute_start_us; /* start of the current samples */
+    int64_t requests_at_sample[SNAP_REQUEST_KINDS], errors_at_sample;
+    int64_t registrations_at_minute_start;
+    int64_t logged_refusal_count; /* key refusals already reported in the log */
     int64_t refusals_log_due_us;  /* when the log may report further ones */
 };
 
@@ -101,7 +100,7 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
 }
 
 /* Shows a changed record in the dashboard. The caller holds the registry's lock. */
-static void on_changed(void *arg, const struct peer_record *r)
+static void on_record_changed(void *arg, const struct peer_record *r)
 {
     struct rs_view *v = arg;
     if (!atomic_load(&v->is_watched))
@@ -120,8 +119,8 @@ static void reload_records(struct registry *g, struct rs_view *v)
     for (size_t i = 0; i < v->row_by_peer_count; i++)
         v->row_by_peer[i] = NO_ROW;
     lock_release(&v->lock);
-    g->has_deleted = false;
-    registry_watch_locked(g, on_changed, v);
+    g->has_deleted_records = false;
+    registry_watch_locked(g, on_record_changed, v);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -137,7 +136,7 @@ static const enum snap_request_kind request_kinds[WIRE_METHOD_COUNT] = {
 
 void rs_view_record_request(const struct service_request *q, bool understood)
 {
-    struct rs_view *v = rs_of(q)->view;
+    struct rs_view *v = rs_from_request(q)->view;
     if (v == NULL || !atomic_load_explicit(&v->is_watched, memory_order_relaxed))
         return;
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
@@ -181,7 +180,7 @@ static int64_t take_delta(int64_t *before, int64_t now)
  * Adds a sample of the request rates for each second since the last call. All new requests count in
  * the newest sample.
  */
-static void sample_locked(struct rs_view *v, int64_t now_us)
+static void sample_rates_locked(struct rs_view *v, int64_t now_us)
 {
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
@@ -196,8 +195,8 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
         v->second_start_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
             snap_history_push(&s->request_rates[k],
-                              take_delta(&v->sampled[k], s->request_counts[k]));
-        snap_history_push(&s->error_rate, take_delta(&v->sampled_errors, s->error_count));
+                              take_delta(&v->requests_at_sample[k], s->request_counts[k]));
+        snap_history_push(&s->error_rate, take_delta(&v->errors_at_sample, s->error_count));
     }
     /*
      * Registrations are sampled by the minute. The last sample is the current minute, and still
@@ -209,14 +208,15 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
             memmove(h->sample, h->sample + 1, 59 * sizeof(h->sample[0]));
             h->count--;
         }
-        v->registrations_before = s->request_counts[SNAP_REQUEST_REGISTER];
+        v->registrations_at_minute_start = s->request_counts[SNAP_REQUEST_REGISTER];
         v->minute_start_us = now_us;
         snap_history_push(h, 0);
     }
-    h->sample[h->count - 1] = s->request_counts[SNAP_REQUEST_REGISTER] - v->registrations_before;
+    h->sample[h->count - 1] =
+        s->request_counts[SNAP_REQUEST_REGISTER] - v->registrations_at_minute_start;
 }
 
-static int64_t count_outsiders(const struct rs *rs)
+static int64_t count_key_refusals(const struct rs *rs)
 {
     return STATS_GET(&rs->stats, handshakes_failed_total) +
            STATS_GET(&rs->stats, outsiders_refused_total);
@@ -244,11 +244,11 @@ static void start_watching(struct rs *rs, struct rs_view *v)
     reload_records(rs->registry, v);
     lock_acquire(&v->lock);
     read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
-    memcpy(v->sampled, s->request_counts, sizeof(v->sampled));
-    v->sampled_errors = s->error_count;
-    v->refusals_logged = count_outsiders(rs);
+    memcpy(v->requests_at_sample, s->request_counts, sizeof(v->requests_at_sample));
+    v->errors_at_sample = s->error_count;
+    v->logged_refusal_count = count_key_refusals(rs);
     const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
-    v->registrations_before = is_first_hour ? 0 : s->request_counts[SNAP_REQUEST_REGISTER];
+    v->registrations_at_minute_start = is_first_hour ? 0 : s->request_counts[SNAP_REQUEST_REGISTER];
     v->second_start_us = v->minute_start_us = clock_mono_us();
     s->registration_history.count = 0;
     snap_history_push(&s->registration_history, 0);
@@ -259,13 +259,13 @@ static void start_watching(struct rs *rs, struct rs_view *v)
  * Reports clients that have a wrong key or none. The log gets a line at most once per OUTSIDERS_US,
  * and the notice stays until no client has been refused for that long.
  */
-static void report_outsiders_locked(const struct rs *rs, struct rs_view *v, int64_t now_us)
+static void report_key_refusals_locked(const struct rs *rs, struct rs_view *v, int64_t now_us)
 {
     struct shared_text **notice = &v->board.content.peer.rs_error;
     char line[100];
     if (now_us < v->refusals_log_due_us || !net_keys_are_used())
         return;
-    const long long count = take_delta(&v->refusals_logged, count_outsiders(rs));
+    const long long count = take_delta(&v->logged_refusal_count, count_key_refusals(rs));
     set_text(notice, count > 0 ? "a client has a wrong or missing network key" : "");
     if (count == 0)
         return;
@@ -288,8 +288,8 @@ static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t stor
     s->active_peer_count = (size_t)STATS_GET(&rs->stats, peers_active);
     s->known_peer_count = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;
-    sample_locked(v, clock_mono_us());
-    report_outsiders_locked(rs, v, clock_mono_us());
+    sample_rates_locked(v, clock_mono_us());
+    report_key_refusals_locked(rs, v, clock_mono_us());
     snap_board_mark_changed(&v->board);
 }
 
@@ -305,8 +305,8 @@ struct snapshot *rs_snapshot(struct rs *rs)
      * Surplus rows belong to records that the registry has dropped for newer ones. The rows change
      * only under the registry's lock, so counting them needs no other lock.
      */
-    const bool has_stale_rows =
-        rs->registry->has_deleted || v->board.content.records.count > known + known / 64 + 16;
+    const bool has_stale_rows = rs->registry->has_deleted_records ||
+                                v->board.content.records.count > known + known / 64 + 16;
     if (!atomic_load(&v->is_watched))
         start_watching(rs, v);
     else if (has_stale_rows)
@@ -321,7 +321,7 @@ struct snapshot *rs_snapshot(struct rs *rs)
     return s;
 }
 
-void rs_snapshot_end(struct rs *rs)
+void rs_stop_snapshots(struct rs *rs)
 {
     struct rs_view *v = rs->view;
     lock_acquire(&rs->registry->lock);

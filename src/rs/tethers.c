@@ -28,13 +28,13 @@ struct tether {
     int fd;                          /* -1: the connection has closed */
     int64_t closed_us;               /* when the connection was last found closed; 0: never */
     uint32_t watched_events;         /* the events that poller_watch has registered for fd */
-    int64_t check_us; /* when to check whether the peer is dead; 0 if no check is queued */
+    int64_t liveness_check_us; /* when to check whether the peer is dead; 0 if no check is queued */
     /*
      * Whether the server may ring, that is, send a byte that announces a tunnel. That byte must not
      * overtake the KEEP-ALIVE response, so the peer signals when it is ready.
      */
     enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } ring_state;
-    size_t rings_due;
+    size_t pending_ring_count;
     struct tether *prev, *next;
     UT_hash_handle hh;
 };
@@ -60,11 +60,11 @@ void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats
 
 static void schedule_check(struct tethers *t, struct tether *e, int64_t check_us)
 {
-    if (e->check_us != 0)
-        DL_DELETE(t->to_check, e);
-    e->check_us = check_us;
+    if (e->liveness_check_us != 0)
+        DL_DELETE(t->check_queue, e);
+    e->liveness_check_us = check_us;
     if (check_us != 0)
-        DL_APPEND(t->to_check, e);
+        DL_APPEND(t->check_queue, e);
 }
 
 static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
@@ -129,7 +129,7 @@ static struct tether *add_tether(struct tethers *t, const struct sha256 *cookie)
     return NULL;
 }
 
-static void set_location(struct tether *e, uint32_t process_id, const struct addr *at)
+static void set_process_and_addr(struct tether *e, uint32_t process_id, const struct addr *at)
 {
     if (e->process_id != process_id)
         e->previous_addr = (struct addr){0};
@@ -139,12 +139,12 @@ static void set_location(struct tether *e, uint32_t process_id, const struct add
     e->addr = *at;
 }
 
-void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
-                  const struct addr *at)
+void tethers_update_addr(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
+                         const struct addr *at)
 {
     struct tether *e = find_tether(t, cookie);
     if (e != NULL && e->process_id == process_id)
-        set_location(e, process_id, at);
+        set_process_and_addr(e, process_id, at);
 }
 
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
@@ -164,7 +164,7 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t proces
         return false;
     }
     t->open_count++;
-    set_location(e, process_id, at);
+    set_process_and_addr(e, process_id, at);
 
     uint64_t id = 0;
     e->watched_events = 0;
@@ -176,7 +176,7 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t proces
 
 static void ring_if_ready(struct tether *e)
 {
-    for (; e->ring_state == RINGS_READY && e->rings_due > 0; e->rings_due--)
+    for (; e->ring_state == RINGS_READY && e->pending_ring_count > 0; e->pending_ring_count--)
         net_tunnel_send_raw(e->fd, SLICE("\n"));
 }
 
@@ -186,15 +186,15 @@ void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size
     if (e == NULL || e->ring_state == RINGS_READY)
         return;
     e->ring_state = RINGS_SOON;
-    e->rings_due = rings;
+    e->pending_ring_count = rings;
 }
 
-void tethers_ring(struct tethers *t, const struct sha256 *cookie)
+void tethers_signal_tunnel(struct tethers *t, const struct sha256 *cookie)
 {
     struct tether *e = find_tether(t, cookie);
     if (e == NULL)
         return;
-    e->rings_due++;
+    e->pending_ring_count++;
     ring_if_ready(e);
 }
 
@@ -229,7 +229,7 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
     (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched_events);
 }
 
-bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
+bool tethers_restore_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
 {
     if (HASH_COUNT(t->by_cookie) + 1 >= server_tethers_max())
         return false;
@@ -248,12 +248,12 @@ void tethers_schedule_check(struct tethers *t, const struct sha256 *cookie, int6
         schedule_check(t, e, check_us);
 }
 
-int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie)
+int64_t tethers_next_check_us(const struct tethers *t, struct sha256 *cookie)
 {
-    if (t->to_check == NULL)
+    if (t->check_queue == NULL)
         return INT64_MAX;
-    *cookie = t->to_check->cookie;
-    return t->to_check->check_us;
+    *cookie = t->check_queue->cookie;
+    return t->check_queue->liveness_check_us;
 }
 
 bool tethers_has(struct tethers *t, const struct sha256 *cookie)
@@ -292,8 +292,8 @@ static bool is_other_process(const struct tether *e, uint32_t process_id, const 
     return addr_equal(&e->previous_addr, at) && addr_is_ipv4(&e->addr) == addr_is_ipv4(at);
 }
 
-int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
-                       const struct addr *at)
+int tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
+                               const struct addr *at)
 {
     const struct tether *e = find_tether(t, cookie);
     if (e == NULL || e->fd < 0 || !is_other_process(e, process_id, at))

@@ -10,7 +10,7 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
 {
     const struct wire_request *w = q->parsed;
 
-    if (!w->has_tunnel_field || w->nonce.n == 0 || rs_of(q)->tunnels == NULL)
+    if (!w->has_tunnel_field || w->nonce.n == 0 || rs_from_request(q)->tunnels == NULL)
         return 0;
     return wire_tunnel_tag(w->nonce);
 }
@@ -18,7 +18,7 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
 void rs_set_tunnel_consent_locked(const struct service_request *q, const struct peer_record *r,
                                   uint64_t tag)
 {
-    struct rs *rs = rs_of(q);
+    struct rs *rs = rs_from_request(q);
     struct registry *g = rs->registry;
     const int64_t rtt_us = tag != 0 ? server_conn_rtt_us(q->conn) : 0;
     struct peer_record changed;
@@ -32,7 +32,7 @@ void rs_set_tunnel_consent_locked(const struct service_request *q, const struct 
     /* Announce all waiting tunnels again, in case the peer's last connection lost the signals. */
     if (tag != 0)
         tethers_expect_tunnels(&g->tethers, &r->cookie_digest,
-                               tunnels_waiting(rs->tunnels, r->peer_id));
+                               tunnels_waiting_count(rs->tunnels, r->peer_id));
 }
 
 /*
@@ -40,7 +40,7 @@ void rs_set_tunnel_consent_locked(const struct service_request *q, const struct 
  * just closed, a TCP proxy may have dropped it, and the peer will reconnect. A peer whose port the
  * server could connect to is not behind a proxy, so it has probably exited.
  */
-static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
+static bool can_accept_tunnel_locked(struct registry *g, const struct peer_record *r)
 {
     if (!tethers_has_closed(&g->tethers, &r->cookie_digest))
         return true;
@@ -53,7 +53,7 @@ static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
  */
 static int request_tunnel(const struct service_request *q, int fd, struct wire_fault *fault)
 {
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     struct peer_record r;
 
     lock_acquire(&g->lock);
@@ -61,15 +61,16 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
                                                  clock_wall_s(), &r) == DI_OK;
     const bool is_alive = is_found && r.is_active && !r.is_dead;
     const bool serves_by_tunnel =
-        is_alive && r.addr.port == q->parsed->port && may_pick_up_locked(g, &r);
+        is_alive && r.addr.port == q->parsed->port && can_accept_tunnel_locked(g, &r);
     lock_release(&g->lock);
     if (!serves_by_tunnel)
         return wire_fault_set(fault, 404,
                               "no peer with this ID and port accepts tunnel connections");
-    if (tunnels_add(rs_of(q)->tunnels, r.peer_id, fd, server_conn_remote(q->conn), fault) != 0)
+    if (tunnels_add(rs_from_request(q)->tunnels, r.peer_id, fd, server_conn_remote(q->conn),
+                    fault) != 0)
         return fault->status;
     lock_acquire(&g->lock);
-    tethers_ring(&g->tethers, &r.cookie_digest);
+    tethers_signal_tunnel(&g->tethers, &r.cookie_digest);
     lock_release(&g->lock);
     return 0;
 }
@@ -77,7 +78,7 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
 /* Joins a peer to the client that has waited longest. Returns an error status, or 0 and takes fd. */
 static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *fault)
 {
-    struct registry *g = rs_of(q)->registry;
+    struct registry *g = rs_from_request(q)->registry;
     struct peer_record r;
     struct sha256 cookie;
 
@@ -89,7 +90,7 @@ static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *
     if (!is_known)
         return wire_fault_set(fault, 401, "unknown cookie");
     q->peer_id = r.peer_id;
-    if (r.tunnel_tag == 0 || !tunnels_join(rs_of(q)->tunnels, &r, fd))
+    if (r.tunnel_tag == 0 || !tunnels_join(rs_from_request(q)->tunnels, &r, fd))
         return wire_fault_set(fault, 404, "no client is waiting for a tunnel to this peer");
     return 0;
 }
@@ -113,6 +114,6 @@ void rs_on_tunnel(struct service_request *q)
     if (status != 0) {
         q->status = status;
         STATS_ADD(q->service->stats, request_errors_total, 1);
-        tunnel_refuse(rs_of(q), fd, server_conn_remote(q->conn), &fault);
+        tunnel_refuse(rs_from_request(q), fd, server_conn_remote(q->conn), &fault);
     }
 }

@@ -32,8 +32,8 @@ static int other_end(int end)
 
 struct tunnel {
     /* The table's lock guards the next four fields. */
-    uint32_t peer; /* id of the peer that the tunnel leads to; 0 if this slot is free */
-    struct addr client;
+    uint32_t peer_id; /* id of the peer that the tunnel leads to; 0 if this slot is free */
+    struct addr client_addr;
     int fd[2]; /* the sockets of both ends; fd[PEER] is -1 until the peer has connected */
     bool is_aborted;
 
@@ -53,13 +53,13 @@ struct tunnels {
 
     /* Only the thread "tunnels" uses the next three fields. */
     struct bucket bucket;
-    struct tunnel *queue;
-    size_t queued;
+    struct tunnel *ready_queue;
+    size_t queued_count;
 
     struct lock lock; /* guards all below */
     struct thread thread;
     int64_t next_sweep_us; /* when to check for tunnels that have timed out */
-    size_t open_count, max;
+    size_t open_count, slots_max;
     size_t slots_used; /* slots from this index on have never been used */
     struct tunnel slots[];
 };
@@ -99,7 +99,7 @@ static void send_accept(struct rs *rs, int fd, const struct addr *to, const stru
 
 static bool is_waiting(const struct tunnel *t, uint32_t peer)
 {
-    return t->peer == peer && t->fd[PEER] < 0 && !t->is_aborted;
+    return t->peer_id == peer && t->fd[PEER] < 0 && !t->is_aborted;
 }
 
 /* ---- the thread ------------------------------------------------------------------------------ */
@@ -108,17 +108,17 @@ static void enqueue(struct tunnels *all, struct tunnel *t)
 {
     if (t->prev != NULL)
         return;
-    DL_APPEND(all->queue, t);
-    all->queued++;
+    DL_APPEND(all->ready_queue, t);
+    all->queued_count++;
 }
 
 static void dequeue(struct tunnels *all, struct tunnel *t)
 {
     if (t->prev == NULL)
         return;
-    DL_DELETE(all->queue, t);
+    DL_DELETE(all->ready_queue, t);
     t->prev = NULL;
-    all->queued--;
+    all->queued_count--;
 }
 
 static void close_tunnel_locked(struct tunnels *all, struct tunnel *t)
@@ -126,7 +126,7 @@ static void close_tunnel_locked(struct tunnels *all, struct tunnel *t)
     static const struct wire_fault unanswered = {404, "the peer did not accept the tunnel"};
 
     if (t->fd[PEER] < 0) {
-        tunnel_refuse(all->rs, t->fd[CLIENT], &t->client, &unanswered);
+        tunnel_refuse(all->rs, t->fd[CLIENT], &t->client_addr, &unanswered);
     } else {
         for (int i = CLIENT; i <= PEER; i++) {
             poller_forget(all->poller, t->fd[i]);
@@ -134,7 +134,7 @@ static void close_tunnel_locked(struct tunnels *all, struct tunnel *t)
         }
     }
     dequeue(all, t);
-    t->peer = 0;
+    t->peer_id = 0;
     all->open_count--;
     STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open_count);
 }
@@ -168,7 +168,7 @@ static void copy_chunk(struct tunnels *all, struct tunnel *t, int64_t now_us)
     size_t moved = 0;
 
     if (all->bucket.bytes_per_s != 0)
-        chunk = CHUNK_MIN + (size_t)bucket_chunk_size(&all->bucket) / all->queued;
+        chunk = CHUNK_MIN + (size_t)bucket_chunk_size(&all->bucket) / all->queued_count;
     dequeue(all, t);
     for (int i = CLIENT; i <= PEER; i++)
         if (t->copy_state[i] != SERVER_COPY_DONE)
@@ -200,14 +200,14 @@ static bool is_finished(const struct tunnel *t, int64_t now_us)
 static void sweep_locked(struct tunnels *all, int64_t now_us)
 {
     for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++)
-        if (t->peer != 0 && is_finished(t, now_us))
+        if (t->peer_id != 0 && is_finished(t, now_us))
             close_tunnel_locked(all, t);
     all->next_sweep_us = all->open_count > 0 ? now_us + SWEEP_US : INT64_MAX;
 }
 
 /*
- * Waits for the sockets, at most until deadline_us, and queues the tunnels that are ready. Returns
- * when the timeouts have to be checked next.
+ * Waits for the sockets, at most until until_us, and queues the tunnels that are ready. Returns the
+ * time of the next check for timeouts.
  */
 static int64_t await_events(struct tunnels *all, int64_t until_us)
 {
@@ -227,7 +227,7 @@ static int64_t await_events(struct tunnels *all, int64_t until_us)
             continue;
         }
         struct tunnel *t = &all->slots[events[i].id];
-        if (t->peer != 0 && t->fd[PEER] >= 0)
+        if (t->peer_id != 0 && t->fd[PEER] >= 0)
             enqueue(all, t);
     }
     if (clock_mono_us() >= all->next_sweep_us)
@@ -244,9 +244,10 @@ static void run_relay(void *arg)
     for (int64_t until_us = 0; !all->should_stop;) {
         until_us = await_events(all, until_us);
         const int64_t now_us = clock_mono_us();
-        for (size_t n = all->queued; n > 0 && bucket_ready_time(&all->bucket, 0) <= now_us; n--)
-            copy_chunk(all, all->queue, now_us);
-        if (all->queued > 0)
+        for (size_t n = all->queued_count; n > 0 && bucket_ready_time(&all->bucket, 0) <= now_us;
+             n--)
+            copy_chunk(all, all->ready_queue, now_us);
+        if (all->queued_count > 0)
             until_us = DI_MIN(until_us, bucket_ready_time(&all->bucket, 0));
     }
 }
@@ -284,15 +285,15 @@ static int check_limits_locked(const struct tunnels *all, uint32_t peer, const s
     size_t own = 0, to_peer = 0, own_to_peer = 0;
 
     for (const struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++) {
-        const bool is_own = t->peer != 0 && quota_is_shared(&t->client, client);
+        const bool is_own = t->peer_id != 0 && quota_is_shared(&t->client_addr, client);
         if (is_own)
             own++;
-        if (t->peer == peer)
+        if (t->peer_id == peer)
             to_peer++;
-        if (is_own && t->peer == peer)
+        if (is_own && t->peer_id == peer)
             own_to_peer++;
     }
-    if (check_limit(all->open_count, own, all->max, "on this server", fault) != 0)
+    if (check_limit(all->open_count, own, all->slots_max, "on this server", fault) != 0)
         return fault->status;
     return check_limit(to_peer, own_to_peer, PER_PEER_MAX, "to this peer", fault);
 }
@@ -307,10 +308,10 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *c
     if (!all->thread.is_started && thread_start(&all->thread, "tunnels", run_relay, all) != DI_OK)
         status = wire_fault_set(fault, 503, "the server has reached its thread limit");
     if (status == 0) {
-        while (t->peer != 0)
+        while (t->peer_id != 0)
             t++;
-        *t = (struct tunnel){.peer = peer,
-                             .client = *client,
+        *t = (struct tunnel){.peer_id = peer,
+                             .client_addr = *client,
                              .fd = {fd, -1},
                              .deadline_us = clock_mono_us() + SERVER_PICK_UP_US,
                              .copy_state = {SERVER_COPY_WANTS_READ, SERVER_COPY_WANTS_READ}};
@@ -341,15 +342,15 @@ bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd)
         oldest->fd[PEER] = fd;
         oldest->deadline_us = clock_mono_us() + IDLE_TIMEOUT_US;
         STATS_ADD(&all->rs->stats, tunnels_total, 1);
-        send_accept(all->rs, fd, &r->addr, &oldest->client);
-        send_accept(all->rs, oldest->fd[CLIENT], &oldest->client, &r->addr);
+        send_accept(all->rs, fd, &r->addr, &oldest->client_addr);
+        send_accept(all->rs, oldest->fd[CLIENT], &oldest->client_addr, &r->addr);
         oldest->is_aborted = !watch_sockets(all, oldest);
     }
     lock_release(&all->lock);
     return oldest != NULL;
 }
 
-size_t tunnels_waiting(struct tunnels *all, uint32_t peer)
+size_t tunnels_waiting_count(struct tunnels *all, uint32_t peer)
 {
     size_t count = 0;
 
@@ -365,7 +366,7 @@ void tunnels_close_for_peer(struct tunnels *all, uint32_t peer)
 {
     lock_acquire(&all->lock);
     for (struct tunnel *t = all->slots; t < all->slots + all->slots_used; t++)
-        if (t->peer == peer)
+        if (t->peer_id == peer)
             t->is_aborted = true;
     if (all->open_count > 0)
         sweep_soon_locked(all);
@@ -381,7 +382,7 @@ enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels
     if (all == NULL)
         return DI_NOMEM;
     all->rs = rs;
-    all->max = max;
+    all->slots_max = max;
     all->poller = poller_new();
     lock_init(&all->lock);
     bucket_init(&all->bucket, rate, clock_mono_us());

@@ -90,9 +90,9 @@ static void ignore_change(void *arg)
 
 static void start_server(void *arg)
 {
-    const struct rs_config cfg = {.listen = scene_addr(SERVER),
+    const struct rs_config cfg = {.listen_addr = scene_addr(SERVER),
                                   .state_dir = "/state",
-                                  .workers = 2,
+                                  .worker_count = 2,
                                   .on_change = ignore_change};
     char why[DI_WHY_SIZE];
 
@@ -121,7 +121,7 @@ static void compare_records(void)
     struct rs *rs = task_proc()->rs;
     struct snapshot *updated = must(rs_snapshot(rs));
 
-    rs_snapshot_end(rs);
+    rs_stop_snapshots(rs);
     struct snapshot *fresh = must(rs_snapshot(rs));
     const struct rows *records = &fresh->content.records;
     int64_t active = 0;

@@ -161,7 +161,7 @@ static void start_server(void *proc)
 {
     struct proc *p = proc;
     const struct rs_config cfg = {
-        .listen = scene_addr((int)p->host->at), .state_dir = "/state", .workers = 2};
+        .listen_addr = scene_addr((int)p->host->at), .state_dir = "/state", .worker_count = 2};
     char why[DI_WHY_SIZE];
 
     EXPECT(rs_start(&cfg, &p->rs, why) == DI_OK);

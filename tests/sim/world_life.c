@@ -63,9 +63,9 @@ static void rs_main(void *arg)
     char why[256] = "";
     struct rs *rs = NULL;
     struct rs_config cfg = {
-        .listen = p->host->ip, .state_dir = "/state", .workers = (unsigned)between(1, 3)};
+        .listen_addr = p->host->ip, .state_dir = "/state", .worker_count = (unsigned)between(1, 3)};
 
-    cfg.listen.port = RS_PORT;
+    cfg.listen_addr.port = RS_PORT;
 
     enum di_err err = rs_start(&cfg, &rs, why);
 

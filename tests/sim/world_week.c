@@ -56,10 +56,10 @@ bool __wrap_net_source_address(const struct addr *to, struct addr *out);
 enum di_err __wrap_net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
                                size_t *count);
 int __wrap_pthread_detach(pthread_t id);
-int __real_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
-                              const struct addr *at);
-int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
-                              const struct addr *at);
+int __real_tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+                                      const struct addr *at);
+int __wrap_tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+                                      const struct addr *at);
 
 enum di_err __wrap_net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out)
 {
@@ -111,10 +111,10 @@ int __wrap_pthread_detach(pthread_t id)
     return 0;
 }
 
-int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
-                              const struct addr *at)
+int __wrap_tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+                                      const struct addr *at)
 {
-    return w.cfg->plant == PLANT_TWINS ? -1 : __real_tethers_find_other(t, cookie, run, at);
+    return w.cfg->plant == PLANT_TWINS ? -1 : __real_tethers_find_other_process(t, cookie, run, at);
 }
 
 /* ---- programs -------------------------------------------------------------------------------- */
@@ -123,7 +123,7 @@ static void run_rs(struct proc *p)
 {
     char why[256] = "";
     struct rs_config cfg = {
-        .listen = addr_ipv4(0, 0, 0, 0, RS_PORT), .state_dir = "/state", .workers = 2};
+        .listen_addr = addr_ipv4(0, 0, 0, 0, RS_PORT), .state_dir = "/state", .worker_count = 2};
     enum di_err err = rs_start(&cfg, &p->rs, why);
 
     CHECK(err == DI_OK, "the RS does not start: %s", why);

@@ -29,7 +29,7 @@ void world_start(struct world *w)
     char why[256];
     signal(SIGPIPE, SIG_IGN);
     help_make_dir(w->rs_dir, "rs");
-    struct rs_config cfg = {.listen = any_port(), .state_dir = w->rs_dir, .workers = 2};
+    struct rs_config cfg = {.listen_addr = any_port(), .state_dir = w->rs_dir, .worker_count = 2};
     if (rs_start(&cfg, &w->rs, why) != DI_OK)
         fail_msg("rs: %s", why);
     w->rs_addr = *rs_addr(w->rs);

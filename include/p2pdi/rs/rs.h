@@ -25,10 +25,10 @@ typedef void rs_trace_fn(void *arg, bool received, const struct addr *remote, co
                          size_t len);
 
 struct rs_config {
-    struct addr listen;    /* default port 65423 */
+    struct addr listen_addr; /* default port 65423 */
     bool *listen_failed;   /* rs_start sets it to true if the port cannot be opened; may be NULL */
     const char *state_dir; /* the state directory, which the caller has created and locked */
-    unsigned workers;      /* number of worker threads; 0 for the default */
+    unsigned worker_count; /* 0 for the default */
     size_t records_max;    /* the most peer records to keep; 0 for the default of 1,000,000 */
     /*
      * How long after a peer's tether (idle connection) has closed the server checks whether the
@@ -58,7 +58,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);
 /* Takes over a connection from another server in this process: see server_conn_hand_over. */
-void rs_adopt(struct rs *rs, struct server_conn *c);
+void rs_adopt_conn(struct rs *rs, struct server_conn *c);
 /*
  * Returns a snapshot for the dashboard (stats/snapshot.h), or NULL if memory runs out. The caller
  * owns one reference. Call this at least once a second, from one thread at a time.
@@ -68,7 +68,7 @@ struct snapshot *rs_snapshot(struct rs *rs);
  * Stops collecting data for the dashboard until the next rs_snapshot. Call this when no dashboard
  * is attached, from the thread that calls rs_snapshot.
  */
-void rs_snapshot_end(struct rs *rs);
+void rs_stop_snapshots(struct rs *rs);
 /* Adds a line to the dashboard's log. `level` is an enum snap_level. Any thread. */
 void rs_view_log(struct rs *rs, int level, struct slice line);
 

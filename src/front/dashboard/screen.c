@@ -399,7 +399,7 @@ static bool on_last_viewer(void *ctx)
 
     if (s->peer == NULL) {
         if (s->is_hidden)
-            rs_snapshot_end(s->rs);
+            rs_stop_snapshots(s->rs);
         return true;
     }
     if (!screen_commands_try_stop(s->commands))

@@ -76,7 +76,7 @@ static void restart_rs(bool lost)
     help_make_dir(dir, "rs-new");
     rs_stop(world.rs);
     struct rs_config cfg = {
-        .listen = world.rs_addr, .state_dir = lost ? dir : world.rs_dir, .workers = 2};
+        .listen_addr = world.rs_addr, .state_dir = lost ? dir : world.rs_dir, .worker_count = 2};
     if (rs_start(&cfg, &world.rs, why) != DI_OK)
         fail_msg("rs: %s", why);
 }
@@ -229,7 +229,8 @@ RS_TEST(a_server_that_is_not_there_is_an_error_and_tried_again)
     struct peer_result result;
     assert_int_equal(peer_get(a.peer, &what, &result), DI_REFUSED);
     assert_int_equal(node_seen(&a, PEER_EV_COMPLETE, 0, NULL), 1);
-    struct rs_config cfg = {.listen = world.rs_addr, .state_dir = world.rs_dir, .workers = 2};
+    struct rs_config cfg = {
+        .listen_addr = world.rs_addr, .state_dir = world.rs_dir, .worker_count = 2};
     assert_int_equal(rs_start(&cfg, &world.rs, why), DI_OK);
     node_wait(&a, PEER_EV_REGISTERED, 0, 1);
 }

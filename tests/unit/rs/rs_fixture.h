@@ -20,9 +20,9 @@ static void (*on_news)(void *arg); /* NULL: the server has no screen */
 
 static inline void restart(size_t records_max)
 {
-    struct rs_config cfg = {.listen = addr_ipv4(127, 0, 0, 1, 0),
+    struct rs_config cfg = {.listen_addr = addr_ipv4(127, 0, 0, 1, 0),
                             .state_dir = dir,
-                            .workers = 2,
+                            .worker_count = 2,
                             .dead_after_us = 20 * CLOCK_US_PER_MS,
                             .on_change = on_news,
                             .records_max = records_max};
