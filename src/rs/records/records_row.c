@@ -10,13 +10,13 @@
 /* The size of a stored peer_stamp: a time of 8 bytes and a count of 4 bytes, both little-endian. */
 #define STAMP_BYTES 12
 
-static void store_number(uint8_t *to, uint64_t n, size_t bytes)
+static void encode_le(uint8_t *to, uint64_t n, size_t bytes)
 {
     for (size_t i = 0; i < bytes; i++)
         to[i] = (uint8_t)(n >> (8 * i));
 }
 
-static uint64_t load_number(const uint8_t *from, size_t bytes)
+static uint64_t decode_le(const uint8_t *from, size_t bytes)
 {
     uint64_t n = 0;
     for (size_t i = 0; i < bytes; i++)
@@ -35,8 +35,8 @@ struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s)
     row->expires_s = r->record.is_active ? wall_s + r->record.ttl_s : wall_s;
     row->stamps_bytes = count * STAMP_BYTES;
     for (size_t i = 0; i < count; i++) {
-        store_number(row->stamps + i * STAMP_BYTES, (uint64_t)r->stamps[i].time_s, 8);
-        store_number(row->stamps + i * STAMP_BYTES + 8, r->stamps[i].registration_count, 4);
+        encode_le(row->stamps + i * STAMP_BYTES, (uint64_t)r->stamps[i].time_s, 8);
+        encode_le(row->stamps + i * STAMP_BYTES + 8, r->stamps[i].registration_count, 4);
     }
     return row;
 }
@@ -109,13 +109,13 @@ static bool read_stamps(sqlite3_stmt *row, int column, struct stored_record *out
     if (len % STAMP_BYTES != 0 || out->stamp_count > PEER_STAMPS_MAX)
         return false;
     for (size_t i = 0; i < out->stamp_count; i++) {
-        out->stamps[i].time_s = (int64_t)load_number(bytes + i * STAMP_BYTES, 8);
-        out->stamps[i].registration_count = (uint32_t)load_number(bytes + i * STAMP_BYTES + 8, 4);
+        out->stamps[i].time_s = (int64_t)decode_le(bytes + i * STAMP_BYTES, 8);
+        out->stamps[i].registration_count = (uint32_t)decode_le(bytes + i * STAMP_BYTES + 8, 4);
     }
     return true;
 }
 
-static uint32_t count_recent(const struct stored_record *r, int64_t wall_s)
+static uint32_t count_recent_registrations(const struct stored_record *r, int64_t wall_s)
 {
     uint32_t n = 0;
     for (size_t i = 0; i < r->stamp_count; i++)
@@ -152,6 +152,6 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     r->end_time_s = expires_s;
     r->was_reached = r->is_active && read_number(row, 10, INT64_MAX, &dead_until_s);
     r->is_dead = r->was_reached && dead_until_s == expires_s;
-    r->registration_count = count_recent(out, wall_s);
+    r->registration_count = count_recent_registrations(out, wall_s);
     return DI_OK;
 }

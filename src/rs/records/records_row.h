@@ -53,7 +53,7 @@
 #define RECORDS_DELETE "DELETE FROM peer WHERE cookie = ?1"
 #define RECORDS_RENEW "UPDATE peer SET expires_s = ?2 WHERE cookie = ?1 AND active = 1"
 
-/* A record waiting to be written. Unlike a stored_record, it has no room for unused stamps. */
+/* A record waiting to be written. Unlike stored_record, it allocates only the stamps in use. */
 struct record_row {
     struct record_row *prev, *next;
     /* Called after the transaction that writes this row. May be NULL. */

@@ -56,8 +56,8 @@ struct waiting_renewal {
     UT_hash_handle hh;
 };
 
-struct batch {
-    struct record_row *puts;
+struct change_batch {
+    struct record_row *put_rows;
     struct waiting_renewal *renewals;
 };
 
@@ -66,20 +66,23 @@ struct record_store {
     char *wal_path;
     struct thread thread;
 
-    /* Only the writer thread uses the database. Before the first put, the loading thread does. */
+    /*
+     * Only the writer thread uses the database, except that the loading thread does so before the
+     * first put.
+     */
     sqlite3 *db;
-    sqlite3_stmt *put, *put_reached;
-    sqlite3_stmt *delete_record, *delete_reached;
-    sqlite3_stmt *renew;
+    sqlite3_stmt *put_stmt, *put_reached_stmt;
+    sqlite3_stmt *delete_stmt, *delete_reached_stmt;
+    sqlite3_stmt *renew_stmt;
     bool is_failing; /* the last transaction failed, and that was logged */
 
     struct lock lock;
     /* guarded by lock */
     struct cond wake;
-    struct record_row *puts; /* the records to write, oldest first */
+    struct record_row *pending_puts; /* the records to write, oldest first */
     size_t put_count;
-    struct waiting_renewal *renewals; /* hash table, keyed by cookie */
-    int64_t renew_due_us;             /* when the waiting renewals must be written */
+    struct waiting_renewal *pending_renewals; /* hash table, keyed by cookie */
+    int64_t renew_due_us;                     /* when the waiting renewals must be written */
     bool is_closing;
 };
 
@@ -88,10 +91,10 @@ struct record_store {
 static void drop_renewal_locked(struct record_store *s, const struct sha256 *cookie)
 {
     struct waiting_renewal *w = NULL;
-    HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
+    HASH_FIND(hh, s->pending_renewals, cookie, sizeof *cookie, w);
     if (w == NULL)
         return;
-    HASH_DELETE(hh, s->renewals, w);
+    HASH_DELETE(hh, s->pending_renewals, w);
     free(w);
 }
 
@@ -125,7 +128,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
     if (!full) {
         for (size_t i = 0; i < count; i++)
             drop_renewal_locked(s, &records[i].record.cookie_digest);
-        DL_CONCAT(s->puts, puts);
+        DL_CONCAT(s->pending_puts, puts);
         s->put_count += count;
         if (s->put_count == count)
             cond_signal(&s->wake);
@@ -142,13 +145,13 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
 static struct waiting_renewal *add_renewal_locked(struct record_store *s,
                                                   const struct sha256 *cookie)
 {
-    if (HASH_COUNT(s->renewals) >= RENEWALS_MAX)
+    if (HASH_COUNT(s->pending_renewals) >= RENEWALS_MAX)
         return NULL;
     struct waiting_renewal *w = calloc(1, sizeof *w);
     if (w == NULL)
         return NULL;
     w->cookie = *cookie;
-    HASH_ADD(hh, s->renewals, cookie, sizeof w->cookie, w);
+    HASH_ADD(hh, s->pending_renewals, cookie, sizeof w->cookie, w);
     if (!hash_was_added(w)) {
         free(w);
         return NULL;
@@ -161,11 +164,11 @@ static enum di_err queue_renewal(struct record_store *s, const struct sha256 *co
 {
     struct waiting_renewal *w = NULL;
     lock_acquire(&s->lock);
-    if (s->renewals == NULL || due_us < s->renew_due_us) {
+    if (s->pending_renewals == NULL || due_us < s->renew_due_us) {
         s->renew_due_us = due_us;
         cond_signal(&s->wake);
     }
-    HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
+    HASH_FIND(hh, s->pending_renewals, cookie, sizeof *cookie, w);
     if (w == NULL)
         w = add_renewal_locked(s, cookie);
     if (w != NULL)
@@ -202,55 +205,55 @@ uint64_t record_store_size_bytes(struct record_store *s)
  * Waits until changes are due to be written or the store closes, and moves the due changes to *out.
  * Returns false if the store is closing and nothing is left to write.
  */
-static bool take_batch(struct record_store *s, struct batch *out)
+static bool take_batch(struct record_store *s, struct change_batch *out)
 {
     lock_acquire(&s->lock);
-    while (s->puts == NULL && !s->is_closing) {
-        if (s->renewals == NULL)
+    while (s->pending_puts == NULL && !s->is_closing) {
+        if (s->pending_renewals == NULL)
             cond_wait(&s->wake, &s->lock);
         else if (!cond_wait_until(&s->wake, &s->lock, s->renew_due_us))
             break;
     }
-    bool due = s->is_closing || (s->renewals != NULL && clock_mono_us() >= s->renew_due_us);
-    *out = (struct batch){.puts = s->puts};
-    s->puts = NULL;
+    bool due = s->is_closing || (s->pending_renewals != NULL && clock_mono_us() >= s->renew_due_us);
+    *out = (struct change_batch){.put_rows = s->pending_puts};
+    s->pending_puts = NULL;
     s->put_count = 0;
     if (due) {
-        out->renewals = s->renewals;
-        s->renewals = NULL;
+        out->renewals = s->pending_renewals;
+        s->pending_renewals = NULL;
     }
-    bool more = !s->is_closing || out->puts != NULL || out->renewals != NULL;
+    bool more = !s->is_closing || out->put_rows != NULL || out->renewals != NULL;
     lock_release(&s->lock);
     return more;
 }
 
 static enum di_err write_renewal(struct record_store *s, const struct waiting_renewal *w)
 {
-    (void)sqlite3_bind_blob(s->renew, 1, &w->cookie, sizeof w->cookie, SQLITE_STATIC);
-    (void)sqlite3_bind_int64(s->renew, 2, w->expires_s);
-    return sqlite_step_and_reset(s->renew);
+    (void)sqlite3_bind_blob(s->renew_stmt, 1, &w->cookie, sizeof w->cookie, SQLITE_STATIC);
+    (void)sqlite3_bind_int64(s->renew_stmt, 2, w->expires_s);
+    return sqlite_step_and_reset(s->renew_stmt);
 }
 
-static enum di_err write_batch(struct record_store *s, const struct batch *b)
+static enum di_err write_batch(struct record_store *s, const struct change_batch *b)
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
-    for (const struct record_row *row = b->puts; row != NULL && err == DI_OK; row = row->next) {
-        err = record_row_write(s->put, s->delete_record, row);
+    for (const struct record_row *row = b->put_rows; row != NULL && err == DI_OK; row = row->next) {
+        err = record_row_write(s->put_stmt, s->delete_stmt, row);
         if (err == DI_OK)
-            err = record_row_write_reached(s->put_reached, s->delete_reached, row);
+            err = record_row_write_reached(s->put_reached_stmt, s->delete_reached_stmt, row);
     }
     for (const struct waiting_renewal *w = b->renewals; w != NULL && err == DI_OK; w = w->hh.next)
         err = write_renewal(s, w);
     return sqlite_end_transaction(s->db, err);
 }
 
-static void finish_batch(struct batch *b, enum di_err err)
+static void finish_batch(struct change_batch *b, enum di_err err)
 {
     const struct record_row *row = NULL;
-    DL_FOREACH (b->puts, row)
+    DL_FOREACH (b->put_rows, row)
         if (row->on_durable != NULL)
             row->on_durable(row->arg, err);
-    free_puts(b->puts);
+    free_puts(b->put_rows);
     HASH_FREE_ALL(waiting_renewal, b->renewals);
 }
 
@@ -269,9 +272,9 @@ static void log_write_result(struct record_store *s, enum di_err err)
 static void run_writer(void *arg)
 {
     struct record_store *s = arg;
-    struct batch b;
+    struct change_batch b;
     while (take_batch(s, &b)) {
-        if (b.puts == NULL && b.renewals == NULL)
+        if (b.put_rows == NULL && b.renewals == NULL)
             continue;
         enum di_err err = write_batch(s, &b);
         log_write_result(s, err);
@@ -304,7 +307,7 @@ static void format_damaged_error(const char *path, char why[DI_WHY_SIZE])
 }
 
 /* Runs the statement with the parameters ?1 and ?2. The statement need not use ?2. */
-static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t second)
+static enum di_err run_statement(sqlite3 *db, const char *sql, int64_t first, int64_t second)
 {
     sqlite3_stmt *stmt = NULL;
     enum di_err err = sqlite_prepare(db, sql, &stmt);
@@ -323,23 +326,23 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
  */
 static enum di_err clamp_and_prune(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
-    enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
+    enum di_err err = run_statement(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
     if (err == DI_OK)
-        err = run_once(s->db, REACHED_DELETE_OLD, wall_s, 0);
+        err = run_statement(s->db, REACHED_DELETE_OLD, wall_s, 0);
     int before = sqlite3_total_changes(s->db);
     if (err == DI_OK)
-        err = run_once(s->db, RECORDS_DELETE_OLD, wall_s, wall_s - PEER_WINDOW_S);
+        err = run_statement(s->db, RECORDS_DELETE_OLD, wall_s, wall_s - PEER_WINDOW_S);
     if (err == DI_OK)
-        err = run_once(s->db, RECORDS_DELETE_EXCESS, wall_s, (int64_t)keep_max);
+        err = run_statement(s->db, RECORDS_DELETE_EXCESS, wall_s, (int64_t)keep_max);
     int gone = sqlite3_total_changes(s->db) - before;
     if (err == DI_OK && gone > 0)
         log_write(LOG_INFO, "deleted old records of inactive peers: %d", gone);
     return err;
 }
 
-static enum di_err read_all(struct record_store *s, int64_t wall_s,
-                            enum di_err (*visit)(void *arg, const struct stored_record *r),
-                            void *arg)
+static enum di_err read_all_records(struct record_store *s, int64_t wall_s,
+                                    enum di_err (*visit)(void *arg, const struct stored_record *r),
+                                    void *arg)
 {
     sqlite3_stmt *stmt = NULL;
     struct stored_record *r = malloc(sizeof *r);
@@ -370,7 +373,7 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
     if (err == DI_OK)
         err = clamp_and_prune(s, wall_s, keep_max);
     if (err == DI_OK)
-        err = read_all(s, wall_s, visit, arg);
+        err = read_all_records(s, wall_s, visit, arg);
     err = sqlite_end_transaction(s->db, err);
     /*
      * A killed server may have left unsynced changes in the write-ahead log. We have just read
@@ -389,11 +392,11 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
 
 static void store_free(struct record_store *s)
 {
-    (void)sqlite3_finalize(s->put);
-    (void)sqlite3_finalize(s->delete_record);
-    (void)sqlite3_finalize(s->put_reached);
-    (void)sqlite3_finalize(s->delete_reached);
-    (void)sqlite3_finalize(s->renew);
+    (void)sqlite3_finalize(s->put_stmt);
+    (void)sqlite3_finalize(s->delete_stmt);
+    (void)sqlite3_finalize(s->put_reached_stmt);
+    (void)sqlite3_finalize(s->delete_reached_stmt);
+    (void)sqlite3_finalize(s->renew_stmt);
     (void)sqlite3_close_v2(s->db);
     cond_fini(&s->wake);
     lock_fini(&s->lock);
@@ -427,17 +430,17 @@ static enum di_err open_db(struct record_store *s)
     if (err == DI_OK && !good)
         err = DI_CORRUPT;
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, RECORDS_PUT, &s->put);
+        err = sqlite_prepare(s->db, RECORDS_PUT, &s->put_stmt);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, RECORDS_DELETE, &s->delete_record);
+        err = sqlite_prepare(s->db, RECORDS_DELETE, &s->delete_stmt);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, RECORDS_RENEW, &s->renew);
+        err = sqlite_prepare(s->db, RECORDS_RENEW, &s->renew_stmt);
     if (err == DI_OK)
         err = sqlite_run(s->db, REACHED_CREATE);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, REACHED_PUT, &s->put_reached);
+        err = sqlite_prepare(s->db, REACHED_PUT, &s->put_reached_stmt);
     if (err == DI_OK)
-        err = sqlite_prepare(s->db, REACHED_DELETE, &s->delete_reached);
+        err = sqlite_prepare(s->db, REACHED_DELETE, &s->delete_reached_stmt);
     return err;
 }
 
