@@ -29,7 +29,7 @@ enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styl
     if (err == DI_OK)
         err = document_new(rfc, buf_bytes(text), text->len, out);
     if (err == DI_OK)
-        (*out)->styles = buf_detach(styles, &bytes, &len);
+        (*out)->line_styles = buf_detach(styles, &bytes, &len);
     buf_fini(text);
     buf_fini(styles);
     return err;
@@ -56,6 +56,6 @@ void document_free(struct document *d)
         return;
     rfc_text_free(d->text);
     rfc_notes_fini(&d->notes);
-    free(d->styles);
+    free(d->line_styles);
     free(d);
 }

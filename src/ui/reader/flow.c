@@ -19,19 +19,19 @@
 #define CELLS_MIN 24      /* below this width, scrolling sideways is easier */
 #define CELLS_WIDE 80     /* from this width on, the lines of RFCs and errata fit as they are */
 #define RFC_PAGE_WIDTH 72 /* the width for which RFCs are formatted */
-#define FULL_LINE_LEN 64  /* a line counts as full if the next word would bring it to this length */
+#define FULL_LINE_LEN 64  /* a line is full if the next word would make it this long */
 #define MARK_LEN (sizeof(RFC_NOTE_MARK) - 1)
 
 struct flow_writer {
     const struct rfc_text *source;
     struct flow *flow;
-    int cells;
-    struct buf bytes; /* the text of all rows, each NUL-terminated */
-    struct buf marks; /* a change mark for each byte of `bytes`, up to the last erratum */
+    int width_cells;
+    struct buf bytes;        /* the text of all rows, each NUL-terminated */
+    struct buf change_marks; /* a change mark for each byte of `bytes`, up to the last erratum */
     size_t lines_cap, positions_cap;
     size_t row_start; /* the offset of the last row in `bytes` */
     int row_cells;    /* cells used so far in the last row */
-    bool failed;
+    bool is_out_of_memory;
 };
 
 static size_t make_position(size_t line, size_t byte)
@@ -43,7 +43,7 @@ static void end_row(struct flow_writer *w)
 {
     struct rfc_text *t = &w->flow->text;
 
-    if (t->count == 0 || w->failed)
+    if (t->count == 0 || w->is_out_of_memory)
         return;
     t->lines[t->count - 1].len = (uint16_t)(w->bytes.len - w->row_start);
     buf_append_char(&w->bytes, '\0');
@@ -55,11 +55,11 @@ static void begin_row(struct flow_writer *w, size_t line, size_t byte, bool has_
     struct rfc_text *t = &w->flow->text;
 
     end_row(w);
-    w->failed = w->failed || !ARRAY_ROOM(t->lines, t->count, w->lines_cap) ||
-                !ARRAY_ROOM(w->flow->positions, t->count, w->positions_cap);
-    if (w->failed)
+    w->is_out_of_memory = w->is_out_of_memory || !ARRAY_ROOM(t->lines, t->count, w->lines_cap) ||
+                          !ARRAY_ROOM(w->flow->source_positions, t->count, w->positions_cap);
+    if (w->is_out_of_memory)
         return;
-    w->flow->positions[t->count] = make_position(line, byte);
+    w->flow->source_positions[t->count] = make_position(line, byte);
     t->lines[t->count++] = w->source->lines[line];
     w->row_start = w->bytes.len;
     buf_printf(&w->bytes, "%s%*s", has_mark ? RFC_NOTE_MARK : "", indent, "");
@@ -68,7 +68,7 @@ static void begin_row(struct flow_writer *w, size_t line, size_t byte, bool has_
 
 static void pad_marks(struct flow_writer *w)
 {
-    buf_printf(&w->marks, "%*s", (int)(w->bytes.len - w->marks.len), "");
+    buf_printf(&w->change_marks, "%*s", (int)(w->bytes.len - w->change_marks.len), "");
 }
 
 /*
@@ -82,7 +82,7 @@ static void append_span(struct flow_writer *w, size_t line, size_t from, size_t 
     const struct rfc_link *links = rfc_text_line_links(w->source, line, &count);
     const char *marks = rfc_notes_change_marks(w->source, line);
 
-    for (size_t i = 0; i < count && !w->failed; i++) {
+    for (size_t i = 0; i < count && !w->is_out_of_memory; i++) {
         struct rfc_link link = links[i];
 
         if (link.from < from || link.from >= to)
@@ -92,9 +92,9 @@ static void append_span(struct flow_writer *w, size_t line, size_t from, size_t 
         link.from = (uint16_t)(at + link.from - from);
         t->links[t->link_count++] = link;
     }
-    if (marks != NULL && !w->failed) {
+    if (marks != NULL && !w->is_out_of_memory) {
         pad_marks(w);
-        buf_append(&w->marks, marks + from, to - from);
+        buf_append(&w->change_marks, marks + from, to - from);
     }
     buf_append(&w->bytes, w->source->lines[line].text + from, to - from);
 }
@@ -125,7 +125,7 @@ static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
 /* Limits an indentation to a fifth of the width, to leave room for the words. */
 static int clamp_indent(const struct flow_writer *w, size_t indent)
 {
-    return (int)DI_MIN(indent, (size_t)w->cells / 5);
+    return (int)DI_MIN(indent, (size_t)w->width_cells / 5);
 }
 
 /* Fills rows with the words of some lines. `indent` applies to all rows but the first. */
@@ -134,7 +134,7 @@ static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_
     const struct rfc_line *lines = w->source->lines;
     const bool is_note = lines[first].note != RFC_NOTE_NONE;
     const size_t mark = is_note ? MARK_LEN : 0;
-    const int room = w->cells - (int)mark - clamp_indent(w, indent - mark);
+    const int room = w->width_cells - (int)mark - clamp_indent(w, indent - mark);
     char word[RFC_LINE_SIZE];
     int gap = 0;
 
@@ -152,7 +152,7 @@ static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_
             const int cells = text_cells(word);
             const bool is_first = line == first && from == first_word_offset(&lines[first]);
             /* Zero-width characters take no cells, so limit the bytes too. */
-            const bool is_row_full = w->row_cells + gap + cells > w->cells ||
+            const bool is_row_full = w->row_cells + gap + cells > w->width_cells ||
                                      w->bytes.len - w->row_start >= RFC_LINE_SIZE;
 
             if (is_row_full && !is_first) {
@@ -189,7 +189,7 @@ static bool is_prose(const struct rfc_line *l)
 
 static int excess_cells(const struct flow_writer *w, size_t line)
 {
-    return text_cells(w->source->lines[line].text) - w->cells;
+    return text_cells(w->source->lines[line].text) - w->width_cells;
 }
 
 /* Copies a line, dropping up to `excess` of the spaces that start at offset gap_at. */
@@ -216,11 +216,11 @@ static void write_header_line(struct flow_writer *w, size_t line)
     const int spaces = (int)strspn(l->text + gap_at, " ");
     const int excess = excess_cells(w, line);
     const char *right = l->text + gap_at + spaces;
-    const int spare = w->cells - text_cells(right);
+    const int spare = w->width_cells - text_cells(right);
     const bool is_centred =
         l->indent > 0 && abs(l->indent + l->len - RFC_PAGE_WIDTH) <= RFC_PAGE_WIDTH / 8;
 
-    if (spare < 0 || gap_at > (size_t)w->cells) {
+    if (spare < 0 || gap_at > (size_t)w->width_cells) {
         write_wrapped(w, line, line + 1, 2);
     } else if (gap == NULL && is_centred) {
         write_line(w, line, 0, spaces - spare / 2);
@@ -267,7 +267,7 @@ static bool is_all_prose(const struct rfc_line *lines, size_t first, size_t end)
  * Writes a run of lines between two empty lines. If all are prose, they are wrapped. Otherwise only
  * the prose of notes is wrapped, and the other lines move left by `shift`.
  */
-static void write_run(struct flow_writer *w, size_t first, size_t end, int shift)
+static void write_line_group(struct flow_writer *w, size_t first, size_t end, int shift)
 {
     const struct rfc_line *lines = w->source->lines;
     const bool are_prose = is_all_prose(lines, first, end);
@@ -284,7 +284,9 @@ static void write_run(struct flow_writer *w, size_t first, size_t end, int shift
             size_t indent = first_word_offset(l);
 
             next = paragraph_end(lines, line, end);
-            /* A single line among others, as in a list, gets a hanging indent. */
+            /*
+             * A one-line paragraph among other lines, such as a list item, gets a hanging indent.
+             */
             if (next == line + 1 && end - first > 1 && !is_note)
                 indent += 2;
             write_wrapped(w, line, next, indent);
@@ -311,7 +313,7 @@ static int block_shift(const struct flow_writer *w, const struct rfc_block *b)
 }
 
 /* Returns the end of the run of non-empty lines at `first`. An empty line is a run by itself. */
-static size_t run_end(const struct rfc_line *lines, size_t first, size_t end)
+static size_t line_group_end(const struct rfc_line *lines, size_t first, size_t end)
 {
     size_t line = first + 1;
 
@@ -329,9 +331,9 @@ static void write_preformatted(struct flow_writer *w, const struct rfc_block *b)
     size_t line = b->line;
 
     while (line < b->end) {
-        const size_t end = run_end(w->source->lines, line, b->end);
+        const size_t end = line_group_end(w->source->lines, line, b->end);
 
-        write_run(w, line, end, shift);
+        write_line_group(w, line, end, shift);
         line = end;
     }
 }
@@ -370,11 +372,12 @@ static void fix_up_references(struct flow *f, const char *bytes)
     for (struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
         l->target_line = flow_row_of_line(f, l->target_line);
     for (struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
-        const size_t last = flow_row(f, make_position(s->line + s->heading_lines, 0) - 1);
+        const size_t last =
+            flow_row_of_position(f, make_position(s->line + s->heading_lines, 0) - 1);
 
         s->line = flow_row_of_line(f, s->line);
         s->heading_lines = last + 1 - s->line;
-        s->end = flow_row(f, make_position(s->end, 0) - 1) + 1;
+        s->end = flow_row_of_position(f, make_position(s->end, 0) - 1) + 1;
     }
 }
 
@@ -385,7 +388,7 @@ bool flow_is_needed(int cells)
 
 enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells)
 {
-    struct flow_writer w = {.source = original, .flow = f, .cells = cells};
+    struct flow_writer w = {.source = original, .flow = f, .width_cells = cells};
     struct rfc_block *blocks = NULL;
     size_t count = 0, len = 0;
     char *bytes = NULL;
@@ -403,7 +406,7 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     for (size_t i = 0; i < original->section_count; i++)
         f->text.sections[i] = original->sections[i];
     buf_init(&w.bytes, INT_MAX);
-    buf_init(&w.marks, INT_MAX);
+    buf_init(&w.change_marks, INT_MAX);
     for (size_t line = 0, i = 0; line < original->count;) {
         if (i < count && blocks[i].line == line) {
             write_block(&w, &blocks[i]);
@@ -414,13 +417,13 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     }
     end_row(&w);
     free(blocks);
-    w.failed = w.failed || buf_status(&w.bytes) != DI_OK;
-    if (!w.failed)
+    w.is_out_of_memory = w.is_out_of_memory || buf_status(&w.bytes) != DI_OK;
+    if (!w.is_out_of_memory)
         pad_marks(&w);
-    w.failed = w.failed || buf_status(&w.marks) != DI_OK;
-    f->text.note_marks = buf_detach(&w.marks, &bytes, &len);
+    w.is_out_of_memory = w.is_out_of_memory || buf_status(&w.change_marks) != DI_OK;
+    f->text.note_marks = buf_detach(&w.change_marks, &bytes, &len);
     f->text.note_bytes = buf_detach(&w.bytes, &bytes, &len);
-    if (w.failed)
+    if (w.is_out_of_memory)
         return DI_NOMEM;
     fix_up_references(f, bytes);
     return DI_OK;
@@ -433,18 +436,18 @@ void flow_fini(struct flow *f)
     free(f->text.links);
     free(f->text.note_bytes);
     free(f->text.note_marks);
-    free(f->positions);
+    free(f->source_positions);
     *f = (struct flow){0};
 }
 
-size_t flow_position(const struct flow *f, size_t row)
+size_t flow_position_of_row(const struct flow *f, size_t row)
 {
     if (f->text.count == 0)
         return make_position(row, 0);
-    return f->positions[DI_MIN(row, f->text.count - 1)];
+    return f->source_positions[DI_MIN(row, f->text.count - 1)];
 }
 
-size_t flow_row(const struct flow *f, size_t position)
+size_t flow_row_of_position(const struct flow *f, size_t position)
 {
     size_t low = 0, high = f->text.count;
 
@@ -453,7 +456,7 @@ size_t flow_row(const struct flow *f, size_t position)
     while (high - low > 1) {
         size_t middle = (low + high) / 2;
 
-        if (f->positions[middle] <= position)
+        if (f->source_positions[middle] <= position)
             low = middle;
         else
             high = middle;
@@ -463,5 +466,5 @@ size_t flow_row(const struct flow *f, size_t position)
 
 size_t flow_row_of_line(const struct flow *f, size_t line)
 {
-    return flow_row(f, make_position(line, 0));
+    return flow_row_of_position(f, make_position(line, 0));
 }

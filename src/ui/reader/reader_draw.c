@@ -20,16 +20,16 @@ static int byte_to_column(const struct reader *r, const char *text, size_t byte)
     return text_cells(before) - r->scroll_x;
 }
 
-bool reader_click(struct reader *r, int y, int x)
+bool reader_handle_click(struct reader *r, int y, int x)
 {
-    size_t row = (size_t)(y - r->body.y), line = r->location.top + row;
+    size_t row = (size_t)(y - r->body.y), line = r->location.top_line + row;
 
     if (y < r->body.y || y >= r->body.y + r->body.h)
         return false;
-    if (r->is_contents_open) {
-        if (r->contents_top + row < r->text->section_count) {
-            r->contents_cursor = r->contents_top + row;
-            reader_key(r, KEY_DO_FOLLOW);
+    if (r->is_toc_open) {
+        if (r->toc_top + row < r->text->section_count) {
+            r->toc_cursor = r->toc_top + row;
+            reader_handle_key(r, KEY_DO_FOLLOW);
         }
         return false;
     }
@@ -44,7 +44,7 @@ bool reader_click(struct reader *r, int y, int x)
 
         if (x < at || x >= at + (int)(links[i].to - links[i].from))
             continue;
-        r->location.has_link = true;
+        r->location.has_selected_link = true;
         r->location.link_line = line;
         r->location.link_index = i;
         return true;
@@ -53,7 +53,8 @@ bool reader_click(struct reader *r, int y, int x)
 }
 
 /* Redraws part of a line in another style. */
-static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
+static void draw_line_span(const struct reader *r, size_t line, size_t from, size_t to,
+                           unsigned style)
 {
     const char *text = r->text->lines[line].text;
     const int cell = byte_to_column(r, text, from);
@@ -61,8 +62,8 @@ static void draw_part(const struct reader *r, size_t line, size_t from, size_t t
     char part[RFC_LINE_SIZE];
 
     (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
-    if (reader_is_visible(r, line))
-        draw_text_from(r->body.y + (int)(line - r->location.top), r->body.x + x, r->body.w - x,
+    if (reader_is_line_visible(r, line))
+        draw_text_from(r->body.y + (int)(line - r->location.top_line), r->body.x + x, r->body.w - x,
                        style, part, x - cell, NULL);
 }
 
@@ -72,16 +73,16 @@ static void draw_links(const struct reader *r, size_t line)
     const struct rfc_link *links = rfc_text_line_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        bool is_selected =
-            r->location.has_link && r->location.link_line == line && r->location.link_index == i;
+        bool is_selected = r->location.has_selected_link && r->location.link_line == line &&
+                           r->location.link_index == i;
 
-        draw_part(r, line, links[i].from, links[i].to,
-                  STYLE_LINK | (is_selected ? STYLE_REVERSE : 0));
+        draw_line_span(r, line, links[i].from, links[i].to,
+                       STYLE_LINK | (is_selected ? STYLE_REVERSE : 0));
     }
 }
 
 /* Highlights the words that an erratum changes. */
-static void draw_changes(const struct reader *r, size_t line, unsigned style)
+static void draw_erratum_changes(const struct reader *r, size_t line, unsigned style)
 {
     const struct rfc_line *l = &r->text->lines[line];
     const char *marks = rfc_notes_change_marks(r->text, line);
@@ -91,7 +92,7 @@ static void draw_changes(const struct reader *r, size_t line, unsigned style)
         for (to = from; to < l->len && marks[to] == RFC_CHANGED;)
             to++;
         if (to > from)
-            draw_part(r, line, from, to, style);
+            draw_line_span(r, line, from, to, style);
     }
 }
 
@@ -103,10 +104,10 @@ static unsigned line_style(const struct reader *r, size_t line)
         [RFC_NOTE_SUCCESSORS] = STYLE_BUSY, [RFC_NOTE_LIMIT] = STYLE_BUSY};
     const struct document *d = r->document;
     const struct rfc_section *s = rfc_text_section_at(r->text, line);
-    unsigned style =
-        d->styles != NULL ? (unsigned char)d->styles[line] : note_styles[r->text->lines[line].note];
-    const bool is_match = r->search[0] != '\0' && r->has_match && r->match_line == line;
-    const bool begins_sentence = r->sentence.to != 0 && r->sentence.line == line;
+    unsigned style = d->line_styles != NULL ? (unsigned char)d->line_styles[line]
+                                            : note_styles[r->text->lines[line].note];
+    const bool is_match = r->search_text[0] != '\0' && r->has_match && r->match_line == line;
+    const bool begins_sentence = r->hit_sentence.to != 0 && r->hit_sentence.line == line;
 
     if (s != NULL && line < s->line + s->heading_lines)
         style |= STYLE_BOLD;
@@ -123,48 +124,48 @@ static void draw_phrase(const struct reader *r, const struct rfc_phrase *p, unsi
         const size_t to = line == p->last_line ? p->to : l->len;
         const unsigned emphasis = line_style(r, line) & (STYLE_BOLD | STYLE_UNDERLINE);
 
-        draw_part(r, line, from, to, style | emphasis);
+        draw_line_span(r, line, from, to, style | emphasis);
     }
 }
 
 static void draw_document(const struct reader *r, struct rect body)
 {
-    const size_t top = r->location.top;
+    const size_t top = r->location.top_line;
     const size_t end = DI_MIN(top + r->page_lines, r->text->count);
 
     for (size_t line = top; line < end; line++)
         draw_text_from(body.y + (int)(line - top), body.x, body.w, line_style(r, line),
                        r->text->lines[line].text, r->scroll_x, NULL);
-    draw_phrase(r, &r->sentence, STYLE_BOLD);
+    draw_phrase(r, &r->hit_sentence, STYLE_BOLD);
     for (size_t line = top; line < end; line++) {
         struct rfc_phrase p = {.last_line = line};
 
-        while (p.last_line == line && reader_find(r, line, p.to, &p) != 0)
+        while (p.last_line == line && reader_find_in_line(r, line, p.to, &p) != 0)
             draw_phrase(r, &p, STYLE_MATCH);
         draw_links(r, line);
-        draw_changes(r, line, line_style(r, line));
+        draw_erratum_changes(r, line, line_style(r, line));
     }
 }
 
-static void draw_contents(struct reader *r, struct rect body)
+static void draw_toc(struct reader *r, struct rect body)
 {
     const struct rfc_text *t = r->text;
     size_t page = (size_t)body.h;
     char row[ROW_SIZE];
 
-    if (r->contents_cursor < r->contents_top)
-        r->contents_top = r->contents_cursor;
-    if (r->contents_cursor >= r->contents_top + page)
-        r->contents_top = r->contents_cursor - page + 1;
-    for (size_t i = 0; i < page && r->contents_top + i < t->section_count; i++) {
-        const struct rfc_section *s = &t->sections[r->contents_top + i];
-        bool is_selected = r->contents_top + i == r->contents_cursor;
+    if (r->toc_cursor < r->toc_top)
+        r->toc_top = r->toc_cursor;
+    if (r->toc_cursor >= r->toc_top + page)
+        r->toc_top = r->toc_cursor - page + 1;
+    for (size_t i = 0; i < page && r->toc_top + i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[r->toc_top + i];
+        bool is_selected = r->toc_top + i == r->toc_cursor;
         unsigned style = STYLE_TEXT | (is_selected ? STYLE_REVERSE : 0);
         int indent = 1 + 2 * s->depth;
 
         draw_blank(body.y + (int)i, body.x, body.w, style);
         draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style,
-                       reader_format_contents_row(s, row), 0, r->search);
+                       reader_format_toc_row(s, row), 0, r->search_text);
     }
 }
 
@@ -182,9 +183,9 @@ static void format_header_text(const struct reader *r, int w, char out[ROW_SIZE]
                                        : rfc_status_text(d->notes.status);
 
     const char *gap = *status != '\0' ? "  " : "";
-    const char *unchecked = d->is_unchecked ? "  (unchecked)" : "";
-    const char *contents = r->is_contents_open ? "  contents" : "";
-    const char *unknown = d->is_standing_unknown ? "  " RFC_UNKNOWN_BRIEF : "";
+    const char *unchecked = d->has_unverified_notes ? "  (unchecked)" : "";
+    const char *contents = r->is_toc_open ? "  contents" : "";
+    const char *unknown = d->is_obsolescence_unknown ? "  " RFC_UNKNOWN_BRIEF : "";
 
     snprintf(out, ROW_SIZE, " %s%s%s%s%s%s%s", rfc_name(d->rfc).text, year, gap, status, unchecked,
              contents, unknown);
@@ -207,15 +208,16 @@ static void draw_header(const struct reader *r, struct rect header)
     format_header_text(r, header.w, text);
 
     int n = draw_text(header.y, header.x, header.w, style, text);
-    const struct rfc_section *s = reader_section(r);
+    const struct rfc_section *s = reader_current_section(r);
 
-    if (s != NULL && !r->is_contents_open)
+    if (s != NULL && !r->is_toc_open)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
-                       reader_format_contents_row(s, text));
+                       reader_format_toc_row(s, text));
     if (d->is_placeholder)
         return;
     snprintf(text, sizeof(text), " %3zu%% ",
-             reader_max_top(r) > 0 ? r->location.top * 100 / reader_max_top(r) : 100);
+             reader_max_top_line(r) > 0 ? r->location.top_line * 100 / reader_max_top_line(r)
+                                        : 100);
     if (header.w > n + 8)
         draw_text(header.y, header.x + header.w - 6, 6, style, text);
 }
@@ -251,10 +253,10 @@ static unsigned footer_hints(const struct reader *r)
 {
     const struct rfc_notes *notes = &r->document->notes;
     const size_t unverified = rfc_notes_count_unverified(notes);
-    const size_t hidden = r->location.all_errata ? 0 : unverified;
+    const size_t hidden = r->location.shows_all_errata ? 0 : unverified;
     unsigned hints = HINTS_READER;
 
-    if (r->is_contents_open)
+    if (r->is_toc_open)
         return HINTS_CONTENTS;
     if (unverified > 0)
         hints |= HINTS_UNVERIFIED;
@@ -282,13 +284,13 @@ void reader_draw(struct reader *r, struct rect area)
         r->body.h--;
     r->page_lines = (size_t)DI_MAX(r->body.h, 1);
     reader_reflow(r, area.w);
-    r->location.top = DI_MIN(r->location.top, reader_max_top(r));
+    r->location.top_line = DI_MIN(r->location.top_line, reader_max_top_line(r));
     if (has_header)
         draw_header(r, (struct rect){area.y, area.x, 1, area.w});
     if (has_notice)
         draw_status_banner(d, (struct rect){area.y + 1, area.x, 1, area.w});
-    if (r->is_contents_open)
-        draw_contents(r, r->body);
+    if (r->is_toc_open)
+        draw_toc(r, r->body);
     else
         draw_document(r, r->body);
     if (has_footer)

@@ -6,14 +6,15 @@
 
 #define ROW_SIZE (RFC_TITLE_SIZE + RFC_SECTION_SIZE + 16)
 
-size_t reader_max_top(const struct reader *r);
-bool reader_is_visible(const struct reader *r, size_t line);
+size_t reader_max_top_line(const struct reader *r);
+bool reader_is_line_visible(const struct reader *r, size_t line);
 /* Formats a section's row in the table of contents, and returns `out`. */
-const char *reader_format_contents_row(const struct rfc_section *s, char out[ROW_SIZE]);
+const char *reader_format_toc_row(const struct rfc_section *s, char out[ROW_SIZE]);
 /*
  * Finds the next match that begins in a line. Returns a bit for each query term that it matches,
  * all bits for a typed search, and 0 if there is no match.
  */
-unsigned reader_find(const struct reader *r, size_t line, size_t from, struct rfc_phrase *out);
+unsigned reader_find_in_line(const struct reader *r, size_t line, size_t from,
+                             struct rfc_phrase *out);
 
 #endif

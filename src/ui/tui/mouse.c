@@ -32,7 +32,7 @@ static void handle_wheel(struct app *a, struct grid *hovered, bool up)
     }
     for (int i = 0; i < WHEEL_ROWS; i++)
         if (document != NULL)
-            reader_key(document, action);
+            reader_handle_key(document, action);
         else if (a->cfg->kind == TUI_DEMO)
             demo_key(&a->demo, action);
         else if (hovered != NULL)
@@ -55,7 +55,7 @@ static void click_in_document(struct app *a, const struct mouse_press *ev)
 {
     /* Ignore the second click of a double click: the first may have opened another document. */
     if (a->help.document == NULL && !is_double_click(a, ev) &&
-        reader_click(&a->reader, ev->y, ev->x))
+        reader_handle_click(&a->reader, ev->y, ev->x))
         open_link(a);
 }
 

@@ -42,9 +42,9 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (doc.gaps.warning_count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
         app_show_message(a, "%s", doc.gaps.warnings[0]);
     memcpy((*out)->stale_index_date, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
-    (*out)->is_standing_unknown = doc.gaps.is_standing_unknown;
-    (*out)->is_unchecked = doc.gaps.is_unchecked;
-    err = document_annotate(*out, &doc.notes, at->all_errata);
+    (*out)->is_obsolescence_unknown = doc.gaps.is_standing_unknown;
+    (*out)->has_unverified_notes = doc.gaps.is_unchecked;
+    err = document_annotate(*out, &doc.notes, at->shows_all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document owns the notes */
     lookup_close(&doc);
     if (err != DI_OK) {
@@ -59,9 +59,9 @@ static void show_document(struct app *a, struct document *d, const struct reader
 {
     const struct search_hit *hit = hits_selected(&a->hits);
 
-    if (!reader_replace(&a->reader, d, at) && !d->is_placeholder)
+    if (!reader_replace_document(&a->reader, d, at) && !d->is_placeholder)
         app_show_message(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
-    if (!at->is_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
+    if (!at->should_open_at_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
         return;
     reader_draw(&a->reader, terminal_begin()); /* the reader learns its size by drawing */
 
@@ -163,7 +163,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
 void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
     /* An RFC that is opened from the search results opens at the selected hit. */
-    struct reader_location at = {.is_hit = app_context(a) == KEY_IN_HITS};
+    struct reader_location at = {.should_open_at_hit = app_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
 
@@ -177,13 +177,13 @@ void open_rfc(struct app *a, uint32_t rfc, const char *section)
 
 bool open_link(struct app *a)
 {
-    const struct rfc_link *link = reader_link(&a->reader);
+    const struct rfc_link *link = reader_selected_link(&a->reader);
 
     if (link != NULL && link->rfc != 0) {
         open_rfc(a, link->rfc, link->section);
     } else if (link != NULL) {
         reader_push_history(&a->reader);
-        reader_jump(&a->reader, link->target_line);
+        reader_jump_to_line(&a->reader, link->target_line);
     }
     return link != NULL;
 }
@@ -192,7 +192,7 @@ void open_toggle_errata(struct app *a)
 {
     const struct document *old = a->reader.document;
     const struct rfc_text *shown = a->reader.text;
-    struct reader_location at = {.all_errata = !a->reader.location.all_errata};
+    struct reader_location at = {.shows_all_errata = !a->reader.location.shows_all_errata};
     size_t count = rfc_notes_count_unverified(&old->notes);
     struct document *d = NULL;
 
@@ -201,13 +201,14 @@ void open_toggle_errata(struct app *a)
     } else if (read_document(a, old->rfc, &at, &d) != DI_OK) {
         app_show_message(a, "cannot reload RFC %u", old->rfc);
     } else {
-        while (at.top + 1 < d->text->count && shown->count > 0 &&
-               d->text->lines[at.top].source_line <
-                   shown->lines[a->reader.location.top].source_line)
-            at.top++;
+        while (at.top_line + 1 < d->text->count && shown->count > 0 &&
+               d->text->lines[at.top_line].source_line <
+                   shown->lines[a->reader.location.top_line].source_line)
+            at.top_line++;
         show_document(a, d, &at);
         app_show_message(a, "unverified errata: %zu %s", count,
-                         at.all_errata ? "shown; press E to go to the next erratum" : "hidden");
+                         at.shows_all_errata ? "shown; press E to go to the next erratum"
+                                             : "hidden");
     }
 }
 
@@ -215,11 +216,11 @@ bool open_previous(struct app *a)
 {
     struct reader_location place;
 
-    if (!reader_back(&a->reader, &place))
+    if (!reader_pop_history(&a->reader, &place))
         return false;
     if (!is_download_page(a) && place.rfc == a->reader.document->rfc &&
-        place.all_errata == a->reader.location.all_errata) {
-        reader_go(&a->reader, &place);
+        place.shows_all_errata == a->reader.location.shows_all_errata) {
+        reader_go_to_location(&a->reader, &place);
         return true;
     }
 
@@ -345,11 +346,11 @@ static const struct table_type *table_for_help(struct app *a)
 void open_help(struct app *a)
 {
     const struct help_request request = {.context = app_context(a),
-                                         .describe = view_keys_describe,
+                                         .describe_key = view_keys_describe,
                                          .arg = a,
-                                         .pane = dash_pane_name(&a->dash, a->dash.focus),
+                                         .pane_name = dash_pane_name(&a->dash, a->dash.focus),
                                          .table = table_for_help(a),
-                                         .cells = terminal_width()};
+                                         .width_cells = terminal_width()};
     struct document *d;
 
     if (help_new(&request, &d) == DI_OK)
@@ -363,7 +364,7 @@ void open_pager(struct app *a)
     terminal_leave();
 
     enum di_err err =
-        pager_run(a->reader.text, a->reader.location.top, a->cfg->should_stop, a->cfg->ctx);
+        pager_run(a->reader.text, a->reader.location.top_line, a->cfg->should_stop, a->cfg->ctx);
 
     terminal_return();
     if (err != DI_OK)

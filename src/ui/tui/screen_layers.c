@@ -146,12 +146,12 @@ static unsigned message_style(enum snap_level level)
 /* Returns the reader's cursor row: the selected section, link or match, or else row 0. */
 static size_t cursor_row(const struct reader *r)
 {
-    if (r->is_contents_open)
-        return r->contents_cursor - r->contents_top;
-    if (r->location.has_link && r->location.link_line >= r->location.top)
-        return r->location.link_line - r->location.top;
-    if (r->has_match && r->match_line >= r->location.top)
-        return r->match_line - r->location.top;
+    if (r->is_toc_open)
+        return r->toc_cursor - r->toc_top;
+    if (r->location.has_selected_link && r->location.link_line >= r->location.top_line)
+        return r->location.link_line - r->location.top_line;
+    if (r->has_match && r->match_line >= r->location.top_line)
+        return r->match_line - r->location.top_line;
     return 0;
 }
 

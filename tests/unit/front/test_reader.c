@@ -31,7 +31,7 @@ static void show(const char *text, size_t page)
 
 static uint32_t chosen(void)
 {
-    return reader_link(&r) != NULL ? reader_link(&r)->rfc : 0;
+    return reader_selected_link(&r) != NULL ? reader_selected_link(&r)->rfc : 0;
 }
 
 #define READER_TEST(f) TEST_WITH(f, NULL, stop)
@@ -45,11 +45,11 @@ READER_TEST(an_empty_document_can_be_read)
 
     show("", 5);
     for (size_t i = 0; i < keys_count; i++)
-        reader_key(&r, keys[i].action);
-    assert_int_equal(r.location.top, 0);
-    assert_false(r.is_contents_open);
+        reader_handle_key(&r, keys[i].action);
+    assert_int_equal(r.location.top_line, 0);
+    assert_false(r.is_toc_open);
     assert_int_equal(chosen(), 0);
-    snprintf(r.search, sizeof(r.search), "x");
+    snprintf(r.search_text, sizeof(r.search_text), "x");
     assert_false(reader_search(&r, false, false));
     reader_count_matches(&r, &at, &of);
     assert_int_equal(of, 0);
@@ -95,11 +95,11 @@ READER_TEST(keys_move_within_the_text_and_the_contents)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         show(cases[i].text, cases[i].page);
         for (size_t k = 0; cases[i].keys[k] != KEY_NONE; k++)
-            assert_true(reader_key(&r, cases[i].keys[k]));
-        if (r.location.top != cases[i].top || r.contents_cursor != cases[i].heading ||
-            chosen() != cases[i].link || r.is_contents_open)
-            fail_msg("case %zu: line %zu, heading %zu, RFC %u", i, r.location.top,
-                     r.contents_cursor, chosen());
+            assert_true(reader_handle_key(&r, cases[i].keys[k]));
+        if (r.location.top_line != cases[i].top || r.toc_cursor != cases[i].heading ||
+            chosen() != cases[i].link || r.is_toc_open)
+            fail_msg("case %zu: line %zu, heading %zu, RFC %u", i, r.location.top_line,
+                     r.toc_cursor, chosen());
     }
 }
 
@@ -113,7 +113,7 @@ READER_TEST(a_search_starts_from_the_visible_lines)
 
     show(TEN, 3);
     assert_false(reader_search(&r, true, true)); /* for nothing */
-    snprintf(r.search, sizeof(r.search), "N");
+    snprintf(r.search_text, sizeof(r.search_text), "N");
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         assert_true(reader_search(&r, steps[i].forward, steps[i].from_here));
         assert_int_equal(r.match_line, steps[i].line);
@@ -121,10 +121,10 @@ READER_TEST(a_search_starts_from_the_visible_lines)
     reader_count_matches(&r, &at, &of);
     assert_int_equal(at, 4);
     assert_int_equal(of, 4);
-    reader_key(&r, KEY_DO_TOP); /* the line found last is hidden: on from the top */
+    reader_handle_key(&r, KEY_DO_TOP); /* the line found last is hidden: on from the top */
     assert_true(reader_search(&r, true, false));
     assert_int_equal(r.match_line, 6);
-    snprintf(r.search, sizeof(r.search), "eleven");
+    snprintf(r.search_text, sizeof(r.search_text), "eleven");
     assert_false(reader_search(&r, true, false));
 }
 
@@ -150,8 +150,8 @@ READER_TEST(the_way_back_has_a_limit)
         reader_show(&r, d);
     }
     for (uint32_t i = 0; i < READER_HISTORY_MAX; i++) {
-        assert_true(reader_back(&r, &place));
+        assert_true(reader_pop_history(&r, &place));
         assert_int_equal(place.rfc, READER_HISTORY_MAX + 2 - i);
     }
-    assert_false(reader_back(&r, &place));
+    assert_false(reader_pop_history(&r, &place));
 }

@@ -117,14 +117,14 @@ FLOW_TEST(the_place_stays_when_the_width_changes)
 
     r.body.w = 30;
     reader_reflow(&r, 30);
-    reader_jump(&r, r.text->sections[1].line);
+    reader_jump_to_line(&r, r.text->sections[1].line);
     reader_push_history(&r);
     reader_reflow(&r, 100);
-    assert_string_equal(r.text->lines[r.location.top].text, "2.  Lofts");
-    reader_jump(&r, 0);
+    assert_string_equal(r.text->lines[r.location.top_line].text, "2.  Lofts");
+    reader_jump_to_line(&r, 0);
     r.body.w = 50;
-    assert_true(reader_back(&r, &before));
-    reader_go(&r, &before);
-    assert_int_equal(r.location.cells, 50);
-    assert_string_equal(r.text->lines[r.location.top].text, "2.  Lofts");
+    assert_true(reader_pop_history(&r, &before));
+    reader_go_to_location(&r, &before);
+    assert_int_equal(r.location.width_cells, 50);
+    assert_string_equal(r.text->lines[r.location.top_line].text, "2.  Lofts");
 }

@@ -11,11 +11,11 @@ struct document {
     bool is_placeholder; /* a placeholder that shows the progress of the RFC's download */
     struct rfc_text *text;
     struct rfc_notes notes;
-    bool is_unchecked; /* with --trust: the signed list does not cover the notes */
+    bool has_unverified_notes; /* with --trust: the signed list does not cover the notes */
     /* The date of the RFC index that the notes came from, if it is out of date; otherwise "". */
     char stale_index_date[RFC_INDEX_DATE_SIZE];
-    bool is_standing_unknown; /* no RFC index, so the RFC may be obsolete */
-    char *styles;             /* an enum style for each line; NULL: plain text */
+    bool is_obsolescence_unknown; /* no RFC index, so the RFC may be obsolete */
+    char *line_styles;            /* an enum style for each line; NULL: plain text */
 };
 
 /* Parses a text, which may be untrusted. Copies the bytes. May fail with DI_NOMEM. */

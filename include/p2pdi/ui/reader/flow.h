@@ -11,7 +11,7 @@
 struct flow {
     /* Holds the rows (in note_bytes), the sections and the links. Borrows from the original. */
     struct rfc_text text;
-    size_t *positions; /* where each row begins in the original */
+    size_t *source_positions; /* where each row begins in the original */
 };
 
 /* Does an RFC need reflowing at this terminal width? */
@@ -27,8 +27,8 @@ void flow_fini(struct flow *f);
  * Convert between rows and positions in the original text, which stay valid when the width changes.
  * With an empty flow, the rows are the lines of the original.
  */
-size_t flow_position(const struct flow *f, size_t row);
-size_t flow_row(const struct flow *f, size_t position);
+size_t flow_position_of_row(const struct flow *f, size_t row);
+size_t flow_row_of_position(const struct flow *f, size_t position);
 /* Returns the row in which a line of the original begins. */
 size_t flow_row_of_line(const struct flow *f, size_t line);
 
