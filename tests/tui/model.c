@@ -89,7 +89,8 @@ static void child_command(void *ctx, const char *line)
 }
 
 /* As add_transfer in scenes.c has it. */
-static struct tui_cancelled child_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancel_result child_cancel(void *ctx, const struct rfc_range *ranges,
+                                             size_t count)
 {
     struct model_shared *s = ((struct child *)ctx)->shared;
     size_t under_way = 0;
@@ -102,7 +103,7 @@ static struct tui_cancelled child_cancel(void *ctx, const struct rfc_range *rang
     child_command(ctx, line);
     if (count > 1) /* a slow call, longer than any message stays */
         atomic_fetch_add(&s->now_us, 60 * CLOCK_US_PER_S);
-    return (struct tui_cancelled){.count = under_way};
+    return (struct tui_cancel_result){.count = under_way};
 }
 
 #define WITH_NOTES 8626
@@ -250,20 +251,20 @@ static void child_fetch(void *ctx, uint32_t rfc)
     child_command(ctx, line);
 }
 
-static void child_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void child_fetched(void *ctx, uint32_t rfc, struct tui_fetch_status *out)
 {
     int fetch = atomic_load(&((struct child *)ctx)->shared->fetch);
 
-    *out = (struct tui_fetch){.rfc = rfc,
-                              .is_done = fetch >= FETCH_FAILS,
-                              .is_receiving = fetch == FETCH_COMES,
-                              .from = addr_ipv4(192, 168, 1, 47, 40007),
-                              .size_bytes = 110000,
-                              .have_bytes = 47000};
+    *out = (struct tui_fetch_status){.rfc = rfc,
+                                     .is_done = fetch >= FETCH_FAILS,
+                                     .is_receiving = fetch == FETCH_COMES,
+                                     .from = addr_ipv4(192, 168, 1, 47, 40007),
+                                     .size_bytes = 110000,
+                                     .received_bytes = 47000};
     if (fetch == FETCH_FAILS) {
         snprintf(out->why, sizeof(out->why), "No peer has this RFC as plain text.");
-        out->tried[0] = (struct tui_tried_peer){out->from, "does not have it"};
-        out->tried[1] =
+        out->tried_peers[0] = (struct tui_tried_peer){out->from, "does not have it"};
+        out->tried_peers[1] =
             (struct tui_tried_peer){addr_ipv4(192, 168, 1, 49, 40009), "no answer in time"};
         out->tried_count = 2;
     }
@@ -331,25 +332,25 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .is_nested = getenv("MODEL_NESTED") != NULL,
         .should_ring_bell = true,
         .ctx = &child,
-        .snapshot = child_snapshot,
+        .get_snapshot = child_snapshot,
         .should_stop = child_stopping,
         .classify_line = screen_classify_line,
-        .command = child_command,
-        .cancel = child_cancel,
+        .submit_command = child_command,
+        .cancel_downloads = child_cancel,
         .select_peer = child_choose,
         .show_server = scene == SCENE_OUTSIDE || kind != TUI_PEER ? NULL : child_show_server,
-        .open = child_open,
-        .look_up = child_look_up,
+        .read_document = child_open,
+        .look_up_notes = child_look_up,
         .poll_briefs = child_briefs,
         .start_search = child_find,
         .poll_search = child_found,
-        .fetch = child_fetch,
+        .start_fetch = child_fetch,
         .fetch_status = child_fetched,
         .settings_ctx = &child,
         .load_setting = child_kept,
         .save_setting = child_keep,
-        .commands = commands,
-        .arguments = arguments,
+        .command_completions = commands,
+        .argument_completions = arguments,
         .mono_us = child_clock,
         .wall_s = child_wall_s,
     };

@@ -46,7 +46,7 @@ static struct snapshot *count_look(void *ctx)
     if (has_drawn)
         steering->looks[shown_index]++;
     has_drawn = false;
-    return shown->snapshot(ctx);
+    return shown->get_snapshot(ctx);
 }
 
 enum di_err steered_tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
@@ -59,6 +59,6 @@ enum di_err steered_tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     shown = cfg;
     shown_index = strtoul(index, NULL, 10);
     stopped.mono_us = screen_clock_us;
-    stopped.snapshot = count_look;
+    stopped.get_snapshot = count_look;
     return draw_without_rest(&stopped, why);
 }

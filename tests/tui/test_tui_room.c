@@ -18,10 +18,10 @@ TEST(all_peers_and_their_timers_fit_beside_a_long_queue)
     for (size_t i = 0; i < sizeof(screens) / sizeof(screens[0]); i++) {
         const int peers = screens[i].peers;
         const struct layout_params needs = {.focus = PANE_INDEX,
-                                            .peers = (size_t)peers,
-                                            .rfcs = 9000,
-                                            .downloads = 9000,
-                                            .uploads = (size_t)peers};
+                                            .peer_count = (size_t)peers,
+                                            .rfc_count = 9000,
+                                            .download_count = 9000,
+                                            .upload_count = (size_t)peers};
 
         layout_peer(&l, screens[i].rows, screens[i].cols, &needs);
         assert_true(l.pane[PANE_PEERS].h >= peers + FRAME_AND_TITLES);
@@ -35,7 +35,8 @@ TEST(a_server_shows_its_requests_if_that_hides_no_peer)
     struct layout l;
 
     for (int peers = 0; peers <= 12; peers++) {
-        layout_rs(&l, 24, 80, &(struct layout_params){.focus = PANE_PEERS, .peers = (size_t)peers});
+        layout_rs(&l, 24, 80,
+                  &(struct layout_params){.focus = PANE_PEERS, .peer_count = (size_t)peers});
         assert_true(l.pane[PANE_PEERS].h >= peers + FRAME_AND_TITLES);
         assert_int_equal(l.pane[PANE_REQUESTS].h > 0, peers <= 7);
     }

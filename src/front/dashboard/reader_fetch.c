@@ -28,7 +28,7 @@ struct fetch_slot {
      * The status reported to the dashboard; status.rfc is 0 in a free slot. owner->lock guards this
      * and the fields below.
      */
-    struct tui_fetch status;
+    struct tui_fetch_status status;
     bool is_planned;
     char save_error[128]; /* why the RFC could not be saved locally, or "" */
 };
@@ -61,7 +61,7 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
         snprintf(t->save_error, sizeof(t->save_error), "%s", ev->why != NULL ? ev->why : "");
         t->status.tried_count = DI_MIN(ev->count, (size_t)TUI_TRIED_MAX);
         for (size_t i = 0; i < t->status.tried_count; i++) {
-            struct tui_tried_peer *to = &t->status.tried[i];
+            struct tui_tried_peer *to = &t->status.tried_peers[i];
 
             to->addr = ev->attempts[i].holder;
             snprintf(to->why, sizeof(to->why), "%s", sched_why_text(ev->attempts[i].why));
@@ -119,7 +119,7 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
 {
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_ROUND);
     enum di_err err = DI_OK; /* unresponsive peers are simply skipped */
-    struct tui_fetch status;
+    struct tui_fetch_status status;
 
     catalog_walk(peer_modules(t->owner->peer).catalog, RFC_SCOPE_OWN, NULL, visit_local_entry, c);
     lock_acquire(&t->owner->lock);
@@ -127,7 +127,7 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
     lock_release(&t->owner->lock);
     for (size_t i = 0; i < status.tried_count && i < FORMAT_QUERY_PEERS_MAX && err != DI_CANCELLED;
          i++)
-        err = oneshot_get_index(t->owner->client, &status.tried[i].addr, deadline_us,
+        err = oneshot_get_index(t->owner->client, &status.tried_peers[i].addr, deadline_us,
                                 visit_remote_row, c);
 }
 
@@ -257,14 +257,14 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
 
 static bool visit_transfer(void *arg, const struct peer_transfer *t)
 {
-    struct tui_fetch *out = arg;
+    struct tui_fetch_status *out = arg;
 
     if (t->rfc != out->rfc || t->is_done)
         return true;
     out->is_receiving = true;
     out->from = t->holder;
     out->size_bytes = t->size_bytes;
-    out->have_bytes = t->stored_bytes;
+    out->received_bytes = t->stored_bytes;
     return false;
 }
 
@@ -298,9 +298,9 @@ static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiv
     return found;
 }
 
-void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out)
+void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch_status *out)
 {
-    *out = (struct tui_fetch){.rfc = rfc, .is_done = true};
+    *out = (struct tui_fetch_status){.rfc = rfc, .is_done = true};
     lock_acquire(&f->lock);
     const struct fetch_slot *t = find_slot(f, rfc);
     if (t != NULL)

@@ -162,9 +162,9 @@ static void on_command(void *ctx, const char *text)
     screen_commands_submit(((struct screen *)ctx)->commands, text, true);
 }
 
-static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancel_result on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
-    struct tui_cancelled c = {0};
+    struct tui_cancel_result c = {0};
 
     c.count = peer_cancel_downloads(((struct screen *)ctx)->peer, ranges, count, &c.ends_get_all);
     return c;
@@ -185,7 +185,7 @@ static void on_fetch(void *ctx, uint32_t rfc)
     reader_fetch_begin(((struct screen *)ctx)->reader_fetch, rfc);
 }
 
-static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *out)
 {
     reader_fetch_status(((struct screen *)ctx)->reader_fetch, rfc, out);
 }
@@ -232,30 +232,30 @@ static const char *const arguments[] = {"all",     "missing", "from", "serial", 
 static const char *const rs_commands[] = {"peers", "quit", NULL};
 
 static const struct tui_config rs_config = {
-    .kind = TUI_RS, .snapshot = get_rs_snapshot, .commands = rs_commands};
+    .kind = TUI_RS, .get_snapshot = get_rs_snapshot, .command_completions = rs_commands};
 static const struct tui_config peer_config = {.kind = TUI_PEER,
-                                              .snapshot = get_peer_snapshot,
-                                              .command = on_command,
-                                              .cancel = on_cancel,
+                                              .get_snapshot = get_peer_snapshot,
+                                              .submit_command = on_command,
+                                              .cancel_downloads = on_cancel,
                                               .show_server = on_show_server,
                                               .select_peer = on_select_peer,
-                                              .open = on_read_rfc,
-                                              .fetch = on_fetch,
+                                              .read_document = on_read_rfc,
+                                              .start_fetch = on_fetch,
                                               .fetch_status = on_fetch_status,
-                                              .commands = peer_commands,
-                                              .arguments = arguments};
+                                              .command_completions = peer_commands,
+                                              .argument_completions = arguments};
 
 void screen_set_completions(struct tui_config *cfg)
 {
     const struct tui_config *from = cfg->kind == TUI_RS ? &rs_config : &peer_config;
 
-    cfg->commands = from->commands;
-    cfg->arguments = from->arguments;
+    cfg->command_completions = from->command_completions;
+    cfg->argument_completions = from->argument_completions;
 }
 
-struct tui_line screen_classify_line(const char *line)
+struct tui_command_line screen_classify_line(const char *line)
 {
-    struct tui_line out = {0};
+    struct tui_command_line out = {0};
     struct batch_iter text = {.rest = slice_of(line)};
     struct slice rest;
 

@@ -321,8 +321,8 @@ struct search_worker *search_worker_new(const struct search_worker_config *confi
     l->config = *config;
     lock_init(&l->lock);
     cond_init(&l->changed);
-    cfg->library = l;
-    cfg->look_up = on_look_up_notes;
+    cfg->lookup_ctx = l;
+    cfg->look_up_notes = on_look_up_notes;
     cfg->poll_briefs = on_poll_briefs;
     cfg->start_search = on_start_search;
     cfg->poll_search = on_poll_search;

@@ -73,7 +73,7 @@ void top_screen_configure(struct top_screen *s, struct tui_config *cfg)
     cfg->out_fd = STDOUT_FILENO;
     cfg->wake_fd = s->wake.fd;
     cfg->ctx = s;
-    cfg->snapshot = get_snapshot;
+    cfg->get_snapshot = get_snapshot;
     cfg->should_stop = is_stopping;
 }
 

@@ -100,8 +100,8 @@ static void handle_cancel(const struct tui_config *screen, struct viewer *w,
     if (ranges == NULL)
         return;
     memcpy(ranges, body, len); /* `body` may be misaligned */
-    const struct tui_cancelled c =
-        screen->cancel(screen->ctx, ranges, len / sizeof(struct rfc_range));
+    const struct tui_cancel_result c =
+        screen->cancel_downloads(screen->ctx, ranges, len / sizeof(struct rfc_range));
     /*
      * `top` in 1.6.0 reads any response longer than the count as 0, so add the extra byte only if
      * the count is 0.
@@ -115,7 +115,7 @@ static void handle_open(const struct tui_config *screen, struct viewer *w,
 {
     char *bytes = NULL;
     size_t len = 0;
-    const enum di_err err = screen->open(screen->ctx, m->number, &bytes, &len);
+    const enum di_err err = screen->read_document(screen->ctx, m->number, &bytes, &len);
 
     respond(w, m, err, bytes, err == DI_OK ? len : 0);
     free(bytes);
@@ -136,17 +136,17 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
     } else if (!v->is_attached || screen->kind != TUI_PEER) {
         return;
     } else if (m->request == VIEWER_COMMAND && m->len > 0 && body[m->len - 1] == '\0') {
-        screen->command(screen->ctx, body);
+        screen->submit_command(screen->ctx, body);
     } else if (m->request == VIEWER_CHOOSE) {
         screen->select_peer(screen->ctx, m->number);
     } else if (m->request == VIEWER_FETCH) {
-        screen->fetch(screen->ctx, m->number);
+        screen->start_fetch(screen->ctx, m->number);
     } else if (m->request == VIEWER_CANCEL) {
         handle_cancel(screen, w, m, body);
     } else if (m->request == VIEWER_OPEN) {
         handle_open(screen, w, m);
     } else if (m->request == VIEWER_FETCH_STATUS) {
-        struct tui_fetch fetch;
+        struct tui_fetch_status fetch;
 
         screen->fetch_status(screen->ctx, m->number, &fetch);
         respond(w, m, DI_OK, &fetch, sizeof(fetch));
@@ -258,7 +258,7 @@ static void broadcast_snapshot(struct viewers *v)
 {
     v->last_snapshot_us = clock_mono_us();
     v->has_changes = false;
-    struct snapshot *s = v->cfg.tui.snapshot(v->cfg.tui.ctx);
+    struct snapshot *s = v->cfg.tui.get_snapshot(v->cfg.tui.ctx);
     if (s == NULL)
         return;
     v->is_downloading = s->content.peer.active_count > 0;

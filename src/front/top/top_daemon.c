@@ -204,11 +204,12 @@ static void on_select_peer(void *ctx, uint32_t peer)
     (void)send_request(ctx, VIEWER_CHOOSE, peer, NULL, 0);
 }
 
-static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t range_count)
+static struct tui_cancel_result on_cancel(void *ctx, const struct rfc_range *ranges,
+                                          size_t range_count)
 {
     char *bytes = NULL;
     size_t len = 0;
-    struct tui_cancelled c = {0};
+    struct tui_cancel_result c = {0};
 
     if (round_trip(ctx, VIEWER_CANCEL, 0, ranges, range_count * sizeof(*ranges), &bytes, &len) ==
             DI_OK &&
@@ -229,17 +230,17 @@ static void on_fetch(void *ctx, uint32_t rfc)
     (void)send_request(ctx, VIEWER_FETCH, rfc, NULL, 0);
 }
 
-static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *out)
 {
     char *bytes = NULL;
     size_t len = 0;
 
-    *out = (struct tui_fetch){.rfc = rfc};
+    *out = (struct tui_fetch_status){.rfc = rfc};
     enum di_err err = round_trip(ctx, VIEWER_FETCH_STATUS, rfc, NULL, 0, &bytes, &len);
     /* Validate the two bool members before copying: a byte other than 0 or 1 would be invalid. */
     if (err == DI_OK && len == sizeof(*out) &&
-        (bytes[offsetof(struct tui_fetch, is_done)] & ~1) == 0 &&
-        (bytes[offsetof(struct tui_fetch, is_receiving)] & ~1) == 0)
+        (bytes[offsetof(struct tui_fetch_status, is_done)] & ~1) == 0 &&
+        (bytes[offsetof(struct tui_fetch_status, is_receiving)] & ~1) == 0)
         memcpy(out, bytes, sizeof(*out));
     out->why[sizeof(out->why) - 1] = '\0';
     free(bytes);
@@ -264,11 +265,11 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
 {
     struct top_daemon *d = calloc(1, sizeof(*d));
     struct tui_config cfg = {.kind = daemon->is_rs ? TUI_RS : TUI_PEER,
-                             .command = on_command,
-                             .cancel = on_cancel,
+                             .submit_command = on_command,
+                             .cancel_downloads = on_cancel,
                              .select_peer = on_select_peer,
-                             .open = on_read_rfc,
-                             .fetch = on_fetch,
+                             .read_document = on_read_rfc,
+                             .start_fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 

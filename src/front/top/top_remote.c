@@ -369,20 +369,21 @@ static void on_fetch(void *ctx, uint32_t rfc)
 }
 
 /* The dashboard only ever cancels the document that it is waiting for. */
-static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancel_result on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
     if (count == 0 || !is_downloading(ctx, ranges[0].first))
-        return (struct tui_cancelled){0};
+        return (struct tui_cancel_result){0};
     discard_document(ctx);
-    return (struct tui_cancelled){.count = 1};
+    return (struct tui_cancel_result){.count = 1};
 }
 
-static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch *out)
+static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *out)
 {
     struct top_remote *f = ctx;
 
     lock_acquire(&f->screen.lock);
-    *out = (struct tui_fetch){.rfc = rfc, .is_done = f->document.is_done || f->document.rfc != rfc};
+    *out = (struct tui_fetch_status){.rfc = rfc,
+                                     .is_done = f->document.is_done || f->document.rfc != rfc};
     if (f->document.rfc != rfc)
         snprintf(out->why, sizeof(out->why), "Another document was opened in the meantime.");
     else if (f->document.err == DI_NOT_FOUND)
@@ -479,11 +480,11 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
                               uint16_t port)
 {
     struct top_remote *f = calloc(1, sizeof(*f));
-    struct tui_config cfg = {.command = on_command,
-                             .cancel = on_cancel,
+    struct tui_config cfg = {.submit_command = on_command,
+                             .cancel_downloads = on_cancel,
                              .select_peer = on_select_peer,
-                             .open = on_read_rfc,
-                             .fetch = on_fetch,
+                             .read_document = on_read_rfc,
+                             .start_fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 

@@ -12,7 +12,7 @@
 #include "p2pdi/ui/reader/reader.h"
 #include "p2pdi/ui/widget/prompt.h"
 
-/* The document whose download is shown in the reader (open.h). */
+/* The document whose download progress is shown in the reader. */
 struct pending_document {
     int64_t since_us;
     struct reader_location location; /* where the document opens once it has arrived */
@@ -30,17 +30,18 @@ struct app {
     struct draw_context draw_ctx;
     struct dash dash;
     struct demo demo;
-    struct briefs briefs;            /* the years and statuses of the RFCs in the index */
-    struct hits hits, previous_hits; /* previous_hits is restored if a new search is cancelled */
+    struct briefs briefs; /* the years and statuses of the RFCs in the index */
+    struct search_page hits,
+        previous_hits; /* previous_hits is restored if a new search is cancelled */
     struct reader reader, help;
-    struct pending_document pending;
+    struct pending_document pending_document;
 
     struct prompt prompt;
-    char *on_yes;             /* the commands to confirm, one per line; NULL: quit */
-    char on_yes_message[128]; /* shown when the commands in on_yes start */
-    bool can_undo;            /* the last key cancelled downloads, so `d` restores them */
-    char previous_text[128];  /* the search or filter to restore if the prompt is cancelled */
-    unsigned previous_term;   /* the reader's search term before the prompt was opened */
+    char *commands_to_confirm;   /* the commands to confirm, one per line; NULL: quit */
+    char confirmed_message[128]; /* shown when the confirmed commands start */
+    bool can_undo;               /* the last key cancelled downloads, so `d` restores them */
+    char previous_text[128];     /* the search or filter to restore if the prompt is cancelled */
+    unsigned previous_term_mask; /* the reader's search term before the prompt was opened */
     size_t previous_position; /* the position in the table or text before the prompt was opened */
 
     char message[1024];
@@ -48,14 +49,14 @@ struct app {
     bool is_message_provisional; /* a command's result replaces the message */
     int64_t message_duration_us; /* how long the message is shown */
     int64_t message_drawn_us;    /* when the message was first drawn; 0: not yet */
-    uint64_t log_seen;           /* log lines already examined, plus one; 0: none yet */
+    uint64_t log_examined_count; /* log lines already examined, plus one; 0: none yet */
 
     char saved_settings[SETTING_COUNT][TUI_SETTING_SIZE]; /* each setting's value when last saved */
 
     bool is_pause_requested;    /* the last press of P was a pause, not a resume */
     int64_t pause_lag_until_us; /* until then, snapshots may not reflect the last press of P */
 
-    bool dirty; /* needs a redraw */
+    bool needs_redraw; /* needs a redraw */
     bool should_quit;
     bool is_interrupted; /* the user pressed ^C */
 
@@ -68,15 +69,15 @@ struct app {
 };
 
 /* Returns the view that receives key presses. */
-enum key_context app_context(const struct app *a);
+enum key_context app_key_context(const struct app *a);
 /* Returns the topmost reader: the help or the open document; NULL if neither is open. */
 struct reader *app_top_reader(struct app *a);
 /* Shows a message at the bottom for a few seconds. */
 void app_show_message(struct app *a, const char *fmt, ...) DI_PRINTF(2, 3);
 /* Like app_show_message, but the peer's next result replaces the message. */
-void app_show_provisional(struct app *a, const char *text);
+void app_show_provisional_message(struct app *a, const char *text);
 /* Shows a long line at the bottom until the next key. */
-void app_show_line(struct app *a, enum snap_level level, const char *text);
+void app_show_sticky_message(struct app *a, enum snap_level level, const char *text);
 /*
  * Asks a yes/no question. On yes, runs the commands in `lines` and shows `message`, or quits if
  * `lines` is NULL.

@@ -12,8 +12,8 @@
 #define ROWS_PER_GRAPH_ROW 6 /* each rate graph gets one row for this many rows of the pane */
 
 struct arrival {
-    const struct snap_transfer *row;
-    int64_t us;
+    const struct snap_transfer *transfer;
+    int64_t elapsed_us;
 };
 
 static int compare_numbers(int64_t a, int64_t b)
@@ -37,9 +37,9 @@ static int compare_arrivals(const void *pa, const void *pb)
 {
     const struct arrival *a = pa, *b = pb;
 
-    int order = compare_sources(a->row, b->row);
+    int order = compare_sources(a->transfer, b->transfer);
 
-    return order != 0 ? order : compare_numbers(a->us, b->us);
+    return order != 0 ? order : compare_numbers(a->elapsed_us, b->elapsed_us);
 }
 
 static void format_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE])
@@ -72,10 +72,10 @@ static int compare_labels(const void *pa, const void *pb)
 /* Adds the total curve. Its values follow those of the other curves in c->values. */
 static void add_total_curve(struct curves *c, const struct arrival *arrivals, size_t n)
 {
-    int64_t *values = c->values + n;
+    int64_t *values = c->arrival_times_us + n;
 
     for (size_t i = 0; i < n; i++)
-        values[i] = arrivals[i].us;
+        values[i] = arrivals[i].elapsed_us;
     qsort(values, n, sizeof(*values), compare_times);
     /* This curve comes first, so that a short legend includes it. */
     memmove(c->curves + 1, c->curves, c->count * sizeof(c->curves[0]));
@@ -85,7 +85,7 @@ static void add_total_curve(struct curves *c, const struct arrival *arrivals, si
 
 void curves_fini(struct curves *c)
 {
-    free(c->values);
+    free(c->arrival_times_us);
     *c = (struct curves){0};
 }
 
@@ -93,20 +93,21 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 {
     const struct rows *rows = &s->transfers;
     int64_t begin = s->peer.job_start_us, started = clock_mono_us();
-    struct curves next = {.version = rows->version, .start_us = begin, .computed_at_us = now_us};
+    struct curves next = {
+        .transfers_version = rows->version, .start_us = begin, .computed_at_us = now_us};
     struct arrival *arrivals;
     size_t n = 0;
 
-    if (c->version == rows->version && c->start_us == begin)
+    if (c->transfers_version == rows->version && c->start_us == begin)
         return;
     if (c->start_us == begin &&
-        !rows_is_scan_due(rows->count, now_us - c->computed_at_us, c->cost_us))
+        !rows_is_scan_due(rows->count, now_us - c->computed_at_us, c->compute_time_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
-    next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
-    if (arrivals == NULL || next.values == NULL) {
+    next.arrival_times_us = malloc((2 * rows->count + 1) * sizeof(*next.arrival_times_us));
+    if (arrivals == NULL || next.arrival_times_us == NULL) {
         free(arrivals);
-        free(next.values);
+        free(next.arrival_times_us);
         return;
     }
     for (size_t i = 0; i < rows->count; i++) {
@@ -117,23 +118,23 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
     }
     qsort(arrivals, n, sizeof(*arrivals), compare_arrivals);
     for (size_t i = 0; i < n; i++) {
-        if (i == 0 || compare_sources(arrivals[i].row, arrivals[i - 1].row) != 0) {
+        if (i == 0 || compare_sources(arrivals[i].transfer, arrivals[i - 1].transfer) != 0) {
             if (next.count == CURVES_MAX)
                 break;
-            next.curves[next.count] = (struct plot_curve){.values_us = next.values + i};
-            format_source(arrivals[i].row, next.curves[next.count++].label);
+            next.curves[next.count] = (struct plot_curve){.values_us = next.arrival_times_us + i};
+            format_source(arrivals[i].transfer, next.curves[next.count++].label);
         }
-        next.values[i] = arrivals[i].us;
+        next.arrival_times_us[i] = arrivals[i].elapsed_us;
         next.curves[next.count - 1].count++;
     }
     qsort(next.curves, next.count, sizeof(next.curves[0]), compare_labels);
     /* The demo, whose rows have no port, has a curve for each receiver, and shows no sum. */
-    if (next.count > 1 && arrivals[0].row->addr.port != 0)
+    if (next.count > 1 && arrivals[0].transfer->addr.port != 0)
         add_total_curve(&next, arrivals, n);
     free(arrivals);
     curves_fini(c);
     *c = next;
-    c->cost_us = clock_mono_us() - started;
+    c->compute_time_us = clock_mono_us() - started;
 }
 
 /* ---- drawing --------------------------------------------------------------------------------- */
@@ -220,7 +221,7 @@ static void draw_registrations(struct rect r, const struct snap_history *minutes
     draw_history(r, STYLE_TEXT, text, STYLE_CURVE_1, minutes);
 }
 
-static void draw_store(struct rect r, const struct snap_rs_status *s)
+static void draw_store_size(struct rect r, const struct snap_rs_status *s)
 {
     char text[160], size[TEXT_HUMAN_SIZE];
 
@@ -229,7 +230,7 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
     draw_text(r.y, r.x, r.w, STYLE_TEXT, text);
 }
 
-/* A line for each kind of request except "other", and for errors, registrations and the store. */
+/* One line for each request kind except "other", plus errors, registrations and the store size. */
 #define RATE_LINES 8
 
 void curves_draw_rs(struct rect r, const struct draw_context *m)
@@ -255,6 +256,6 @@ void curves_draw_rs(struct rect r, const struct draw_context *m)
         else if (i == SNAP_REQUEST_OTHER + 1)
             draw_registrations(line, &s->registration_history);
         else
-            draw_store(line, s);
+            draw_store_size(line, s);
     }
 }

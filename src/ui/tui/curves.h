@@ -14,14 +14,14 @@
 /* The cumulative curves of the downloads. A zeroed struct has none. */
 struct curves {
     /*
-     * The version of the transfers that the curves were computed from, and the timing of that
-     * computation.
+     * The version of the transfer table that the curves are based on, and when and how quickly they
+     * were computed.
      */
-    uint64_t version;
-    int64_t start_us, computed_at_us, cost_us;
+    uint64_t transfers_version;
+    int64_t start_us, computed_at_us, compute_time_us;
     struct plot_curve curves[CURVES_MAX + 1]; /* one for each source, and one for their sum */
     size_t count;
-    int64_t *values;
+    int64_t *arrival_times_us;
 };
 
 /* Recomputes the curves if the transfers have changed. Throttled to a tenth of the elapsed time. */

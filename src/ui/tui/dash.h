@@ -13,9 +13,9 @@ struct dash {
     struct grid table[PANE_FOCUS_MAX]; /* indexed by pane; some panes have no table */
     struct layout layout;
     enum pane focus;
-    enum pane focus_settled; /* the focus after the last dash_settle_focus */
-    bool is_zoomed;          /* only the focused pane is shown */
-    struct curves curves;    /* the download curves; not used for the RS */
+    enum pane last_valid_focus; /* the focus after it was last validated */
+    bool is_zoomed;             /* only the focused pane is shown */
+    struct curves curves;       /* the download curves; not used for the RS */
 };
 
 /* Sets up the tables. The demo has a screen of its own, and uses only the curves. */
@@ -34,7 +34,7 @@ struct grid *dash_focused_table(struct dash *d);
 /* Moves the focus to the previous (step -1) or next (step 1) pane, if there is one. */
 void dash_focus_sideways(struct dash *d, int step);
 /* Advances the focus if its pane does not exist. A remote peer or RS has fewer panes. */
-void dash_settle_focus(struct dash *d, const struct draw_context *m);
+void dash_validate_focus(struct dash *d, const struct draw_context *m);
 /* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
 bool dash_has_pane(const struct dash *d, enum pane p, const struct draw_context *m);
 /* Is the pane in focus the only one that this dashboard has? */

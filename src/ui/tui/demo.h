@@ -8,13 +8,13 @@
 /* The state of the demo's screen. Zero-initialise it. */
 struct demo {
     bool can_continue; /* Enter ends the demo and starts a peer for the user */
-    int top;           /* the first visible line of the table or, at the end, of the comparison */
+    int top_line;      /* the first visible line of the table or, at the end, of the comparison */
     int page_lines;    /* lines scrolled by a page key */
     bool is_finished;
 };
 
 /* Handles a scrolling key. */
-void demo_key(struct demo *d, enum key_action action);
+void demo_handle_key(struct demo *d, enum key_action action);
 void demo_draw(struct demo *d, struct rect area, const struct curves *c,
                const struct draw_context *m);
 

@@ -13,16 +13,16 @@
 #define MARGIN 3
 #define BAR_CELLS 40
 
-struct page {
+struct page_builder {
     struct buf text, styles; /* styles: one byte per line */
-    int w;
+    int width_cells;
     const struct rows *peers;
 };
 
 /* Adds text, wrapping it as needed. Continuation lines get the same indentation. */
-static void add_text(struct page *p, enum style style, const char *text)
+static void add_text(struct page_builder *p, enum style style, const char *text)
 {
-    int room = DI_MAX(p->w - 2 * MARGIN, 10);
+    int room = DI_MAX(p->width_cells - 2 * MARGIN, 10);
     int indent = 0;
 
     do {
@@ -41,7 +41,8 @@ static void add_text(struct page *p, enum style style, const char *text)
 }
 
 /* Writes a peer's name and address: "thinkpad 192.168.1.47:40007". */
-static void format_peer(const struct page *p, const struct addr *a, char out[SNAP_HOST_SIZE])
+static void format_peer(const struct page_builder *p, const struct addr *a,
+                        char out[SNAP_HOST_SIZE])
 {
     const struct shared_text *name = NULL;
 
@@ -54,28 +55,28 @@ static void format_peer(const struct page *p, const struct addr *a, char out[SNA
     snap_format_host(name, a, out);
 }
 
-static void add_tried_peers(struct page *p, const struct tui_fetch *f)
+static void add_tried_peers(struct page_builder *p, const struct tui_fetch_status *f)
 {
-    char host[SNAP_HOST_SIZE], line[SNAP_HOST_SIZE + sizeof(f->tried[0].why) + 8];
+    char host[SNAP_HOST_SIZE], line[SNAP_HOST_SIZE + sizeof(f->tried_peers[0].why) + 8];
 
     if (f->tried_count > 0) {
         add_text(p, STYLE_TEXT, "");
         add_text(p, STYLE_TEXT, "Peers queried for this RFC:");
     }
     for (size_t i = 0; i < f->tried_count && i < TUI_TRIED_MAX; i++) {
-        format_peer(p, &f->tried[i].addr, host);
-        snprintf(line, sizeof(line), "  %s: %.*s", host, (int)sizeof(f->tried[i].why) - 1,
-                 f->tried[i].why);
+        format_peer(p, &f->tried_peers[i].addr, host);
+        snprintf(line, sizeof(line), "  %s: %.*s", host, (int)sizeof(f->tried_peers[i].why) - 1,
+                 f->tried_peers[i].why);
         add_text(p, STYLE_TEXT, line);
     }
 }
 
-static void add_progress(struct page *p, const struct tui_fetch *f)
+static void add_progress(struct page_builder *p, const struct tui_fetch_status *f)
 {
     const struct glyphs *g = cells_glyphs();
-    int cells = DI_MIN(p->w - 2 * MARGIN - 6, BAR_CELLS);
+    int cells = DI_MIN(p->width_cells - 2 * MARGIN - 6, BAR_CELLS);
     uint64_t size = f->size_bytes > 0 ? f->size_bytes : 1;
-    uint64_t eighths = cells > 0 ? (uint64_t)cells * 8 * f->have_bytes / size : 0;
+    uint64_t eighths = cells > 0 ? (uint64_t)cells * 8 * f->received_bytes / size : 0;
     char have[TEXT_HUMAN_SIZE], total[TEXT_HUMAN_SIZE], from[SNAP_HOST_SIZE], line[256];
 
     buf_printf(&p->text, "%*s", MARGIN, "");
@@ -85,16 +86,16 @@ static void add_progress(struct page *p, const struct tui_fetch *f)
         buf_append_str(&p->text, g->bar[level]);
         eighths -= level;
     }
-    buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->have_bytes / size));
+    buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->received_bytes / size));
     buf_append_char(&p->styles, STYLE_GOOD);
-    text_format_bytes(f->have_bytes, have);
+    text_format_bytes(f->received_bytes, have);
     text_format_bytes(f->size_bytes, total);
     format_peer(p, &f->from, from);
     snprintf(line, sizeof(line), "%s of %s from %s", have, total, from);
     add_text(p, STYLE_TEXT, line);
 }
 
-static void add_search(struct page *p, int64_t s)
+static void add_holder_search_status(struct page_builder *p, int64_t s)
 {
     char line[80] = "Looking for a peer that has this RFC ...";
 
@@ -104,10 +105,11 @@ static void add_search(struct page *p, int64_t s)
     add_text(p, STYLE_TEXT, line);
 }
 
-enum di_err download_page_new(const struct tui_fetch *f, const char *title, int64_t elapsed_us,
-                              const struct rows *peers, int w, struct document **out)
+enum di_err download_page_new(const struct tui_fetch_status *f, const char *title,
+                              int64_t elapsed_us, const struct rows *peers, int w,
+                              struct document **out)
 {
-    struct page p = {.w = w, .peers = peers};
+    struct page_builder p = {.width_cells = w, .peers = peers};
 
     buf_init(&p.text, 1 << 16);
     buf_init(&p.styles, 1 << 12);
@@ -124,7 +126,7 @@ enum di_err download_page_new(const struct tui_fetch *f, const char *title, int6
     } else if (f->is_receiving) {
         add_progress(&p, f);
     } else {
-        add_search(&p, elapsed_us / CLOCK_US_PER_S);
+        add_holder_search_status(&p, elapsed_us / CLOCK_US_PER_S);
     }
     if (!f->is_done) {
         add_text(&p, STYLE_TEXT, "");

@@ -11,7 +11,8 @@
  * since the download began. Host names are taken from the snapshot's `peers`. May fail with
  * DI_NOMEM.
  */
-enum di_err download_page_new(const struct tui_fetch *f, const char *title, int64_t elapsed_us,
-                              const struct rows *peers, int w, struct document **out) DI_MUST_CHECK;
+enum di_err download_page_new(const struct tui_fetch_status *f, const char *title,
+                              int64_t elapsed_us, const struct rows *peers, int w,
+                              struct document **out) DI_MUST_CHECK;
 
 #endif

@@ -18,19 +18,20 @@
 #define MARGIN 8    /* the indentation of a hit's title and of the rows below it */
 #define LEAD_MAX 20 /* a shortened snippet keeps this many bytes before its first match */
 
-void hits_close(struct hits *h)
+void hits_close(struct search_page *h)
 {
     free(h->status.results.hits);
-    *h = (struct hits){0};
+    *h = (struct search_page){0};
 }
 
-const struct search_hit *hits_selected(const struct hits *h)
+const struct search_hit *hits_selected(const struct search_page *h)
 {
     return h->cursor < h->status.results.count ? &h->status.results.hits[h->cursor] : NULL;
 }
 
-/* Skips the first words of a snippet, so that a word of the query is within its first `cells`. */
-static const char *visible_part(const struct hits *h, const struct hit_section *s, int cells)
+/* Skips leading words of a snippet until a query match falls within the first `cells` cells. */
+static const char *visible_snippet_start(const struct search_page *h, const struct hit_section *s,
+                                         int cells)
 {
     const char *text = s->snippet + s->best_sentence.offset;
     struct slice rest = slice_of(text), found;
@@ -48,13 +49,13 @@ static const char *visible_part(const struct hits *h, const struct hit_section *
     return text;
 }
 
-static const char *best_snippet(const struct hits *h, const struct search_hit *hit)
+static const char *best_snippet(const struct search_page *h, const struct search_hit *hit)
 {
-    return visible_part(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
+    return visible_snippet_start(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
 }
 
-/* Returns the row, counted from the top of the hit, of its second-best section. */
-static int second_section_row(const struct hits *h, const struct search_hit *hit)
+/* Returns the row of a hit's second-best section, counted from the top of the hit. */
+static int second_section_row(const struct search_page *h, const struct search_hit *hit)
 {
     const int row = text_cells(best_snippet(h, hit)) > h->body.w - MARGIN ? 4 : 3;
 
@@ -62,7 +63,7 @@ static int second_section_row(const struct hits *h, const struct search_hit *hit
 }
 
 /* Returns the height of hit i, excluding the empty row after it. */
-static int hit_height(const struct hits *h, size_t i)
+static int hit_height(const struct search_page *h, size_t i)
 {
     const struct search_hit *hit = &h->status.results.hits[i];
 
@@ -70,7 +71,7 @@ static int hit_height(const struct hits *h, size_t i)
 }
 
 /* Counts the hits from `first` on that fit on the screen. Returns at least 1. */
-static size_t count_fitting(const struct hits *h, size_t first)
+static size_t count_fitting_hits(const struct search_page *h, size_t first)
 {
     size_t end = first;
 
@@ -79,7 +80,7 @@ static size_t count_fitting(const struct hits *h, size_t first)
     return end > first ? end - first : 1;
 }
 
-bool hits_key(struct hits *h, enum key_action action)
+bool hits_handle_key(struct search_page *h, enum key_action action)
 {
     const struct search_hit *hit = hits_selected(h);
     const size_t count = h->status.results.count, before = h->cursor;
@@ -87,18 +88,19 @@ bool hits_key(struct hits *h, enum key_action action)
     if (action == KEY_DO_LEFT || action == KEY_DO_RIGHT) {
         const size_t sections = hit != NULL && hit->section_count > 0 ? hit->section_count : 1;
 
-        h->section = (h->section + (action == KEY_DO_RIGHT ? 1 : sections - 1)) % sections;
+        h->selected_section =
+            (h->selected_section + (action == KEY_DO_RIGHT ? 1 : sections - 1)) % sections;
         return true;
     }
 
     const bool is_move = keys_move(action, h->page_size, count > 0 ? count - 1 : 0, &h->cursor);
 
     if (h->cursor != before)
-        h->section = 0;
+        h->selected_section = 0;
     return is_move;
 }
 
-bool hits_click(struct hits *h, int y)
+bool hits_handle_click(struct search_page *h, int y)
 {
     int row = y - h->body.y;
 
@@ -109,7 +111,7 @@ bool hits_click(struct hits *h, int y)
 
         if (row <= rows) {
             h->cursor = i;
-            h->section = row >= further && row < rows ? (size_t)(row - further) + 1 : 0;
+            h->selected_section = row >= further && row < rows ? (size_t)(row - further) + 1 : 0;
             return true;
         }
         row -= rows + 1;
@@ -118,7 +120,8 @@ bool hits_click(struct hits *h, int y)
 }
 
 /* Draws text at x, highlighting the words of the query. */
-static void draw_highlighted(const struct hits *h, int y, int x, unsigned style, const char *text)
+static void draw_highlighted(const struct search_page *h, int y, int x, unsigned style,
+                             const char *text)
 {
     struct slice rest = slice_of(text), found;
     int w = h->body.x + h->body.w - x;
@@ -139,10 +142,12 @@ static void draw_highlighted(const struct hits *h, int y, int x, unsigned style,
 }
 
 /* Draws a section's number and title. Returns their width in cells. */
-static int draw_section(const struct hits *h, int y, int x, const struct search_hit *hit, size_t i)
+static int draw_section(const struct search_page *h, int y, int x, const struct search_hit *hit,
+                        size_t i)
 {
     const struct hit_section *s = &hit->sections[i];
-    const bool is_chosen = hit == hits_selected(h) && i == h->section && hit->section_count > 1;
+    const bool is_chosen =
+        hit == hits_selected(h) && i == h->selected_section && hit->section_count > 1;
     char text[CELL_SIZE];
 
     snprintf(text, sizeof(text), "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
@@ -153,7 +158,8 @@ static int draw_section(const struct hits *h, int y, int x, const struct search_
 }
 
 /* Draws which RFCs update the section. Returns the width used, including a gap. */
-static int draw_updates(const struct hits *h, int y, int x, const struct hit_section *s)
+static int draw_updating_rfcs(const struct search_page *h, int y, int x,
+                              const struct hit_section *s)
 {
     const int w = h->body.x + h->body.w - x;
     char text[HIT_UPDATES_SIZE];
@@ -168,7 +174,7 @@ static int draw_updates(const struct hits *h, int y, int x, const struct hit_sec
     return taken;
 }
 
-static void draw_snippets(const struct hits *h, int y, const struct search_hit *hit)
+static void draw_snippets(const struct search_page *h, int y, const struct search_hit *hit)
 {
     const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = second_section_row(h, hit);
     const char *text = best_snippet(h, hit);
@@ -181,18 +187,18 @@ static void draw_snippets(const struct hits *h, int y, const struct search_hit *
     if (*rest == ' ')
         rest++;
     draw_highlighted(h, y + 3, x, STYLE_TEXT, rest);
-    (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
+    (void)draw_updating_rfcs(h, y + further - 1, x, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
         const int row = y + further + (int)i - 1;
         int taken = draw_section(h, row, x, hit, i) + 2;
 
-        taken += draw_updates(h, row, x + taken, &hit->sections[i]);
+        taken += draw_updating_rfcs(h, row, x + taken, &hit->sections[i]);
         draw_highlighted(h, row, x + taken, STYLE_DIM,
-                         visible_part(h, &hit->sections[i], w - taken));
+                         visible_snippet_start(h, &hit->sections[i], w - taken));
     }
 }
 
-static void draw_metadata(const struct hits *h, int y, const struct search_hit *hit,
+static void draw_metadata(const struct search_page *h, int y, const struct search_hit *hit,
                           const struct briefs *b)
 {
     enum rfc_status status = briefs_better_status(hit->status, briefs_get(b, hit->rfc).status);
@@ -219,11 +225,11 @@ static void draw_metadata(const struct hits *h, int y, const struct search_hit *
     draw_section(h, y, x, hit, 0);
 }
 
-static void draw_hit(const struct hits *h, int y, size_t i, const struct draw_context *m,
+static void draw_hit(const struct search_page *h, int y, size_t i, const struct draw_context *m,
                      const struct briefs *b)
 {
     const struct search_hit *hit = &h->status.results.hits[i];
-    const struct snap_rfc *row = view_index_row(m, hit->rfc);
+    const struct snap_rfc *row = view_find_index_row(m, hit->rfc);
     const struct column *state = &view_index.columns[0];
     int x = h->body.x;
     unsigned chosen = i == h->cursor && !h->is_typing ? STYLE_REVERSE : 0;
@@ -243,7 +249,7 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct draw_co
     draw_snippets(h, y, hit);
 }
 
-static void draw_header(const struct hits *h, struct rect r)
+static void draw_header(const struct search_page *h, struct rect r)
 {
     const struct search_results *results = &h->status.results;
     struct fitted_line p = {0};
@@ -257,7 +263,7 @@ static void draw_header(const struct hits *h, struct rect r)
     fitted_line_draw(&p, r, 2);
 }
 
-void hits_draw(struct hits *h, struct rect area, const struct draw_context *m,
+void hits_draw(struct search_page *h, struct rect area, const struct draw_context *m,
                const struct briefs *b, bool has_peer)
 {
     const struct tui_search_status *f = &h->status;
@@ -267,9 +273,9 @@ void hits_draw(struct hits *h, struct rect area, const struct draw_context *m,
     h->body = (struct rect){y, area.x, area.h - 3, area.w};
     if (h->cursor < h->top)
         h->top = h->cursor;
-    while (h->cursor >= h->top + count_fitting(h, h->top))
+    while (h->cursor >= h->top + count_fitting_hits(h, h->top))
         h->top++;
-    h->page_size = count_fitting(h, h->top);
+    h->page_size = count_fitting_hits(h, h->top);
     draw_header(h, (struct rect){area.y, area.x, 1, area.w});
     draw_text(area.y + 1, area.x, area.w, STYLE_BUSY, f->results.remark);
     for (size_t i = h->top; i < f->results.count && i < h->top + h->page_size; i++) {

@@ -5,8 +5,8 @@
 #include "app.h"
 
 /* Handles a key, as returned by terminal_key. */
-void input_key(struct app *a, int key, uint32_t ch);
+void input_handle_key(struct app *a, int key, uint32_t ch);
 /* Suspends the process until the shell resumes it. */
-void input_suspend(struct app *a);
+void input_suspend_process(struct app *a);
 
 #endif

@@ -22,11 +22,11 @@
 #define RECORD_ROWS 8
 #define TABLE_COUNT 3
 #define INDEX_LINES 4  /* minimum for the RFC index: its headings and three rows */
-#define TIMER_LINES 12 /* the headings, ten timers and a line of uploads */
+#define TIMER_LINES 12 /* the headings, ten downloads and a line of uploads */
 #define RATES_ROWS 6
 #define REQUEST_ROWS 5 /* the frame, the headings and two requests */
 
-static struct rect cut_bottom(struct rect *from, int h)
+static struct rect rect_cut_bottom(struct rect *from, int h)
 {
     struct rect cut = {from->y + from->h - h, from->x, h, from->w};
 
@@ -50,7 +50,7 @@ static struct rect place_header_and_footer(struct layout *l, int rows, int cols,
         l->footer = (struct rect){rows - 1, 0, 1, cols};
         body.h--;
     }
-    l->message = cut_bottom(&body, DI_MIN(n->message_rows, body.h / 5));
+    l->message = rect_cut_bottom(&body, DI_MIN(n->message_rows, body.h / 5));
     l->has_frames = cols >= 24 && body.h >= 6;
     return body;
 }
@@ -62,7 +62,7 @@ static int clamp(int value, int low, int high)
     return DI_MIN(value, high);
 }
 
-struct rect cut_top(struct rect *from, int h)
+struct rect rect_cut_top(struct rect *from, int h)
 {
     struct rect cut = {from->y, from->x, DI_MIN(h, from->h), from->w};
 
@@ -71,17 +71,17 @@ struct rect cut_top(struct rect *from, int h)
     return cut;
 }
 
-static struct rect cut_right(struct rect *from, int w)
+static struct rect rect_cut_right(struct rect *from, int w)
 {
     from->w -= w;
     return (struct rect){from->y, from->x + from->w, from->h, w};
 }
 
-static void place_lists(struct layout *l, struct rect area, const struct layout_params *n)
+static void place_peers_and_index(struct layout *l, struct rect area, const struct layout_params *n)
 {
-    const int wanted = (int)DI_MIN(n->peers, 100U); /* the frame and headings add 3 lines */
+    const int wanted = (int)DI_MIN(n->peer_count, 100U); /* the frame and headings add 3 lines */
 
-    l->pane[PANE_PEERS] = cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
+    l->pane[PANE_PEERS] = rect_cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
     l->pane[PANE_INDEX] = area;
 }
 
@@ -92,19 +92,20 @@ static int table_height(size_t rows, int limit)
 }
 
 /*
- * Each table gets its share of the lines, if it can fill them. Spare lines go to the focused one
- * first. A finished download keeps its row, so the borders do not move during a run.
+ * Divides the lines among the three tables. Each gets its share if it has enough rows; spare lines
+ * go to the focused table first. Finished downloads keep their rows, so the borders do not move
+ * while downloading.
  */
 static void place_tables(struct layout *l, struct rect area, const struct layout_params *n)
 {
     const int lines = area.h - TABLE_COUNT - 1;
-    /* These shares show five peers with their downloads at 80 by 24, and ten at 160 by 48. */
+    /* These shares fit five peers and their downloads on an 80x24 terminal, or ten on 160x48. */
     const int peers = clamp((lines - INDEX_LINES) / 2, 2, 6 + lines / 5);
     const int wanted = DI_MAX((lines - peers) * 3 / 5, TIMER_LINES);
     const int transfers = DI_MIN(wanted, lines - peers - INDEX_LINES);
     const int share[TABLE_COUNT] = {peers, lines - peers - transfers, transfers};
-    const size_t rows[TABLE_COUNT] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
-                                      n->downloads + n->uploads};
+    const size_t rows[TABLE_COUNT] = {n->peer_count > 0 ? n->peer_count : 2, n->rfc_count + 2,
+                                      n->download_count + n->upload_count};
     const enum pane spare_order[] = {n->focus < TABLE_COUNT ? n->focus : PANE_INDEX, PANE_TRANSFERS,
                                      PANE_INDEX, PANE_PEERS};
     int h[TABLE_COUNT], spare = lines;
@@ -122,7 +123,7 @@ static void place_tables(struct layout *l, struct rect area, const struct layout
     }
     h[spare_order[0]] += spare;
     for (int p = 0; p < TABLE_COUNT; p++) {
-        l->pane[p] = cut_top(&area, h[p] + 1);
+        l->pane[p] = rect_cut_top(&area, h[p] + 1);
         l->pane[p].h++;
     }
     l->has_shared_borders = true;
@@ -132,9 +133,9 @@ static void place_single_pane(struct layout *l, struct rect body, const struct l
 {
     l->is_single_pane = true;
     if (n->is_downloading && n->focus != PANE_TRANSFERS && body.h >= 3)
-        l->summary = cut_bottom(&body, 1);
+        l->download_summary = rect_cut_bottom(&body, 1);
     if (n->focus == PANE_TRANSFERS && l->has_frames && body.h >= 16)
-        l->pane[PANE_PLOT] = cut_bottom(&body, clamp(body.h / 3, 7, 16));
+        l->pane[PANE_PLOT] = rect_cut_bottom(&body, clamp(body.h / 3, 7, 16));
     l->pane[n->focus] = body;
 }
 
@@ -147,19 +148,21 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_param
     const bool log_needs_screen = n->focus == PANE_LOG && !below && !beside;
 
     if (rows >= LOAD_LINE_MIN_ROWS)
-        l->load = cut_top(&body, 1);
+        l->load_line = rect_cut_top(&body, 1);
     if (n->is_zoomed || is_small || log_needs_screen) {
         place_single_pane(l, body, n);
         return;
     }
-    l->last_line = cut_bottom(&body, 1);
+    l->status_line = rect_cut_bottom(&body, 1);
     if (beside) {
-        l->pane[PANE_LOG] = cut_right(&body, clamp(cols * 2 / 5, 0, cols - TABLES_COLS));
-        l->pane[PANE_PLOT] = cut_top(&l->pane[PANE_LOG], body.h * 2 / 5);
+        l->pane[PANE_LOG] = rect_cut_right(&body, clamp(cols * 2 / 5, 0, cols - TABLES_COLS));
+        l->pane[PANE_PLOT] = rect_cut_top(&l->pane[PANE_LOG], body.h * 2 / 5);
     } else if (below) {
-        l->pane[PANE_LOG] = cut_bottom(&body, n->focus == PANE_LOG ? body.h / 2 : body.h * 3 / 10);
+        l->pane[PANE_LOG] =
+            rect_cut_bottom(&body, n->focus == PANE_LOG ? body.h / 2 : body.h * 3 / 10);
         if (cols >= LOG_AND_PLOT_MIN_COLS)
-            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_LOG], DI_MAX(cols * 2 / 5, PLOT_COLS));
+            l->pane[PANE_PLOT] =
+                rect_cut_right(&l->pane[PANE_LOG], DI_MAX(cols * 2 / 5, PLOT_COLS));
     }
     place_tables(l, body, n);
 }
@@ -170,23 +173,24 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_params 
     bool log = rows >= LOG_ALWAYS_MIN_ROWS;
 
     if (rows >= LOAD_LINE_MIN_ROWS)
-        l->load = cut_top(&body, 1);
+        l->load_line = rect_cut_top(&body, 1);
     if (n->is_zoomed || cols < 40 || body.h < 14) {
         l->pane[n->focus] = body;
         l->is_single_pane = true;
         return;
     }
     if (log || n->focus == PANE_LOG)
-        l->pane[PANE_LOG] = cut_bottom(&body, log ? LOG_ROWS : clamp(body.h / 3, 5, 16));
+        l->pane[PANE_LOG] = rect_cut_bottom(&body, log ? LOG_ROWS : clamp(body.h / 3, 5, 16));
 
     const int usual = clamp(body.h / 3, REQUEST_ROWS, 16);
-    const int spare = body.h - RATES_ROWS - table_height(DI_MAX(n->peers, (size_t)1), body.h) - 2;
+    const int spare =
+        body.h - RATES_ROWS - table_height(DI_MAX(n->peer_count, (size_t)1), body.h) - 2;
 
     if (log || n->focus == PANE_REQUESTS)
-        l->pane[PANE_REQUESTS] = cut_bottom(&body, usual);
+        l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, usual);
     else if (spare >= REQUEST_ROWS) /* the peers do not need these lines */
-        l->pane[PANE_REQUESTS] = cut_bottom(&body, DI_MIN(spare, usual));
-    l->pane[PANE_RATES] = cut_bottom(&body, RATES_ROWS);
+        l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, DI_MIN(spare, usual));
+    l->pane[PANE_RATES] = rect_cut_bottom(&body, RATES_ROWS);
     l->pane[PANE_PEERS] = body;
 }
 
@@ -201,11 +205,11 @@ void layout_remote(struct layout *l, int rows, int cols, const struct layout_par
         return;
     }
     if (n->has_log && (rows >= LOG_ALWAYS_MIN_ROWS || n->focus == PANE_LOG))
-        l->pane[PANE_LOG] = cut_bottom(&body, LOG_ROWS);
+        l->pane[PANE_LOG] = rect_cut_bottom(&body, LOG_ROWS);
     if (n->focus == PANE_REQUESTS) /* that pane shows the record of one peer */
-        l->pane[PANE_REQUESTS] = cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
-    if (has_index && n->peers > 0)
-        place_lists(l, body, n);
+        l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
+    if (has_index && n->peer_count > 0)
+        place_peers_and_index(l, body, n);
     else
         l->pane[has_index ? PANE_INDEX : PANE_PEERS] = body;
 }

@@ -27,9 +27,9 @@ enum pane {
 
 struct layout {
     struct rect header, footer;
-    struct rect load;             /* the line with threads and rates; h == 0: none */
-    struct rect last_line;        /* the line for a message or the last request; h == 0: none */
-    struct rect summary;          /* download summary while their pane is hidden; h == 0: none */
+    struct rect load_line;        /* the line with threads and rates; h == 0: none */
+    struct rect status_line;      /* the line for a message or the last request; h == 0: none */
+    struct rect download_summary; /* download summary while their pane is hidden; h == 0: none */
     struct rect pane[PANE_COUNT]; /* including frames; h == 0: hidden */
     struct rect message;          /* the rows reserved by layout_params.message_rows */
     bool has_frames;              /* there is room for frames and titles */
@@ -42,13 +42,14 @@ struct layout_params {
     enum pane focus;
     bool is_zoomed; /* the user wants only the focused pane */
     bool is_downloading;
-    size_t peers, rfcs, downloads, uploads; /* the number of rows in each table */
-    int message_rows;                       /* rows to reserve above the footer for a message */
-    bool has_log;                           /* the log pane exists; only layout_remote reads this */
+    size_t peer_count, rfc_count, download_count,
+        upload_count; /* the number of rows in each table */
+    int message_rows; /* rows to reserve above the footer for a message */
+    bool has_log;     /* the log pane exists; only layout_remote reads this */
 };
 
 /* Removes up to h rows from the top of *from, and returns them. */
-struct rect cut_top(struct rect *from, int h);
+struct rect rect_cut_top(struct rect *from, int h);
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_params *n);
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_params *n);

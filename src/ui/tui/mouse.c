@@ -26,15 +26,15 @@ static void handle_wheel(struct app *a, struct grid *hovered, bool up)
     enum key_action action = up ? KEY_DO_UP : KEY_DO_DOWN;
     struct reader *document = app_top_reader(a);
 
-    if (app_context(a) == KEY_IN_HITS) {
-        (void)hits_key(&a->hits, action);
+    if (app_key_context(a) == KEY_IN_HITS) {
+        (void)hits_handle_key(&a->hits, action);
         return;
     }
     for (int i = 0; i < WHEEL_ROWS; i++)
         if (document != NULL)
             reader_handle_key(document, action);
         else if (a->cfg->kind == TUI_DEMO)
-            demo_key(&a->demo, action);
+            demo_handle_key(&a->demo, action);
         else if (hovered != NULL)
             grid_move(hovered, up ? -1 : 1);
 }
@@ -56,10 +56,10 @@ static void click_in_document(struct app *a, const struct mouse_press *ev)
     /* Ignore the second click of a double click: the first may have opened another document. */
     if (a->help.document == NULL && !is_double_click(a, ev) &&
         reader_handle_click(&a->reader, ev->y, ev->x))
-        open_link(a);
+        navigate_follow_link(a);
 }
 
-void mouse_event(struct app *a)
+void mouse_handle_press(struct app *a)
 {
     const struct mouse_press ev = terminal_mouse_press();
     size_t position;
@@ -77,8 +77,8 @@ void mouse_event(struct app *a)
     } else if (app_top_reader(a) != NULL) {
         click_in_document(a, &ev);
     } else if (a->hits.is_open) {
-        if (hits_click(&a->hits, ev.y) && is_double_click(a, &ev))
-            open_hit(a);
+        if (hits_handle_click(&a->hits, ev.y) && is_double_click(a, &ev))
+            navigate_to_selected_hit(a);
     } else if (t != NULL) {
         a->dash.focus = p;
         if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
@@ -88,7 +88,7 @@ void mouse_event(struct app *a)
          * moved.
          */
         if (is_double_click(a, &ev))
-            open_row(a);
+            navigate_to_selected_row(a);
         else
             grid_move_to(t, position);
     }

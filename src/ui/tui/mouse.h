@@ -6,6 +6,6 @@
 
 void mouse_toggle(struct app *a);
 /* Handles the mouse press that terminal_key has reported. */
-void mouse_event(struct app *a);
+void mouse_handle_press(struct app *a);
 
 #endif

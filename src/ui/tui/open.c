@@ -28,7 +28,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     struct lookup_rfc doc = {.rfc = rfc};
     char *bytes = NULL;
     size_t len = 0;
-    enum di_err err = a->cfg->open(a->cfg->ctx, rfc, &bytes, &len);
+    enum di_err err = a->cfg->read_document(a->cfg->ctx, rfc, &bytes, &len);
 
     if (err == DI_OK)
         err = document_new(rfc, bytes, len, out);
@@ -36,8 +36,8 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (err != DI_OK)
         return err;
     doc.shown_text = (*out)->text;
-    if (a->cfg->look_up != NULL)
-        a->cfg->look_up(a->cfg->library, LOOKUP_FINDINGS, &doc);
+    if (a->cfg->look_up_notes != NULL)
+        a->cfg->look_up_notes(a->cfg->lookup_ctx, LOOKUP_FINDINGS, &doc);
     /* The last warning gives the date of a stale index, which the reader shows anyway. */
     if (doc.gaps.warning_count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
         app_show_message(a, "%s", doc.gaps.warnings[0]);
@@ -63,9 +63,9 @@ static void show_document(struct app *a, struct document *d, const struct reader
         app_show_message(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
     if (!at->should_open_at_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
         return;
-    reader_draw(&a->reader, terminal_begin()); /* the reader learns its size by drawing */
+    reader_draw(&a->reader, terminal_begin()); /* drawing sets the reader's size */
 
-    const struct hit_section *s = &hit->sections[a->hits.section];
+    const struct hit_section *s = &hit->sections[a->hits.selected_section];
 
     reader_show_hit(&a->reader, &a->hits.status.results.query,
                     s->snippet + s->best_sentence.offset);
@@ -78,9 +78,9 @@ static bool is_download_page(const struct app *a)
     return a->reader.document != NULL && a->reader.document->is_placeholder;
 }
 
-bool open_is_waiting(const struct app *a)
+bool navigate_is_awaiting_download(const struct app *a)
 {
-    return is_download_page(a) && !a->pending.has_failed;
+    return is_download_page(a) && !a->pending_document.has_failed;
 }
 
 /*
@@ -89,8 +89,8 @@ bool open_is_waiting(const struct app *a)
  */
 static bool find_title_and_offer(struct app *a, uint32_t rfc)
 {
-    const struct snap_rfc *r = view_index_row(&a->draw_ctx, rfc);
-    char *title = a->pending.title;
+    const struct snap_rfc *r = view_find_index_row(&a->draw_ctx, rfc);
+    char *title = a->pending_document.title;
 
     if (r != NULL)
         snprintf(title, RFC_TITLE_SIZE, "%s", shared_text_str(r->title));
@@ -101,12 +101,12 @@ static bool find_title_and_offer(struct app *a, uint32_t rfc)
 }
 
 /* Is the RFC known to have no text at all? If so, shows the reason as a message. */
-static bool report_if_absent(struct app *a, uint32_t rfc)
+static bool report_if_no_text_exists(struct app *a, uint32_t rfc)
 {
     struct lookup_rfc doc = {.rfc = rfc};
 
-    if (a->cfg->look_up != NULL && view_index_row(&a->draw_ctx, rfc) == NULL)
-        a->cfg->look_up(a->cfg->library, LOOKUP_ABSENCE, &doc);
+    if (a->cfg->look_up_notes != NULL && view_find_index_row(&a->draw_ctx, rfc) == NULL)
+        a->cfg->look_up_notes(a->cfg->lookup_ctx, LOOKUP_ABSENCE, &doc);
 
     const enum rfc_absence absence = doc.info.absence;
 
@@ -122,27 +122,27 @@ static bool report_if_absent(struct app *a, uint32_t rfc)
 static struct document *fetch_document(struct app *a, uint32_t rfc,
                                        const struct reader_location *at)
 {
-    struct tui_fetch f = {.rfc = rfc};
+    struct tui_fetch_status f = {.rfc = rfc};
     struct document *page = NULL;
 
-    if (report_if_absent(a, rfc))
+    if (report_if_no_text_exists(a, rfc))
         return NULL;
-    if (a->cfg->fetch == NULL) {
+    if (a->cfg->start_fetch == NULL) {
         app_show_message(a, "RFC %u is not in the library", rfc);
         return NULL;
     }
-    a->pending.title[0] = '\0';
-    a->pending.is_offered = find_title_and_offer(a, rfc);
-    if (download_page_new(&f, a->pending.title, 0, &a->draw_ctx.content->peers, terminal_width(),
-                          &page) != DI_OK) {
+    a->pending_document.title[0] = '\0';
+    a->pending_document.is_offered = find_title_and_offer(a, rfc);
+    if (download_page_new(&f, a->pending_document.title, 0, &a->draw_ctx.content->peers,
+                          terminal_width(), &page) != DI_OK) {
         app_show_message(a, "out of memory");
         return NULL;
     }
-    a->pending.since_us = clock_mono_us();
-    a->pending.location = *at;
-    a->pending.has_failed = false;
-    a->pending.background_rfc = 0;
-    a->cfg->fetch(a->cfg->ctx, rfc);
+    a->pending_document.since_us = clock_mono_us();
+    a->pending_document.location = *at;
+    a->pending_document.has_failed = false;
+    a->pending_document.background_rfc = 0;
+    a->cfg->start_fetch(a->cfg->ctx, rfc);
     return page;
 }
 
@@ -160,10 +160,10 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     return d;
 }
 
-void open_rfc(struct app *a, uint32_t rfc, const char *section)
+void navigate_to_rfc(struct app *a, uint32_t rfc, const char *section)
 {
     /* An RFC that is opened from the search results opens at the selected hit. */
-    struct reader_location at = {.should_open_at_hit = app_context(a) == KEY_IN_HITS};
+    struct reader_location at = {.should_open_at_hit = app_key_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
 
@@ -175,12 +175,12 @@ void open_rfc(struct app *a, uint32_t rfc, const char *section)
     show_document(a, d, &at);
 }
 
-bool open_link(struct app *a)
+bool navigate_follow_link(struct app *a)
 {
     const struct rfc_link *link = reader_selected_link(&a->reader);
 
     if (link != NULL && link->rfc != 0) {
-        open_rfc(a, link->rfc, link->section);
+        navigate_to_rfc(a, link->rfc, link->section);
     } else if (link != NULL) {
         reader_push_history(&a->reader);
         reader_jump_to_line(&a->reader, link->target_line);
@@ -188,7 +188,7 @@ bool open_link(struct app *a)
     return link != NULL;
 }
 
-void open_toggle_errata(struct app *a)
+void navigate_toggle_errata(struct app *a)
 {
     const struct document *old = a->reader.document;
     const struct rfc_text *shown = a->reader.text;
@@ -212,7 +212,7 @@ void open_toggle_errata(struct app *a)
     }
 }
 
-bool open_previous(struct app *a)
+bool navigate_back(struct app *a)
 {
     struct reader_location place;
 
@@ -234,44 +234,45 @@ bool open_previous(struct app *a)
 /* Announces the arrival of an RFC whose download page the user has left. Failures are in the log. */
 static void report_background_download(struct app *a)
 {
-    struct tui_fetch f;
+    struct tui_fetch_status f;
 
-    a->cfg->fetch_status(a->cfg->ctx, a->pending.background_rfc, &f);
+    a->cfg->fetch_status(a->cfg->ctx, a->pending_document.background_rfc, &f);
     if (!f.is_done)
         return;
     if (f.why[0] == '\0')
-        app_show_message(a, "RFC %u has been downloaded", a->pending.background_rfc);
-    a->pending.background_rfc = 0;
+        app_show_message(a, "RFC %u has been downloaded", a->pending_document.background_rfc);
+    a->pending_document.background_rfc = 0;
 }
 
 /* Regenerates the download page. Restarts a failed download as soon as a holder appears. */
-static enum di_err refresh_download_page(struct app *a, struct tui_fetch *f, enum di_err why,
+static enum di_err refresh_download_page(struct app *a, struct tui_fetch_status *f, enum di_err why,
                                          struct document **out)
 {
-    bool was_offered = a->pending.is_offered;
+    bool was_offered = a->pending_document.is_offered;
 
-    a->pending.is_offered = find_title_and_offer(a, f->rfc);
-    a->pending.has_failed = f->is_done;
-    if (f->is_done && a->pending.is_offered && !was_offered)
-        a->cfg->fetch(a->cfg->ctx, f->rfc);
+    a->pending_document.is_offered = find_title_and_offer(a, f->rfc);
+    a->pending_document.has_failed = f->is_done;
+    if (f->is_done && a->pending_document.is_offered && !was_offered)
+        a->cfg->start_fetch(a->cfg->ctx, f->rfc);
     else if (f->is_done && f->why[0] == '\0')
         snprintf(f->why, sizeof(f->why), "Cannot read this RFC: %s.", di_err_text(why));
-    return download_page_new(f, a->pending.title, clock_mono_us() - a->pending.since_us,
+    return download_page_new(f, a->pending_document.title,
+                             clock_mono_us() - a->pending_document.since_us,
                              &a->draw_ctx.content->peers, terminal_width(), out);
 }
 
-bool open_poll_download(struct app *a)
+bool navigate_poll_download(struct app *a)
 {
-    struct tui_fetch f = {0};
+    struct tui_fetch_status f = {0};
     struct document *d = NULL;
 
-    if (a->pending.background_rfc != 0)
+    if (a->pending_document.background_rfc != 0)
         report_background_download(a);
     if (!is_download_page(a))
         return true;
 
     uint32_t rfc = a->reader.document->rfc;
-    struct reader_location at = a->pending.location;
+    struct reader_location at = a->pending_document.location;
 
     /*
      * Get the status before reading. Otherwise a download that ends in between would look like a
@@ -282,7 +283,7 @@ bool open_poll_download(struct app *a)
     enum di_err err = read_document(a, rfc, &at, &d);
 
     if (err != DI_OK) {
-        if (!f.is_done && clock_mono_us() - a->pending.since_us < DOWNLOAD_PAGE_DELAY_US)
+        if (!f.is_done && clock_mono_us() - a->pending_document.since_us < DOWNLOAD_PAGE_DELAY_US)
             return false;
         at = a->reader.location;
         err = refresh_download_page(a, &f, err, &d);
@@ -293,14 +294,15 @@ bool open_poll_download(struct app *a)
 }
 
 /* Returns to the previous document if `back` is set and there is one, or else to the dashboard. */
-static void leave_page(struct app *a, bool back)
+static void leave_download_page(struct app *a, bool back)
 {
-    a->pending.background_rfc = a->pending.has_failed ? 0 : a->reader.document->rfc;
-    if (!back || !open_previous(a))
+    a->pending_document.background_rfc =
+        a->pending_document.has_failed ? 0 : a->reader.document->rfc;
+    if (!back || !navigate_back(a))
         reader_close(&a->reader);
 }
 
-bool open_download_page_key(struct app *a, enum key_action action)
+bool navigate_handle_download_key(struct app *a, enum key_action action)
 {
     if (a->help.document != NULL || !is_download_page(a))
         return false;
@@ -309,22 +311,22 @@ bool open_download_page_key(struct app *a, enum key_action action)
 
     switch (action) {
     case KEY_DO_FOLLOW:
-        if (a->pending.has_failed) {
-            a->pending.since_us = clock_mono_us();
-            a->cfg->fetch(a->cfg->ctx, rfc);
+        if (a->pending_document.has_failed) {
+            a->pending_document.since_us = clock_mono_us();
+            a->cfg->start_fetch(a->cfg->ctx, rfc);
         }
-        a->pending.has_failed = false;
+        a->pending_document.has_failed = false;
         return true;
     case KEY_DO_PAGER: /* there is no text yet, so P means what it does on the dashboard */
-        return command_key(a, KEY_DO_PAUSE);
+        return command_handle_key(a, KEY_DO_PAUSE);
     case KEY_DO_CANCEL:
-        (void)a->cfg->cancel(a->cfg->ctx, &(struct rfc_range){rfc, rfc}, 1);
-        leave_page(a, true);
+        (void)a->cfg->cancel_downloads(a->cfg->ctx, &(struct rfc_range){rfc, rfc}, 1);
+        leave_download_page(a, true);
         return true;
     case KEY_DO_BACK:
     case KEY_DO_RETURN:
     case KEY_DO_CLOSE:
-        leave_page(a, action != KEY_DO_CLOSE);
+        leave_download_page(a, action != KEY_DO_CLOSE);
         return true;
     default:
         return false;
@@ -343,9 +345,9 @@ static const struct table_type *table_for_help(struct app *a)
     return t != NULL ? t->type : &view_rates;
 }
 
-void open_help(struct app *a)
+void navigate_to_help(struct app *a)
 {
-    const struct help_request request = {.context = app_context(a),
+    const struct help_request request = {.context = app_key_context(a),
                                          .describe_key = view_keys_describe,
                                          .arg = a,
                                          .pane_name = dash_pane_name(&a->dash, a->dash.focus),
@@ -359,7 +361,7 @@ void open_help(struct app *a)
         app_show_message(a, "out of memory");
 }
 
-void open_pager(struct app *a)
+void navigate_to_pager(struct app *a)
 {
     terminal_leave();
 
@@ -371,7 +373,7 @@ void open_pager(struct app *a)
         app_show_message(a, "cannot run $PAGER");
 }
 
-void open_server(struct app *a)
+void navigate_to_server_dashboard(struct app *a)
 {
     char why[DI_WHY_SIZE] = "this view is not connected to it; run p2pdi top HOST:PORT";
     bool was_shown = false;
@@ -387,18 +389,19 @@ void open_server(struct app *a)
 
 /* ---- full-text search ------------------------------------------------------------------------ */
 
-static const struct hits no_hits = {.is_open = true, .is_typing = true, .status.is_done = true};
+static const struct search_page no_hits = {
+    .is_open = true, .is_typing = true, .status.is_done = true};
 
-void open_find(struct app *a)
+void navigate_to_text_search(struct app *a)
 {
     a->previous_hits = a->hits;
     a->hits = no_hits;
     prompt_open(&a->prompt, PROMPT_FIND, "full-text search: ");
 }
 
-void open_update_search(struct app *a, enum prompt_outcome outcome)
+void navigate_update_search(struct app *a, enum prompt_outcome outcome)
 {
-    struct hits *h = &a->hits;
+    struct search_page *h = &a->hits;
     struct search_query q;
     const bool fits = query_parse(slice_of(a->prompt.text), &q) == DI_OK;
     const bool has_words = outcome != PROMPT_CANCELLED && fits && !query_is_empty(&q);
@@ -408,8 +411,8 @@ void open_update_search(struct app *a, enum prompt_outcome outcome)
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
         app_show_message(a, "the query must contain letters or digits");
     /*
-     * Hits of the shorter query stay visible during typing, but are cleared before one can be
-     * selected.
+     * While the user types, the previous query's hits stay visible. They are cleared before the
+     * user can select one.
      */
     if (!has_words || (outcome == PROMPT_DONE && !h->status.is_done)) {
         hits_close(h);
@@ -428,25 +431,25 @@ void open_update_search(struct app *a, enum prompt_outcome outcome)
     if (!h->is_typing)
         hits_close(&a->previous_hits);
     if (h->is_open && !h->status.is_done)
-        a->cfg->start_search(a->cfg->library, &h->query, !h->is_typing);
+        a->cfg->start_search(a->cfg->lookup_ctx, &h->query, !h->is_typing);
 }
 
-void open_hit(struct app *a)
+void navigate_to_selected_hit(struct app *a)
 {
     const struct search_hit *hit = hits_selected(&a->hits);
 
     if (hit == NULL)
         return;
 
-    const struct hit_section *s = &hit->sections[a->hits.section];
+    const struct hit_section *s = &hit->sections[a->hits.selected_section];
 
-    open_rfc(a, hit->rfc, s->number[0] != '\0' ? s->number : s->title);
+    navigate_to_rfc(a, hit->rfc, s->number[0] != '\0' ? s->number : s->title);
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
 /* Filters the index to this peer's known documents, and asks the peer for the rest. */
-static void open_peer(struct app *a, uint32_t peer)
+static void open_peer_index(struct app *a, uint32_t peer)
 {
     char line[48];
 
@@ -465,10 +468,10 @@ static void open_log_line(struct app *a, const struct snap_log_line *line)
 
     format_clock(when, line->time_s, true);
     snprintf(text, sizeof(text), "%s %s", when, shared_text_str(line->text));
-    app_show_line(a, line->level, text);
+    app_show_sticky_message(a, line->level, text);
 }
 
-void open_row(struct app *a)
+void navigate_to_selected_row(struct app *a)
 {
     struct grid *t = dash_focused_table(&a->dash);
     const void *row = t == NULL ? NULL : grid_selected(t);
@@ -485,10 +488,10 @@ void open_row(struct app *a)
     } else if (a->cfg->kind == TUI_RS) {
         return;
     } else if (a->dash.focus == PANE_PEERS) {
-        open_peer(a, ((const struct snap_peer *)row)->peer_id);
+        open_peer_index(a, ((const struct snap_peer *)row)->peer_id);
     } else if (a->dash.focus == PANE_INDEX) {
-        open_rfc(a, ((const struct snap_rfc *)row)->rfc, "");
+        navigate_to_rfc(a, ((const struct snap_rfc *)row)->rfc, "");
     } else {
-        open_rfc(a, ((const struct snap_transfer *)row)->rfc, "");
+        navigate_to_rfc(a, ((const struct snap_transfer *)row)->rfc, "");
     }
 }

@@ -11,7 +11,7 @@
 
 #define MESSAGE_US (4 * INT64_C(1000000))
 
-enum key_context app_context(const struct app *a)
+enum key_context app_key_context(const struct app *a)
 {
     static const enum key_context contexts[] = {[TUI_PEER] = KEY_IN_PEER,
                                                 [TUI_RS] = KEY_IN_RS,
@@ -47,16 +47,16 @@ void app_show_message(struct app *a, const char *fmt, ...)
     a->is_message_provisional = false;
     a->message_duration_us = MESSAGE_US;
     a->message_drawn_us = 0;
-    a->dirty = true;
+    a->needs_redraw = true;
 }
 
-void app_show_provisional(struct app *a, const char *text)
+void app_show_provisional_message(struct app *a, const char *text)
 {
     app_show_message(a, "%s", text);
     a->is_message_provisional = true;
 }
 
-void app_show_line(struct app *a, enum snap_level level, const char *text)
+void app_show_sticky_message(struct app *a, enum snap_level level, const char *text)
 {
     app_show_message(a, "%s", text);
     a->message_level = level;
@@ -71,10 +71,10 @@ void app_confirm(struct app *a, const char *lines, const char *message, const ch
     va_start(ap, fmt);
     vsnprintf(question, sizeof(question), fmt, ap);
     va_end(ap);
-    free(a->on_yes);
-    a->on_yes = lines != NULL ? strdup(lines) : NULL;
-    snprintf(a->on_yes_message, sizeof(a->on_yes_message), "%s", message);
-    if (lines != NULL && a->on_yes == NULL)
+    free(a->commands_to_confirm);
+    a->commands_to_confirm = lines != NULL ? strdup(lines) : NULL;
+    snprintf(a->confirmed_message, sizeof(a->confirmed_message), "%s", message);
+    if (lines != NULL && a->commands_to_confirm == NULL)
         app_show_message(a, "out of memory");
     else
         prompt_open(&a->prompt, PROMPT_QUESTION, question);
@@ -87,7 +87,10 @@ static bool has_message(const struct app *a)
             a->draw_ctx.now_us - a->message_drawn_us < a->message_duration_us);
 }
 
-/* May a log line replace the message? It must be more severe, or as severe as a provisional one. */
+/*
+ * May a log line replace the current message? Only if it is more severe, or if it is equally severe
+ * and the message is provisional.
+ */
 static bool replaces_message(const struct app *a, enum snap_level level)
 {
     if (!has_message(a) || level < a->message_level)
@@ -96,7 +99,7 @@ static bool replaces_message(const struct app *a, enum snap_level level)
 }
 
 /* Does the log have the focus, and does it show each new line? */
-static bool follows_log(const struct app *a)
+static bool is_following_log(const struct app *a)
 {
     const struct grid *log = &a->dash.table[PANE_LOG];
 
@@ -111,14 +114,14 @@ static void show_new_log_lines(struct app *a)
 {
     const struct rows *log = &a->draw_ctx.content->log;
     const uint64_t end = log->first_row_number + log->count;
-    const uint64_t seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
+    const uint64_t seen = a->log_examined_count > 0 ? a->log_examined_count - 1 : 0;
     /* Of the lines logged before the dashboard started, only problems are of interest. */
-    bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
+    bool quiet = a->cfg->kind != TUI_PEER || a->log_examined_count == 0;
     const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_RESULT;
     const struct snap_log_line *worst = NULL;
 
-    a->log_seen = end + 1;
-    if (follows_log(a) && app_context(a) != KEY_IN_READER && !a->hits.is_open)
+    a->log_examined_count = end + 1;
+    if (is_following_log(a) && app_key_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->is_placeholder)
         return; /* the download page shows the problem itself */
@@ -130,7 +133,7 @@ static void show_new_log_lines(struct app *a)
     }
     if (worst == NULL || !replaces_message(a, worst->level))
         return;
-    app_show_provisional(a, shared_text_str(worst->text));
+    app_show_provisional_message(a, shared_text_str(worst->text));
     a->message_level = worst->level;
     if (worst->level <= SNAP_WARN)
         a->message_duration_us = 2 * MESSAGE_US;
@@ -180,8 +183,8 @@ void app_draw(struct app *a)
         dash_draw(&a->dash, all, &a->draw_ctx, message, style);
     if (a->prompt.kind != PROMPT_CLOSED)
         prompt_draw(&a->prompt, a->hits.is_typing ? 0 : all.h - 1, all.w);
-    else if (message != NULL && (app_context(a) & KEY_IN_TABLE) == 0)
+    else if (message != NULL && (app_key_context(a) & KEY_IN_TABLE) == 0)
         draw_at_bottom(all.h, all.w, style, message);
     terminal_show();
-    a->dirty = false;
+    a->needs_redraw = false;
 }

@@ -64,7 +64,7 @@ static void format_setting(const struct app *a, const struct grid *t, size_t set
     snprintf(value, TUI_SETTING_SIZE, "%s%s", text, end);
 }
 
-static void set_order(struct grid *t, const char *value)
+static void apply_sort_order(struct grid *t, const char *value)
 {
     size_t n = strlen(value), end = sizeof(REVERSED_SUFFIX) - 1;
     bool reverse = n > end && strcmp(value + n - end, REVERSED_SUFFIX) == 0;
@@ -84,7 +84,7 @@ static void set_order(struct grid *t, const char *value)
 }
 
 /* Offers a saved filter at the prompt. Applying it would hide rows, and limit what `D` downloads. */
-static void offer_filter(struct app *a, const struct grid *t, const char *value)
+static void add_filter_to_history(struct app *a, const struct grid *t, const char *value)
 {
     char clean[sizeof(t->criteria.filter)];
 
@@ -97,10 +97,10 @@ static void apply_setting(struct app *a, struct grid *t, size_t setting, const c
 {
     switch (settings[setting].kind) {
     case SETTING_ORDER:
-        set_order(t, value);
+        apply_sort_order(t, value);
         break;
     case SETTING_FILTER:
-        offer_filter(a, t, value);
+        add_filter_to_history(a, t, value);
         break;
     case SETTING_THEME:
         for (enum theme theme = THEME_DARK; theme < THEME_COUNT; theme++)
@@ -124,7 +124,7 @@ void settings_load(struct app *a)
         a->cfg->load_setting(a->cfg->settings_ctx, settings[i].name, value);
         if (value[0] != '\0')
             apply_setting(a, t, i, value);
-        format_setting(a, t, i, value); /* an ignored value stays stored for other dashboards */
+        format_setting(a, t, i, value); /* keeps an ignored value from being overwritten */
     }
 }
 

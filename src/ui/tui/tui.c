@@ -51,7 +51,7 @@ static bool has_long_download_ended(const struct snap_peer_status *before,
 /* Fetches the latest snapshot. Returns true if anything has changed. */
 static bool refresh_snapshot(struct app *a)
 {
-    struct snapshot *s = a->cfg->snapshot(a->cfg->ctx);
+    struct snapshot *s = a->cfg->get_snapshot(a->cfg->ctx);
 
     a->draw_ctx.now_us = now_us(a);
     if (s == NULL)
@@ -85,16 +85,16 @@ static bool collect_lookup_results(struct app *a)
         return false;
 
     bool has_briefs =
-        cfg->poll_briefs(cfg->library, c->rfcs.count + c->peer.held_count, &a->briefs);
+        cfg->poll_briefs(cfg->lookup_ctx, c->rfcs.count + c->peer.held_count, &a->briefs);
 
     if (has_briefs) /* the index may be sorted by year or status */
         a->dash.table[PANE_INDEX].is_order_stale = true;
     if (!a->hits.is_open || a->hits.status.is_done ||
-        !cfg->poll_search(cfg->library, &a->hits.status))
+        !cfg->poll_search(cfg->lookup_ctx, &a->hits.status))
         return has_briefs;
     if (hits_selected(&a->hits) == NULL ||
-        a->hits.section >= hits_selected(&a->hits)->section_count)
-        a->hits.cursor = a->hits.section = 0;
+        a->hits.selected_section >= hits_selected(&a->hits)->section_count)
+        a->hits.cursor = a->hits.selected_section = 0;
     return true;
 }
 
@@ -122,7 +122,7 @@ static void handle_pending_signals(struct app *a)
         if (!atomic_exchange(&is_signal_pending[i], false))
             continue;
         if (caught_signals[i] == SIGTSTP) {
-            input_suspend(a);
+            input_suspend_process(a);
         } else if (caught_signals[i] == SIGCONT) {
             /* The shell may have changed the terminal's modes, so set them again. */
             terminal_leave();
@@ -131,16 +131,16 @@ static void handle_pending_signals(struct app *a)
             terminal_repaint();
             terminal_update_size();
         }
-        a->dirty = true;
+        a->needs_redraw = true;
     }
 }
 
 /* Is showing the dashboard the only work that the process has left? */
-static bool has_only_screen_left(const struct tui_config *cfg)
+static bool is_only_displaying(const struct tui_config *cfg)
 {
     if (cfg->kind != TUI_DEMO)
         return cfg->is_attached;
-    struct snapshot *s = cfg->snapshot(cfg->ctx);
+    struct snapshot *s = cfg->get_snapshot(cfg->ctx);
     const bool has_result = s != NULL && s->content.demo.comparison != NULL;
 
     snapshot_unref(s);
@@ -154,7 +154,7 @@ static bool has_only_screen_left(const struct tui_config *cfg)
 static bool await_foreground(const struct tui_config *cfg)
 {
     while (terminal_is_in_background(cfg->out_fd)) {
-        if (cfg->should_stop(cfg->ctx) || (isatty(cfg->out_fd) != 1 && has_only_screen_left(cfg)))
+        if (cfg->should_stop(cfg->ctx) || (isatty(cfg->out_fd) != 1 && is_only_displaying(cfg)))
             return false;
         (void)system_poll(NULL, 0, BACKGROUND_POLL_US);
     }
@@ -173,14 +173,14 @@ static bool reclaim_terminal(struct app *a)
     if (!await_foreground(a->cfg))
         return false;
     terminal_return();
-    a->dirty = true;
+    a->needs_redraw = true;
     return true;
 }
 
 static bool should_exit(const struct app *a)
 {
     return a->should_quit ||
-           (a->cfg->read_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
+           (a->cfg->initial_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
 }
 
 static int next_key(const struct app *a, uint32_t *ch)
@@ -191,7 +191,7 @@ static int next_key(const struct app *a, uint32_t *ch)
 }
 
 /* Handles all pending keys. Returns false if the terminal is gone. */
-static bool on_keys(struct app *a)
+static bool handle_pending_keys(struct app *a)
 {
     uint32_t ch;
     int key;
@@ -200,7 +200,7 @@ static bool on_keys(struct app *a)
     while (!should_exit(a) && terminal_is_shown() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
-        input_key(a, key, ch);
+        input_handle_key(a, key, ch);
     }
     a->last_key_us = now_us(a);
     return true;
@@ -210,8 +210,8 @@ static bool on_keys(struct app *a)
 static int64_t redraw_period_us(const struct app *a)
 {
     const struct snap_content *c = a->draw_ctx.content;
-    const bool has_timers =
-        c != NULL && (c->peer.active_count > 0 || c->demo.is_running || open_is_waiting(a));
+    const bool has_timers = c != NULL && (c->peer.active_count > 0 || c->demo.is_running ||
+                                          navigate_is_awaiting_download(a));
 
     return has_timers ? FRAME_US : CLOCK_US_PER_S;
 }
@@ -220,7 +220,7 @@ static void redraw(struct app *a)
 {
     a->draw_ctx.now_us = now_us(a);
     a->draw_ctx.wall_s = wall_s(a);
-    if (open_poll_download(a))
+    if (navigate_poll_download(a))
         app_draw(a);
     settings_save(a);
 }
@@ -244,13 +244,13 @@ static enum di_err event_loop(struct app *a)
         if ((has_changes && now - snapshot_us >= FRAME_US) ||
             (due && now - snapshot_us >= period_us)) {
             if (refresh_snapshot(a))
-                a->dirty = true;
+                a->needs_redraw = true;
             if (collect_lookup_results(a))
-                a->dirty = true;
+                a->needs_redraw = true;
             snapshot_us = now;
             has_changes = false;
         }
-        if ((a->dirty || due) && a->snapshot != NULL) {
+        if ((a->needs_redraw || due) && a->snapshot != NULL) {
             redraw(a);
             drawn_us = clock_mono_us();
         }
@@ -283,7 +283,8 @@ static enum di_err event_loop(struct app *a)
             has_changes = true;
         } else if (fds[FROM_KEYS].revents != 0) {
             a->draw_ctx.now_us = now_us(a);
-            if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* the terminal has hung up */
+            if (!handle_pending_keys(a) ||
+                isatty(a->cfg->in_fd) != 1) /* the terminal has hung up */
                 return DI_CLOSED;
         }
     }
@@ -319,13 +320,13 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     reader_init(&a->help);
     prompt_init(&a->prompt, command_complete, a);
     a->draw_ctx.now_us = now_us(a);
-    /* Only a peer or RS in this process writes the notice about TERM into its log. */
+    /* A peer or RS in this process logs the TERM warning; other dashboards show it here. */
     if (why[0] != '\0' && (cfg->is_attached || cfg->kind == TUI_DEMO))
         app_show_message(a, "%s", why);
-    if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
+    if (cfg->initial_rfc != 0 && cfg->kind == TUI_LIBRARY)
         app_show_message(a, "%s consists of several RFCs: press q to list them", cfg->title);
-    if (cfg->read_rfc != 0)
-        open_rfc(a, cfg->read_rfc, cfg->read_section);
+    if (cfg->initial_rfc != 0)
+        navigate_to_rfc(a, cfg->initial_rfc, cfg->initial_section);
     err = event_loop(a);
     settings_save(a);
     snprintf(why, DI_WHY_SIZE, "%s", di_err_text(err));
@@ -339,7 +340,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     view_index_set_briefs(NULL);
     briefs_fini(&a->briefs);
     snapshot_unref(a->snapshot);
-    free(a->on_yes);
+    free(a->commands_to_confirm);
 out:
     for (size_t i = 0; i < CAUGHT_COUNT; i++)
         sigaction(caught_signals[i], &before[i], NULL);

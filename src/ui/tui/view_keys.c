@@ -14,7 +14,7 @@ static bool is_in_section(const struct key_row *key, const char *section)
 }
 
 /* Describes a key on the download page, which has no text yet. */
-static const char *describe_while_waiting(const struct app *a, const struct key_row *key)
+static const char *describe_on_download_page(const struct app *a, const struct key_row *key)
 {
     switch (key->action) {
     case KEY_DO_CANCEL:
@@ -51,7 +51,7 @@ static const char *describe_on_server(const struct app *a, const struct key_row 
 const char *view_keys_describe(const void *arg, const struct key_row *key)
 {
     const struct app *a = arg;
-    const enum key_context context = app_context(a);
+    const enum key_context context = app_key_context(a);
     const enum key_action action = key->action;
     const bool runs_commands =
         a->cfg->kind == TUI_PEER && !a->draw_ctx.content->peer.is_remote_view;
@@ -59,7 +59,7 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
     if ((key->contexts & context) == 0)
         return NULL;
     if (context == KEY_IN_READER && a->reader.document->is_placeholder)
-        return describe_while_waiting(a, key);
+        return describe_on_download_page(a, key);
     if (is_in_section(key, KEYS_PEER) && (!runs_commands || context == KEY_IN_READER))
         return NULL;
     if ((action == KEY_DO_FIND && a->cfg->start_search == NULL) ||

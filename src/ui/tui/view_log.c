@@ -15,7 +15,7 @@ static unsigned level_style(const void *row)
     return styles[((const struct snap_log_line *)row)->level];
 }
 
-static void describe(const void *row, char out[ROW_TEXT_SIZE])
+static void format_search_text(const void *row, char out[ROW_TEXT_SIZE])
 {
     const struct snap_log_line *line = row;
 
@@ -45,6 +45,6 @@ const struct table_type view_log = {
     .empty_hint = "no log messages yet",
     .hides_headings = true,
     .follows_tail = true,
-    .describe = describe,
+    .describe = format_search_text,
     .legend = signs,
 };

@@ -18,9 +18,9 @@ struct briefs;
  * none are shown.
  */
 void view_index_set_briefs(const struct briefs *briefs);
-void view_library_title(const char *table, size_t count, char *out, size_t size);
+void view_format_library_title(const char *table, size_t count, char *out, size_t size);
 /* Returns the document's row in the index, or NULL if it has none. */
-const struct snap_rfc *view_index_row(const struct draw_context *m, uint32_t rfc);
+const struct snap_rfc *view_find_index_row(const struct draw_context *m, uint32_t rfc);
 
 /* Draws all fields of a record, in at most half of `r`. Returns the number of lines used. */
 int view_draw_record(struct rect r, const struct snap_record *record, const struct draw_context *m);

@@ -68,7 +68,7 @@ enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
             (uint64_t)(p.elapsed_us / BATCH_US * BATCH_US) * LIMIT / CLOCK_US_PER_S;
         on_progress(progress_arg, &p);
 
-        struct snapshot *s = cfg->snapshot(cfg->ctx);
+        struct snapshot *s = cfg->get_snapshot(cfg->ctx);
         uint64_t rate = s->content.demo.peer[0].up_bps;
 
         assert_in_range(rate, 0, LIMIT / 10 * 11);

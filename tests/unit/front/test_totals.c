@@ -13,7 +13,7 @@ TEST(the_time_left_is_rounded_up_to_what_one_can_know)
     char text[TOTALS_TEXT_SIZE];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        totals_format_eta(cases[i].seconds, text);
+        transfer_totals_format_eta(cases[i].seconds, text);
         assert_string_equal(text, cases[i].text);
     }
 }

@@ -23,7 +23,7 @@ TEST(a_line_is_a_pane_the_end_or_work_for_the_peer)
         {"xyzzy", TUI_LINE_OTHER, false},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        struct tui_line line = screen_classify_line(rows[i].line);
+        struct tui_command_line line = screen_classify_line(rows[i].line);
         if (line.kind != rows[i].kind || line.prints_table != rows[i].prints)
             fail_msg("%s", rows[i].line);
     }

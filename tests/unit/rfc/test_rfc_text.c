@@ -271,7 +271,8 @@ TEST(panes_never_overlap_and_the_focus_is_there)
     for (int rows = 1; rows <= 100; rows++)
         for (int cols = 1; cols <= 300; cols += cols < 120 ? 1 : 13)
             for (int focus = 0; focus < PANE_FOCUS_MAX; focus++) {
-                struct layout_params n = {.focus = (enum pane)focus, .peers = (size_t)rows * 3};
+                struct layout_params n = {.focus = (enum pane)focus,
+                                          .peer_count = (size_t)rows * 3};
 
                 layout_rs(&l, rows, cols, &n);
                 check_panes(&l, rows, cols, n.focus);

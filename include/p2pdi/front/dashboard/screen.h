@@ -65,7 +65,7 @@ void screen_set_completions(struct tui_config *cfg);
 /*
  * Classifies a line that was typed after `:`. screen_run installs this as tui_config.classify_line.
  */
-struct tui_line screen_classify_line(const char *line);
+struct tui_command_line screen_classify_line(const char *line);
 
 /* Notifies the dashboard that the download queue has changed. Any thread. */
 void screen_on_queue_change(struct screen *s);

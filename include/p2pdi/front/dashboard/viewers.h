@@ -37,7 +37,7 @@ enum viewer_request {
      */
     VIEWER_CANCEL,
     VIEWER_OPEN,        /* the response holds the text of the document */
-    VIEWER_FETCH_STATUS /* the response holds a struct tui_fetch */
+    VIEWER_FETCH_STATUS /* the response holds a struct tui_fetch_status */
 };
 
 struct viewer_message {

@@ -24,28 +24,28 @@ enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
 
 /* The download of a document that the user wants to read. */
 #define TUI_TRIED_MAX 64
-struct tui_fetch {
+struct tui_fetch_status {
     uint32_t rfc;
     bool is_done;      /* `why` is empty if the download succeeded */
     bool is_receiving; /* the peer `from` is sending the document */
     struct addr from;
-    uint64_t size_bytes, have_bytes;
+    uint64_t size_bytes, received_bytes;
     char why[1280]; /* why the download failed or is waiting; may span several lines */
     /* The first peers that were tried without success, each with the reason. */
     struct tui_tried_peer {
         struct addr addr;
         char why[56];
-    } tried[TUI_TRIED_MAX];
+    } tried_peers[TUI_TRIED_MAX];
     size_t tried_count;
 };
 
-struct tui_cancelled {
+struct tui_cancel_result {
     size_t count;      /* the number of cancelled downloads */
     bool ends_get_all; /* a `get all` was cancelled, possibly before it queued anything */
 };
 
 /* The classification of a line that the user has typed after `:`. */
-struct tui_line {
+struct tui_command_line {
     /* TUI_LINE_OTHER, unless the line is a single command that the dashboard can run itself. */
     enum { TUI_LINE_OTHER, TUI_LINE_QUIT, TUI_LINE_PEERS, TUI_LINE_INDEX, TUI_LINE_TRANSFERS } kind;
     struct slice arguments; /* the text after the first word; points into the line */
@@ -77,37 +77,38 @@ struct tui_config {
     /*
      * Returns a new reference to the latest snapshot, or NULL if there is none yet. Must be quick.
      */
-    struct snapshot *(*snapshot)(void *ctx);
+    struct snapshot *(*get_snapshot)(void *ctx);
     /* Should the dashboard stop? Called after each wake-up. */
     bool (*should_stop)(void *ctx);
     /* Classifies a typed line. May be NULL for the demo. */
-    struct tui_line (*classify_line)(const char *line);
+    struct tui_command_line (*classify_line)(const char *line);
 
-    /* ---- for TUI_PEER; TUI_LIBRARY uses only `open` and the callbacks that take `library` ---- */
+    /* ---- for TUI_PEER; TUI_LIBRARY uses only read_document and the lookup_ctx callbacks ------ */
     /*
      * Submits a line of the batch language, from a key or from `:`. Must not block: another thread
      * runs the line, and later snapshots show its effect. `quit` is never passed on.
      */
-    void (*command)(void *ctx, const char *line);
+    void (*submit_command)(void *ctx, const char *line);
     /* Cancels the downloads of the RFCs in all ranges. */
-    struct tui_cancelled (*cancel)(void *ctx, const struct rfc_range *ranges, size_t count);
+    struct tui_cancel_result (*cancel_downloads)(void *ctx, const struct rfc_range *ranges,
+                                                 size_t count);
     /* The user is viewing this peer's documents, so snapshots must list it among the holders. */
     void (*select_peer)(void *ctx, uint32_t peer);
     /*
      * Reads a document. The caller frees *bytes. Returns DI_NOT_FOUND if it is not in the library.
      */
-    enum di_err (*open)(void *ctx, uint32_t rfc, char **bytes, size_t *len);
+    enum di_err (*read_document)(void *ctx, uint32_t rfc, char **bytes, size_t *len);
     /*
      * Downloads a document for reading, ahead of queued ones. Returns immediately; fetch_status
      * reports the progress. A second call does nothing while the download is running.
      */
-    void (*fetch)(void *ctx, uint32_t rfc);
-    void (*fetch_status)(void *ctx, uint32_t rfc, struct tui_fetch *out);
+    void (*start_fetch)(void *ctx, uint32_t rfc);
+    void (*fetch_status)(void *ctx, uint32_t rfc, struct tui_fetch_status *out);
 
     /*
      * Looks up notes as lookup_open does. The dashboard closes `doc`. If NULL, no notes are shown.
      */
-    void (*look_up)(void *library, unsigned parts, struct lookup_rfc *doc);
+    void (*look_up_notes)(void *library, unsigned parts, struct lookup_rfc *doc);
     /*
      * Replaces *out and returns true if there are new years and statuses of RFCs. They are looked
      * up again when the number of documents changes. Does not block. poll_briefs, start_search and
@@ -120,13 +121,13 @@ struct tui_config {
      * Replaces *out and returns true if the search has made progress. The dashboard frees the hits.
      */
     bool (*poll_search)(void *library, struct tui_search_status *out);
-    void *library; /* passed to the four callbacks above */
+    void *lookup_ctx; /* passed to the four callbacks above */
     /*
-     * The reader opens at this RFC and section ("": the top), unless read_rfc is 0. When the user
+     * The reader opens at this RFC and section ("": the top), unless initial_rfc is 0. When the user
      * closes the reader, a library shows its list, and any other dashboard exits.
      */
-    uint32_t read_rfc;
-    const char *read_section;
+    uint32_t initial_rfc;
+    const char *initial_section;
     const char *title; /* for TUI_LIBRARY: the directory, or the series of RFCs that is listed */
 
     /* ---- persistent user settings; without these callbacks they are not saved ---------------- */
@@ -146,8 +147,8 @@ struct tui_config {
     bool *should_continue;
 
     /* The commands and the arguments that Tab completes after `:`. Both lists end with NULL. */
-    const char *const *commands;
-    const char *const *arguments;
+    const char *const *command_completions;
+    const char *const *argument_completions;
     /* The monotonic clock and the wall clock. If NULL, the real clock is used. */
     int64_t (*mono_us)(void *ctx);
     int64_t (*wall_s)(void *ctx);
