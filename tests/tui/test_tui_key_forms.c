@@ -53,11 +53,11 @@ static void expect(const char *bytes, size_t len, int key, int next)
 
     assert_int_equal(write(master, bytes, len), len);
     assert_int_equal(poll(&(struct pollfd){.fd = slave, .events = POLLIN}, 1, -1), 1);
-    int got = terminal_line_key(&ch);
+    int got = terminal_read_editing_key(&ch);
 
     if (got == 0x7f)
         got = KEY_BACKSPACE;
-    if (got != key || terminal_line_key(&ch) != next)
+    if (got != key || terminal_read_editing_key(&ch) != next)
         fail_msg("%s: Esc %.*s is %#x, not %#x", terminal_type(), (int)len - 1, bytes + 1,
                  (unsigned)got, (unsigned)key);
 }

@@ -17,7 +17,7 @@ static clock_t begin;
 /* Sorts if need be, and prints the time since begin. */
 static void measure(struct grid *t, const char *what)
 {
-    grid_selected(t);
+    grid_selected_row(t);
     print_message("%-24s %8lld us\n", what, (long long)(clock() - begin));
     begin = clock();
 }
@@ -34,14 +34,14 @@ TEST(rows_are_sorted_and_filtered)
     grid_update(&t, &board.content.records, MODEL_NOW_US);
     measure(&t, "at first");
     for (size_t c = 0; c < view_records.column_count; c++) {
-        grid_sort_by(&t, 1);
+        grid_cycle_sort_column(&t, 1);
 
         const struct column *column = &view_records.columns[t.criteria.sort_column];
 
         measure(&t, column->title);
         for (size_t i = 1; i < t.shown_count; i++) {
-            uint64_t a = column_key(column, grid_get_row(&t, i - 1));
-            uint64_t b = column_key(column, grid_get_row(&t, i));
+            uint64_t a = column_sort_key(column, grid_get_row(&t, i - 1));
+            uint64_t b = column_sort_key(column, grid_get_row(&t, i));
 
             assert_true(column->sorts_descending ? a >= b : a <= b);
         }
@@ -53,13 +53,13 @@ TEST(rows_are_sorted_and_filtered)
                     board.content.records.count / 50);
     grid_set_filter(&t, "");
     measure(&t, "no filter");
-    snprintf(t.search, sizeof(t.search), "nowhere to be found");
+    snprintf(t.search_text, sizeof(t.search_text), "nowhere to be found");
     assert_false(grid_search(&t, true, false));
     measure(&t, "search in vain");
     for (int i = 0; i < 4; i++) { /* two times on and off: nobody waits */
         clock_t started = clock();
 
-        grid_mark_shown(&t);
+        grid_toggle_shown_marks(&t);
         assert_int_equal(t.marks.count, i % 2 == 0 ? t.shown_count : 0);
         assert_true(clock() - started < CLOCKS_PER_SEC);
     }

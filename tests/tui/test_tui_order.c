@@ -17,11 +17,11 @@ static struct {
 
 static int compare_cells(const struct column *c, const void *a, const void *b)
 {
-    if (column_text(c, a) != NULL)
-        return strcasecmp(column_text(c, a), column_text(c, b));
-    if (column_key(c, a) == column_key(c, b))
+    if (column_sort_text(c, a) != NULL)
+        return strcasecmp(column_sort_text(c, a), column_sort_text(c, b));
+    if (column_sort_key(c, a) == column_sort_key(c, b))
         return 0;
-    return column_key(c, a) < column_key(c, b) ? -1 : 1;
+    return column_sort_key(c, a) < column_sort_key(c, b) ? -1 : 1;
 }
 
 /* Equal rows keep the order of the snapshot in both directions. */
@@ -36,7 +36,8 @@ static int compare_rows(const void *pa, const void *pb)
     return sorting.is_descending ? -order : order;
 }
 
-static void check_order(const struct table_type *type, const struct rows *rows, struct order by)
+static void check_order(const struct table_type *type, const struct rows *rows,
+                        struct row_criteria by)
 {
     uint32_t *expected = calloc(rows->count, sizeof(*expected));
     uint32_t *actual = NULL;
@@ -80,9 +81,9 @@ TEST(every_column_sorts_as_qsort_does)
     for (size_t t = 0; t < sizeof(tables) / sizeof(tables[0]); t++) {
         assert_true(tables[t].rows->count > 2);
         for (size_t c = 0; c < tables[t].type->column_count; c++) {
-            check_order(tables[t].type, tables[t].rows, (struct order){.sort_column = c});
+            check_order(tables[t].type, tables[t].rows, (struct row_criteria){.sort_column = c});
             check_order(tables[t].type, tables[t].rows,
-                        (struct order){.sort_column = c, .is_reversed = true});
+                        (struct row_criteria){.sort_column = c, .is_reversed = true});
         }
     }
     snap_board_fini(&peer);

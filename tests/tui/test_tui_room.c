@@ -75,7 +75,7 @@ TEST(a_running_timer_reaches_the_top_of_a_long_queue_in_the_next_frame)
             .rfc = rfc, .state = SNAP_TRANSFER_QUEUED, .queue_position = rfc};
     grid_init(&t, &view_transfers);
     grid_update(&t, &rows, frame_us);
-    t.order_cost_us = 3000; /* whatever the sort has taken on this machine */
+    t.sort_cost_us = 3000; /* whatever the sort has taken on this machine */
     ((struct snap_transfer *)rows_edit(&rows, 4999))->state = SNAP_TRANSFER_ACTIVE;
     grid_update(&t, &rows, 2 * frame_us);
     assert_int_equal(((const struct snap_transfer *)grid_get_row(&t, 0))->rfc, 5000);

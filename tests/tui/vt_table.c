@@ -59,7 +59,7 @@ static struct span find_column(struct vt *v, int y, const struct table_type *typ
     struct span column = {0};
     size_t c = 0;
 
-    if (find_heading(v, y, type->identity->title).from == 0)
+    if (find_heading(v, y, type->id_column->title).from == 0)
         return column;
     for (; c < type->column_count && column.from == 0; c++)
         if (strcmp(type->columns[c].title, title) == 0 && find_heading(v, y, title).from > 0)

@@ -74,7 +74,7 @@ size_t output_fitting_len(struct slice text, size_t cells)
 
     snprintf(line, sizeof(line), "%.*s", (int)text.n, text.p);
 
-    size_t n = text_fit(line, (int)cells);
+    size_t n = text_fitting_len(line, (int)cells);
 
     while (n > 1 && line[n - 1] == ' ')
         n--;

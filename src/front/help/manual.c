@@ -226,7 +226,7 @@ static void list_key_bindings(struct buf *out)
     for (size_t i = 0; i < keys_count; i++) {
         if (keys_starts_section(i))
             buf_printf(out, "%s.Ss %s\n.Bl -tag -width Shift-Down -compact\n", i > 0 ? ".El\n" : "",
-                       keys[i].section);
+                       keys[i].help_section);
         buf_append_str(out, ".It Sy ");
         append_quoted(out, slice_of(keys[i].label));
         buf_append_char(out, '\n');

@@ -145,11 +145,11 @@ static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_
         for (size_t from = first_word_offset(&lines[line]); from < lines[line].len;) {
             snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->source, line, from) - from),
                      text + from);
-            word[text_fit(word, room)] = '\0'; /* a long URL takes several rows */
+            word[text_fitting_len(word, room)] = '\0'; /* a long URL takes several rows */
 
             const size_t to = from + strlen(word);
             const size_t spaces = strspn(text + to, " ");
-            const int cells = text_cells(word);
+            const int cells = text_width_cells(word);
             const bool is_first = line == first && from == first_word_offset(&lines[first]);
             /* Zero-width characters take no cells, so limit the bytes too. */
             const bool is_row_full = w->row_cells + gap + cells > w->width_cells ||
@@ -189,7 +189,7 @@ static bool is_prose(const struct rfc_line *l)
 
 static int excess_cells(const struct flow_writer *w, size_t line)
 {
-    return text_cells(w->source->lines[line].text) - w->width_cells;
+    return text_width_cells(w->source->lines[line].text) - w->width_cells;
 }
 
 /* Copies a line, dropping up to `excess` of the spaces that start at offset gap_at. */
@@ -216,7 +216,7 @@ static void write_header_line(struct flow_writer *w, size_t line)
     const int spaces = (int)strspn(l->text + gap_at, " ");
     const int excess = excess_cells(w, line);
     const char *right = l->text + gap_at + spaces;
-    const int spare = w->width_cells - text_cells(right);
+    const int spare = w->width_cells - text_width_cells(right);
     const bool is_centred =
         l->indent > 0 && abs(l->indent + l->len - RFC_PAGE_WIDTH) <= RFC_PAGE_WIDTH / 8;
 

@@ -443,7 +443,8 @@ static bool handle_toc_key(struct reader *r, enum key_action action)
         r->is_toc_open = false;
         return true;
     default:
-        return keys_move(action, page_step(r), r->text->section_count - 1, &r->toc_cursor);
+        return keys_apply_movement(action, page_step(r), r->text->section_count - 1,
+                                   &r->toc_cursor);
     }
 }
 
@@ -469,6 +470,7 @@ bool reader_handle_key(struct reader *r, enum key_action action)
         r->toc_cursor = current_section_index(r);
         return true;
     default:
-        return keys_move(action, page_step(r), reader_max_top_line(r), &r->location.top_line);
+        return keys_apply_movement(action, page_step(r), reader_max_top_line(r),
+                                   &r->location.top_line);
     }
 }

@@ -17,7 +17,7 @@ static int byte_to_column(const struct reader *r, const char *text, size_t byte)
     char before[1024];
 
     snprintf(before, sizeof(before), "%.*s", (int)byte, text);
-    return text_cells(before) - r->scroll_x;
+    return text_width_cells(before) - r->scroll_x;
 }
 
 bool reader_handle_click(struct reader *r, int y, int x)
@@ -63,8 +63,8 @@ static void draw_line_span(const struct reader *r, size_t line, size_t from, siz
 
     (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
     if (reader_is_line_visible(r, line))
-        draw_text_from(r->body.y + (int)(line - r->location.top_line), r->body.x + x, r->body.w - x,
-                       style, part, x - cell, NULL);
+        draw_scrolled_text(r->body.y + (int)(line - r->location.top_line), r->body.x + x,
+                           r->body.w - x, style, part, x - cell, NULL);
 }
 
 static void draw_links(const struct reader *r, size_t line)
@@ -134,8 +134,8 @@ static void draw_document(const struct reader *r, struct rect body)
     const size_t end = DI_MIN(top + r->page_lines, r->text->count);
 
     for (size_t line = top; line < end; line++)
-        draw_text_from(body.y + (int)(line - top), body.x, body.w, line_style(r, line),
-                       r->text->lines[line].text, r->scroll_x, NULL);
+        draw_scrolled_text(body.y + (int)(line - top), body.x, body.w, line_style(r, line),
+                           r->text->lines[line].text, r->scroll_x, NULL);
     draw_phrase(r, &r->hit_sentence, STYLE_BOLD);
     for (size_t line = top; line < end; line++) {
         struct rfc_phrase p = {.last_line = line};
@@ -164,8 +164,8 @@ static void draw_toc(struct reader *r, struct rect body)
         int indent = 1 + 2 * s->depth;
 
         draw_blank(body.y + (int)i, body.x, body.w, style);
-        draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style,
-                       reader_format_toc_row(s, row), 0, r->search_text);
+        draw_scrolled_text(body.y + (int)i, body.x + indent, body.w - indent, style,
+                           reader_format_toc_row(s, row), 0, r->search_text);
     }
 }
 
@@ -235,8 +235,8 @@ static void draw_status_banner(const struct document *d, struct rect line)
     snprintf(date, sizeof(date), " %sas of %s ", line.w < WIDE_HEADER_CELLS ? "" : "status ",
              d->stale_index_date);
     if (!is_obsolete && d->stale_index_date[0] != '\0') {
-        line.w -= text_cells(date);
-        draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
+        line.w -= text_width_cells(date);
+        draw_text(line.y, line.x + line.w, text_width_cells(date), STYLE_DIM, date);
     }
     if (rfc_notes_standing(notes) < RFC_STANDING_UPDATED)
         return;

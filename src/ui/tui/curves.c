@@ -49,7 +49,7 @@ static void format_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZ
     if (t->addr.port == 0)
         snprintf(name, sizeof(name), "P%u", t->from_peer_id);
     else
-        peer_format(t->from_peer_id, NULL, &t->addr, LABEL_CELLS, name);
+        format_peer_label(t->from_peer_id, NULL, &t->addr, LABEL_CELLS, name);
     snprintf(out, PLOT_LABEL_SIZE, "%.*s", LABEL_CELLS, name);
 }
 

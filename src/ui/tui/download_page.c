@@ -26,7 +26,7 @@ static void add_text(struct page_builder *p, enum style style, const char *text)
     int indent = 0;
 
     do {
-        size_t n = text_fit(text, room - indent);
+        size_t n = text_fitting_len(text, room - indent);
 
         buf_printf(&p->text, "%*s%.*s\n", MARGIN + indent, "", (int)n, text);
         buf_append_char(&p->styles, (char)style);

@@ -57,7 +57,7 @@ static const char *best_snippet(const struct search_page *h, const struct search
 /* Returns the row of a hit's second-best section, counted from the top of the hit. */
 static int second_section_row(const struct search_page *h, const struct search_hit *hit)
 {
-    const int row = text_cells(best_snippet(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+    const int row = text_width_cells(best_snippet(h, hit)) > h->body.w - MARGIN ? 4 : 3;
 
     return hit->sections[0].update_count > 0 ? row + 1 : row;
 }
@@ -93,7 +93,8 @@ bool hits_handle_key(struct search_page *h, enum key_action action)
         return true;
     }
 
-    const bool is_move = keys_move(action, h->page_size, count > 0 ? count - 1 : 0, &h->cursor);
+    const bool is_move =
+        keys_apply_movement(action, h->page_size, count > 0 ? count - 1 : 0, &h->cursor);
 
     if (h->cursor != before)
         h->selected_section = 0;
@@ -133,10 +134,10 @@ static void draw_highlighted(const struct search_page *h, int y, int x, unsigned
     while (query_find_next_term(&h->status.results.query, &rest, &found) != 0) {
         snprintf(part, sizeof(part), "%.*s", (int)(found.p - text), text);
 
-        int before = text_cells(part);
+        int before = text_width_cells(part);
 
         snprintf(part, sizeof(part), "%.*s", (int)found.n, found.p);
-        if (before + text_cells(part) < w)
+        if (before + text_width_cells(part) < w)
             draw_text(y, x + before, w - before, STYLE_BUSY | STYLE_BOLD, part);
     }
 }
@@ -154,7 +155,7 @@ static int draw_section(const struct search_page *h, int y, int x, const struct 
     draw_highlighted(h, y, x, STYLE_TEXT, text);
     if (is_chosen && y < h->body.y + h->body.h)
         draw_text(y, h->body.x + MARGIN - 2, 1, STYLE_TEXT | STYLE_BOLD, ">");
-    return text_cells(text);
+    return text_width_cells(text);
 }
 
 /* Draws which RFCs update the section. Returns the width used, including a gap. */
@@ -178,7 +179,7 @@ static void draw_snippets(const struct search_page *h, int y, const struct searc
 {
     const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = second_section_row(h, hit);
     const char *text = best_snippet(h, hit);
-    const size_t len = text_fit(text, w);
+    const size_t len = text_fitting_len(text, w);
     const char *rest = text + len;
     char line[CELL_SIZE];
 
@@ -242,7 +243,7 @@ static void draw_hit(const struct search_page *h, int y, size_t i, const struct 
         draw_text(y, x, 1, state->style(row) | chosen, text);
     }
     if (i == h->cursor)
-        terminal_cursor(y, x);
+        terminal_set_cursor(y, x);
     if (h->body.h < 2)
         return;
     draw_metadata(h, y + 1, hit, b);
@@ -255,7 +256,7 @@ static void draw_header(const struct search_page *h, struct rect r)
     struct fitted_line p = {0};
 
     fitted_line_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s",
-                    (int)text_fit(h->query.typed_text, r.w / 2), h->query.typed_text);
+                    (int)text_fitting_len(h->query.typed_text, r.w / 2), h->query.typed_text);
     if (results->count > 0 && h->status.note[0] != '\0')
         fitted_line_add(&p, 6, STYLE_BUSY, "%s", h->status.note);
     if (results->count > 0)

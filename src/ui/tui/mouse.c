@@ -36,7 +36,7 @@ static void handle_wheel(struct app *a, struct grid *hovered, bool up)
         else if (a->cfg->kind == TUI_DEMO)
             demo_handle_key(&a->demo, action);
         else if (hovered != NULL)
-            grid_move(hovered, up ? -1 : 1);
+            grid_move_cursor(hovered, up ? -1 : 1);
 }
 
 static bool is_double_click(struct app *a, const struct mouse_press *ev)
@@ -81,7 +81,7 @@ void mouse_handle_press(struct app *a)
             navigate_to_selected_hit(a);
     } else if (t != NULL) {
         a->dash.focus = p;
-        if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
+        if (grid_sort_by_clicked_heading(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
             return;
         /*
          * A double click opens the row that its first click selected, since the rows may have

@@ -5,7 +5,7 @@
 #include "app.h"
 
 void mouse_toggle(struct app *a);
-/* Handles the mouse press that terminal_key has reported. */
+/* Handles the mouse press that terminal_read_key has reported. */
 void mouse_handle_press(struct app *a);
 
 #endif

@@ -63,7 +63,7 @@ static void show_document(struct app *a, struct document *d, const struct reader
         app_show_message(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
     if (!at->should_open_at_hit || d->is_placeholder || hit == NULL || hit->rfc != d->rfc)
         return;
-    reader_draw(&a->reader, terminal_begin()); /* drawing sets the reader's size */
+    reader_draw(&a->reader, terminal_begin_frame()); /* drawing sets the reader's size */
 
     const struct hit_section *s = &hit->sections[a->hits.selected_section];
 
@@ -363,12 +363,12 @@ void navigate_to_help(struct app *a)
 
 void navigate_to_pager(struct app *a)
 {
-    terminal_leave();
+    terminal_release();
 
     enum di_err err =
         pager_run(a->reader.text, a->reader.location.top_line, a->cfg->should_stop, a->cfg->ctx);
 
-    terminal_return();
+    terminal_reacquire();
     if (err != DI_OK)
         app_show_message(a, "cannot run $PAGER");
 }
@@ -379,9 +379,9 @@ void navigate_to_server_dashboard(struct app *a)
     bool was_shown = false;
 
     if (a->cfg->show_server != NULL) {
-        terminal_leave();
+        terminal_release();
         was_shown = a->cfg->show_server(a->cfg->ctx, why);
-        terminal_return();
+        terminal_reacquire();
     }
     if (!was_shown)
         app_show_message(a, "cannot open the server's dashboard: %s", why);
@@ -459,7 +459,7 @@ static void open_peer_index(struct app *a, uint32_t peer)
     a->cfg->select_peer(a->cfg->ctx, peer);
     a->dash.focus = PANE_INDEX;
     grid_set_filter(dash_focused_table(&a->dash), "");
-    grid_set_argument(dash_focused_table(&a->dash), peer);
+    grid_set_peer_filter(dash_focused_table(&a->dash), peer);
 }
 
 static void open_log_line(struct app *a, const struct snap_log_line *line)
@@ -474,7 +474,7 @@ static void open_log_line(struct app *a, const struct snap_log_line *line)
 void navigate_to_selected_row(struct app *a)
 {
     struct grid *t = dash_focused_table(&a->dash);
-    const void *row = t == NULL ? NULL : grid_selected(t);
+    const void *row = t == NULL ? NULL : grid_selected_row(t);
 
     if (row == NULL) {
         app_show_message(a, "nothing to open: this pane has no rows");
@@ -482,8 +482,8 @@ void navigate_to_selected_row(struct app *a)
         open_log_line(a, row);
     } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_PEERS) {
         /* Show that peer's recent requests. */
-        grid_set_argument(&a->dash.table[PANE_REQUESTS],
-                          ((const struct snap_record *)row)->peer_id);
+        grid_set_peer_filter(&a->dash.table[PANE_REQUESTS],
+                             ((const struct snap_record *)row)->peer_id);
         a->dash.focus = PANE_REQUESTS;
     } else if (a->cfg->kind == TUI_RS) {
         return;

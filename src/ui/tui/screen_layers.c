@@ -103,7 +103,7 @@ static bool is_following_log(const struct app *a)
 {
     const struct grid *log = &a->dash.table[PANE_LOG];
 
-    return a->dash.focus == PANE_LOG && log->is_pinned && log->criteria.filter[0] == '\0';
+    return a->dash.focus == PANE_LOG && log->is_cursor_pinned && log->criteria.filter[0] == '\0';
 }
 
 /*
@@ -160,7 +160,7 @@ static size_t cursor_row(const struct reader *r)
 
 void app_draw(struct app *a)
 {
-    struct rect all = terminal_begin();
+    struct rect all = terminal_begin_frame();
     struct reader *document = app_top_reader(a);
 
     dash_update(&a->dash, &a->draw_ctx);
@@ -174,7 +174,8 @@ void app_draw(struct app *a)
     if (document != NULL) {
         reader_draw(document, all);
         size_t line = cursor_row(document);
-        terminal_cursor(document->body.y + (int)(line < document->page_lines ? line : 0), all.x);
+        terminal_set_cursor(document->body.y + (int)(line < document->page_lines ? line : 0),
+                            all.x);
     } else if (a->hits.is_open)
         hits_draw(&a->hits, all, &a->draw_ctx, &a->briefs, a->cfg->kind == TUI_PEER);
     else if (a->cfg->kind == TUI_DEMO)
@@ -185,6 +186,6 @@ void app_draw(struct app *a)
         prompt_draw(&a->prompt, a->hits.is_typing ? 0 : all.h - 1, all.w);
     else if (message != NULL && (app_key_context(a) & KEY_IN_TABLE) == 0)
         draw_at_bottom(all.h, all.w, style, message);
-    terminal_show();
+    terminal_show_frame();
     a->needs_redraw = false;
 }

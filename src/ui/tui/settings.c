@@ -47,7 +47,7 @@ static void format_setting(const struct app *a, const struct grid *t, size_t set
 
     switch (settings[setting].kind) {
     case SETTING_ORDER:
-        if (t->criteria.sort_column != t->type->default_sort || t->criteria.is_reversed)
+        if (t->criteria.sort_column != t->type->default_sort_column || t->criteria.is_reversed)
             text = column_name(t->type, t->criteria.sort_column);
         end = t->criteria.is_reversed ? REVERSED_SUFFIX : "";
         break;

@@ -125,9 +125,9 @@ static void handle_pending_signals(struct app *a)
             input_suspend_process(a);
         } else if (caught_signals[i] == SIGCONT) {
             /* The shell may have changed the terminal's modes, so set them again. */
-            terminal_leave();
-            terminal_return();
-        } else if (terminal_is_shown()) {
+            terminal_release();
+            terminal_reacquire();
+        } else if (terminal_is_owned()) {
             terminal_repaint();
             terminal_update_size();
         }
@@ -167,12 +167,12 @@ static bool await_foreground(const struct tui_config *cfg)
  */
 static bool reclaim_terminal(struct app *a)
 {
-    if (terminal_is_shown())
+    if (terminal_is_owned())
         return true;
-    terminal_leave();
+    terminal_release();
     if (!await_foreground(a->cfg))
         return false;
-    terminal_return();
+    terminal_reacquire();
     a->needs_redraw = true;
     return true;
 }
@@ -186,8 +186,8 @@ static bool should_exit(const struct app *a)
 static int next_key(const struct app *a, uint32_t *ch)
 {
     if (prompt_takes_text(&a->prompt) && !a->is_pasting)
-        return terminal_line_key(ch);
-    return terminal_key(ch);
+        return terminal_read_editing_key(ch);
+    return terminal_read_key(ch);
 }
 
 /* Handles all pending keys. Returns false if the terminal is gone. */
@@ -197,7 +197,7 @@ static bool handle_pending_keys(struct app *a)
     int key;
 
     a->is_pasting = a->is_pasting && a->draw_ctx.now_us - a->last_key_us < PASTE_PAUSE_US;
-    while (!should_exit(a) && terminal_is_shown() && (key = next_key(a, &ch)) != -1) {
+    while (!should_exit(a) && terminal_is_owned() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_handle_key(a, key, ch);

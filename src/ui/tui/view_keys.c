@@ -8,13 +8,13 @@
 
 #include <string.h>
 
-static bool is_in_section(const struct key_row *key, const char *section)
+static bool is_in_section(const struct key_binding *key, const char *section)
 {
-    return strcmp(key->section, section) == 0;
+    return strcmp(key->help_section, section) == 0;
 }
 
 /* Describes a key on the download page, which has no text yet. */
-static const char *describe_on_download_page(const struct app *a, const struct key_row *key)
+static const char *describe_on_download_page(const struct app *a, const struct key_binding *key)
 {
     switch (key->action) {
     case KEY_DO_CANCEL:
@@ -31,7 +31,7 @@ static const char *describe_on_download_page(const struct app *a, const struct k
     }
 }
 
-static const char *describe_on_server(const struct app *a, const struct key_row *key)
+static const char *describe_on_server(const struct app *a, const struct key_binding *key)
 {
     const bool needs_rows = is_in_section(key, KEYS_TABLE) || is_in_section(key, KEYS_SEARCH);
     const bool is_public_record =
@@ -48,7 +48,7 @@ static const char *describe_on_server(const struct app *a, const struct key_row 
     return key->description;
 }
 
-const char *view_keys_describe(const void *arg, const struct key_row *key)
+const char *view_keys_describe(const void *arg, const struct key_binding *key)
 {
     const struct app *a = arg;
     const enum key_context context = app_key_context(a);

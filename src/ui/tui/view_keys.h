@@ -5,6 +5,6 @@
 #include "p2pdi/ui/widget/keys.h"
 
 /* Returns what the key does in the current view of `arg`, a struct app; NULL if it does nothing. */
-const char *view_keys_describe(const void *arg, const struct key_row *key);
+const char *view_keys_describe(const void *arg, const struct key_binding *key);
 
 #endif

@@ -25,13 +25,13 @@ static void format_search_text(const void *row, char out[ROW_TEXT_SIZE])
 
 static const struct column columns[] = {
     {"time", 8, .priority = 1, FIELD(TIME, snap_log_line, time_s)},
-    {"", 1, .priority = 2, FIELD(WORD, snap_log_line, level), .words = levels,
+    {"", 1, .priority = 2, FIELD(WORD, snap_log_line, level), .value_names = levels,
      .style = level_style},
     {"message", COLUMN_FLEX_MIN, .max_width = COLUMN_ALL, .priority = 3,
      FIELD(TEXT, snap_log_line, text)},
 };
 
-static const struct legend signs[] = {
+static const struct legend_entry signs[] = {
     {"E", 0, "error"},
     {"W", 0, "warning"},
     {"I", 0, "informational message"},
@@ -41,10 +41,10 @@ static const struct legend signs[] = {
 
 const struct table_type view_log = {
     .columns = TABLE_COLUMNS(columns),
-    .default_sort = COLUMN_NONE,
+    .default_sort_column = COLUMN_NONE,
     .empty_hint = "no log messages yet",
     .hides_headings = true,
     .follows_tail = true,
-    .describe = format_search_text,
+    .format_search_text = format_search_text,
     .legend = signs,
 };

@@ -25,7 +25,7 @@ static void send_base64(const char *text)
         char group[5];
 
         (void)EVP_EncodeBlock((unsigned char *)group, (const unsigned char *)text, (int)n);
-        terminal_send(group);
+        terminal_send_control(group);
     }
 }
 
@@ -34,9 +34,9 @@ void clipboard_copy(const char *text)
     const char *argv[] = {"/bin/sh", "-c", script, "sh", text, NULL};
     pid_t pid = 0;
 
-    terminal_send("\033]52;c;");
+    terminal_send_control("\033]52;c;");
     send_base64(text);
-    terminal_send("\033\\");
+    terminal_send_control("\033\\");
     if (program_start(argv, &(struct program_options){.has_own_session = true}, &pid) == 0)
         program_reap(pid, NULL);
 }

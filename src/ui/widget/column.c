@@ -79,13 +79,14 @@ void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct draw
         format_clock(out, wall_s, false);
 }
 
-void host_format(const struct shared_text *name, const struct addr *a, int w, char out[CELL_SIZE])
+void format_host_label(const struct shared_text *name, const struct addr *a, int w,
+                       char out[CELL_SIZE])
 {
     char host[ADDR_HOST_SIZE];
 
     _Static_assert(CELL_SIZE >= SNAP_HOST_SIZE, "a cell has room for the longest form");
     snap_format_host(name, a, out);
-    if (text_cells(out) <= w)
+    if (text_width_cells(out) <= w)
         return;
     addr_format_host(a, host);
     if (name == NULL) {
@@ -93,28 +94,28 @@ void host_format(const struct shared_text *name, const struct addr *a, int w, ch
         return;
     }
     snprintf(out, CELL_SIZE, "%s %s", name->str, host);
-    if (text_cells(out) > w)
+    if (text_width_cells(out) > w)
         snprintf(out, CELL_SIZE, "%s", name->str);
 }
 
-void peer_format(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
-                 char out[CELL_SIZE])
+void format_peer_label(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
+                       char out[CELL_SIZE])
 {
     if (id == 0) {
         snap_format_host(NULL, a, out);
-        if (text_cells(out) > w && a->port != 0)
+        if (text_width_cells(out) > w && a->port != 0)
             snprintf(out, CELL_SIZE, ":%u", a->port);
         return;
     }
     snprintf(out, CELL_SIZE, "peer %u %s", id, shared_text_str(name));
-    if (name == NULL || text_cells(out) > w)
+    if (name == NULL || text_width_cells(out) > w)
         snprintf(out, CELL_SIZE, "peer %u", id);
-    if (text_cells(out) > w)
+    if (text_width_cells(out) > w)
         snprintf(out, CELL_SIZE, "%u", id);
 }
 
 /* Reads an unsigned number of any size. */
-static uint64_t read_number(const struct column *c, const void *row)
+static uint64_t read_numeric_field(const struct column *c, const void *row)
 {
     const void *field = (const char *)row + c->offset;
 
@@ -131,7 +132,7 @@ static uint64_t read_number(const struct column *c, const void *row)
 }
 
 /* Returns a sort key made of six bytes of the address, and the port. */
-static uint64_t addr_key(const struct addr *a)
+static uint64_t addr_sort_key(const struct addr *a)
 {
     size_t from = addr_is_ipv4(a) ? 10 : 2;
     uint64_t key = 0;
@@ -141,16 +142,16 @@ static uint64_t addr_key(const struct addr *a)
     return key << 16 | a->port;
 }
 
-uint64_t column_key(const struct column *c, const void *row)
+uint64_t column_sort_key(const struct column *c, const void *row)
 {
     if (c->key != NULL)
         return c->key(row);
     if (c->kind == KIND_ADDR)
-        return addr_key((const void *)((const char *)row + c->offset));
-    return c->kind == KIND_TEXT ? 0 : read_number(c, row);
+        return addr_sort_key((const void *)((const char *)row + c->offset));
+    return c->kind == KIND_TEXT ? 0 : read_numeric_field(c, row);
 }
 
-const char *column_text(const struct column *c, const void *row)
+const char *column_sort_text(const struct column *c, const void *row)
 {
     const struct shared_text *text;
 
@@ -171,36 +172,36 @@ void column_format(const struct column *c, const struct draw_context *m, const v
     switch (c->kind) {
     case KIND_NUMBER:
     case KIND_PEER:
-        if (c->kind == KIND_NUMBER || read_number(c, row) != 0)
-            snprintf(out, CELL_SIZE, "%llu", (unsigned long long)read_number(c, row));
+        if (c->kind == KIND_NUMBER || read_numeric_field(c, row) != 0)
+            snprintf(out, CELL_SIZE, "%llu", (unsigned long long)read_numeric_field(c, row));
         else
             snprintf(out, CELL_SIZE, "-");
         break;
     case KIND_BYTES:
-        if (read_number(c, row) > 0)
-            text_format_bytes(read_number(c, row), out);
+        if (read_numeric_field(c, row) > 0)
+            text_format_bytes(read_numeric_field(c, row), out);
         break;
     case KIND_RATE:
-        format_rate(out, read_number(c, row));
+        format_rate(out, read_numeric_field(c, row));
         break;
     case KIND_TEXT:
-        snprintf(out, CELL_SIZE, "%s", column_text(c, row));
+        snprintf(out, CELL_SIZE, "%s", column_sort_text(c, row));
         break;
     case KIND_ADDR:
         addr_format((const void *)((const char *)row + c->offset), out);
         break;
     case KIND_TIME:
-        format_time_or_day(out, (int64_t)read_number(c, row), m);
+        format_time_or_day(out, (int64_t)read_numeric_field(c, row), m);
         break;
     case KIND_DATE:
-        format_clock(out, (int64_t)read_number(c, row), true);
+        format_clock(out, (int64_t)read_numeric_field(c, row), true);
         break;
     case KIND_LEFT:
-        if (read_number(c, row) != 0)
-            format_time_left(out, (int64_t)read_number(c, row) - m->now_us);
+        if (read_numeric_field(c, row) != 0)
+            format_time_left(out, (int64_t)read_numeric_field(c, row) - m->now_us);
         break;
     case KIND_WORD:
-        snprintf(out, CELL_SIZE, "%s", c->words[read_number(c, row)]);
+        snprintf(out, CELL_SIZE, "%s", c->value_names[read_numeric_field(c, row)]);
         break;
     }
 }

@@ -35,10 +35,10 @@ static int draw_part(int y, int x, int w, const struct line_part *part)
     const int cells = draw_text(y, x, w, part->style, part->text);
     char text[sizeof(part->text)];
 
-    if (h->len == 0 || cells < text_cells(part->text))
+    if (h->len == 0 || cells < text_width_cells(part->text))
         return cells;
     snprintf(text, sizeof(text), "%.*s", (int)h->from, part->text);
-    x += text_cells(text);
+    x += text_width_cells(text);
     snprintf(text, sizeof(text), "%.*s", (int)h->len, part->text + h->from);
     draw_text(y, x, w, h->style, text);
     return cells;
@@ -64,7 +64,7 @@ static void drop_overflowing_parts(struct fitted_line *p, int w, int gap)
     int used = 0;
 
     while ((part = next_part(p, seen)) != NULL) {
-        int cells = text_cells(part->text);
+        int cells = text_width_cells(part->text);
 
         seen |= UINT32_C(1) << (part - p->parts);
         if (cells == 0)
@@ -88,7 +88,7 @@ void fitted_line_draw(struct fitted_line *p, struct rect r, int gap)
 
         if (part->priority <= PART_RIGHT || part->text[0] == '\0')
             continue;
-        end -= text_cells(part->text);
+        end -= text_width_cells(part->text);
         draw_part(r.y, DI_MAX(end, r.x), r.w, part);
         end -= gap;
     }
@@ -100,14 +100,14 @@ void fitted_line_draw(struct fitted_line *p, struct rect r, int gap)
     }
 }
 
-void fitted_line_draw_on_edge(struct fitted_line *p, struct rect r)
+void fitted_line_draw_on_border(struct fitted_line *p, struct rect r)
 {
     int cells = 0;
 
     drop_overflowing_parts(p, r.w, 1);
     for (size_t i = 0; i < p->count; i++)
         if (p->parts[i].text[0] != '\0')
-            cells += text_cells(p->parts[i].text) + 1;
+            cells += text_width_cells(p->parts[i].text) + 1;
     if (cells > 0)
         draw_blank(r.y, r.x - 1, 1 + DI_MIN(cells, r.w + 1), STYLE_TEXT);
     fitted_line_draw(p, r, 1);

@@ -8,7 +8,7 @@
 
 #define EXPAND_MIN_LINES 6 /* with fewer lines than this, the selected row is not wrapped */
 
-static void draw_titles(const struct grid *t, int y, int x, const int widths[COLUMNS_MAX])
+static void draw_headings(const struct grid *t, int y, int x, const int widths[COLUMNS_MAX])
 {
     const struct glyphs *g = cells_glyphs();
 
@@ -31,20 +31,21 @@ static void draw_titles(const struct grid *t, int y, int x, const int widths[COL
  * Wraps text, and draws the lines that fit into `r`, highlighting `needle`. Returns the total
  * number of lines.
  */
-static int draw_lines(struct rect r, unsigned style, const char *text, const char *needle)
+static int draw_wrapped_with_matches(struct rect r, unsigned style, const char *text,
+                                     const char *needle)
 {
     int lines = 0;
 
     for (; *text != '\0' && r.w > 0; lines++) {
         char line[CELL_SIZE];
-        size_t n = text_fit(text, r.w);
+        size_t n = text_fitting_len(text, r.w);
 
         snprintf(line, sizeof(line), "%.*s", (int)n, text);
         while (n > 0 && line[n - 1] == ' ')
             line[--n] = '\0';
         if (lines < r.h)
-            draw_text_from(r.y + lines, r.x, r.w, style, line, 0, needle);
-        text += text_fit(text, r.w);
+            draw_scrolled_text(r.y + lines, r.x, r.w, style, line, 0, needle);
+        text += text_fitting_len(text, r.w);
     }
     return lines;
 }
@@ -53,7 +54,7 @@ static int draw_lines(struct rect r, unsigned style, const char *text, const cha
 static size_t expanding_column(const struct grid *t)
 {
     for (size_t c = 0; c < t->type->column_count; c++)
-        if (t->type->columns[c].expands_when_selected && t->widths[c] > 0)
+        if (t->type->columns[c].expands_when_selected && t->column_widths[c] > 0)
             return c;
     return COLUMN_NONE;
 }
@@ -62,7 +63,7 @@ static size_t expanding_column(const struct grid *t)
  * Draws the selected row's extra lines, starting at y: the full text of a truncated cell, and the
  * detail line. Returns their number, which is at most half a page. If y < 0, only counts them.
  */
-static int draw_expansion(const struct grid *t, int y, const struct draw_context *m)
+static int draw_expanded_row(const struct grid *t, int y, const struct draw_context *m)
 {
     size_t expanding = expanding_column(t);
     const void *row = grid_get_row(t, t->cursor);
@@ -72,23 +73,24 @@ static int draw_expansion(const struct grid *t, int y, const struct draw_context
     if (expanding == COLUMN_NONE || row == NULL || t->page_lines < EXPAND_MIN_LINES)
         return 0;
     for (size_t c = 0; c < expanding; c++)
-        if (t->widths[c] > 0)
-            x += t->widths[c] + 1;
+        if (t->column_widths[c] > 0)
+            x += t->column_widths[c] + 1;
     column_format(&t->type->columns[expanding], m, row, text);
-    if (t->type->detail != NULL)
-        t->type->detail(m, row, detail);
+    if (t->type->format_detail != NULL)
+        t->type->format_detail(m, row, detail);
 
-    const char *full_text = text_cells(text) > t->widths[expanding] ? text : "";
+    const char *full_text = text_width_cells(text) > t->column_widths[expanding] ? text : "";
     struct rect r = {y, x, 0, t->area.x + t->area.w - x};
     const int detail_lines = detail[0] != '\0' ? 1 : 0;
-    const int lines = DI_MIN(draw_lines(r, 0, full_text, NULL) + detail_lines, t->page_lines / 2);
+    const int lines =
+        DI_MIN(draw_wrapped_with_matches(r, 0, full_text, NULL) + detail_lines, t->page_lines / 2);
 
     if (y < 0 || lines == 0)
         return lines;
     for (int i = 0; i < lines; i++)
         draw_blank(y + i, t->area.x, t->area.w, STYLE_REVERSE);
     r.h = lines - detail_lines;
-    draw_lines(r, STYLE_REVERSE, full_text, t->search);
+    draw_wrapped_with_matches(r, STYLE_REVERSE, full_text, t->search_text);
     draw_text(y + lines - 1, x, r.w, STYLE_REVERSE, detail);
     return lines;
 }
@@ -99,19 +101,19 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
     struct rect r = t->area;
     const size_t index = grid_row_index(t, position);
     const void *row = rows_at(t->rows, index);
-    unsigned style = t->type->style != NULL ? t->type->style(row) : STYLE_TEXT;
+    unsigned style = t->type->row_style != NULL ? t->type->row_style(row) : STYLE_TEXT;
     unsigned reverse = selected ? STYLE_REVERSE : 0;
     int x = r.x + 1;
 
     draw_blank(y, r.x, r.w, style | reverse);
-    if (marks_has(&t->marks, grid_identity(t, index))) {
+    if (marks_has(&t->marks, grid_row_id(t, index))) {
         style |= STYLE_BOLD;
         draw_text(y, r.x, 1, style | reverse, cells_glyphs()->mark);
     }
     for (size_t c = 0; c < t->type->column_count; c++) {
         const struct column *column = &t->type->columns[c];
-        int w = t->widths[c];
-        /* The selected row is one bar, so its columns have no colours of their own. */
+        int w = t->column_widths[c];
+        /* The selected row is highlighted uniformly, without per-column colours. */
         bool has_own_style = column->style != NULL && style == STYLE_TEXT && !selected;
         unsigned cell_style = (has_own_style ? column->style(row) : style) | reverse;
         char text[CELL_SIZE];
@@ -122,7 +124,7 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
             column->draw(m, row, (struct rect){y, x, 1, w}, cell_style);
         } else {
             column_format(column, m, row, text);
-            draw_field(y, x, w, cell_style, text, column->is_right_aligned, t->search);
+            draw_field(y, x, w, cell_style, text, column->is_right_aligned, t->search_text);
         }
         x += w + 1;
     }
@@ -133,16 +135,16 @@ static void scroll_to_cursor(struct grid *t)
 {
     size_t page = (size_t)(t->page_lines - t->expanded_lines);
 
-    if (t->cursor < t->top)
-        t->top = t->cursor;
-    if (t->cursor >= t->top + page)
-        t->top = t->cursor - page + 1;
+    if (t->cursor < t->top_position)
+        t->top_position = t->cursor;
+    if (t->cursor >= t->top_position + page)
+        t->top_position = t->cursor - page + 1;
     /* Do not leave empty lines at the end while rows are hidden at the top. */
-    if (t->top + page > t->shown_count)
-        t->top = t->shown_count > page ? t->shown_count - page : 0;
+    if (t->top_position + page > t->shown_count)
+        t->top_position = t->shown_count > page ? t->shown_count - page : 0;
 }
 
-static bool has_any_answered(const struct rows *peers)
+static bool has_any_peer_responded(const struct rows *peers)
 {
     for (size_t i = 0; i < peers->count; i++) {
         const struct snap_peer *p = rows_at(peers, i);
@@ -154,7 +156,7 @@ static bool has_any_answered(const struct rows *peers)
 }
 
 /* Draws a message that explains why the table is empty. */
-static void draw_empty(const struct grid *t, struct rect r, const struct draw_context *m)
+static void draw_empty_hint(const struct grid *t, struct rect r, const struct draw_context *m)
 {
     char error[ROW_TEXT_SIZE];
     const struct snap_peer_status *peer = &m->content->peer;
@@ -162,25 +164,25 @@ static void draw_empty(const struct grid *t, struct rect r, const struct draw_co
 
     if (t->criteria.filter[0] != '\0') {
         hint = "nothing matches the filter";
-    } else if (t->criteria.argument != 0) {
+    } else if (t->criteria.peer_filter != 0) {
         hint = "none yet";
     } else if (t->type->empty_hint_remote != NULL && peer->is_remote_view) {
         hint = t->type->empty_hint_remote;
-    } else if (t->type->needs_rs && server_error_explains_empty_pane(peer)) {
+    } else if (t->type->shows_server_error && server_error_explains_empty_pane(peer)) {
         format_server_error(error, peer);
         hint = error;
     } else if (t->type->empty_hint_registered != NULL &&
                (peer->is_registered || peer->is_download_only)) {
         hint = t->type->empty_hint_registered;
-    } else if (t->type->hint_answered != NULL && has_any_answered(&m->content->peers)) {
-        hint = t->type->hint_answered;
+    } else if (t->type->empty_hint_queried != NULL && has_any_peer_responded(&m->content->peers)) {
+        hint = t->type->empty_hint_queried;
     }
     draw_wrapped(r, STYLE_DIM, hint, 0);
 }
 
 static int first_row_y(const struct grid *t, struct rect r)
 {
-    return grid_has_titles(t, r) ? r.y + 1 : r.y;
+    return grid_has_headings(t, r) ? r.y + 1 : r.y;
 }
 
 void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_context *m)
@@ -193,29 +195,29 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_co
     t->expanded_lines = 0;
     t->area = r;
     if (focused)
-        terminal_cursor(first, r.x);
+        terminal_set_cursor(first, r.x);
     if (r.h < 1 || r.w < 1 || t->rows == NULL)
         return;
-    t->has_hidden_columns = columns_fit(t->type, t->column_offset, r.w - 1, t->widths);
-    if (grid_has_titles(t, r))
-        draw_titles(t, r.y, r.x + 1, t->widths);
+    t->has_hidden_columns = columns_fit(t->type, t->column_offset, r.w - 1, t->column_widths);
+    if (grid_has_headings(t, r))
+        draw_headings(t, r.y, r.x + 1, t->column_widths);
     if (t->shown_count == 0)
-        draw_empty(t, (struct rect){first, r.x + 1, rows, r.w - 1}, m);
+        draw_empty_hint(t, (struct rect){first, r.x + 1, rows, r.w - 1}, m);
     if (focused)
-        t->expanded_lines = draw_expansion(t, -1, m);
+        t->expanded_lines = draw_expanded_row(t, -1, m);
     scroll_to_cursor(t);
-    for (size_t at = t->top; y < first + t->page_lines && at < t->shown_count; at++, y++) {
+    for (size_t at = t->top_position; y < first + t->page_lines && at < t->shown_count; at++, y++) {
         bool selected = focused && at == t->cursor;
 
         draw_row(t, y, at, selected, m);
         if (selected) {
-            terminal_cursor(y, r.x);
-            y += draw_expansion(t, y + 1, m);
+            terminal_set_cursor(y, r.x);
+            y += draw_expanded_row(t, y + 1, m);
         }
     }
 }
 
-void grid_position_text(const struct grid *t, char out[48])
+void grid_format_position(const struct grid *t, char out[48])
 {
     out[0] = '\0';
     if (t->shown_count > (size_t)(t->page_lines - t->expanded_lines))
@@ -225,12 +227,12 @@ void grid_position_text(const struct grid *t, char out[48])
 bool grid_position_at(const struct grid *t, int y, size_t *position)
 {
     int line = y - first_row_y(t, t->area);
-    const int below_cursor = line - (int)(t->cursor - t->top);
+    const int below_cursor = line - (int)(t->cursor - t->top_position);
 
     if (line < 0 || line >= t->page_lines)
         return false;
     if (below_cursor > 0)
         line -= DI_MIN(below_cursor, t->expanded_lines);
-    *position = t->top + (size_t)line;
+    *position = t->top_position + (size_t)line;
     return *position < t->shown_count;
 }

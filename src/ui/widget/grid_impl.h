@@ -11,14 +11,14 @@ static inline size_t grid_row_index(const struct grid *t, size_t position)
 }
 
 /* Returns the number that identifies the row across snapshots. */
-static inline uint64_t grid_identity(const struct grid *t, size_t row)
+static inline uint64_t grid_row_id(const struct grid *t, size_t row)
 {
-    if (t->type->identity != NULL)
-        return column_key(t->type->identity, rows_at(t->rows, row));
+    if (t->type->id_column != NULL)
+        return column_sort_key(t->type->id_column, rows_at(t->rows, row));
     return t->rows->first_row_number + row;
 }
 
-static inline bool grid_has_titles(const struct grid *t, struct rect r)
+static inline bool grid_has_headings(const struct grid *t, struct rect r)
 {
     if (t->type->hides_headings || r.h < 2)
         return false;

@@ -1,4 +1,4 @@
-/* Lists the keys of each view in the bottom line. keys.h names the keys. UI thread only. */
+/* Draws the key hints in the bottom line, using the labels in keys.h. UI thread only. */
 #include "p2pdi/ui/widget/hints.h"
 
 #include "p2pdi/ui/widget/fitted_line.h"

@@ -29,11 +29,11 @@ static struct {
         uint32_t ch;
     } lookahead[LOOKAHEAD_MAX]; /* keys that were read, but not yet returned */
     size_t count;
-    int after_esc;         /* a key that terminal_line_key has read ahead; 0: none */
-    uint32_t after_esc_ch; /* the character of the key in after_esc */
+    int key_after_esc;     /* a key that terminal_read_editing_key has read ahead; 0: none */
+    uint32_t after_esc_ch; /* the character of the key in key_after_esc */
     bool reads_utf8;
     bool has_mouse;
-    struct mouse_press press;
+    struct mouse_press last_mouse_press;
 } self;
 
 /* In "1;3D", 2 is Shift, 3 Alt, 5 Ctrl and 9 Meta. A final lowercase letter or ^ is rxvt's form. */
@@ -60,7 +60,7 @@ const struct key_sequences terminal_key_sequences[] = {
 
 static void define_keys(void)
 {
-    /* Drops terminfo's extended keys. They have no fixed codes, and some are Esc and another key. */
+    /* Undefine terminfo's extended keys: their codes vary, and some look like Esc plus a key. */
     for (int key = KEY_MAX; key < KEY_MAX + EXTENDED_KEYS_MAX; key++)
         define_key(NULL, key);
     for (const struct key_sequences *row = terminal_key_sequences; row->key != 0; row++) {
@@ -85,7 +85,7 @@ void keyboard_start(WINDOW *window, FILE *in)
     self.window = window;
     self.in = in;
     self.count = 0;
-    self.after_esc = 0;
+    self.key_after_esc = 0;
     self.reads_utf8 = expects_utf8();
     set_escdelay(ESCAPE_DELAY_MS);
     keypad(window, TRUE);
@@ -100,7 +100,7 @@ bool terminal_set_mouse(bool on)
     return self.has_mouse;
 }
 
-void keyboard_renew_mouse(void)
+void keyboard_reenable_mouse(void)
 {
     if (self.has_mouse) {
         terminal_set_mouse(false); /* curses sends only changes */
@@ -108,8 +108,8 @@ void keyboard_renew_mouse(void)
     }
 }
 
-/* Reads the rest of a UTF-8 character. Its first byte has one leading 1 bit per byte. */
-static uint32_t finish_character(int first)
+/* Reads the rest of a UTF-8 character. The leading 1 bits of `first` give its length. */
+static uint32_t read_utf8_remainder(int first)
 {
     char bytes[4] = {(char)first};
     size_t len = 1;
@@ -144,12 +144,12 @@ static int read_key(wint_t *c)
     if (key > 0xff)
         return KEY_CODE_YES;
     if (key >= 0x80)
-        *c = (wint_t)finish_character(key);
+        *c = (wint_t)read_utf8_remainder(key);
     return OK;
 }
 
 /* Returns the key at index `at` (at most self.count) of the look-ahead buffer, or -1 on timeout. */
-static int peek(size_t at, int wait_ms)
+static int peek_key(size_t at, int wait_ms)
 {
     if (at == self.count) {
         wint_t c;
@@ -193,7 +193,7 @@ static bool continues_sequence(int kind, int last, int key)
 static size_t measure_sequence(void)
 {
     /* After Esc, curses has already waited for the next byte. */
-    const int kind = peek(0, 0) == KEY_ESC ? peek(1, 0) : -1;
+    const int kind = peek_key(0, 0) == KEY_ESC ? peek_key(1, 0) : -1;
     int last = kind;
 
     if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
@@ -201,7 +201,8 @@ static size_t measure_sequence(void)
     for (size_t at = 2;; at++) {
         if (at == LOOKAHEAD_MAX) /* too long to be typed text, so only its end matters */
             at = --self.count;
-        const int key = peek(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
+        const int key =
+            peek_key(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
 
         if (ends_sequence(kind, last, key))
             return at + 1;
@@ -215,7 +216,7 @@ static size_t measure_sequence(void)
  * Is the next sequence a mouse press? If so, sets self.press. xterm has two encodings for the
  * button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with one byte per number.
  */
-static bool read_press(size_t length)
+static bool read_mouse_press(size_t length)
 {
     int numbers[3] = {0};
 
@@ -243,8 +244,8 @@ static bool read_press(size_t length)
     }
     const int button = numbers[0] & ~MODIFIER_BITS;
 
-    self.press = (struct mouse_press){button, .x = numbers[1] - 1, .y = numbers[2] - 1};
-    return self.has_mouse && self.press.x >= 0 && self.press.y >= 0 &&
+    self.last_mouse_press = (struct mouse_press){button, .x = numbers[1] - 1, .y = numbers[2] - 1};
+    return self.has_mouse && self.last_mouse_press.x >= 0 && self.last_mouse_press.y >= 0 &&
            (button == MOUSE_LEFT || button == MOUSE_WHEEL_UP || button == MOUSE_WHEEL_DOWN);
 }
 
@@ -261,19 +262,19 @@ static int decode_sequence(size_t length)
     return DI_MAX(key_defined(bytes), 0);
 }
 
-int terminal_key(uint32_t *ch)
+int terminal_read_key(uint32_t *ch)
 {
-    int key = self.after_esc;
+    int key = self.key_after_esc;
 
     *ch = key != 0 ? self.after_esc_ch : 0;
-    self.after_esc = 0;
+    self.key_after_esc = 0;
     while (key == 0) { /* NUL is only padding */
-        if (peek(0, 0) < 0)
+        if (peek_key(0, 0) < 0)
             return feof(self.in) || ferror(self.in) ? -2 : -1;
         const size_t length = measure_sequence();
 
         if (length > 0) {
-            key = read_press(length) ? KEY_MOUSE_PRESS : decode_sequence(length);
+            key = read_mouse_press(length) ? KEY_MOUSE_PRESS : decode_sequence(length);
             consume_keys(length);
         } else {
             key = self.lookahead[0].key;
@@ -306,14 +307,14 @@ static int map_alt_key(int key)
     }
 }
 
-int terminal_line_key(uint32_t *ch)
+int terminal_read_editing_key(uint32_t *ch)
 {
-    const int key = terminal_key(ch);
+    const int key = terminal_read_key(ch);
 
     if (key != KEY_ESC)
         return key;
     uint32_t next_ch = 0;
-    const int next = terminal_key(&next_ch);
+    const int next = terminal_read_key(&next_ch);
     const int word_key = map_alt_key(next);
 
     if (word_key != 0) {
@@ -321,7 +322,7 @@ int terminal_line_key(uint32_t *ch)
         return word_key;
     }
     if (next > 0) {
-        self.after_esc = next;
+        self.key_after_esc = next;
         self.after_esc_ch = next_ch;
     }
     return KEY_ESC;
@@ -329,5 +330,5 @@ int terminal_line_key(uint32_t *ch)
 
 struct mouse_press terminal_mouse_press(void)
 {
-    return self.press;
+    return self.last_mouse_press;
 }

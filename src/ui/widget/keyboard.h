@@ -4,9 +4,9 @@
 
 #include <ncurses.h>
 
-/* Makes terminal_key read from `window`, which curses fills from `in`. */
+/* Makes terminal_read_key read from `window`, which curses fills from `in`. */
 void keyboard_start(WINDOW *window, FILE *in);
 /* Enables the terminal's mouse reporting again, if the mouse is on. */
-void keyboard_renew_mouse(void);
+void keyboard_reenable_mouse(void);
 
 #endif

@@ -6,7 +6,7 @@
 #include <ncurses.h>
 #include <string.h>
 
-const struct key_row keys[] = {
+const struct key_binding keys[] = {
 #define X(action, section, contexts, a, b, c, shown, what)                                         \
     {KEY_DO_##action, KEYS_##section, KEY_IN_##contexts, {(a), (b), (c)}, shown, what},
     KEYS_MAP(X)
@@ -16,22 +16,22 @@ const size_t keys_count = sizeof(keys) / sizeof(keys[0]);
 
 bool keys_starts_section(size_t i)
 {
-    return i == 0 || strcmp(keys[i].section, keys[i - 1].section) != 0;
+    return i == 0 || strcmp(keys[i].help_section, keys[i - 1].help_section) != 0;
 }
 
-enum key_action keys_find(int code, enum key_context context)
+enum key_action keys_find_action(int code, enum key_context context)
 {
-    /* A row of the key table has no room for the codes of ten digits. */
+    /* A key binding holds only three codes, so the ten digits are handled here. */
     if (context == KEY_IN_LIBRARY && code >= '0' && code <= '9')
         return KEY_DO_NUMBER;
     for (size_t i = 0; i < keys_count; i++)
         for (size_t c = 0; c < 3 && (keys[i].contexts & context) != 0; c++)
-            if (code != 0 && keys[i].code[c] == code)
+            if (code != 0 && keys[i].codes[c] == code)
                 return keys[i].action;
     return KEY_NONE;
 }
 
-bool keys_move(enum key_action action, size_t page, size_t last, size_t *position)
+bool keys_apply_movement(enum key_action action, size_t page, size_t last, size_t *position)
 {
     const size_t up = *position;
     const size_t down = last > *position ? last - *position : 0;

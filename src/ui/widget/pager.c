@@ -19,7 +19,7 @@ struct pager {
     pid_t pid;
     bool (*should_stop)(void *arg);
     void *arg;
-    int64_t kill_us; /* when to send SIGKILL; 0: not yet asked to exit */
+    int64_t kill_deadline_us; /* when to send SIGKILL; 0: not yet asked to exit */
 };
 
 /* Returns an unnamed temporary file with the text, rewound to its start; NULL on failure. */
@@ -50,9 +50,10 @@ static bool accepts_line_argument(const char *pager)
 }
 
 /*
- * Has the terminal stopped the pager? The whole job gets that signal, and the UI thread blocks it.
+ * Has the pager been stopped for using the terminal? The stop signal goes to the whole job, and
+ * stays pending here because the UI thread blocks it.
  */
-static bool has_stopped(void)
+static bool is_stopped_by_terminal(void)
 {
     sigset_t pending;
 
@@ -66,13 +67,13 @@ static bool monitor_pager(void *arg)
     struct pager *p = arg;
 
     /* This process never stopped, so the shell sees a running job, and `fg` sends no SIGCONT. */
-    if (has_stopped() && !terminal_is_in_background(STDOUT_FILENO))
+    if (is_stopped_by_terminal() && !terminal_is_in_background(STDOUT_FILENO))
         (void)kill(0, SIGCONT);
     if (!p->should_stop(p->arg))
         return false;
-    if (p->kill_us == 0)
-        p->kill_us = clock_mono_us() + EXIT_TIMEOUT_US;
-    else if (clock_mono_us() >= p->kill_us) /* the pager is stuck on the terminal */
+    if (p->kill_deadline_us == 0)
+        p->kill_deadline_us = clock_mono_us() + EXIT_TIMEOUT_US;
+    else if (clock_mono_us() >= p->kill_deadline_us) /* the pager is stuck on the terminal */
         (void)kill(p->pid, SIGKILL);
     return true;
 }

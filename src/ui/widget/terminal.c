@@ -37,12 +37,12 @@
 
 enum terminal_state {
     TERMINAL_SHOWN,
-    TERMINAL_SUSPENDED,  /* from terminal_leave until terminal_return */
+    TERMINAL_SUSPENDED,  /* from terminal_release until terminal_reacquire */
     TERMINAL_BACKGROUND, /* another job has the terminal */
-    TERMINAL_ABANDONED,  /* the terminal has stalled, or the process is exiting; final */
+    TERMINAL_ABANDONED,  /* the terminal stalled or the process is exiting; final state */
 };
 
-struct sequence {
+struct control_sequence {
     char bytes[256];
     size_t len;
 };
@@ -66,18 +66,19 @@ static struct {
     /* For the crash handler; set before it is installed. */
     struct termios saved_termios;
     int saved_flags;
-    struct sequence restore;
-    struct sequence reenter;  /* enters the alternate screen, even if it is already active */
-    struct sequence *capture; /* the sequence that the tputs callback appends to */
-    bool is_ansi;             /* the terminal ignores unknown control sequences */
-    /* Where terminal_show puts the cursor. */
+    struct control_sequence restore_sequence;
+    struct control_sequence
+        reenter_sequence; /* enters the alternate screen, even if it is already active */
+    struct control_sequence *capture_target; /* the sequence that the tputs callback appends to */
+    bool is_ansi;                            /* the terminal ignores unknown control sequences */
+    /* Where terminal_show_frame puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
     _Atomic(bool) needs_restore; /* there is a terminal to restore */
     _Atomic(enum terminal_state) state;
     _Atomic(bool) is_exiting;
     struct sigaction old[CRASH_SIGNALS];
-    /* The saved action; between terminal_leave and terminal_return, SIGTSTP has its default action. */
+    /* The saved action; between terminal_release and terminal_reacquire, SIGTSTP has its default action. */
     struct sigaction saved_sigtstp;
     stack_t saved_stack;
 } self;
@@ -111,7 +112,8 @@ static void send_restore_bytes(void)
 {
     (void)fcntl(self.out_fd, F_SETFL, self.saved_flags | O_NONBLOCK);
     for (int i = 0; i < RESTORE_TRIES; i++) {
-        if (write(self.out_fd, self.restore.bytes, self.restore.len) == (ssize_t)self.restore.len)
+        if (write(self.out_fd, self.restore_sequence.bytes, self.restore_sequence.len) ==
+            (ssize_t)self.restore_sequence.len)
             break;
         (void)tcflush(self.out_fd, TCOFLUSH);
         (void)poll(NULL, 0, RESTORE_PAUSE_MS); /* another thread may be in a write */
@@ -122,8 +124,8 @@ static void send_restore_bytes(void)
 void terminal_restore(void)
 {
     /*
-     * terminal_end accesses `state` and `needs_restore` in the opposite order, so one thread sees
-     * the other.
+     * terminal_end accesses `state` and `needs_restore` in the opposite order, so at least one
+     * thread sees the other's change.
      */
     const enum terminal_state old = atomic_exchange(&self.state, TERMINAL_ABANDONED);
 
@@ -136,7 +138,7 @@ void terminal_restore(void)
     tcsetattr(self.out_fd, TCSANOW, &self.saved_termios);
 }
 
-/* Runs in the UI thread, since the others block the signal, and so interrupts a blocked write. */
+/* Runs on the UI thread, since the others block SIGALRM, and so interrupts a blocked write. */
 static void on_alarm(int sig)
 {
     const int errnum = errno;
@@ -169,7 +171,7 @@ static void on_crash(int sig)
     raise(sig);
 }
 
-void terminal_send(const char *bytes)
+void terminal_send_control(const char *bytes)
 {
     if (self.is_ansi)
         (void)!write(self.curses_fd, bytes, strlen(bytes));
@@ -182,40 +184,40 @@ void terminal_send(const char *bytes)
 static void send_modes(void)
 {
     keypad(self.input, TRUE);
-    terminal_send(PASTE_MARKS_ON);
+    terminal_send_control(PASTE_MARKS_ON);
 }
 
-static int save_char(int c)
+static int capture_char(int c)
 {
-    if (self.capture->len < sizeof(self.capture->bytes))
-        self.capture->bytes[self.capture->len++] = (char)c;
+    if (self.capture_target->len < sizeof(self.capture_target->bytes))
+        self.capture_target->bytes[self.capture_target->len++] = (char)c;
     return c;
 }
 
-static void save_capability(const char *bytes)
+static void capture_capability(const char *bytes)
 {
-    if (terminal_type_has(bytes))
-        tputs(bytes, 1, save_char);
+    if (terminal_type_has_capability(bytes))
+        tputs(bytes, 1, capture_char);
 }
 
-static void save_sequences(void)
+static void capture_restore_sequences(void)
 {
-    self.restore.len = self.reenter.len = 0;
-    self.capture = &self.reenter;
-    save_capability(exit_ca_mode); /* entering twice would lose the shell's cursor */
-    save_capability(enter_ca_mode);
-    self.capture = &self.restore;
-    save_capability(keypad_local);
-    save_capability(exit_attribute_mode);
-    save_capability(cursor_normal);
-    save_capability(exit_ca_mode);
+    self.restore_sequence.len = self.reenter_sequence.len = 0;
+    self.capture_target = &self.reenter_sequence;
+    capture_capability(exit_ca_mode); /* entering twice would lose the shell's cursor */
+    capture_capability(enter_ca_mode);
+    self.capture_target = &self.restore_sequence;
+    capture_capability(keypad_local);
+    capture_capability(exit_attribute_mode);
+    capture_capability(cursor_normal);
+    capture_capability(exit_ca_mode);
     /* Turn off both kinds of mouse reporting. Terminals without them ignore this. */
-    if (terminal_type_has(key_mouse))
-        save_capability("\033[?1006;1000l");
+    if (terminal_type_has_capability(key_mouse))
+        capture_capability("\033[?1006;1000l");
     if (self.is_ansi)
-        save_capability(PASTE_MARKS_OFF);
-    save_char('\r');
-    save_char('\n');
+        capture_capability(PASTE_MARKS_OFF);
+    capture_char('\r');
+    capture_char('\n');
 }
 
 static void install_crash_handlers(void)
@@ -254,7 +256,7 @@ static void remove_crash_handlers(void)
  * signals. They stay blocked after the UI exits, so that `stty tostop` cannot block the final
  * output.
  */
-static void block_terminal_stops(void)
+static void block_tty_stop_signals(void)
 {
     sigset_t stops;
 
@@ -310,7 +312,7 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     if (self.type == NULL)
         goto fail_files;
     self.is_ansi = strncmp(cursor_address, "\033[", 2) == 0;
-    save_sequences();
+    capture_restore_sequences();
     del_curterm(cur_term);
     set_state(TERMINAL_SHOWN);
     install_crash_handlers();
@@ -331,7 +333,7 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     noecho();
     nonl();
     def_prog_mode();
-    block_terminal_stops();
+    block_tty_stop_signals();
     keyboard_start(self.input, self.in);
     leaveok(stdscr, FALSE);
     start_cells();
@@ -340,8 +342,8 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
      * After newterm, curses 6.4 flushes on every cursor movement: dozens of writes per frame.
      * Leaving and returning stops that.
      */
-    terminal_leave();
-    terminal_return();
+    terminal_release();
+    terminal_reacquire();
     return DI_OK;
 
 fail_screen:
@@ -365,14 +367,14 @@ fail_files:
 void terminal_end(void)
 {
     if (terminal_is_in_background(self.out_fd))
-        terminal_leave();
+        terminal_release();
     terminal_set_mouse(false);
     curs_set(1);
     /* Without an alternate screen, later output continues in the last line. */
     move(LINES - 1, 0);
     clrtoeol();
     refresh();
-    terminal_leave();
+    terminal_release();
     remove_crash_handlers();
     delwin(self.input);
     delscreen(self.screen);
@@ -386,21 +388,21 @@ void terminal_end(void)
     self.screen = NULL;
 }
 
-void terminal_leave(void)
+void terminal_release(void)
 {
     if (self.state != TERMINAL_SHOWN)
         return;
     /* After SIGSTOP, the shell has taken the terminal already. */
     if (terminal_is_in_background(self.out_fd))
         set_state(TERMINAL_BACKGROUND);
-    terminal_send(PASTE_MARKS_OFF);
+    terminal_send_control(PASTE_MARKS_OFF);
     endwin();
     if (self.state == TERMINAL_SHOWN)
         set_state(TERMINAL_SUSPENDED);
     sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.saved_sigtstp);
 }
 
-void terminal_return(void)
+void terminal_reacquire(void)
 {
     set_state(terminal_is_in_background(self.out_fd) ? TERMINAL_BACKGROUND : TERMINAL_SHOWN);
     if (self.state != TERMINAL_SHOWN)
@@ -415,7 +417,7 @@ void terminal_return(void)
     clearok(curscr, TRUE);
 }
 
-bool terminal_is_shown(void)
+bool terminal_is_owned(void)
 {
     return self.state == TERMINAL_SHOWN && !terminal_is_in_background(self.out_fd);
 }
@@ -436,16 +438,16 @@ void terminal_update_size(void)
 
 void terminal_repaint(void)
 {
-    if (isendwin()) /* the next terminal_show sends everything anyway */
+    if (isendwin()) /* the next terminal_show_frame sends everything anyway */
         return;
-    (void)!write(self.curses_fd, self.reenter.bytes, self.reenter.len);
+    (void)!write(self.curses_fd, self.reenter_sequence.bytes, self.reenter_sequence.len);
     send_modes();
-    keyboard_renew_mouse();
+    keyboard_reenable_mouse();
     curs_set(1); /* a new window shows its cursor, and curses sends only changes */
     clearok(curscr, TRUE);
 }
 
-struct rect terminal_begin(void)
+struct rect terminal_begin_frame(void)
 {
     erase();
     self.cursor_shown = false;
@@ -462,7 +464,7 @@ void terminal_beep(void)
     beep();
 }
 
-void terminal_show(void)
+void terminal_show_frame(void)
 {
     curs_set(self.cursor_shown);
     if (self.cursor_shown)
@@ -471,22 +473,22 @@ void terminal_show(void)
     doupdate();
 }
 
-void terminal_cursor(int y, int x)
+void terminal_set_cursor(int y, int x)
 {
     self.cursor_shown = true;
     self.cursor_y = DI_MIN(y, LINES - 1);
     self.cursor_x = DI_MIN(x, COLS - 1);
 }
 
-void terminal_show_wait(const char *message)
+void terminal_show_wait_message(const char *message)
 {
     char text[256];
 
-    if (!terminal_is_shown())
+    if (!terminal_is_owned())
         return;
     snprintf(text, sizeof(text), "%s; press Esc to stop", message);
     draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
-    terminal_show();
+    terminal_show_frame();
 }
 
 bool terminal_is_wait_cancelled(void)
@@ -494,10 +496,10 @@ bool terminal_is_wait_cancelled(void)
     uint32_t ch = 0;
     int key = 0;
 
-    if (!terminal_is_shown())
+    if (!terminal_is_owned())
         return false;
     do
-        key = terminal_key(&ch);
+        key = terminal_read_key(&ch);
     while (key >= 0 && key != KEY_ESC && key != 'q' && key != KEY_CTRL('c'));
     return key != -1;
 }

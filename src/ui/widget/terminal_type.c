@@ -23,7 +23,7 @@ static const char *getenv_or_empty(const char *name)
 
 const char *terminal_type_load(int fd)
 {
-    /* Nearly all terminals understand what xterm does. contrib/bundle.c supplies the last one. */
+    /* Nearly all terminals are xterm-compatible. contrib/bundle.c supplies xterm-256color. */
     const char *const names[] = {getenv_or_empty("TERM"), "xterm", "xterm-256color"};
     int err = 0;
 
@@ -36,7 +36,7 @@ const char *terminal_type_load(int fd)
     return NULL;
 }
 
-bool terminal_type_has(const char *capability)
+bool terminal_type_has_capability(const char *capability)
 {
     return capability != NULL && (intptr_t)capability != -1;
 }
@@ -59,7 +59,7 @@ bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
         snprintf(why, DI_WHY_SIZE, "unknown terminal type '%.60s' in TERM; try TERM=xterm", term);
         return false;
     }
-    const bool has_cursor_addressing = terminal_type_has(cursor_address);
+    const bool has_cursor_addressing = terminal_type_has_capability(cursor_address);
 
     del_curterm(cur_term);
     why[0] = '\0';
@@ -73,7 +73,7 @@ bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     return has_cursor_addressing;
 }
 
-bool terminal_is_preferred(int in_fd, int out_fd)
+bool terminal_prefers_full_screen(int in_fd, int out_fd)
 {
     char why[DI_WHY_SIZE];
 

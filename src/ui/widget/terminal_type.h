@@ -11,7 +11,7 @@
  */
 const char *terminal_type_load(int fd);
 /* Is this terminfo string capability present? */
-bool terminal_type_has(const char *capability);
+bool terminal_type_has_capability(const char *capability);
 /*
  * Returns the user's LC_CTYPE locale, to be freed with freelocale; 0 if only the C locale is
  * available.

@@ -39,20 +39,20 @@ static const struct column columns[] = {
 /* As the rows come, unless a test sorts them. */
 static const struct table_type plain = {.columns = columns,
                                         .column_count = 2,
-                                        .default_sort = COLUMN_NONE,
-                                        .identity = &columns[2],
-                                        .describe = describe};
+                                        .default_sort_column = COLUMN_NONE,
+                                        .id_column = &columns[2],
+                                        .format_search_text = describe};
 static const struct table_type log_like = {.columns = columns,
                                            .column_count = 2,
-                                           .default_sort = COLUMN_NONE,
-                                           .describe = describe,
+                                           .default_sort_column = COLUMN_NONE,
+                                           .format_search_text = describe,
                                            .follows_tail = true};
 static const struct table_type chosen = {.columns = columns,
                                          .column_count = 2,
-                                         .default_sort = 0,
-                                         .identity = &columns[2],
-                                         .describe = describe,
-                                         .matches_argument = is_wanted};
+                                         .default_sort_column = 0,
+                                         .id_column = &columns[2],
+                                         .format_search_text = describe,
+                                         .matches_peer = is_wanted};
 
 static const struct rows_type lines = {.row_size = sizeof(struct line)};
 static struct rows rows;
@@ -90,7 +90,7 @@ static const char *shown(void)
     size_t n = 0;
 
     out[0] = '\0';
-    (void)grid_selected(&t);
+    (void)grid_selected_row(&t);
     for (size_t i = 0; i < t.shown_count; i++)
         n += (size_t)snprintf(out + n, sizeof(out) - n, "%d ",
                               (int)((const struct line *)grid_get_row(&t, i))->number);
@@ -100,7 +100,7 @@ static const char *shown(void)
 
 static uint64_t selected(void)
 {
-    const void *row = grid_selected(&t);
+    const void *row = grid_selected_row(&t);
 
     return row == NULL ? 0 : ((const struct line *)row)->number;
 }
@@ -121,38 +121,38 @@ GRID_TEST(an_empty_table_has_nothing_selected)
 {
     size_t at = 1, of = 1;
 
-    assert_null(grid_selected(&t)); /* before there were rows at all */
+    assert_null(grid_selected_row(&t)); /* before there were rows at all */
     assert_null(grid_get_row(&t, 0));
     grid_update(&t, &rows, 1);
-    assert_null(grid_selected(&t));
-    grid_move(&t, 3);
-    grid_move(&t, -3);
-    grid_mark(&t);
+    assert_null(grid_selected_row(&t));
+    grid_move_cursor(&t, 3);
+    grid_move_cursor(&t, -3);
+    grid_toggle_mark(&t);
     assert_int_equal(t.marks.count, 0);
     assert_int_equal(sum_chosen(), 0);
     assert_false(grid_search(&t, true, true));
-    snprintf(t.search, sizeof(t.search), "x");
+    snprintf(t.search_text, sizeof(t.search_text), "x");
     assert_false(grid_search(&t, true, true));
     grid_count_matches(&t, &at, &of);
     assert_int_equal(of, 0);
-    assert_false(grid_shift(&t, -1));
-    assert_false(grid_shift(&t, 1));
+    assert_false(grid_scroll_columns(&t, -1));
+    assert_false(grid_scroll_columns(&t, 1));
 }
 
 GRID_TEST(a_search_for_a_number_goes_to_that_rfc_first)
 {
     static const struct table_type rfcs = {.columns = columns,
                                            .column_count = 2,
-                                           .default_sort = COLUMN_NONE,
-                                           .identity = &columns[0],
+                                           .default_sort_column = COLUMN_NONE,
+                                           .id_column = &columns[0],
                                            .is_keyed_by_rfc = true,
-                                           .describe = describe};
+                                           .format_search_text = describe};
 
     grid_init(&t, &rfcs);
     add(1, 5793, "a");
     add(2, 793, "b");
     grid_update(&t, &rows, 1);
-    snprintf(t.search, sizeof(t.search), "793");
+    snprintf(t.search_text, sizeof(t.search_text), "793");
     assert_true(grid_search(&t, true, true));
     assert_int_equal(selected(), 793);
     assert_true(grid_search(&t, true, false));
@@ -165,7 +165,7 @@ GRID_TEST(the_cursor_stays_with_its_row)
         add(i, 10 * i, "a");
     grid_update(&t, &rows, 1);
     assert_int_equal(selected(), 10);
-    grid_move(&t, 2);
+    grid_move_cursor(&t, 2);
     assert_int_equal(selected(), 30);
     /* The last row replaces one that is removed. The selected row has another place then. */
     assert_true(rows_remove(&rows, 0));
@@ -183,7 +183,7 @@ GRID_TEST(the_cursor_stays_with_its_row)
     grid_update(&t, &rows, 3);
     assert_string_equal(shown(), "30 20 40 ");
     assert_int_equal(selected(), 40);
-    grid_move(&t, -99);
+    grid_move_cursor(&t, -99);
     assert_int_equal(selected(), 30);
 }
 
@@ -197,11 +197,11 @@ GRID_TEST(a_log_follows_its_end_until_the_user_moves)
     add(0, 4, "line");
     grid_update(&t, &rows, 2);
     assert_int_equal(selected(), 4);
-    grid_move(&t, -1);
+    grid_move_cursor(&t, -1);
     add(0, 5, "line");
     grid_update(&t, &rows, 3);
     assert_int_equal(selected(), 3);
-    grid_move(&t, 9);
+    grid_move_cursor(&t, 9);
     add(0, 6, "line");
     grid_update(&t, &rows, 4);
     assert_int_equal(selected(), 6);
@@ -229,7 +229,7 @@ GRID_TEST(rows_are_sorted_by_each_column_and_as_they_come)
     grid_update(&t, &rows, 1);
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         if (steps[i].by != 0)
-            grid_sort_by(&t, steps[i].by);
+            grid_cycle_sort_column(&t, steps[i].by);
         if (steps[i].reverse)
             grid_sort_reverse(&t);
         assert_string_equal(shown(), steps[i].shown);
@@ -243,10 +243,10 @@ GRID_TEST(marks_stay_with_their_rows)
     grid_update(&t, &rows, 1);
     for (size_t i = 40; i-- > 0;) {
         grid_move_to(&t, i);
-        grid_mark(&t);
+        grid_toggle_mark(&t);
     }
     grid_move_to(&t, 4);
-    grid_mark(&t); /* a second time takes the mark off */
+    grid_toggle_mark(&t); /* a second time takes the mark off */
     assert_int_equal(t.marks.count, 39);
     assert_int_equal(sum_chosen(), 40 * 41 / 2 - 5);
     grid_marks_clear(&t);
@@ -263,14 +263,14 @@ GRID_TEST(each_allocation_may_fail)
         failing_alloc_at(n);
         grid_update(&t, &rows, 1);
         assert_int_equal(t.shown_count, 2);
-        grid_mark(&t);
+        grid_toggle_mark(&t);
 
         bool failed = failing_alloc_off();
 
         t.is_order_stale = true;
         assert_string_equal(shown(), "10 20 ");
         if (t.marks.count == 0)
-            grid_mark(&t);
+            grid_toggle_mark(&t);
         assert_int_equal(t.marks.count, 1);
         grid_fini(&t);
         if (!failed)

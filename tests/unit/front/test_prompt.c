@@ -36,14 +36,14 @@ static int stop(void **state)
 
 static enum prompt_outcome press(int key)
 {
-    return prompt_key(&p, key, 0);
+    return prompt_handle_key(&p, key, 0);
 }
 
 /* Types letters, and presses the keys that control characters stand for. */
 static void type(const char *text)
 {
     for (; *text != '\0'; text++)
-        prompt_key(&p, *text, *text >= ' ' && *text != 127 ? (uint32_t)*text : 0);
+        prompt_handle_key(&p, *text, *text >= ' ' && *text != 127 ? (uint32_t)*text : 0);
 }
 
 #define PROMPT_TEST(f) TEST_WITH(f, start, stop)
@@ -89,7 +89,7 @@ PROMPT_TEST(lines_are_edited_as_in_a_shell)
 
 PROMPT_TEST(a_character_of_several_bytes_is_edited_as_one)
 {
-    prompt_key(&p, 0x200000, 0x65e5);
+    prompt_handle_key(&p, 0x200000, 0x65e5);
     type("x\002\002a"); /* ^B left */
     assert_string_equal(p.text, "a\u65e5x");
     type("\006b"); /* ^F right */
@@ -105,7 +105,8 @@ PROMPT_TEST(a_line_has_a_limit)
     type("y");
     assert_int_equal(strlen(p.text), PROMPT_SIZE - 1);
     assert_null(strchr(p.text, 'y'));
-    assert_int_equal(prompt_key(&p, 0x200000, 0x85), PROMPT_UNCHANGED); /* a control character */
+    assert_int_equal(prompt_handle_key(&p, 0x200000, 0x85),
+                     PROMPT_UNCHANGED); /* a control character */
 }
 
 PROMPT_TEST(backspace_in_an_empty_line_closes_it)

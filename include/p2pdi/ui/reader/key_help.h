@@ -9,7 +9,7 @@
 struct help_request {
     enum key_context context; /* the view in which the user has asked for help */
     /* Returns what a key does in that view; NULL if it does nothing there. */
-    const char *(*describe_key)(const void *arg, const struct key_row *key);
+    const char *(*describe_key)(const void *arg, const struct key_binding *key);
     const void *arg;
     const char *pane_name;          /* the name of the pane in focus */
     const struct table_type *table; /* the table to explain; may be NULL */

@@ -1,5 +1,5 @@
 /*
- * Draws text and frames into the terminal's cells. A string takes exactly the cells that text_cells
+ * Draws text and frames into the terminal's cells. A string takes exactly the cells that text_width_cells
  * counts. Anything off screen is clipped. UI thread only.
  */
 #ifndef P2PDI_WIDGET_CELLS_H
@@ -66,14 +66,14 @@ enum theme cells_theme(void);
 const char *cells_theme_name(enum theme t);
 
 /* Returns the display width of a string, in cells. */
-int text_cells(const char *utf8);
+int text_width_cells(const char *utf8);
 /*
  * Draws the string, skipping its first `skip` cells, in at most w cells. A longer one is truncated
  * with an ellipsis; the rest of the w cells is left unchanged. Highlights each occurrence of
  * `needle` (may be NULL), ignoring ASCII case. Returns the number of cells drawn.
  */
-int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int skip,
-                   const char *needle);
+int draw_scrolled_text(int y, int x, int w, unsigned style, const char *utf8, int skip,
+                       const char *needle);
 int draw_text(int y, int x, int w, unsigned style, const char *utf8);
 /* Like draw_text, but pads the field to w cells with spaces. */
 void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool is_right_aligned,
@@ -81,7 +81,7 @@ void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool is_r
 /*
  * Returns how many bytes fit into a line of w cells: up to a newline, or the last space that fits.
  */
-size_t text_fit(const char *utf8, int w);
+size_t text_fitting_len(const char *utf8, int w);
 /*
  * Wraps the text, and draws the lines from `skip` on that fit into `r`. Returns the total number of
  * lines.
@@ -90,7 +90,7 @@ int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip);
 /* Draws a wrapped text at the bottom of a screen of `rows` rows. It takes at most half of them. */
 void draw_at_bottom(int rows, int w, unsigned style, const char *utf8);
 /* Returns how many lines of w cells a wrapped text needs. */
-int text_lines(const char *utf8, int w);
+int text_wrapped_line_count(const char *utf8, int w);
 void draw_blank(int y, int x, int w, unsigned style);
 /* Draws a frame with a title in its top border. */
 void draw_frame(struct rect r, const char *title, bool focused);

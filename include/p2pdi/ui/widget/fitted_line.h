@@ -33,6 +33,6 @@ void fitted_line_highlight(struct fitted_line *p, struct highlight h);
 /* Draws the parts that fit into r, with gaps of `gap` cells. Empties the others. */
 void fitted_line_draw(struct fitted_line *p, struct rect r, int gap);
 /* Draws the parts with gaps of one cell, erasing the frame's border around and between them. */
-void fitted_line_draw_on_edge(struct fitted_line *p, struct rect r);
+void fitted_line_draw_on_border(struct fitted_line *p, struct rect r);
 
 #endif

@@ -13,30 +13,31 @@
 struct grid {
     const struct table_type *type;
     const struct rows *rows; /* points into the current snapshot */
-    struct order criteria;
+    struct row_criteria criteria;
     /* The indexes of the shown rows, in screen order. NULL: all rows, in the order of the snapshot. */
     uint32_t *order;
     size_t shown_count;
     /* The state of the snapshot's rows when `order` was computed. */
     uint64_t ordered_version, ordered_first;
     size_t ordered_count;
-    int64_t ordered_at_us, order_cost_us;
+    int64_t ordered_at_us, sort_cost_us;
     bool is_order_stale; /* the sort order or filter has changed: recompute `order` */
 
-    size_t cursor, top; /* the positions of the selected row and of the first visible row */
-    uint64_t cursor_id; /* the identity of the row at the cursor */
-    bool is_pinned;     /* the cursor stays at the top (follows_tail: the end), not on a row */
-    int page_lines;     /* lines available for rows at the last draw */
-    int expanded_lines; /* extra lines that the selected row took */
-    struct rect area;   /* where the table was last drawn */
-    int widths[COLUMNS_MAX];
+    size_t cursor,
+        top_position;      /* the positions of the selected row and of the first visible row */
+    uint64_t cursor_id;    /* the identity of the row at the cursor */
+    bool is_cursor_pinned; /* the cursor stays at the top (or end, with follows_tail) */
+    int page_lines;        /* lines available for rows at the last draw */
+    int expanded_lines;    /* extra lines that the selected row took */
+    struct rect area;      /* where the table was last drawn */
+    int column_widths[COLUMNS_MAX];
 
-    char search[128];
+    char search_text[128];
     struct marks marks;
-    /* While a range is being marked: how and at which row it began, and the previous marks. */
-    enum grid_range { RANGE_NONE, RANGE_BY_KEY, RANGE_BY_SHIFT } range;
-    uint64_t range_from;
-    struct marks marks_before;
+    /* While a range is being marked: how it was started, its first row, and the previous marks. */
+    enum grid_toggle_range_marking { RANGE_NONE, RANGE_BY_KEY, RANGE_BY_SHIFT } range_mode;
+    uint64_t range_start_id;
+    struct marks marks_before_range;
     int column_offset;       /* columns after the first that are scrolled out of view */
     bool has_hidden_columns; /* some columns did not fit at the last draw */
 };
@@ -47,46 +48,46 @@ void grid_fini(struct grid *t);
 /* Switches to these rows, which must stay valid until the next call. Cheap if nothing changed. */
 void grid_update(struct grid *t, const struct rows *rows, int64_t now_us);
 /* Returns the row at the cursor, or NULL if the table is empty. */
-const void *grid_selected(struct grid *t);
+const void *grid_selected_row(struct grid *t);
 /* Returns the row at a position, or NULL if there is none. */
 const void *grid_get_row(const struct grid *t, size_t position);
 
-void grid_move(struct grid *t, int64_t step);
+void grid_move_cursor(struct grid *t, int64_t step);
 void grid_move_to(struct grid *t, size_t position);
 /* Scrolls the columns sideways. Returns false if no more columns are hidden on that side. */
-bool grid_shift(struct grid *t, int step);
+bool grid_scroll_columns(struct grid *t, int step);
 
 /* Sorts by the next column to the right (step > 0) or left. */
-void grid_sort_by(struct grid *t, int step);
+void grid_cycle_sort_column(struct grid *t, int step);
 /*
  * Sorts by the column whose heading is at y, x, or reverses its order. Returns false if there is
  * none.
  */
-bool grid_sort_at(struct grid *t, int y, int x);
+bool grid_sort_by_clicked_heading(struct grid *t, int y, int x);
 void grid_sort_reverse(struct grid *t);
 void grid_set_filter(struct grid *t, const char *word);
-void grid_set_argument(struct grid *t, uint64_t argument);
+void grid_set_peer_filter(struct grid *t, uint64_t peer_id);
 
 /*
- * Moves to the next or previous row that matches t->search, wrapping around. Returns false if none
- * does.
+ * Moves to the next or previous row that matches t->search_text, wrapping around. Returns false if
+ * none does.
  */
 bool grid_search(struct grid *t, bool forward, bool from_here);
 /*
- * Sets *total to the number of rows that match t->search, and *current to the number up to the
- * cursor.
+ * Sets *total to the number of rows that match t->search_text, and *current to the number of those
+ * up to the cursor.
  */
 void grid_count_matches(const struct grid *t, size_t *current, size_t *total);
 
 /* Toggles the mark on the row at the cursor. */
-void grid_mark(struct grid *t);
+void grid_toggle_mark(struct grid *t);
 void grid_marks_clear(struct grid *t);
 /* Marks all shown rows, or unmarks them if all are marked. */
-void grid_mark_shown(struct grid *t);
+void grid_toggle_shown_marks(struct grid *t);
 /* Begins or ends a range. While it is open, moving marks all rows from its start to the cursor. */
-void grid_range(struct grid *t);
+void grid_toggle_range_marking(struct grid *t);
 /* Moves the cursor by a row, and marks the old and the new row. Any other move ends this range. */
-void grid_range_move(struct grid *t, int step);
+void grid_extend_marked_range(struct grid *t, int step);
 /* Discards the marks of the range being marked. Returns false if there is none. */
 bool grid_range_cancel(struct grid *t);
 /*
@@ -101,7 +102,7 @@ const void *grid_next_selected(struct grid *t, size_t *at);
  */
 void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_context *m);
 /* Formats the cursor position as "3/200", or "" if all rows are visible. */
-void grid_position_text(const struct grid *t, char out[48]);
+void grid_format_position(const struct grid *t, char out[48]);
 /*
  * Finds the position of the row that was last drawn on screen line y. Returns false if there is
  * none.

@@ -158,22 +158,22 @@ enum key_action {
 #undef X
 };
 
-struct key_row {
+struct key_binding {
     enum key_action action;
-    const char *section;
+    const char *help_section;
     unsigned contexts;
-    int code[3];
+    int codes[3];
     const char *label, *description;
 };
 
 /* Returns the action of a key, or KEY_NONE if it is unbound in this context. */
-enum key_action keys_find(int code, enum key_context context);
+enum key_action keys_find_action(int code, enum key_context context);
 /* The table of keys, in the order of the actions: the row of action a is keys[a - 1]. */
-extern const struct key_row keys[];
+extern const struct key_binding keys[];
 extern const size_t keys_count;
 /* Is keys[i] the first of its section? */
 bool keys_starts_section(size_t i);
 /* Applies a movement key to *position, within 0..last. Returns false for any other action. */
-bool keys_move(enum key_action action, size_t page, size_t last, size_t *position);
+bool keys_apply_movement(enum key_action action, size_t page, size_t last, size_t *position);
 
 #endif

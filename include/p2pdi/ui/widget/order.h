@@ -4,10 +4,10 @@
 
 #include "p2pdi/ui/widget/column.h"
 
-struct order {
+struct row_criteria {
     size_t sort_column; /* the column to sort by; COLUMN_NONE: the order of the snapshot */
     bool is_reversed;
-    uint64_t argument;
+    uint64_t peer_filter;
     char filter[128];
 };
 
@@ -16,7 +16,7 @@ struct order {
  * frees *rows, which is NULL if all rows are shown in their original order. On DI_NOMEM, nothing is
  * set.
  */
-enum di_err order_rows(const struct order *o, const struct table_type *type,
+enum di_err order_rows(const struct row_criteria *o, const struct table_type *type,
                        const struct rows *from, uint32_t **rows, size_t *count) DI_MUST_CHECK;
 
 #endif

@@ -41,8 +41,8 @@ struct prompt {
     size_t history_count[PROMPT_KINDS];
     size_t history_index; /* the history entry shown; equals history_count for a new line */
     char hint[512];       /* shown above the line, such as the possible completions */
-    prompt_words_fn *words;
-    void *words_arg;
+    prompt_words_fn *get_completion;
+    void *completion_arg;
 };
 
 void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
@@ -52,8 +52,8 @@ void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
 void prompt_add_history(struct prompt *p, enum prompt_kind kind, const char *text);
 /* Is the prompt open for typing? A yes/no question does not count. */
 bool prompt_takes_text(const struct prompt *p);
-/* Handles a key, as returned by terminal_key or terminal_line_key. */
-enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch);
+/* Handles a key, as returned by terminal_read_key or terminal_read_editing_key. */
+enum prompt_outcome prompt_handle_key(struct prompt *p, int key, uint32_t ch);
 /* Draws the prompt in row y, with its hint above, and sets the cursor. */
 void prompt_draw(const struct prompt *p, int y, int w);
 

@@ -27,7 +27,7 @@ bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
  * Should a command that can also print plain text use the full-screen UI? Not with TERM=unknown,
  * since such a terminal may support only plain text. Do not call this while the UI is running.
  */
-bool terminal_is_preferred(int in_fd, int out_fd);
+bool terminal_prefers_full_screen(int in_fd, int out_fd);
 /* Does the UI write UTF-8? */
 bool terminal_has_utf8(void);
 /* Does another job have the terminal, as after `bg`? */
@@ -40,30 +40,30 @@ bool terminal_is_in_background(int fd);
 enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void terminal_end(void);
 /* These hand the terminal to a shell or a pager, and take it back unless in the background. */
-void terminal_leave(void);
-void terminal_return(void);
+void terminal_release(void);
+void terminal_reacquire(void);
 /* May the UI draw and read keys? */
-bool terminal_is_shown(void);
+bool terminal_is_owned(void);
 /* Returns the name of the terminfo entry in use: TERM, or its fallback. */
 const char *terminal_type(void);
 /* Queries the terminal's size, and resizes curses to match. */
 void terminal_update_size(void);
 /*
- * Sends the terminal modes again, and makes the next terminal_show send every cell. A newly attached
+ * Sends the terminal modes again, and makes the next terminal_show_frame send every cell. A newly attached
  * window needs both.
  */
 void terminal_repaint(void);
 /* Begins a frame: clears the screen, hides the cursor and returns the size. */
-struct rect terminal_begin(void);
-void terminal_show(void);
+struct rect terminal_begin_frame(void);
+void terminal_show_frame(void);
 int terminal_width(void);
 void terminal_beep(void);
 /* Sends a control sequence, but only if this terminal ignores unknown ones. */
-void terminal_send(const char *bytes);
+void terminal_send_control(const char *bytes);
 /* Turns the mouse on or off. Returns whether it is on. */
 bool terminal_set_mouse(bool on);
-/* Places the cursor at the next terminal_show. The last call wins. */
-void terminal_cursor(int y, int x);
+/* Places the cursor at the next terminal_show_frame. The last call wins. */
+void terminal_set_cursor(int y, int x);
 
 /*
  * Returns the next key: a curses key code, an ASCII character, or KEY_CHARACTER for any other
@@ -78,12 +78,12 @@ void terminal_cursor(int y, int x);
 #define KEY_WORD_RIGHT 0x7004
 #define KEY_WORD_ERASE 0x7005  /* deletes the word before the cursor */
 #define KEY_WORD_DELETE 0x7006 /* deletes the word after the cursor */
-int terminal_key(uint32_t *ch);
+int terminal_read_key(uint32_t *ch);
 /*
  * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
  * that arrives together with b, f, d, Left, Right, Backspace or Delete gives one of the KEY_WORD_ codes.
  */
-int terminal_line_key(uint32_t *ch);
+int terminal_read_editing_key(uint32_t *ch);
 
 /*
  * The escape sequences for each key, regardless of TERM. Each list ends with NULL, the table with
@@ -104,7 +104,7 @@ struct mouse_press {
 struct mouse_press terminal_mouse_press(void);
 
 /* Shows why a callback of tui_run is blocking. The next redraw removes the message. */
-void terminal_show_wait(const char *message);
+void terminal_show_wait_message(const char *message);
 /*
  * Has the user pressed Esc, q or ^C, or is the terminal gone? Discards other keys. For blocking
  * callbacks.

@@ -67,7 +67,7 @@ static void append_highlighted(struct row_writer *s, enum output_style style, st
 static void append_cell(struct row_writer *s, const char *gap, enum output_style style,
                         bool is_highlighted, const char *text)
 {
-    const int room = s->cells_left - (int)strlen(gap), cells = text_cells(text);
+    const int room = s->cells_left - (int)strlen(gap), cells = text_width_cells(text);
     struct slice part = slice_of(text);
 
     if (cells == 0)

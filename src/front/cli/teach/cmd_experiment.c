@@ -160,7 +160,7 @@ static enum cli_exit open_runner(struct experiment_session *s, struct experiment
 static bool can_use_full_screen(const struct events *e)
 {
     return !e->json && e->level != EVENTS_QUIET &&
-           terminal_is_preferred(STDIN_FILENO, STDOUT_FILENO);
+           terminal_prefers_full_screen(STDIN_FILENO, STDOUT_FILENO);
 }
 
 /* Runs the tasks. The demo and a multi-computer leader use the full-screen view if possible. */
