@@ -5,7 +5,7 @@
  */
 #include "bound.h"
 
-#include "tasks.h"
+#include "task_plan.h"
 
 #include <math.h>
 #include <stdarg.h>

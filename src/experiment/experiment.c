@@ -6,7 +6,7 @@
 
 #include "bound.h"
 #include "forecast.h"
-#include "links.h"
+#include "link_rates.h"
 #include "run.h"
 #include "workspace.h"
 

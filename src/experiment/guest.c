@@ -8,7 +8,7 @@
 #include "event.h"
 #include "leader_conn.h"
 #include "local_peers.h"
-#include "tasks.h"
+#include "task_plan.h"
 #include "workspace.h"
 
 #include "p2pdi/common/base/timeout.h"

@@ -4,7 +4,7 @@
  */
 #include "local_peers.h"
 
-#include "tasks.h"
+#include "task_plan.h"
 #include "workspace.h"
 
 #include "p2pdi/common/base/program.h"

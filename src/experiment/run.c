@@ -6,7 +6,7 @@
 #include "run.h"
 
 #include "record.h"
-#include "tasks.h"
+#include "task_plan.h"
 
 #include "p2pdi/common/base/minmax.h"
 

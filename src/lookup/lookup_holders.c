@@ -2,7 +2,7 @@
  * Lists the documents of the peers and of the local libraries, for `ls`. Runs on the calling
  * thread.
  */
-#include "survey.h"
+#include "holder_survey.h"
 
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/rfc/cite/pattern.h"

@@ -31,7 +31,7 @@
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/discover/purpose.h"
-#include "p2pdi/peer/discover/seek.h"
+#include "p2pdi/peer/discover/seeker.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"

@@ -11,7 +11,7 @@
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/common/wire/find.h"
+#include "p2pdi/common/wire/discovery.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* What curl prints of a site's answer, and a body that claims to be gzip. */
-#include "../../src/library/update/reply.h"
+#include "../../src/library/update/curl_reply.h"
 
 #include "p2pdi/common/base/coding.h"
 

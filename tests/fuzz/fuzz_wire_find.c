@@ -1,5 +1,5 @@
 /* What any host of the network may send: what counts as a message is one that we could have written. */
-#include "p2pdi/common/wire/find.h"
+#include "p2pdi/common/wire/discovery.h"
 
 #include <stdlib.h>
 #include <string.h>

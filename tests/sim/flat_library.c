@@ -1,5 +1,5 @@
 /* Lets a library of the world, which has no inner folders, replace a file. Link with flat_library.ld. */
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 
 #include <stdio.h>
 

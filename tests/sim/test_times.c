@@ -140,7 +140,7 @@ static const struct promise {
     {"a remembered list lasts", DAY, MINUTE, FIXED, peers_are_remembered, 0},
     /* DASHBOARD.md */
     {"a dashboard asks for the TTLs", 18 * S, 100 * MS, FIXED, dashboard_asks_for_ttls, 0},
-    /* A server cannot make a peer connect again and again (src/peer/discover/seek.c). */
+    /* A server cannot make a peer connect again and again (src/peer/discover/seeker.c). */
     {"ROUNDS_BURST newcomers are asked at once", 0, 100 * MS, FIXED, newcomers_are_asked, 16},
     {"after ROUNDS_BURST, one newcomer a second", 4 * S, 100 * MS, FIXED, newcomers_are_asked, 20},
 };

@@ -4,7 +4,7 @@
  */
 #include "times.h"
 
-#include "p2pdi/common/client/find.h"
+#include "p2pdi/common/client/find_servers.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/stream.h"

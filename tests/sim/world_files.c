@@ -1,7 +1,7 @@
 /* Calls for files, in place of the system's. In the world's one thread. */
 #include "world_fd.h"
 
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 
 #include <dirent.h>
 #include <errno.h>

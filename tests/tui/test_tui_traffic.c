@@ -8,7 +8,7 @@
 #include "stage.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "saved_settings.h"
 
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/state/screen_file.h"
+#include "p2pdi/common/state/dashboard_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/lookup_session.h"
 #include "p2pdi/rfc/cite/draft.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <errno.h>
 #include <limits.h>

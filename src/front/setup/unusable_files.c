@@ -2,7 +2,7 @@
 #include "p2pdi/front/setup/unusable_files.h"
 
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/library/store/updating.h"
+#include "p2pdi/library/store/update_marker.h"
 
 #include <string.h>
 

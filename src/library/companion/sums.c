@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/fs/beneath.h"
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
 #include <errno.h>

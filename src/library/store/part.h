@@ -8,7 +8,7 @@
 #include "hash_file.h"
 #include "names.h"
 
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
 struct library_part {

@@ -2,7 +2,7 @@
  * Checks whether an update has fetched all files of the source or, with --trust, of the signed list
  * (docs/LIBRARY.md, "Results and exit status"). Runs on the caller's thread.
  */
-#include "run.h"
+#include "update_state.h"
 
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/library/companion/trust.h"

@@ -2,7 +2,7 @@
  * Validates the source's files, and installs those that differ into the library. Runs on the
  * caller's thread.
  */
-#include "run.h"
+#include "update_state.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"

@@ -5,7 +5,7 @@
 #ifndef P2PDI_UPDATE_SUBPROCESS_H
 #define P2PDI_UPDATE_SUBPROCESS_H
 
-#include "run.h"
+#include "update_state.h"
 
 #include <sys/types.h>
 

@@ -2,14 +2,14 @@
  * Runs an update: opens the directories, fetches from the source, and cleans up. Runs on the
  * caller's thread.
  */
-#include "run.h"
+#include "update_state.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/library/store/updating.h"
+#include "p2pdi/library/store/update_marker.h"
 
 #include <dirent.h>
 #include <errno.h>

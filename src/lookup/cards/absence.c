@@ -5,7 +5,7 @@
 #include "cards_impl.h"
 
 #include "p2pdi/library/companion/companions.h"
-#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/library/fs/hidden_dir.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>

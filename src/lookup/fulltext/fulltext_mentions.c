@@ -7,7 +7,7 @@
  */
 #include "fulltext_impl.h"
 
-#include "p2pdi/rfc/compare/updates.h"
+#include "p2pdi/rfc/compare/mentions.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdio.h>

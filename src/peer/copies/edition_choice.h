@@ -2,7 +2,7 @@
 #ifndef P2PDI_COPIES_EDITION_CHOICE_H
 #define P2PDI_COPIES_EDITION_CHOICE_H
 
-#include "texts.h"
+#include "edition_texts.h"
 
 /* One comparison of our copy of an RFC, candidates[0], with the editions that other peers hold. */
 struct edition_choice {

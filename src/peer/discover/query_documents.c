@@ -11,7 +11,7 @@
 #include "p2pdi/peer/discover/purpose.h"
 #include "p2pdi/peer/download/download.h"
 
-#include "merge.h"
+#include "index_merge.h"
 
 /*
  * With at least this many wanted documents, first request the peer's index, provided that it is

@@ -2,7 +2,7 @@
 #ifndef P2PDI_DOWNLOAD_TRANSFERS_H
 #define P2PDI_DOWNLOAD_TRANSFERS_H
 
-#include "pools.h"
+#include "download_state.h"
 
 #include "p2pdi/library/store/library.h"
 

@@ -8,7 +8,7 @@
 #include "servers.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/client/find.h"
+#include "p2pdi/common/client/find_servers.h"
 
 #include <stdlib.h>
 #include <string.h>

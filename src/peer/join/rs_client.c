@@ -15,7 +15,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/base/version.h"
-#include "p2pdi/common/client/find.h"
+#include "p2pdi/common/client/find_servers.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/net/keys.h"
 

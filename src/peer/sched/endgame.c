@@ -16,7 +16,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 
-#include "fastest.h"
+#include "lead_holder.h"
 
 #include <utlist.h>
 

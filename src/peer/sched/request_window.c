@@ -9,7 +9,7 @@
  */
 #include "request_window.h"
 
-#include "fastest.h"
+#include "lead_holder.h"
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"

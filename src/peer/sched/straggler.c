@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/minmax.h"
 
 #include "endgame.h"
-#include "fastest.h"
+#include "lead_holder.h"
 
 #include <utlist.h>
 

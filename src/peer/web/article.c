@@ -2,8 +2,8 @@
 #include "article.h"
 
 #include "article_line.h"
+#include "inline_notes.h"
 #include "markup.h"
-#include "remarks.h"
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/errata_place.h"

@@ -6,7 +6,7 @@
 
 #include "page_cache.h"
 #include "pages.h"
-#include "writer.h"
+#include "renderer.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"

@@ -1,7 +1,7 @@
 /* Parses the URL paths that RFCs have at the RFC Editor and at the IETF. Pure. */
 #include "p2pdi/rfc/cite/address.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Formats an RFC's metadata as a BibTeX entry, escaping TeX's special characters. Pure. */
 #include "p2pdi/rfc/cite/bibtex.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

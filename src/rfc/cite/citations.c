@@ -4,8 +4,8 @@
  */
 #include "p2pdi/rfc/cite/citations.h"
 
-#include "code_names.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "identifier_scanner.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Classifies the words of a section title such as "Major Differences from RFC 5246". Pure. */
 #include "p2pdi/rfc/compare/change_list.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "diff_impl.h"
 
 #include "p2pdi/rfc/notes/word_diff.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 #include "section_match.h"
 
 #include <stdlib.h>

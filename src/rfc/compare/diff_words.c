@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/word_diff.h"
 #include "p2pdi/rfc/text/blocks.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Reads the later RFCs, and gathers what section_match.c and mentions.c find in them. Pure. */
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
-#include "p2pdi/rfc/compare/updates.h"
+#include "p2pdi/rfc/compare/mentions.h"
 #include "section_match.h"
 
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/compare/change_list.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <math.h>
 #include <stdlib.h>

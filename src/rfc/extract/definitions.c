@@ -5,7 +5,7 @@
 #include "p2pdi/rfc/extract/definitions.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "grammar_rules.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  */
 #include "p2pdi/rfc/extract/definitions.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 /* search.db stores the indexes of these rows, so add new rows at the end. */
 // clang-format off

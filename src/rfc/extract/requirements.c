@@ -8,7 +8,7 @@
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/text/blocks.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

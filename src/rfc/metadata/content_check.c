@@ -1,7 +1,7 @@
 /* Recognises files that are clearly not RFC texts. Every published RFC passes these rules. Pure. */
 #include "p2pdi/rfc/metadata/content_check.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "p2pdi/rfc/metadata/first_page.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -5,7 +5,7 @@
  *     Obsoletes: 7234, 2616,                                    Adobe
  *                2068                                       June 2022
  */
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/first_page.h"

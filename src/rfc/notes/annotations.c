@@ -6,7 +6,7 @@
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/notes/word_diff.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

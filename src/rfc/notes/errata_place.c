@@ -11,7 +11,7 @@
 #include "p2pdi/rfc/notes/errata_place.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "p2pdi/rfc/text/anchor.h"
 
 #include "p2pdi/rfc/text/blocks.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

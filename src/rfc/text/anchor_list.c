@@ -9,7 +9,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/blocks.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <search.h>
 #include <stdarg.h>

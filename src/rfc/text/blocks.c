@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 #include "p2pdi/rfc/text/table.h"
 #include "paragraph.h"
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_RFC_HEADING_H
 #define P2PDI_RFC_HEADING_H
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #define HEADING_LEVELS 8
 #define HEADING_APPENDIX 1000 /* added to level[0] of an appendix, so that appendices sort last */

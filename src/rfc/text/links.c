@@ -3,7 +3,7 @@
  * string: the NULs between its lines are temporarily replaced with spaces.
  */
 #include "p2pdi/rfc/text/anchor.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

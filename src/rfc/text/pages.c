@@ -4,7 +4,7 @@
  * unless the sentence continues. Most footers and headers have the standard form; others are
  * recognised because they also appear on nearby pages. Pure.
  */
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "paragraph.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Finds a typed phrase, or the sentence of a search hit, across line breaks. Pure. */
 #include "p2pdi/rfc/text/phrase.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

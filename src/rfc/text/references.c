@@ -3,7 +3,7 @@
  *
  *     [CDDL]  Birkholz, H., "Concise Data Definition Language", RFC 8610, June 2019.
  */
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * Classifies the lines of a text as body, header, abstract, boilerplate, contents or references.
  * Pure.
  */
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

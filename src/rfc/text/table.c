@@ -5,7 +5,7 @@
  */
 #include "p2pdi/rfc/text/table.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Creates and frees a parsed RFC text. Runs the steps that scan_helpers.h declares. Pure. */
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Finds URLs in a text, including those that span lines. Pure. */
 #include "p2pdi/rfc/text/url.h"
 
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
 

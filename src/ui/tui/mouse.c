@@ -1,7 +1,7 @@
 /* Handles clicks and the mouse wheel. UI thread only. */
 #include "mouse.h"
 
-#include "open.h"
+#include "navigate.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/ui/widget/terminal.h"
 

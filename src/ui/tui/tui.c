@@ -6,7 +6,7 @@
 
 #include "command.h"
 #include "input.h"
-#include "open.h"
+#include "navigate.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"

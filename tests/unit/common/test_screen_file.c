@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "p2pdi/common/state/screen_file.h"
+#include "p2pdi/common/state/dashboard_file.h"
 
 static char root[] = ".";
 #define FILE_NAME "screen"

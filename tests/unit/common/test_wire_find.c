@@ -1,7 +1,7 @@
 /* The messages by which a program finds a server in its network. */
 #include "../../support/test.h"
 
-#include "p2pdi/common/wire/find.h"
+#include "p2pdi/common/wire/discovery.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* How the line about all downloads writes the time left. */
 #include "../../support/test.h"
 
-#include "../../../src/ui/tui/totals.h"
+#include "../../../src/ui/tui/transfer_totals.h"
 
 TEST(the_time_left_is_rounded_up_to_what_one_can_know)
 {

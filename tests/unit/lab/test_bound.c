@@ -2,7 +2,7 @@
 #include "../../support/test.h"
 
 #include "../../../src/experiment/bound.h"
-#include "../../../src/experiment/tasks.h"
+#include "../../../src/experiment/task_plan.h"
 
 #define PEERS 4
 #define MB UINT64_C(1000000)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../../src/experiment/tasks.h"
+#include "../../../src/experiment/task_plan.h"
 
 TEST(the_best_case_is_a_permutation_in_every_round)
 {

@@ -21,7 +21,7 @@
 #define CROWD 300
 #define OPEN_MAX 256
 #define COOKIE_SIZE 64
-#define PARTNERS 6 /* PARTNERS_MAX of src/peer/discover/policy.c */
+#define PARTNERS 6 /* PARTNERS_MAX of src/peer/discover/search_policy.c */
 #define FIRST 54   /* partners, and the others that are asked once when a get begins */
 #define OTHERS 4   /* asked in turn in each round */
 

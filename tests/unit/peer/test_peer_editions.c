@@ -3,7 +3,7 @@
  */
 #include "../../support/test.h"
 
-#include "../../../src/peer/discover/policy.h"
+#include "../../../src/peer/discover/search_policy.h"
 #include "../peer_world.h"
 
 #include "p2pdi/common/client/client.h"

@@ -1,6 +1,6 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
 /* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_download_body,--wrap=compressed_begin_relayed */
-#include "../../../src/peer/download/pools.h"
+#include "../../../src/peer/download/download_state.h"
 #include "../../../src/peer/peer_impl.h"
 #include "../../support/test.h"
 #include "../canned.h"

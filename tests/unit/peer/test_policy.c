@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/random.h"
 
-#include "../../../src/peer/discover/policy.h"
+#include "../../../src/peer/discover/search_policy.h"
 
 #define S CLOCK_US_PER_S
 #define NOW (1000 * S)

@@ -1,5 +1,5 @@
 /* How long a search waits for a neighbour that gives through tunnels, and whether it is polled. */
-#include "../../../src/peer/discover/policy.h"
+#include "../../../src/peer/discover/search_policy.h"
 #include "../../support/test.h"
 
 #define S CLOCK_US_PER_S

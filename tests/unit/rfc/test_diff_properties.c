@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/compare/diff.h"
-#include "p2pdi/rfc/text/parse.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define P2PDI_SETUP_ACTIVE_PEERS_H
 
 #include "p2pdi/front/console/table.h"
-#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/nearby_server.h"
 
 struct lookup;
 

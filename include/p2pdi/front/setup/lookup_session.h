@@ -6,7 +6,7 @@
 #define P2PDI_SETUP_LOOKUP_SESSION_H
 
 #include "p2pdi/front/console/table.h"
-#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/nearby_server.h"
 
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/lookup.h"

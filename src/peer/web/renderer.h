@@ -1,0 +1,35 @@
+/* Gathers the data for a page from the library and from other peers, and renders the page. */
+#ifndef P2PDI_WEB_RENDERER_H
+#define P2PDI_WEB_RENDERER_H
+
+#include "routes.h"
+
+#include "p2pdi/peer/web/web.h"
+
+#include <stdatomic.h>
+
+/* The state of one rendering thread. All but the first two members start as zero. */
+struct renderer {
+    const struct web_deps *deps;
+    bool queries_peers;
+    int64_t deadline_us;          /* deadline of the current page */
+    int64_t refresh_due_us;       /* when to refresh the other peers' holdings */
+    bool peers_have_missing_rfcs; /* recomputed for each page */
+    _Atomic(bool)
+        is_stopping; /* set by any thread; cancels this and all later pages (DI_CANCELLED) */
+};
+
+struct rendered_page {
+    struct buf page;
+    bool has_local_text; /* the page shows a text from our library, with digest `text_digest` */
+    struct sha256 text_digest;
+};
+
+/*
+ * Appends the page to out->page. Returns DI_BUSY if the library is not ready, or DI_CANCELLED on
+ * timeout.
+ */
+enum di_err renderer_render_page(struct renderer *w, const struct page_request *v,
+                                 int64_t deadline_us, struct rendered_page *out) DI_MUST_CHECK;
+
+#endif

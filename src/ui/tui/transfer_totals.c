@@ -1,0 +1,283 @@
+/* Draws the summary line of all downloads, and the list of uploads. UI thread only. */
+#include "transfer_totals.h"
+
+#include "curves.h"
+#include "p2pdi/ui/widget/fitted_line.h"
+#include "p2pdi/ui/widget/grid.h"
+#include "views.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LIST_PROGRESS_MIN_BYTES                                                                    \
+    65536               /* progress is shown for peers' indexes of at least this many bytes */
+#define DOWNLOAD_ROWS 5 /* the downloads keep this many lines, and half of the remaining ones */
+
+void transfer_totals_format_eta(uint64_t seconds, char out[TOTALS_TEXT_SIZE])
+{
+    uint64_t step = 60;
+
+    if (seconds < 20)
+        step = 1;
+    else if (seconds < 120)
+        step = 5;
+
+    const unsigned long long s = (seconds + step - 1) / step * step;
+    const unsigned long long minutes = s / 60;
+
+    if (s < 120)
+        snprintf(out, TOTALS_TEXT_SIZE, "%llu s", s);
+    else if (minutes < 60)
+        snprintf(out, TOTALS_TEXT_SIZE, "%llu min", minutes);
+    else
+        snprintf(out, TOTALS_TEXT_SIZE, "%llu h %llu min", minutes / 60, minutes % 60);
+}
+
+/* ---- all downloads --------------------------------------------------------------------------- */
+
+/* Adds the progress of the documents that are still outstanding. */
+static void add_download_progress(struct fitted_line *p, const struct draw_context *m,
+                                  const char *dot)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    const char *prefix = "at least ";
+    char text[TOTALS_TEXT_SIZE];
+
+    fitted_line_add(p, 90, STYLE_TEXT | STYLE_BOLD, "%zu of %s%zu", s->job_done_count,
+                    s->is_total_growing ? prefix : "", s->job_total_count);
+    if (s->job_failed_count > 0)
+        fitted_line_add(p, 83, STYLE_BAD, "%s%zu failed", dot, s->job_failed_count);
+    if (s->job_cancelled_count > 0)
+        fitted_line_add(p, 82, STYLE_BUSY, "%s%zu cancelled", dot, s->job_cancelled_count);
+    if (s->job_start_us != 0 && s->job_end_us == 0) {
+        format_duration(text, curves_total_us(m));
+        fitted_line_add(p, 85, STYLE_TEXT, "%s%s", dot, text);
+    }
+    if (s->remaining_bytes > 0) {
+        text_format_bytes(s->remaining_bytes, text);
+        fitted_line_add(p, 70, STYLE_TEXT, "%s%s%s left", dot, s->has_unknown_sizes ? prefix : "",
+                        text);
+    }
+    if (s->down_bps > 0 && s->remaining_bytes > 0 && !s->has_unknown_sizes && !s->load.paused) {
+        transfer_totals_format_eta((s->remaining_bytes + s->down_bps - 1) / s->down_bps, text);
+        fitted_line_add(p, 80, STYLE_TEXT | STYLE_BOLD, "%sabout %s", dot, text);
+    }
+}
+
+/* Adds the result of the last downloads. */
+static void add_download_result(struct fitted_line *p, const struct snap_peer_status *s,
+                                const char *dot)
+{
+    char size[TEXT_HUMAN_SIZE], time[TEXT_HUMAN_SIZE];
+
+    text_format_bytes(s->job_bytes, size);
+    format_duration(time, s->job_end_us - s->job_start_us);
+    if (s->job_cancelled_count > 0)
+        fitted_line_add(p, 90, STYLE_BUSY, "%zu done, %zu cancelled", s->job_done_count,
+                        s->job_cancelled_count);
+    else
+        fitted_line_add(p, 90, s->job_failed_count == 0 ? STYLE_GOOD : STYLE_TEXT,
+                        "%zu of %zu done", s->job_done_count, s->job_total_count);
+    if (s->job_failed_count > 0)
+        fitted_line_add(p, 80, STYLE_BAD, "%s%zu failed", dot, s->job_failed_count);
+    if (s->job_done_count > 0)
+        fitted_line_add(p, 70, STYLE_TEXT, "%s%s in %s", dot, size, time);
+}
+
+/* Adds how much of the other peers' indexes, lists and dictionaries has arrived. */
+static void add_metadata_progress(struct fitted_line *p, const struct snap_peer_status *s,
+                                  const char *dot)
+{
+    char received[TEXT_HUMAN_SIZE], total[TEXT_HUMAN_SIZE];
+
+    text_format_bytes(s->list_received_bytes, received);
+    text_format_bytes(s->list_bytes, total);
+    fitted_line_add(p, 75, STYLE_DIM, "%sreceiving metadata: %s of %s", dot, received, total);
+}
+
+/* Adds the progress of the companion file (such as rfc-index.txt) that is being downloaded. */
+static void add_companion_progress(struct fitted_line *p, const struct snap_peer_status *s,
+                                   const char *dot)
+{
+    char received[TEXT_HUMAN_SIZE], total[TEXT_HUMAN_SIZE];
+    const char *name = shared_text_str(s->companion_name);
+
+    text_format_bytes(s->companion_received_bytes, received);
+    text_format_bytes(s->companion_bytes, total);
+    if (s->companion_bytes > 0)
+        fitted_line_add(p, 87, STYLE_BUSY, "%s%s: %s of %s", dot, name, received, total);
+    else
+        fitted_line_add(p, 87, STYLE_BUSY, "%s%s: requested", dot, name);
+}
+
+void transfer_totals_draw_summary(struct rect line, const struct draw_context *m)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    const char *dot = cells_glyphs()->has_utf8 ? "· " : "- ";
+    struct fitted_line p = {0};
+
+    if (s->job_done_count + s->job_failed_count < s->job_total_count)
+        add_download_progress(&p, m, dot);
+    else if (s->job_total_count + s->job_cancelled_count > 0)
+        add_download_result(&p, s, dot);
+    if (s->companion_name != NULL) /* a relayed companion also counts in list_bytes */
+        add_companion_progress(&p, s, p.count > 0 ? dot : "");
+    else if (s->list_bytes >= LIST_PROGRESS_MIN_BYTES)
+        add_metadata_progress(&p, s, p.count > 0 ? dot : "");
+    fitted_line_draw_on_border(&p, line);
+}
+
+/* ---- uploads --------------------------------------------------------------------------------- */
+
+static void format_rfc_cell(const struct draw_context *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    /* A companion file has RFC number 0, which "%.0u" prints as an empty string. */
+    snprintf(out, CELL_SIZE, "%s%5.0u", cells_glyphs()->up, ((const struct snap_upload *)row)->rfc);
+}
+
+/* Writes the title of the only document, or else the number of documents that the row sums up. */
+static void format_title_cell(const struct draw_context *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_upload *u = row;
+
+    (void)m;
+    if (u->rfc == 0 && u->document_count > 0) /* the title is that of a companion */
+        snprintf(out, CELL_SIZE, "%u RFC%s and %s", u->document_count,
+                 u->document_count == 1 ? "" : "s", shared_text_str(u->title));
+    else if (u->document_count > 1)
+        snprintf(out, CELL_SIZE, "%u RFCs in total", u->document_count);
+    else
+        snprintf(out, CELL_SIZE, "%s", shared_text_str(u->title));
+}
+
+static void draw_client(const struct draw_context *m, const void *row, struct rect cell,
+                        unsigned style)
+{
+    const struct snap_upload *u = row;
+    const int n = draw_text(cell.y, cell.x, cell.w, style, "to ");
+    char name[CELL_SIZE];
+
+    (void)m;
+    format_peer_label(u->peer_id, u->client_name, &u->addr, cell.w - n, name);
+    draw_text(cell.y, cell.x + n, cell.w - n, style, name);
+}
+
+static void format_time_cell(const struct draw_context *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_upload *u = row;
+
+    format_duration(out, (u->bps > 0 ? m->now_us : u->last_sent_us) - u->start_us);
+}
+
+static unsigned upload_style(const void *row)
+{
+    return ((const struct snap_upload *)row)->bps > 0 ? STYLE_CURVE_1 : STYLE_DIM;
+}
+
+static void format_empty_cell(const struct draw_context *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    (void)row;
+    out[0] = '\0';
+}
+
+/* The uploads' cells under the headings of the downloads. The other columns stay empty. */
+static const struct column upload_cells[] = {
+    {"rfc", .format = format_rfc_cell},      {"title", .format = format_title_cell},
+    {"progress", .draw = draw_client},       {"size", FIELD(BYTES, snap_upload, sent_bytes)},
+    {"rate", FIELD(RATE, snap_upload, bps)}, {"time", .format = format_time_cell},
+};
+
+/* Returns the uploads' column that lines up with this column of the downloads. */
+static struct column matching_upload_column(const struct column *above)
+{
+    struct column c = {above->title, .format = format_empty_cell};
+
+    for (size_t i = 0; i < sizeof(upload_cells) / sizeof(upload_cells[0]); i++)
+        if (strcmp(upload_cells[i].title, above->title) == 0)
+            c = upload_cells[i];
+    c.width = above->width;
+    c.max_width = above->max_width;
+    c.priority = above->priority;
+    c.is_right_aligned = above->is_right_aligned;
+    c.expands_when_selected = above->expands_when_selected;
+    return c;
+}
+
+/* Draws as many uploads as fit, with the same horizontal scroll offset as the downloads. */
+static void draw_upload_rows(struct rect r, int shift, const struct draw_context *m)
+{
+    struct column columns[COLUMNS_MAX];
+    const struct table_type uploads = {.columns = columns,
+                                       .column_count = view_transfers.column_count,
+                                       .default_sort_column = COLUMN_NONE,
+                                       .empty_hint = "",
+                                       .hides_headings = true,
+                                       .row_style = upload_style};
+    struct grid t;
+
+    for (size_t i = 0; i < uploads.column_count; i++)
+        columns[i] = matching_upload_column(&view_transfers.columns[i]);
+    grid_init(&t, &uploads);
+    t.column_offset = shift;
+    grid_update(&t, &m->content->uploads, m->now_us);
+    grid_draw(&t, r, false, m);
+    grid_fini(&t);
+}
+
+/* Summarises the uploads from `first` on in one line. */
+static void draw_hidden_uploads(struct rect line, const struct rows *rows, size_t first)
+{
+    struct fitted_line p = {0};
+    char name[CELL_SIZE];
+
+    fitted_line_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up, rows->count - first,
+                    first > 0 ? "more" : "uploads");
+    for (size_t i = first; i < rows->count; i++) {
+        const struct snap_upload *u = rows_at(rows, i);
+
+        format_peer_label(u->peer_id, NULL, &u->addr, line.w, name);
+        if (u->rfc != 0)
+            fitted_line_add(&p, 80, upload_style(u), "%u to %s", u->rfc, name);
+        else
+            fitted_line_add(&p, 80, upload_style(u), "%s to %s", shared_text_str(u->title), name);
+    }
+    fitted_line_draw(&p, line, 2);
+}
+
+struct rect transfer_totals_draw_uploads(struct rect r, bool focused, int shift,
+                                         const struct draw_context *m)
+{
+    const struct snap_content *c = m->content;
+    const int count = (int)c->uploads.count;
+    /*
+     * Reserve a line for each busy downloader, even between documents, so that the uploads do not
+     * jump around.
+     */
+    const int timers = (int)DI_MAX(c->peer.active_count, (size_t)c->peer.load.downloaders_busy);
+    int download_rows = (r.h + DOWNLOAD_ROWS) / 2;
+
+    if (download_rows <= timers) /* the headings need a line, too */
+        download_rows = DI_MAX(download_rows, DI_MIN(timers + 1, r.h - 1));
+    if (!focused && c->peer.active_count + c->peer.queued_count == 0)
+        download_rows = 1;
+    if (c->transfers.count < (size_t)download_rows)
+        download_rows = (int)c->transfers.count;
+
+    const int h = DI_MIN(count, r.h - download_rows);
+    /* If not all uploads fit, the last line summarises the rest. */
+    const int listed = h < count ? h - 1 : h;
+
+    if (h <= 0)
+        return r;
+    r.h -= h;
+    draw_upload_rows((struct rect){r.y + r.h, r.x, listed, r.w}, shift, m);
+    if (listed < count)
+        draw_hidden_uploads((struct rect){r.y + r.h + listed, r.x, 1, r.w}, &c->uploads,
+                            (size_t)listed);
+    return r;
+}
