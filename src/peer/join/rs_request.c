@@ -13,8 +13,6 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/join/rs_client.h"
 
-#include <string.h>
-
 #define REGISTER_TRIES 4
 
 void membership_wake_locked(struct membership *m)
@@ -66,11 +64,9 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     lock_release(&r->lock);
     if (!ours || is_cookie_shared)
         return;
+    struct slice advice; /* follows the reason; omitted because this peer acts on it by itself */
     if (why->len > 0)
-        (void)text_sanitise(text, sizeof(text), buf_slice(why));
-    char *advice = strstr(text, "; register again"); /* this peer does that by itself */
-    if (advice != NULL)
-        *advice = '\0';
+        (void)text_sanitise(text, sizeof(text), slice_split(buf_slice(why), ';', &advice));
     log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
     if (state_cookie_delete(r->env->cfg.state_dir, rs_client_cookie_slot(r->rs, m->server_index)) !=
         DI_OK)
