@@ -36,8 +36,8 @@ struct exit_status_line {
 };
 
 /*
- * Each check in exit_status.c adds at most two lines, or one for each server, companion file (such
- * as rfc-index.txt) or truncated text.
+ * Each check adds at most two lines, or one for each server, companion file (such as
+ * rfc-index.txt) or truncated text.
  */
 #define EXIT_STATUS_LINES_MAX (16 + PEER_RS_MAX + COMPANION_COUNT + PEER_SILENT_MAX)
 

@@ -3,7 +3,8 @@
  * include this header, and each calls only those below it:
  *
  *    peer_lists.c   the peers that the servers list
- *    newcomers.c    since when they have been listed
+ *    listed_peers.c what these lists record about one peer
+ *    newcomers.c    since when each peer has been listed
  *    query_holds.c  what these peers hold
  *    registrar.c    user requests
  *    membership.c   the thread that keeps this peer registered with one server

@@ -23,7 +23,10 @@
  */
 size_t setup_resolve_server(const struct cmd_context *w, struct slice word, struct addr *out,
                             size_t max, struct problem *p);
-/* Resolves the servers of --rs, in order. */
+/* Like setup_resolve_server, but for all servers of --rs, in order. */
+size_t setup_resolve_unprobed(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
+                              struct problem *p);
+/* Resolves the servers of --rs, and moves one that accepts a connection to the front. */
 enum cli_exit setup_resolve_servers(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
                                     size_t *count, struct problem *p) DI_MUST_CHECK;
 /* These return the cause and the advice to print when a request to a server has failed. */

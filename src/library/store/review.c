@@ -1,0 +1,99 @@
+/* Lists the files of a directory without running a library on it. Any thread. */
+#include "listing.h"
+
+#include "hash_file.h"
+
+#include "p2pdi/common/system/system.h"
+
+/* Reports the user's own companion files, starting at `first`, that a peer would not share. */
+static void review_companions(int dir_fd, enum companion first, const struct listing_events *events)
+{
+    struct companions *all = NULL;
+    struct companion_file f;
+    if (companions_new(dir_fd, NULL, &all) != DI_OK)
+        return;
+    companions_refresh(all);
+    for (enum companion c = first; c < COMPANION_COUNT; c++) {
+        companions_user_file(all, c, &f);
+        if (f.unusable_reason != NULL)
+            events->left_out(events->arg, f.path, f.unusable_reason);
+    }
+    companions_free(all);
+}
+
+enum di_err listing_read_path(const char *dir, const struct listing_events *events,
+                              struct listing *l)
+{
+    char why[LISTING_WHY_SIZE];
+    struct rfc_titles *titles = NULL;
+    int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    *l = (struct listing){0};
+    if (dir_fd < 0)
+        return di_err_from_errno(errno);
+    /* Like a peer, continue without rfc-index.txt; fewer doubtful names are then confirmed. */
+    enum di_err err = listing_read_titles(dir_fd, INDEX_FILE_NAME, &titles, why);
+    const bool is_unread = err != DI_OK && err != DI_NOT_FOUND;
+    if (events->left_out != NULL && is_unread)
+        events->left_out(events->arg, INDEX_FILE_NAME, why);
+    if (events->left_out != NULL)
+        review_companions(dir_fd, is_unread ? COMPANION_INDEX + 1 : COMPANION_INDEX, events);
+    err = listing_read(dir_fd, titles, events, l);
+    rfc_titles_free(titles);
+    (void)close(dir_fd);
+    return err;
+}
+
+enum di_err library_review(const char *dir, const char *only, library_left_out_fn *left_out,
+                           void *arg, struct library_offer_counts *out)
+{
+    struct listing l;
+    const struct listing_events events = {
+        .left_out = left_out, .reads_texts = true, .only_path = only, .arg = arg};
+    enum di_err err = listing_read_path(dir, &events, &l);
+    *out = (struct library_offer_counts){.document_count = err == DI_OK ? l.file_count : 0};
+    for (size_t i = 0; err == DI_OK && i < l.file_count; i++)
+        if (l.files[i].parsed.format == LIBRARY_TXT)
+            out->text_count++;
+    listing_free(&l);
+    return err;
+}
+
+bool library_has_usable_text(const char *dir)
+{
+    struct listing l;
+    bool has = false;
+    const enum di_err err = listing_read_path(dir, &(struct listing_events){0}, &l);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (size_t i = 0; err == DI_OK && dir_fd >= 0 && i < l.file_count && !has; i++)
+        has = l.files[i].parsed.format == LIBRARY_TXT &&
+              hash_why_not_text(dir_fd, l.files[i].name) == NULL;
+    close_if_open(dir_fd);
+    listing_free(&l);
+    return has;
+}
+
+enum di_err library_walk_texts(const char *dir,
+                               void (*text)(void *arg, uint32_t rfc, const char *name),
+                               library_left_out_fn *unreadable, void *arg)
+{
+    struct listing l;
+    const struct listing_events events = {.unreadable = unreadable, .arg = arg};
+    enum di_err err = listing_read_path(dir, &events, &l);
+    for (size_t i = 0; err == DI_OK && i < l.file_count; i++)
+        if (l.files[i].parsed.format == LIBRARY_TXT)
+            text(arg, l.files[i].parsed.rfc, l.files[i].name);
+    listing_free(&l);
+    return err;
+}
+
+enum di_err library_find_text_below(const char *dir, uint32_t below)
+{
+    struct listing l;
+    bool has = false;
+    const enum di_err err = listing_read_path(dir, &(struct listing_events){0}, &l);
+    for (size_t i = 0; err == DI_OK && i < l.file_count; i++)
+        if (l.files[i].parsed.format == LIBRARY_TXT && l.files[i].parsed.rfc < below)
+            has = true;
+    listing_free(&l);
+    return err == DI_OK && !has ? DI_NOT_FOUND : err;
+}
