@@ -49,7 +49,10 @@ static struct slice next_field(struct slice *line)
     const char *tab = memmem(line->p, line->n, TAB, strlen(TAB));
     const struct slice field = {line->p, tab == NULL ? line->n : (size_t)(tab - line->p)};
 
-    *line = tab == NULL ? (struct slice){0} : slice_after(*line, field.n + strlen(TAB));
+    if (tab == NULL)
+        *line = (struct slice){0};
+    else
+        *line = slice_after(*line, field.n + strlen(TAB));
     return field;
 }
 

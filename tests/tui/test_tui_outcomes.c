@@ -231,7 +231,8 @@ STAGE_TEST(a_peer_that_registers_again_by_itself_does_not_advise_it)
     char options[64];
 
     start_network();
-    snprintf(options, sizeof(options), "--listen 127.0.0.1:%u --state $DIR/empty", stage_address(SERVER).port);
+    snprintf(options, sizeof(options), "--listen 127.0.0.1:%u --state $DIR/empty",
+             stage_address(SERVER).port);
     stage_play((const struct stage_step[]){
         {SERVER, KILL, ""},
         {SERVER, START, options},
