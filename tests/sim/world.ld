@@ -28,4 +28,4 @@
 -Wl,-u,__wrap_write -Wl,-u,__wrap_uname -Wl,-u,__wrap_library_part_verify
 -Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source_address
 -Wl,--wrap=net_monitor_start -Wl,--wrap=net_monitor_free -Wl,--wrap=tethers_find_other_process
--Wl,-u,__wrap_net_source -Wl,-u,__wrap_thread_start
+-Wl,-u,__wrap_net_source_address -Wl,-u,__wrap_thread_start
