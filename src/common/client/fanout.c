@@ -147,7 +147,7 @@ void fanout_run(struct fanout *a)
     cond_init(&a->changed);
     a->started_count = a->finished_count = 0;
     a->enough_at_us = INT64_MAX;
-    if (!is_busy || thread_start(&first, "ask 0", run_initial_threads, a) != DI_OK)
+    if (!is_busy || thread_start(&first, "fanout 0", run_initial_threads, a) != DI_OK)
         run_initial_threads(a);
     else if (a->while_waiting != NULL)
         a->while_waiting(a->arg);
