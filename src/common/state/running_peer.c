@@ -75,15 +75,14 @@ struct peer_search {
 /* Ranks a running peer: higher is better, and 0 is unusable. */
 static int rank_peer(const struct peer_search *s, const struct state_running_peer *peer)
 {
-    const bool peer_serves_library = strcmp(peer->library, s->library) == 0;
-    if (s->needs_web_pages &&
-        (peer->is_remote || !peer_serves_library || peer->site_url[0] == '\0'))
+    const bool is_same_library = strcmp(peer->library, s->library) == 0;
+    if (s->needs_web_pages && (peer->is_remote || !is_same_library || peer->site_url[0] == '\0'))
         return 0;
     if (!peer->is_remote)
-        return peer_serves_library ? 4 : 3;
+        return is_same_library ? 4 : 3;
     if (access(peer->library, F_OK) != 0)
         return 0;
-    return peer_serves_library ? 2 : 1;
+    return is_same_library ? 2 : 1;
 }
 
 static void search_slot(struct peer_search *s, const char *root, unsigned slot)

@@ -61,7 +61,7 @@
  * than `rival_share` times as much as the successor.
  */
 static const struct {
-    float score_candidates, rival_share;
+    float min_score, rival_share;
     bool needs_all_texts; /* a missing RFC might have the true successor */
 } certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
@@ -451,7 +451,7 @@ static bool is_additional_part(const struct section_match *m, const struct succe
 static bool is_certain_match(float score_candidates, float rival, bool has_all_texts)
 {
     for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
-        if (score_candidates >= certainties[i].score_candidates &&
+        if (score_candidates >= certainties[i].min_score &&
             rival < score_candidates * certainties[i].rival_share &&
             (has_all_texts || !certainties[i].needs_all_texts))
             return true;

@@ -91,13 +91,13 @@ static size_t count_heading_lines(const struct rfc_text *t, const struct heading
             n++;
         l = line_at(t, h->line + n);
 
-        bool looks_like_title = h->has_keyword && !is_empty_or_ruler(l) &&
-                                is_empty_or_ruler(line_at(t, h->line + n + 1)) &&
-                                is_upper(*line_after_indent(l)) &&
-                                strchr(".:", l->text[l->len - 1]) == NULL &&
-                                scan_section(line_after_indent(l), number) < 2;
+        bool is_title = h->has_keyword && !is_empty_or_ruler(l) &&
+                        is_empty_or_ruler(line_at(t, h->line + n + 1)) &&
+                        is_upper(*line_after_indent(l)) &&
+                        strchr(".:", l->text[l->len - 1]) == NULL &&
+                        scan_section(line_after_indent(l), number) < 2;
 
-        return looks_like_title ? n + 1 : 1;
+        return is_title ? n + 1 : 1;
     }
     for (; !is_empty_or_ruler(line_at(t, h->line + n)); n++)
         if (n == TITLE_LINES_MAX ||

@@ -68,8 +68,8 @@ struct progress_state {
         [ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
     int64_t stalled_us;
 };
-/* Formats the progress line, narrower than `columns`. Any thread. */
 #define PROGRESS_LINE_SIZE 256
+/* Formats the progress line, narrower than `columns`. Any thread. */
 void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s);
 
 #endif

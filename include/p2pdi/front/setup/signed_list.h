@@ -24,13 +24,13 @@ enum cli_exit signed_list_open_library(const struct cmd_context *w, struct event
 void signed_list_print_file_state(struct events *e, const char *state, uint32_t file,
                                   const char *why);
 
+#define SIGNED_LIST_WHAT_SIZE 256
+#define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
 /*
  * Does the library have files that are missing from its signed list, or listed with a different
  * hash? If so, `what` receives a message with the first few names. Reads the whole library, but
  * returns false immediately if there is no list.
  */
-#define SIGNED_LIST_WHAT_SIZE 256
-#define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
 bool signed_list_has_unsigned_files(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
 /*
  * Warns about unsigned files after an update. Does nothing with --trust but without --unlisted,

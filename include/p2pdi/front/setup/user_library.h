@@ -43,11 +43,11 @@ bool user_library_remember_partial(const struct cmd_context *w, bool was_empty);
 /* Was the home library remembered by user_library_remember_partial? */
 bool user_library_is_partial(const char *state);
 
+#define USER_LIBRARY_SENTENCE_SIZE 400
 /*
  * Describes an unused state directory in a sentence: its size, its library, and when it will be
  * deleted.
  */
-#define USER_LIBRARY_SENTENCE_SIZE 400
 void user_library_describe_orphan(const struct orphaned_state *l,
                                   char out[USER_LIBRARY_SENTENCE_SIZE]);
 

@@ -22,8 +22,8 @@
 /* TUI_LIBRARY has the list of RFCs, the search and the reader, but no peer. */
 enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
 
-/* The download of a document that the user wants to read. */
 #define TUI_TRIED_MAX 64
+/* The download of a document that the user wants to read. */
 struct tui_fetch_status {
     uint32_t rfc;
     bool is_done;      /* `why` is empty if the download succeeded */

@@ -65,11 +65,6 @@ bool terminal_set_mouse(bool on);
 /* Places the cursor at the next terminal_show_frame. The last call wins. */
 void terminal_set_cursor(int y, int x);
 
-/*
- * Returns the next key: a curses key code, an ASCII character, or KEY_CHARACTER for any other
- * character. Stores the character in *ch. Returns -1 if no key is pending, or -2 if the terminal is
- * gone.
- */
 #define KEY_CHARACTER 0x200000
 #define KEY_PASTE_BEGIN 0x7000 /* bracketed paste markers; curses stores codes in a short */
 #define KEY_PASTE_END 0x7001
@@ -78,6 +73,11 @@ void terminal_set_cursor(int y, int x);
 #define KEY_WORD_RIGHT 0x7004
 #define KEY_WORD_ERASE 0x7005  /* deletes the word before the cursor */
 #define KEY_WORD_DELETE 0x7006 /* deletes the word after the cursor */
+/*
+ * Returns the next key: a curses key code, an ASCII character, or KEY_CHARACTER for any other
+ * character. Stores the character in *ch. Returns -1 if no key is pending, or -2 if the terminal is
+ * gone.
+ */
 int terminal_read_key(uint32_t *ch);
 /*
  * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
