@@ -11,7 +11,7 @@ bool array_grow(void *items, size_t *cap, size_t item_size)
 {
     size_t more = *cap == 0 ? FIRST_CAP : 2 * *cap;
     void *old, *new;
-    memcpy(&old, items, sizeof(old)); /* only the caller knows the type of the pointer */
+    memcpy(&old, items, sizeof(old)); /* memcpy, since the pointer's type is unknown here */
     if (more > SIZE_MAX / 2 / item_size)
         return false;
     new = realloc(old, more * item_size);

@@ -20,18 +20,18 @@ static void task_thread(void *arg)
     host_lower_thread_priority(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->should_stop)) {
-        if (c->due_us == NEVER) {
+        if (c->due_at_us == NEVER) {
             cond_wait(&c->wake, &c->lock);
-        } else if (clock_mono_us() < c->due_us) {
-            (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
-        } else if (c->due_us != AT_ONCE && c->last_request_count != request_count &&
+        } else if (clock_mono_us() < c->due_at_us) {
+            (void)cond_wait_until(&c->wake, &c->lock, c->due_at_us);
+        } else if (c->due_at_us != AT_ONCE && c->last_request_count != request_count &&
                    postponed_s < c->max_wait_s) {
             postponed_s++;
             c->last_request_count = request_count;
-            c->due_us = clock_mono_us() + CLOCK_US_PER_S;
+            c->due_at_us = clock_mono_us() + CLOCK_US_PER_S;
         } else {
             postponed_s = 0;
-            c->due_us = NEVER;
+            c->due_at_us = NEVER;
             c->is_working = true;
             c->last_request_count = request_count;
             lock_release(&c->lock);
@@ -39,8 +39,8 @@ static void task_thread(void *arg)
             heap_trim();
             lock_acquire(&c->lock);
             c->is_working = false;
-            if (again && c->due_us == NEVER)
-                c->due_us = clock_mono_us() + DEBOUNCE_US;
+            if (again && c->due_at_us == NEVER)
+                c->due_at_us = clock_mono_us() + DEBOUNCE_US;
         }
     }
     c->is_running = false;
@@ -50,7 +50,7 @@ static void task_thread(void *arg)
 
 void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg)
 {
-    *c = (struct bg_task){.work = work, .arg = arg, .due_us = clock_mono_us() + DEBOUNCE_US};
+    *c = (struct bg_task){.work = work, .arg = arg, .due_at_us = clock_mono_us() + DEBOUNCE_US};
     lock_init(&c->lock);
     cond_init(&c->wake);
 }
@@ -102,9 +102,10 @@ void bg_task_fini(struct bg_task *c)
 void bg_task_on_change(struct bg_task *c)
 {
     lock_acquire(&c->lock);
-    if (c->due_us == NEVER) /* a thread in a timed wait sees the new due_us when it wakes up */
+    if (c->due_at_us ==
+        NEVER) /* a thread in a timed wait sees the new due_at_us when it wakes up */
         cond_signal(&c->wake);
-    c->due_us = clock_mono_us() + DEBOUNCE_US;
+    c->due_at_us = clock_mono_us() + DEBOUNCE_US;
     lock_release(&c->lock);
 }
 
@@ -112,7 +113,7 @@ void bg_task_run_now(struct bg_task *c)
 {
     lock_acquire(&c->lock);
     if (!c->is_working) {
-        c->due_us = AT_ONCE;
+        c->due_at_us = AT_ONCE;
         cond_signal(&c->wake);
     }
     lock_release(&c->lock);
@@ -121,7 +122,7 @@ void bg_task_run_now(struct bg_task *c)
 bool bg_task_is_due(struct bg_task *c)
 {
     lock_acquire(&c->lock);
-    bool is_due = c->due_us != NEVER;
+    bool is_due = c->due_at_us != NEVER;
     lock_release(&c->lock);
     return is_due;
 }
@@ -129,7 +130,7 @@ bool bg_task_is_due(struct bg_task *c)
 bool bg_task_is_pending(struct bg_task *c)
 {
     lock_acquire(&c->lock);
-    bool is_behind = c->is_working || c->due_us != NEVER;
+    bool is_behind = c->is_working || c->due_at_us != NEVER;
     lock_release(&c->lock);
     return is_behind;
 }
@@ -138,7 +139,7 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us)
 {
     const int64_t until_us = clock_mono_us() + pause_us;
     lock_acquire(&c->lock);
-    while (!atomic_load(&c->should_stop) && c->due_us == NEVER &&
+    while (!atomic_load(&c->should_stop) && c->due_at_us == NEVER &&
            cond_wait_until(&c->wake, &c->lock, until_us))
         continue;
     lock_release(&c->lock);

@@ -26,7 +26,7 @@ void buf_clear(struct buf *b)
     b->err = DI_OK;
 }
 
-static size_t next_cap(const struct buf *b, size_t need)
+static size_t next_capacity(const struct buf *b, size_t need)
 {
     size_t cap = need > SIZE_MAX / 2 ? need : 2 * need;
 
@@ -58,7 +58,7 @@ static enum di_err make_room(struct buf *b, size_t want)
         return DI_OK;
     }
 
-    size_t cap = next_cap(b, need);
+    size_t cap = next_capacity(b, need);
     char *data = malloc(cap == 0 ? 1 : cap);
 
     if (data == NULL)

@@ -10,7 +10,7 @@ int64_t clock_mono_us(void)
     return host_clock_us(HOST_CLOCK_AWAKE);
 }
 
-int64_t clock_thread_us(void)
+int64_t clock_thread_cpu_us(void)
 {
     struct timespec t = {0};
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);

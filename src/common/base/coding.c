@@ -66,7 +66,7 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
         context = ZSTD_createCCtx();
     if (context == NULL)
         return DI_NOMEM;
-    /* the fast level's default tables are even smaller */
+    /* Keep the fast level's default tables, which are smaller than ours. */
     bool is_fast = level <= CODING_LEVEL_FAST;
     const int hash_log = is_fast ? 0 : HASH_LOG;
     const int chain_log = is_fast ? 0 : CHAIN_LOG;
@@ -74,7 +74,7 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
 
     if (configure_context(context, level, hash_log, chain_log))
         n = ZSTD_compress2(context, out, cap, bytes, len);
-    /* Compression may have failed partway through. */
+    /* Reset the context, in case compression failed partway through. */
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
     if (!coding_cache_push(&contexts, context, ZSTD_sizeof_CCtx(context)))
         ZSTD_freeCCtx(context);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <zstd_errors.h>
 
-#define WINDOW_LOG_MAX 23 /* a window of at most 8 MiB, against decompression bombs */
+#define WINDOW_LOG_MAX 23 /* at most 8 MiB, to stop decompression bombs */
 #define OUT_BYTES ((size_t)CODING_SHORT)
 #define MAGIC_SIZE 4 /* bytes of the magic number that begins a frame */
 
@@ -16,7 +16,7 @@ struct decoder {
     ZSTD_DCtx *context;
     uint64_t remaining_bytes; /* decoded bytes still allowed */
     size_t magic_bytes_checked;
-    bool has_input; /* libzstd has seen a byte */
+    bool has_input; /* libzstd has been fed part of this frame */
     bool has_ended;
     struct slice dictionary;
     char out_buffer[OUT_BYTES];
@@ -87,7 +87,8 @@ enum di_err decoder_begin(struct decoder *d, uint64_t max)
     d->has_input = d->has_ended = false;
     if (ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)))
         return DI_NOMEM;
-    return decoder_set_dictionary(d, (struct slice){0}); /* a reset keeps the previous dictionary */
+    /* a reset alone keeps the old dictionary */
+    return decoder_set_dictionary(d, (struct slice){0});
 }
 
 enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary)
@@ -131,8 +132,8 @@ enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
     if (!check_magic(d, bytes, len))
         return DI_PROTOCOL;
     /*
-     * libzstd treats a frame that arrives in one piece differently, so feed the first byte
-     * separately.
+     * libzstd takes a different code path for a frame that arrives in one piece. Avoid that by
+     * feeding the first byte separately.
      */
     ZSTD_inBuffer in = {.src = bytes, .size = len};
     if (!d->has_input && len > 0)
@@ -182,8 +183,8 @@ static bool is_window_allowed(const unsigned char *frame, size_t size)
 }
 
 /*
- * Decodes a whole frame with libzstd's streaming API, which accepts a little more, such as an empty
- * compressed block. Another peer may have accepted such a frame and passed it on.
+ * Decodes a whole frame with libzstd's streaming API, which is slightly more lenient (it accepts an
+ * empty compressed block, for example). Another peer may have accepted and forwarded such a frame.
  */
 static enum di_err decode_streaming(struct decoder *d, const void *frame, size_t len, void *out,
                                     size_t text_len)
@@ -217,9 +218,10 @@ enum di_err decoder_decode_frame(struct decoder *d, const void *frame, size_t le
     return n == text_len ? DI_OK : DI_PROTOCOL;
 }
 
-enum di_err coding_decode_short(const void *frame, size_t len, size_t size, struct slice dictionary,
-                                enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
-                                void *arg)
+enum di_err
+coding_decode_small_frame(const void *frame, size_t len, size_t size, struct slice dictionary,
+                          enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
+                          void *arg)
 {
     struct decoder *d = NULL;
     enum di_err err = size > sizeof(d->out_buffer) ? DI_LIMIT : decoder_new(&d);

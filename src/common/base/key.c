@@ -93,7 +93,7 @@ void key_format(const struct key *k, char out[KEY_TEXT_SIZE])
     out[KEY_TEXT_SIZE - 1] = '\0';
 }
 
-/* Finds a character in the alphabet, which leaves out the letters that look like 0 and 1. */
+/* Looks up a character in the base32 alphabet, reading O as 0, and I and L as 1. */
 static const char *find_digit(char typed)
 {
     int c = toupper((unsigned char)typed);
@@ -132,8 +132,8 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
 }
 
 /*
- * Does the text begin in key_format's layout? Text with only digits, or only lower-case letters,
- * does not count.
+ * Does the text start with something formatted like a key? All-digit text, or text with only
+ * lower-case letters, does not count.
  */
 static bool begins_like_key(const char *text)
 {

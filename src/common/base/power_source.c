@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool attribute_equals(DIR *dir, const char *supply, const char *name, const char *line)
+static bool sysfs_attribute_equals(DIR *dir, const char *supply, const char *name, const char *line)
 {
     char path[300], text[32] = "";
     (void)snprintf(path, sizeof path, "%s/%s", supply, name);
@@ -27,9 +27,9 @@ bool power_is_on_battery(const char *supplies)
         return false;
     /* The battery of a mouse or a pen has the scope "Device". */
     for (const struct dirent *e; !is_on_battery && (e = readdir(dir)) != NULL;)
-        is_on_battery = attribute_equals(dir, e->d_name, "type", "Battery\n") &&
-                        !attribute_equals(dir, e->d_name, "scope", "Device\n") &&
-                        attribute_equals(dir, e->d_name, "status", "Discharging\n");
+        is_on_battery = sysfs_attribute_equals(dir, e->d_name, "type", "Battery\n") &&
+                        !sysfs_attribute_equals(dir, e->d_name, "scope", "Device\n") &&
+                        sysfs_attribute_equals(dir, e->d_name, "status", "Discharging\n");
     (void)closedir(dir);
     return is_on_battery;
 }

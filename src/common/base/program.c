@@ -26,7 +26,7 @@ static bool needs_own_session(const struct program_options *setup)
 
 int program_start(const char *const argv[], const struct program_options *setup, pid_t *pid)
 {
-    char *const *args = NULL; /* argv without const: posix_spawnp wants that type, but only reads */
+    char *const *args = NULL; /* posix_spawnp takes a non-const argv, but does not modify it */
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     sigset_t set;
@@ -71,7 +71,7 @@ int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)
     while (waitpid(pid, &status, WNOHANG) == 0) {
         if (should_stop(arg) && !is_signalled) {
             is_signalled = kill(pid, SIGTERM) == 0;
-            (void)kill(pid, SIGCONT); /* the program may be suspended */
+            (void)kill(pid, SIGCONT); /* resume it if stopped, so that it handles SIGTERM */
         }
         clock_retry_sleep();
     }

@@ -14,7 +14,7 @@ static size_t prefix_bytes(const struct addr *a)
 
 static _Atomic(int64_t) *find_slot(struct quota *q, const struct addr *a)
 {
-    return &q->refilled_us[hash_bytes(a->ip, prefix_bytes(a)) % QUOTA_SLOTS];
+    return &q->full_at_us[hash_bytes(a->ip, prefix_bytes(a)) % QUOTA_SLOTS];
 }
 
 bool quota_is_shared(const struct addr *a, const struct addr *b)

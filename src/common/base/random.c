@@ -13,7 +13,7 @@ void random_secret(void *bytes, size_t len)
 {
     for (size_t at = 0; at < len; at += ENTROPY_MAX)
         if (getentropy((char *)bytes + at, DI_MIN(len - at, ENTROPY_MAX)) != 0)
-            abort(); /* Otherwise the RS would issue guessable cookies. */
+            abort(); /* carrying on would let the RS issue guessable cookies */
 }
 
 uint64_t random_cookie(void)

@@ -8,15 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* zsh expands a word that begins with "=", and fish expands "%self". */
+/* Characters that need no quoting. Excludes "=" and "%": zsh expands "=word", and fish "%self". */
 #define SAFE_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:,@+-"
-/*
- * Escaped outside the quotes, because only fish treats a backslash in single quotes as an escape.
- */
+/* These are escaped outside the quotes, since only fish honours backslashes in single quotes. */
 #define ESCAPED_CHARS "'\\"
 
 /* Can the word appear unchanged in a message, without revealing a key? */
-static bool can_be_shown(const char *word)
+static bool is_safe_to_display(const char *word)
 {
     char clean[SHELL_WORD_SIZE];
 
@@ -47,7 +45,7 @@ struct shell_word shell_word(const char *word, const char *placeholder)
     else
         append_quoted(&quoted, word);
     buf_append_char(&quoted, '\0');
-    const bool is_usable = buf_status(&quoted) == DI_OK && can_be_shown(word);
+    const bool is_usable = buf_status(&quoted) == DI_OK && is_safe_to_display(word);
 
     (void)snprintf(result.text, sizeof(result.text), "%s",
                    is_usable ? buf_bytes(&quoted) : placeholder);

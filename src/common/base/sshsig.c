@@ -47,7 +47,7 @@ static bool parse_ed25519(struct slice s, struct slice *out)
 }
 
 /* Decodes the base64 between the first and the last line. */
-static bool unarmour(struct slice text, unsigned char blob[SSHSIG_MAX], struct slice *out)
+static bool decode_armour(struct slice text, unsigned char blob[SSHSIG_MAX], struct slice *out)
 {
     const struct slice end = SLICE(SSHSIG_END);
     unsigned char digits[SSHSIG_MAX];
@@ -111,7 +111,7 @@ const char *sshsig_verify(struct slice signature, const char *namespace, struct 
     unsigned char blob[SSHSIG_MAX];
     struct slice s, public_key, space, reserved, hash, signature_blob, key, raw_signature;
     struct buf data;
-    if (!unarmour(signature, blob, &s) || !slice_strip_prefix(&s, SLICE(MAGIC VERSION)) ||
+    if (!decode_armour(signature, blob, &s) || !slice_strip_prefix(&s, SLICE(MAGIC VERSION)) ||
         !parse_string(&s, &public_key) || !parse_string(&s, &space) ||
         !parse_string(&s, &reserved) || !parse_string(&s, &hash) ||
         !parse_string(&s, &signature_blob) || s.n > 0)

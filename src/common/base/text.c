@@ -128,7 +128,7 @@ static bool parse_unit(struct slice s, unsigned *bits)
 }
 
 /* Consumes the leading digits of s. */
-static struct slice next_digits(struct slice *s)
+static struct slice consume_digits(struct slice *s)
 {
     struct slice digits = {s->p, 0};
 
@@ -140,13 +140,13 @@ static struct slice next_digits(struct slice *s)
 
 bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths)
 {
-    struct slice digits = next_digits(s), fraction = {0};
+    struct slice digits = consume_digits(s), fraction = {0};
     bool has_point = s->n > 0 && s->p[0] == '.';
 
     *whole = *millionths = 0;
     if (has_point) {
         *s = (struct slice){s->p + 1, s->n - 1};
-        fraction = next_digits(s);
+        fraction = consume_digits(s);
     }
     for (size_t i = 0; i < 6; i++) {
         *millionths *= 10;

@@ -28,7 +28,7 @@ static struct tm to_utc_date(int64_t wall_s)
     return t;
 }
 
-static void write_time(char *to, const struct tm *t)
+static void write_time_of_day(char *to, const struct tm *t)
 {
     write_digits(to, t->tm_hour, 2);
     write_digits(to + 3, t->tm_min, 2);
@@ -43,7 +43,7 @@ void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE])
     write_digits(out, t.tm_year + 1900, 4);
     write_digits(out + 5, t.tm_mon + 1, 2);
     write_digits(out + 8, t.tm_mday, 2);
-    write_time(out + 11, &t);
+    write_time_of_day(out + 11, &t);
 }
 
 /* Avoids strftime(), which names days and months in the user's language. */
@@ -59,7 +59,7 @@ void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
     write_digits(out + 5, t.tm_mday, 2);
     memcpy(out + 8, months[t.tm_mon], 3);
     write_digits(out + 12, t.tm_year + 1900, 4);
-    write_time(out + 17, &t);
+    write_time_of_day(out + 17, &t);
 }
 
 /* Is s a valid ending for a UTC time: an optional fraction of a second, then the zone? */
@@ -101,7 +101,7 @@ bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s)
 
     /* timegm() accepts 31 February as 3 March, so check that formatting gives the same text. */
     text_format_rfc3339(wall_s, again);
-    if (s.p[T_AT] == 't' || s.p[T_AT] == ' ') /* RFC 3339, section 5.6 */
+    if (s.p[T_AT] == 't' || s.p[T_AT] == ' ') /* RFC 3339, section 5.6, allows these for "T" */
         again[T_AT] = s.p[T_AT];
     if (memcmp(again, s.p, SECONDS_AT) != 0)
         return false;

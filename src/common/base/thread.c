@@ -27,8 +27,8 @@ static void *thread_main(void *arg)
 {
     struct thread *t = arg;
     /*
-     * A handler of SIGSEGV needs an alternate stack when the thread's stack is full. On the heap
-     * its pages stay untouched until they are needed. A sanitizer installs its own alternate stack.
+     * The SIGSEGV handler needs an alternate stack after a stack overflow. Allocate it on the heap,
+     * where its pages stay untouched until needed. Sanitizers install their own.
      */
     stack_t alternate = {.ss_sp = malloc(ALT_STACK_BYTES), .ss_size = ALT_STACK_BYTES}, current;
     bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &current) == 0 &&
@@ -36,7 +36,7 @@ static void *thread_main(void *arg)
 
     host_name_thread(t->name);
     t->run(t->arg);
-    alternate.ss_flags = SS_DISABLE; /* ss_size stays set: macOS checks it even here */
+    alternate.ss_flags = SS_DISABLE; /* keep ss_size: macOS checks it even when disabling */
     if (ours)
         abort_on_error(sigaltstack(&alternate, NULL));
     free(alternate.ss_sp);

@@ -81,9 +81,9 @@ void rtt_record(struct rtt *d, int64_t rtt_us)
     const int64_t now_us = clock_mono_us();
     int64_t known_us = d->rtt_us;
 
-    while (clamp_rtt(rtt_us) > known_us || now_us - d->measured_us > RTT_VALID_US)
+    while (clamp_rtt(rtt_us) > known_us || now_us - d->measured_at_us > RTT_VALID_US)
         if (atomic_compare_exchange_strong(&d->rtt_us, &known_us, clamp_rtt(rtt_us))) {
-            d->measured_us = now_us;
+            d->measured_at_us = now_us;
             break;
         }
 }
@@ -93,7 +93,7 @@ int64_t rtt_end_connect(struct rtt *d, int64_t elapsed_us, enum di_err outcome)
     if (outcome == DI_OK || outcome == DI_REFUSED)
         rtt_record(d, elapsed_us);
     if (outcome != DI_CANCELLED)
-        d->has_accepted = outcome == DI_OK;
+        d->is_last_connect_ok = outcome == DI_OK;
     d->connecting_count--;
     return REQUEST_TRIPS * clamp_rtt(elapsed_us);
 }

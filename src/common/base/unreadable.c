@@ -10,7 +10,7 @@
 
 void unreadable_warn_once(uint32_t rfc, const char *why)
 {
-    /* No lock, because background tasks call this as well as workers. 0 is a free slot. */
+    /* Lock-free, since both background tasks and workers call this. 0 marks a free slot. */
     static _Atomic(uint32_t) warned[WARNINGS_MAX];
 
     for (size_t i = 0; i < WARNINGS_MAX; i++) {

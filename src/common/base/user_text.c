@@ -113,7 +113,7 @@ static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidno
                             "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
 _Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "the table must have one letter per character");
 
-char user_text_latin_letter(uint32_t cp)
+char user_text_latin_to_ascii(uint32_t cp)
 {
     if (cp < 0xC0 || cp >= 0x180)
         return '\0';
@@ -121,8 +121,8 @@ char user_text_latin_letter(uint32_t cp)
 }
 
 /*
- * Characters that are missing from `latin`, or that need two ASCII letters. No spelling is longer
- * than the character's UTF-8.
+ * Characters that are missing from `latin`, or that need two ASCII letters. No replacement is
+ * longer than the character's UTF-8 encoding.
  */
 static const struct {
     uint32_t first, last;
@@ -144,7 +144,7 @@ static const struct {
 /* Writes the character c, whose code point is cp, without its accent. Returns the bytes written. */
 static size_t write_unaccented(struct slice c, uint32_t cp, char *out)
 {
-    const char letter = user_text_latin_letter(cp);
+    const char letter = user_text_latin_to_ascii(cp);
     struct slice plain = c;
 
     if (letter != '\0' && letter != ' ')

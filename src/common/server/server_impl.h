@@ -219,7 +219,7 @@ struct server_throttle {
     /* The lock guards the fields from here on. */
     struct bucket bucket;
     /* A delay begins when the bucket is empty, and ends when no connection has bytes to send. */
-    struct bucket_delays delays;
+    struct bucket_throttle delays;
     struct conn_queue waiting;
     unsigned sender_count; /* how many connections are sending, or wait for their turn */
 };

@@ -18,7 +18,7 @@ void server_throttle_set(struct server_throttle *t, uint64_t rate)
 
     lock_acquire(&t->lock);
     bucket_init(&t->bucket, rate, now_us);
-    t->delays = (struct bucket_delays){0};
+    t->delays = (struct bucket_throttle){0};
     if (t->sender_count > 0)
         bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
     if (rate != 0)
@@ -44,7 +44,7 @@ static bool take_quantum_locked(struct server_throttle *t, int64_t now_us)
 {
     if (bucket_take(&t->bucket, t->quantum_bytes, now_us))
         return true;
-    bucket_delays_record(&t->delays, true, now_us);
+    bucket_throttle_record(&t->delays, true, now_us);
     return false;
 }
 
@@ -86,7 +86,7 @@ void server_throttle_return_allowance(struct server_throttle *t, struct server_c
     bucket_return(&t->bucket, c->send_allowance_bytes);
     if (--t->sender_count == 0) {
         bucket_set_burst(&t->bucket, BUCKET_PAUSE_US, now_us);
-        bucket_delays_record(&t->delays, false, now_us);
+        bucket_throttle_record(&t->delays, false, now_us);
     }
     lock_release(&t->lock);
     c->send_allowance_bytes = 0;
@@ -151,7 +151,7 @@ bool server_is_throttled(struct server *s)
     if (!server_has_rate_limit(s))
         return false;
     lock_acquire(&t->lock);
-    const bool is_throttled = bucket_delays_is_throttled(&t->delays, clock_mono_us());
+    const bool is_throttled = bucket_throttle_is_active(&t->delays, clock_mono_us());
     lock_release(&t->lock);
     return is_throttled;
 }

@@ -108,12 +108,12 @@ enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct
 {
     if (t->has_spare_time)
         level = STRONG_LEVEL;
-    int64_t cpu_us = clock_thread_us(), elapsed_us = clock_mono_us();
+    int64_t cpu_us = clock_thread_cpu_us(), elapsed_us = clock_mono_us();
     const enum di_err err = t->step != NULL
                                 ? encode_with_dict(t, text, out)
                                 : coding_encode(CODING_ZSTD, level, text.p, text.n, out);
     elapsed_us = clock_mono_us() - elapsed_us;
-    cpu_us = clock_thread_us() - cpu_us;
+    cpu_us = clock_thread_cpu_us() - cpu_us;
     const int64_t times = t->has_spare_time && t->step == NULL ? STRONG_COST_FACTOR : 1;
     lock_acquire(&t->budget->lock);
     allowance_spend(&t->budget->allowance, times * elapsed_us, times * cpu_us);

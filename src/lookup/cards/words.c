@@ -12,7 +12,7 @@ static size_t fold_non_ascii(struct slice s, char *out, size_t *consumed)
 {
     uint32_t cp = 0;
     *consumed = text_utf8_next(s, &cp);
-    const char letter = user_text_latin_letter(cp);
+    const char letter = user_text_latin_to_ascii(cp);
     if (letter != '\0') {
         *out = letter;
         return *out != ' ' ? 1 : 0;

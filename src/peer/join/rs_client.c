@@ -473,7 +473,7 @@ void rs_client_describe_error(struct rs_client *c, size_t server, enum di_err re
     if (out->err != DI_OK) {
         const struct peer_event ev = explain_failure_locked(c, server, server, out->err, out->why);
         snprintf(out->hint, sizeof(out->hint), "%s",
-                 ev.key_hint != NULL ? ev.key_hint : hint_text(ev.hint));
+                 ev.key_hint != NULL ? ev.key_hint : hint_strip_flag(ev.hint));
     }
     lock_release(&c->lock);
 }

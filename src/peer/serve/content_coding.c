@@ -154,7 +154,7 @@ enum coding content_coding_compress(const struct service_request *q, const struc
     if (is_optional && !compression_saves_time(q, doc))
         return CODING_IDENTITY;
 
-    const int64_t ran_us = clock_thread_us();
+    const int64_t ran_us = clock_thread_cpu_us();
     const bool is_made = compress_document(q, doc, file, c, out) == DI_OK;
     /*
      * Extra effort (a dictionary or a high level) is spent only in spare time. It does not count as
@@ -162,7 +162,7 @@ enum coding content_coding_compress(const struct service_request *q, const struc
      */
     const bool took_spare_time = is_made && compressed_used_spare_time(*out);
     if (is_optional && !took_spare_time)
-        add_busy_time(q, clock_thread_us() - ran_us);
+        add_busy_time(q, clock_thread_cpu_us() - ran_us);
     if (!is_made)
         return CODING_IDENTITY;
     return compressed_coding(*out);

@@ -44,7 +44,7 @@ TEST(work_pauses_once_for_each_step_during_which_somebody_was_served)
     struct bg_task c;
 
     bg_task_init(&c, NULL, NULL);
-    c.due_us = INT64_MAX; /* as during the work */
+    c.due_at_us = INT64_MAX; /* as during the work */
     assert_int_equal(pauses_of_a_step(&c, 0), 0);
     assert_int_equal(pauses_of_a_step(&c, 100), 1);
     assert_int_equal(pauses_of_a_step(&c, 1), 1);

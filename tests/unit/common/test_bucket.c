@@ -153,29 +153,29 @@ TEST(extremes_do_not_overflow)
 }
 
 /* In each of 100 rounds of 10 ms, the limit delays the sender for delay_us. Returns the time. */
-static int64_t delay_rounds(struct bucket_delays *d, int64_t now_us, int64_t delay_us)
+static int64_t delay_rounds(struct bucket_throttle *d, int64_t now_us, int64_t delay_us)
 {
     for (int i = 0; i < 100; i++, now_us += 10000) {
-        bucket_delays_record(d, true, now_us);
-        bucket_delays_record(d, false, now_us + delay_us);
+        bucket_throttle_record(d, true, now_us);
+        bucket_throttle_record(d, false, now_us + delay_us);
     }
     return now_us;
 }
 
 TEST(delays_prevail_only_while_they_take_most_of_the_time)
 {
-    struct bucket_delays d = {0};
+    struct bucket_throttle d = {0};
     int64_t now_us = START;
 
-    assert_false(bucket_delays_is_throttled(&d, now_us));
+    assert_false(bucket_throttle_is_active(&d, now_us));
     now_us = delay_rounds(&d, now_us, 3000);
-    bucket_delays_record(&d, true, now_us);
-    assert_false(bucket_delays_is_throttled(&d, now_us + 3000)); /* even at the end of a burst */
+    bucket_throttle_record(&d, true, now_us);
+    assert_false(bucket_throttle_is_active(&d, now_us + 3000)); /* even at the end of a burst */
     now_us = delay_rounds(&d, now_us, 9000);
-    assert_true(bucket_delays_is_throttled(&d, now_us)); /* even at the end of a gap */
+    assert_true(bucket_throttle_is_active(&d, now_us)); /* even at the end of a gap */
 
     now_us += 60 * CLOCK_US_PER_S;
-    assert_false(bucket_delays_is_throttled(&d, now_us));
-    bucket_delays_record(&d, true, now_us);
-    assert_true(bucket_delays_is_throttled(&d, now_us + 1000)); /* the long rest does not count */
+    assert_false(bucket_throttle_is_active(&d, now_us));
+    bucket_throttle_record(&d, true, now_us);
+    assert_true(bucket_throttle_is_active(&d, now_us + 1000)); /* the long rest does not count */
 }

@@ -324,7 +324,7 @@ TEST(a_window_is_too_large_in_one_go_as_in_pieces)
         assert_int_equal(feed(d, &frame, 3, 5, &in), expect);
         buf_clear(&in.got);
         assert_int_equal(
-            coding_decode_short(buf_bytes(&frame), frame.len, 5, (struct slice){0}, put, &in),
+            coding_decode_small_frame(buf_bytes(&frame), frame.len, 5, (struct slice){0}, put, &in),
             expect);
         assert_int_equal(in.got.len, expect == DI_OK ? 5 : 0);
         buf_fini(&in.got);
@@ -471,12 +471,13 @@ TEST(a_frame_made_against_a_dictionary_needs_it_each_time)
     assert_int_equal(encoder_encode(e, all, &stop, &tiny), DI_LIMIT);
     assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_OK);
     assert_in_range(frame.len, 1, size / 100);
-    assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, all, put, &in), DI_OK);
+    assert_int_equal(coding_decode_small_frame(buf_bytes(&frame), frame.len, size, all, put, &in),
+                     DI_OK);
     assert_memory_equal(buf_bytes(&in.got), text, size);
     /* A decoder that is used again has forgotten a dictionary, also one that no frame has used. */
-    assert_int_equal(coding_decode_short("no frame", 8, size, all, put, &in), DI_PROTOCOL);
+    assert_int_equal(coding_decode_small_frame("no frame", 8, size, all, put, &in), DI_PROTOCOL);
     assert_int_equal(coding_decode(buf_bytes(&frame), frame.len, &in.got), DI_PROTOCOL);
-    assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, none, put, &in),
+    assert_int_equal(coding_decode_small_frame(buf_bytes(&frame), frame.len, size, none, put, &in),
                      DI_PROTOCOL);
     buf_fini(&in.got);
     buf_fini(&tiny);

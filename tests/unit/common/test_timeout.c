@@ -32,7 +32,7 @@ TEST(silence_is_no_round_trip)
     struct rtt d = {0};
     connect_in(&d, FAR_US, DI_TIMEOUT);
     assert_int_equal(timeout_extra_us(&d), 0);
-    assert_false(d.has_accepted);
+    assert_false(d.is_last_connect_ok);
 }
 
 static bool reads_factor(const char *value)

@@ -14,21 +14,19 @@ struct bg_task {
     bool (*work)(void *arg); /* returns true if the work must be repeated */
     void *arg;
     /*
-     * While the process serves requests, the work is postponed for at most this many seconds. That
-     * helps work whose first steps cannot yield. bg_task_run_now ends the wait. Set this field before
+     * The longest that the work is postponed while the process is serving requests. This is for
+     * work whose first steps cannot yield. bg_task_run_now ends the wait. Set this field before
      * bg_task_start, or in work().
      */
     unsigned max_wait_s;
     struct thread thread;
     _Atomic(bool) should_stop;
-    /*
-     * The value of the request counter that the task's thread last saw. Used only by that thread.
-     */
+    /* The request count as last read by the task's thread; private to that thread. */
     unsigned last_request_count;
 
     struct lock lock; /* guards what follows */
     struct cond wake;
-    int64_t due_us;
+    int64_t due_at_us;
     bool is_working;
     bool is_running; /* the thread has started and not yet ended */
 };
@@ -49,7 +47,7 @@ void bg_task_on_change(struct bg_task *c);
 /* Starts the work immediately, unless it is already running. */
 void bg_task_run_now(struct bg_task *c);
 /*
- * Has there been a change since the work began? Then the work may end early, since it will run
+ * Has there been a change since the work began? If so, the work may return early, since it will run
  * again.
  */
 bool bg_task_is_due(struct bg_task *c);

@@ -10,7 +10,7 @@
 /* Monotonic time in microseconds. Any thread. */
 int64_t clock_mono_us(void);
 /* Returns the CPU time used by the calling thread. */
-int64_t clock_thread_us(void);
+int64_t clock_thread_cpu_us(void);
 
 /* Time since 1970, UTC. Any thread. */
 int64_t clock_wall_us(void);

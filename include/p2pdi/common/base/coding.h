@@ -36,8 +36,8 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
  * thread at a time.
  */
 /*
- * Each strength takes two or three times as long as the one before. ENCODER_BEST takes ten times as
- * long: a second for 2 MB.
+ * Compression effort. Each strength takes two or three times as long as the previous one, except
+ * ENCODER_BEST, which takes ten times as long (a second for 2 MB).
  */
 enum encoder_strength { ENCODER_QUICK, ENCODER_MEDIUM, ENCODER_STRONG, ENCODER_BEST };
 struct encoder;
@@ -87,8 +87,9 @@ enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
  * DI_PROTOCOL, DI_NOMEM, or the error from on_data. dictionary may be empty.
  */
 #define CODING_SHORT ((size_t)256 << 10)
-enum di_err coding_decode_short(const void *frame, size_t len, size_t size, struct slice dictionary,
-                                enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
-                                void *arg) DI_MUST_CHECK;
+enum di_err
+coding_decode_small_frame(const void *frame, size_t len, size_t size, struct slice dictionary,
+                          enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
+                          void *arg) DI_MUST_CHECK;
 
 #endif

@@ -6,13 +6,14 @@
 #define P2PDI_BASE_HEAP_H
 
 /*
- * Gives each thread a heap of its own, where the system allows that, and starts the thread "trim".
- * A process that may run background tasks calls it once, after system_prepare and before any thread starts.
+ * Gives each thread its own heap, if the system supports it, and starts the "trim" thread. A
+ * process that may run background tasks must call this once, after system_prepare and before
+ * starting any thread.
  */
 void heap_enable_per_thread(void);
 /*
- * Returns free memory to the system. That locks each heap in turn, so the thread "trim" does it if
- * that thread runs. Any thread.
+ * Returns free memory to the system. This locks each heap in turn, so it is delegated to the "trim"
+ * thread if there is one. Any thread.
  */
 void heap_trim(void);
 

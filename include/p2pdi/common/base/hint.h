@@ -18,7 +18,7 @@ static inline bool hint_is_verbatim(const char *hint)
 }
 
 /* Returns the hint without its flag. */
-static inline const char *hint_text(const char *hint)
+static inline const char *hint_strip_flag(const char *hint)
 {
     return hint_is_verbatim(hint) ? hint + 1 : hint;
 }

@@ -23,7 +23,7 @@ void log_set_listener(void (*listener)(void *arg, enum log_level level, const ch
  * thread.
  */
 void log_write(enum log_level level, const char *fmt, ...) DI_PRINTF(2, 3);
-/* Logs that a problem has ended. This is a warning, so that it appears wherever the problem did. */
+/* Logs that a problem is resolved, at warning level so that it appears wherever the problem did. */
 void log_recovery(const char *fmt, ...) DI_PRINTF(1, 2);
 /* For sinks and listeners: is the calling thread inside log_recovery? */
 bool log_is_recovery(void);

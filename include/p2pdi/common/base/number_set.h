@@ -15,7 +15,7 @@ struct number_set {
 };
 
 void number_set_fini(struct number_set *s);
-/* Returns whether the number is new. Adding in ascending order is quickest. */
+/* Returns true if the number was added. Adding in ascending order is fastest. */
 bool number_set_add(struct number_set *s, uint32_t rfc);
 void number_set_remove(struct number_set *s, uint32_t rfc);
 void number_set_add_all(struct number_set *s, const struct number_set *others);

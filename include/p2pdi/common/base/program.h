@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* How to start a program. With all fields zero, it inherits our standard streams and terminal. */
+/* Spawn options. If all are zero, the program inherits our standard streams and terminal. */
 struct program_options {
     int input_fd;               /* becomes the program's standard input */
     int output_fd;              /* becomes the program's standard output and standard error */

@@ -22,7 +22,7 @@ struct quota_rate {
 /* The state of one rate limit for all addresses. Initialise it with zeros. */
 struct quota {
     /* Indexed by address hash: the time at which the full burst is available again. */
-    _Atomic(int64_t) refilled_us[QUOTA_SLOTS];
+    _Atomic(int64_t) full_at_us[QUOTA_SLOTS];
 };
 
 /* Charges one action to the address. Returns false, charging nothing, if it is at its limit. */

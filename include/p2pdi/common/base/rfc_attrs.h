@@ -41,7 +41,7 @@ struct rfc_attrs {
 
 /* The headings of the attribute columns, which come last in an index row. */
 #define RFC_ATTRS_HEADER "Size\tSHA-256"
-/* Optional columns, each after a tab: a row, and the header row, may end before them. */
+/* Headings of the optional columns, each preceded by a tab. Any row may omit these columns. */
 #define RFC_ATTRS_HEADER_MORE ""
 
 void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f);

@@ -24,7 +24,6 @@ void sha256_start(struct sha256_stream *s);
 void sha256_add(struct sha256_stream *s, const void *data, size_t len);
 /* Writes the digest of all bytes added. Call sha256_start before using the stream again. */
 void sha256_finish(struct sha256_stream *s, struct sha256 *out);
-/* Hashes one buffer. */
 void sha256_of(const void *data, size_t len, struct sha256 *out);
 
 bool sha256_equal(const struct sha256 *a, const struct sha256 *b);

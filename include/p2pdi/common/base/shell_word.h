@@ -3,7 +3,7 @@
 #define P2PDI_BASE_SHELL_WORD_H
 
 #define SHELL_WORD_SIZE 512
-#define SHELL_ADVICE_SIZE (SHELL_WORD_SIZE + 256) /* fits a suggested command with one such word */
+#define SHELL_ADVICE_SIZE (SHELL_WORD_SIZE + 256) /* fits a command with one quoted word */
 
 struct shell_word {
     char text[SHELL_WORD_SIZE];

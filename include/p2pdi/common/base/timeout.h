@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #define TIMEOUT_RETRY_US INT64_C(200000)
-#define TIMEOUT_TWO_TRIES_US (2 * TIMEOUT_RETRY_US) /* time for a nearby machine to accept */
+#define TIMEOUT_TWO_TRIES_US (2 * TIMEOUT_RETRY_US) /* connect timeout for a nearby host */
 /* How often a waiting thread recomputes its timeout, which may change. */
 #define TIMEOUT_POLL_US INT64_C(20000)
 
@@ -35,32 +35,32 @@
     X(CONNECT_UNREACHED,  1800) /* to a peer that no server has reached */ \
     X(CONNECT_HOLDER,     5000) /* TCP retries after one second and after three */ \
     /* General response timeouts */ \
-    X(QUICK,               400) /* the response is of little importance */ \
-    X(SILENCE,             500) /* the machine can respond without any work */ \
-    X(WORK,                800) /* the machine has to look something up */ \
-    X(PROMPT,             1000) /* most responses have begun by then */ \
+    X(QUICK,               400) /* for a response of little importance */ \
+    X(SILENCE,             500) /* for a request that the remote host can serve immediately */ \
+    X(WORK,                800) /* for a request that needs a lookup on the remote host */ \
+    X(PROMPT,             1000) /* time within which most responses begin */ \
     X(VERDICT,            4000) /* a missed response could cause a false report of success */ \
     X(CALL,              10000) /* a request and its response, or the next bytes of a transfer */ \
     X(POLL_GRACE,         3000) /* added to a long poll, since servers check deadlines once a second */ \
     /* Timeouts for registration servers */ \
     X(OTHER_SERVERS,      1200) /* for more REGISTER responses, once one server has responded */ \
-    X(SERVER_ALONE,       1500) /* for the server, before remembered peers are also queried */ \
+    X(SERVER_ALONE,       1500) /* wait for the server alone, before also querying cached peers */ \
     X(STOP,               1500) /* from cancelling a peer until it stops, including LEAVE */ \
     X(JOIN,               2000) /* REGISTER: the server tries for a second to connect to the peer */ \
-    X(SERVER_ADDRESS,     3000) /* for one of a server's several addresses */ \
+    X(SERVER_ADDRESS,     3000) /* per address, if a server has several */ \
     X(SERVER_FOR_GET,     4500) /* the list of peers, before a download starts */ \
     /* Timeouts for peers */ \
     X(ORIGINAL_TEXT,      2000) /* for a peer of the original program to begin sending a document */ \
     X(ROUND,              3000) /* one short query to several peers */ \
-    X(PAGE_TEXT,          4000) /* for a text that a web page needs; after that the page reports it missing */ \
+    X(PAGE_TEXT,          4000) /* for an RFC on a web page; then it is reported missing */ \
     X(LOOK_UP,            6000) /* a holder that is scanning its library responds 503 after 5 s */ \
     X(SIGNED_LIST,       15000) \
     X(DICTIONARY,        30000) /* for the download of a dictionary, which may hold up other downloads */ \
-    X(FILE,              60000) /* a complete text or companion */ \
+    X(FILE,              60000) /* to download a whole RFC or companion */ \
     /* Timeouts for local programs and threads */ \
     X(DAEMON_HELLO,       2000) /* for a running peer or server to identify itself */ \
     X(DAEMON,             3000) /* for a running peer or server; the dashboard blocks meanwhile */ \
-    X(PAGE,               3000) /* a web page that needs no request to another peer */ \
+    X(PAGE,               3000) /* for a web page that needs no request to another peer */ \
     /* Timeouts in an experiment */ \
     X(EXPERIMENT_FAREWELL, 2000) /* for the guests to fetch the leader's last orders */ \
     X(EXPERIMENT_REACH,   4000) /* for a remote peer to accept; allows TCP three tries */ \
@@ -72,9 +72,9 @@
     X(DOCTOR_LISTS,       2000) /* for the peers to report which signed lists they have */ \
     X(DOCTOR_SERVER,      5000) \
     /* Delays before a command shows what it is waiting for */ \
-    X(REPORT_AWAITED,      500) /* a peer that has not responded */ \
-    X(REPORT_STEP,        1000) /* a step of a lookup */ \
-    X(REPORT_SILENT,      3000) /* a holder that sends nothing */
+    X(REPORT_AWAITED,      500) /* waiting for a peer's response */ \
+    X(REPORT_STEP,        1000) /* waiting for a step of a lookup */ \
+    X(REPORT_SILENT,      3000) /* waiting for data from a holder */
 /* clang-format on */
 
 enum timeout_kind {
@@ -83,11 +83,11 @@ enum timeout_kind {
 #undef X
 };
 
-/* Returns that timeout in microseconds, multiplied by the timeout factor. */
+/* Returns the given timeout in microseconds, multiplied by the timeout factor. */
 int64_t timeout_scaled(enum timeout_kind wait);
 /*
- * Returns that timeout without the timeout factor: a server's checks must end before its client
- * gives up.
+ * Returns the given timeout without the timeout factor, for a server's checks, which must finish
+ * before its client times out.
  */
 int64_t timeout_unscaled(enum timeout_kind wait);
 /* Sets the factor for the whole process: 1, the default, to TIMEOUT_FACTOR_MAX. */
@@ -98,23 +98,23 @@ void timeout_set_factor(unsigned factor);
  */
 bool timeout_read_factor(void);
 
-/* What is lost if a machine responds too late. A higher urgency never has a shorter timeout. */
+/* The cost of missing a late response. A higher urgency never has a shorter timeout. */
 enum urgency {
     URGENCY_NONE,          /* the result is already complete, or a late response is still used */
-    URGENCY_EXTRA_RESULTS, /* others have responded to the same query, but this one may know more */
+    URGENCY_EXTRA_RESULTS, /* others have responded, but this host may have more results */
     URGENCY_HINT,          /* only a hint would be missing from the result */
-    URGENCY_RESULT, /* a part of the result would be missing, and the machine needs time for it */
+    URGENCY_RESULT, /* part of the result would be missing, and takes the host time to produce */
     URGENCY_CORRECTNESS /* a problem could go unreported, or a bad copy would remain */
 };
 
-#define RTT_FAR_US INT64_C(10000) /* from this RTT upwards, round trips are worth avoiding */
+#define RTT_FAR_US INT64_C(10000) /* RTT at which saving round trips pays off */
 
 /* The RTT to one or more machines, measured while connecting. All zero if unknown. */
 struct rtt {
     _Atomic(int64_t) rtt_us;            /* the longest recent round trip */
-    _Atomic(int64_t) measured_us;       /* when rtt_us was measured */
+    _Atomic(int64_t) measured_at_us;    /* when rtt_us was measured */
     _Atomic(unsigned) connecting_count; /* connection attempts in progress */
-    _Atomic(bool) has_accepted;         /* the last completed connection attempt succeeded */
+    _Atomic(bool) is_last_connect_ok;   /* the last completed connection attempt succeeded */
 };
 
 /* Records an RTT that is already known. */

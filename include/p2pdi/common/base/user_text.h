@@ -38,7 +38,7 @@ bool user_text_consume(struct slice *s, const char *text);
 bool user_text_equals(struct slice word, const char *text);
 
 /* Maps U+00C0 to U+017F to a lower-case ASCII letter, or ' ' for a symbol. Returns 0 for others. */
-char user_text_latin_letter(uint32_t cp);
+char user_text_latin_to_ascii(uint32_t cp);
 /*
  * Replaces accented Latin letters with ASCII letters, writing the NUL-terminated result to
  * `buffer`. Returns the text itself if it is all ASCII or does not fit.
