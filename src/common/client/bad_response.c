@@ -51,7 +51,7 @@ static struct addr_warnings *find_or_add_locked(const struct addr *addr)
     return added;
 }
 
-/* Returns false if this reason, or too many others, has already been logged for the address. */
+/* Records a reason. Returns false if it is a repeat, or the address has reached its limit. */
 static bool add_reason(struct addr_warnings *w, uint32_t reason)
 {
     for (size_t i = 0; i < w->count; i++)

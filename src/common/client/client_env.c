@@ -1,4 +1,4 @@
-/* Counts what the connections of a program download, and reports slow lists. Any thread. */
+/* Counts the bytes that a program downloads, and reports slowly arriving lists. Any thread. */
 #include "p2pdi/common/client/client_env.h"
 
 #include "p2pdi/common/stats/counters.h"

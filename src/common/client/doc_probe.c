@@ -49,8 +49,8 @@ static enum di_err read_prefix(struct client *c, char *text, size_t len,
 }
 
 /*
- * Reads one response. If it does not show whether the peer holds the document, *refusal is set to
- * the reason.
+ * Reads one response. Sets *refusal to an error if the response does not show whether the peer
+ * holds the document.
  */
 static enum di_err read_response(struct client *c, const struct doc_probe *l, uint32_t rfc,
                                  struct sliding_deadline *pace, enum di_err *refusal)

@@ -14,10 +14,13 @@
 #include <sys/resource.h>
 
 #define INITIAL_THREADS 64
-/* The requests have stalled if fewer than STALL_BEGUN of them begin within STALL_US. */
+/* The fanout has stalled if fewer than STALL_BEGUN requests start within STALL_US. */
 #define STALL_US TIMEOUT_RETRY_US
 #define STALL_BEGUN 8
-/* An unresponsive peer uses about three descriptors, and half are reserved for other work. */
+/*
+ * A query to an unresponsive peer uses about three descriptors. This is doubled to leave half of
+ * the process's descriptors for other work.
+ */
 #define DESCRIPTORS_PER_THREAD 6
 
 /* Extra threads, started when unresponsive peers block the initial ones. */
@@ -62,7 +65,7 @@ static size_t extra_threads_max(void)
     return (size_t)DI_MIN(limit.rlim_cur / DESCRIPTORS_PER_THREAD, (rlim_t)PEER_SAMPLE_MAX);
 }
 
-/* Doubles the threads if the requests have stalled, as far as the descriptors allow. */
+/* Doubles the number of threads if the requests have stalled, within the descriptor limit. */
 static void grow_if_stalled(struct fanout *a, struct extra_pool *r)
 {
     if (clock_mono_us() < r->next_check_us)

@@ -14,7 +14,7 @@
 
 #define TRIES 3 /* wireless networks lose multicast messages */
 #define TRY_US (300 * CLOCK_US_PER_MS)
-#define EXTRA_WAIT_US (50 * CLOCK_US_PER_MS) /* wait for more servers after the first */
+#define EXTRA_WAIT_US (50 * CLOCK_US_PER_MS) /* how long to wait for more servers */
 
 struct server_list {
     struct addr *addrs;

@@ -74,13 +74,14 @@ void oneshot_limit_peers(struct oneshot *a, uint64_t limit)
 
 void oneshot_record_peer(struct oneshot *a, const struct wire_peer_row *row)
 {
-    originals_record(a->env.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
+    originals_record_protocol(a->env.originals, &row->addr,
+                              strcmp(row->version, WIRE_LINE_VERSION) == 0);
 }
 
 void oneshot_set_known_peers(struct oneshot *a, const struct wire_peer_row *rows, size_t count)
 {
     a->env.known_peers = rows;
-    a->env.peer_count = count;
+    a->env.known_peer_count = count;
     for (size_t i = 0; i < count; i++)
         oneshot_record_peer(a, &rows[i]);
 }
@@ -123,7 +124,7 @@ static enum di_err send_request(struct oneshot *a, const struct addr *to,
         err = DI_NOT_FOUND;
     else
         err = reply_status_error(reply);
-    /* No warning for a 405 to PQUERY: callers provoke it to distinguish a peer from a server. */
+    /* Do not warn about a 405 to PQUERY: callers use it to distinguish a peer from a server. */
     if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
         err = reply_warn_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
     reply_fini(reply);
@@ -170,7 +171,7 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
     struct wire_rows_cursor cursor = {0};
     struct reply reply;
 
-    originals_record(a->env.originals, rs, a->is_classic);
+    originals_record_protocol(a->env.originals, rs, a->is_classic);
     enum di_err err = request_list(a, rs, &request, seen, deadline_us, &reply);
     if (err != DI_OK)
         return err;
@@ -348,7 +349,7 @@ enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *p
                                    .limit = 1,
                                    .should_close = true};
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    if (originals_is_original(a->env.originals, peer))
+    if (originals_uses_line_form(a->env.originals, peer))
         return DI_OK;
     enum di_err err = client_call(&a->env, peer, &request, &limits, NULL, &reply);
     if (err != DI_OK)
@@ -364,7 +365,7 @@ enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const stru
 {
     struct client *c = NULL;
     size_t responses = 0;
-    if (originals_is_original(a->env.originals, peer))
+    if (originals_uses_line_form(a->env.originals, peer))
         return DI_PROTOCOL;
     enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
@@ -453,7 +454,7 @@ enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slic
         return err;
     client_env_trace(&a->env, true, peer, buf_bytes(out), out->len, NULL, 0);
     if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
-        return DI_NOT_FOUND; /* a peer need not speak HTTP */
+        return DI_NOT_FOUND; /* a peer without HTTP support rejected the request */
     uint32_t status = strip_http_head(out);
     if (status == 200)
         return DI_OK;

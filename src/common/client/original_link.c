@@ -19,14 +19,14 @@
 #define DOCUMENT_MAX ((size_t)16 << 20)
 #define RESPONSE_MAX (DOCUMENT_MAX + WIRE_HEAD_MAX)
 #define RECV_BYTES ((size_t)64 << 10)
-#define UNSENT UINT64_MAX /* size_bytes of a document that its peer fails to send */
-/* A size_bytes that marks a document over DOCUMENT_MAX; no peer requests one so large. */
+#define UNSENT UINT64_MAX /* size_bytes of a document that the peer failed to send */
+/* size_bytes of a document larger than DOCUMENT_MAX. No peer requests a file of this size. */
 #define TOO_LARGE UINT32_MAX
-#define SELF_PEER_ID 1 /* the id that this peer gets at the original's RS, which has no peer ids */
+#define SELF_PEER_ID 1 /* this peer's synthetic id; the original RS assigns none */
 #define DOWNLOAD_BUDGET_US (60 * CLOCK_US_PER_S) /* time for downloading an index's new documents */
 /* The delay before a request is repeated, so that the RS reads two messages, not one. */
 #define REPEAT_US (100 * CLOCK_US_PER_MS)
-#define RECORD_BYTES 128 /* the most that one more peer adds to the RS's pickle */
+#define RECORD_BYTES 128 /* maximum size of one peer's record in the RS's pickle */
 
 /* ---- one-line messages ----------------------------------------------------------------------- */
 
@@ -37,10 +37,10 @@ static int64_t next_deadline_us(const struct original_link *l)
 }
 
 /*
- * Must this request be sent twice? The original's RS drops the first message of a connection unless
+ * Must this request be sent twice? The original RS drops the first message of a connection unless
  * it is REGISTER. Sending a REGISTER first would leave a record that the RS never removes.
  */
-static bool must_repeat(enum wire_method m)
+static bool must_send_twice(enum wire_method m)
 {
     return m == WIRE_PQUERY || m == WIRE_LEAVE;
 }
@@ -54,7 +54,7 @@ static enum di_err send_line(const struct original_link *l, struct net_stream *s
     q.host = slice_of(host);
     buf_init(&out, WIRE_HEAD_MAX);
     wire_line_format(&out, &q);
-    if (must_repeat(q.method))
+    if (must_send_twice(q.method))
         buf_append_char(&out, '\n'); /* p2pdi's RS needs it to separate the repeated requests */
     enum di_err err = buf_status(&out);
     if (err == DI_OK) {
@@ -91,7 +91,10 @@ static enum di_err receive_pickle(struct original_link *l, struct net_stream *s,
     enum di_err err = DI_OK;
     size_t read = 0, len = 0;
     while (err == DI_OK && verdict == WIRE_INCOMPLETE && read <= PICKLE_READ_MAX) {
-        /* A pickle ends with a dot, and so does a second response to a repeated request. */
+        /*
+         * Parse only if the input ends with a dot. Every pickle does, including a second response
+         * to a request that was sent twice.
+         */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
             verdict = wire_pickle_check(buf_slice(in), &len);
@@ -161,7 +164,7 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
         finish_peer_row(rows);
         rows->current_key = key;
         /*
-         * The original's RS has no peer ids. Its list keeps its order, so the position serves as
+         * The original RS has no peer ids. The order of its list is stable, so use the position as
          * the id.
          */
         *p = (struct wire_peer_row){.peer_id = (p->peer_id != 0 ? p->peer_id : SELF_PEER_ID) + 1,
@@ -182,7 +185,7 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     } else if (slice_equal(name, SLICE("Connected_count"))) {
         p->registration_count = (uint32_t)n;
     } else if (slice_equal(name, SLICE("Recently_active"))) {
-        /* The format is that of ctime(), which names no time zone. */
+        /* The time is in ctime() format, which has no time zone. */
         (void)text_sanitise(text, sizeof(text), value);
         if (strptime(text, "%a %b %d %H:%M:%S %Y", &tm) != NULL)
             p->last_registered_s = timegm(&tm);
@@ -199,7 +202,8 @@ struct rs_response {
 static enum di_err send_with_retries(struct original_link *l, struct net_stream *s,
                                      const struct wire_request *q, int64_t rtt_us, struct buf *in)
 {
-    int64_t wait_us = must_repeat(q->method) ? REPEAT_US + 2 * rtt_us : timeout_scaled(WAIT_CALL);
+    int64_t wait_us =
+        must_send_twice(q->method) ? REPEAT_US + 2 * rtt_us : timeout_scaled(WAIT_CALL);
     for (;;) {
         enum di_err err = send_line(l, s, *q);
         if (err == DI_OK)
@@ -250,7 +254,7 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
     enum di_err err = net_stream_open(&l->to, next_deadline_us(l), l->waker, &s);
     const int64_t rtt_us = clock_mono_us() - begun_us;
     q.method = WIRE_REGISTER;
-    /* KEEP-ALIVE renews the record of a REGISTER on the same connection. */
+    /* KEEP-ALIVE only renews the record registered on this connection, so REGISTER first. */
     if (err == DI_OK && method == WIRE_KEEP_ALIVE)
         err = exchange_with_rs(l, s, &q, rtt_us, a);
     q.method = method;
@@ -272,7 +276,7 @@ static enum di_err check_peer_list(struct peer_list_builder *rows, const struct 
     wire_peer_header_format(&rows->text);
     (void)wire_pickle_read(buf_slice(&a->pickle), add_peer_value, rows);
     finish_peer_row(rows);
-    /* p2pdi's RS lists no cookies, and checks them itself. */
+    /* p2pdi's RS does not list cookies, and validates them itself, so skip the checks. */
     if (wire_pickle_is_ours(buf_slice(&a->pickle)))
         return DI_OK;
     if (q->has_cookie) {
@@ -340,7 +344,7 @@ static enum di_err mark_unsent(struct original_link *l, uint32_t rfc)
     log_write(LOG_WARN,
               "%s lists RFC %u but did not send it; legacy peers can only send UTF-8 files", name,
               rfc);
-    originals_set_attrs(l->originals, &l->to, rfc, &(struct rfc_attrs){.size_bytes = UNSENT});
+    originals_cache_doc_attrs(l->originals, &l->to, rfc, &(struct rfc_attrs){.size_bytes = UNSENT});
     return DI_NOT_FOUND;
 }
 
@@ -370,7 +374,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
     net_stream_close(s);
     if (err == DI_OK) {
         *attrs = (struct rfc_attrs){.size_bytes = TOO_LARGE};
-        originals_set_attrs(l->originals, &l->to, rfc, attrs);
+        originals_cache_doc_attrs(l->originals, &l->to, rfc, attrs);
         return DI_LIMIT;
     }
     if (err != DI_CLOSED)
@@ -379,7 +383,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
         return DI_NOT_FOUND;
     attrs->size_bytes = text->len;
     sha256_of(buf_bytes(text), text->len, &attrs->sha256);
-    originals_set_attrs(l->originals, &l->to, rfc, attrs);
+    originals_cache_doc_attrs(l->originals, &l->to, rfc, attrs);
     return DI_OK;
 }
 
@@ -399,7 +403,7 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
         number > WIRE_RFC_MAX || number == rows->last_rfc)
         return;
     rows->last_rfc = rfc.rfc;
-    if (!originals_get_attrs(l->originals, &l->to, rfc.rfc, &rfc.attrs)) {
+    if (!originals_lookup_doc_attrs(l->originals, &l->to, rfc.rfc, &rfc.attrs)) {
         struct buf text;
         /* Out of time for downloads. The remaining documents will be listed in the next index. */
         if (clock_mono_us() >= l->deadline_us - DOWNLOAD_BUDGET_US)
@@ -460,7 +464,7 @@ static enum di_err handle_get_index(struct original_link *l, const struct wire_r
         *ours = s;
         s = NULL;
     } else if (err == DI_OK) {
-        err = send_line(l, s, (struct wire_request){.method = WIRE_METHOD_COUNT}); /* CLOSE */
+        err = send_line(l, s, (struct wire_request){.method = WIRE_METHOD_COUNT}); /* send CLOSE */
         net_stream_close(s);
         s = NULL;
         if (err == DI_OK)
@@ -533,8 +537,8 @@ static enum di_err handle_next_request(struct original_link *l, int64_t deadline
     return err == DI_OK ? buf_status(&l->response) : err;
 }
 
-enum di_err original_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
-                          int64_t deadline_us, struct net_stream **stream)
+enum di_err original_link_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
+                               int64_t deadline_us, struct net_stream **stream)
 {
     *got = 0;
     if (l->response.len == 0) {

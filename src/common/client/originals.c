@@ -62,7 +62,7 @@ static struct original_server *find_locked(struct originals *o, const struct add
     return NULL;
 }
 
-void originals_record(struct originals *o, const struct addr *a, bool is_original)
+void originals_record_protocol(struct originals *o, const struct addr *a, bool is_original)
 {
     lock_acquire(&o->lock);
     struct original_server *s = find_locked(o, a);
@@ -76,7 +76,7 @@ void originals_record(struct originals *o, const struct addr *a, bool is_origina
     lock_release(&o->lock);
 }
 
-bool originals_is_original(struct originals *o, const struct addr *a)
+bool originals_uses_line_form(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
     const struct original_server *s = find_locked(o, a);
@@ -102,8 +102,8 @@ static struct cached_document *find_document(const struct original_server *s, ui
     return NULL;
 }
 
-bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
-                         struct rfc_attrs *out)
+bool originals_lookup_doc_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                                struct rfc_attrs *out)
 {
     *out = (struct rfc_attrs){0};
     lock_acquire(&o->lock);
@@ -114,8 +114,8 @@ bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc
     return d != NULL || !o->reads_documents;
 }
 
-void originals_set_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
-                         const struct rfc_attrs *f)
+void originals_cache_doc_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                               const struct rfc_attrs *f)
 {
     lock_acquire(&o->lock);
     struct original_server *s = find_locked(o, a);

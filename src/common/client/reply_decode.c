@@ -6,7 +6,7 @@
 #include "p2pdi/common/wire/patch.h"
 
 /*
- * Decoding grows a list by at most this factor: half of a row is its digest, which does not
+ * Maximum expansion of a list when decompressed. Half of each row is a digest, which does not
  * compress.
  */
 #define DECODED_RATIO_MAX 100
@@ -34,7 +34,7 @@ static enum di_err decompress(struct reply *r, size_t max)
     if (declared != UINT64_MAX && declared > max)
         return DI_LONG_INDEX;
     buf_init(&text, DI_MIN(len, max));
-    /* Reserve all at once, because a buffer that grows needs twice the memory. */
+    /* Allocate the full size up front, because growing the buffer would need twice the memory. */
     (void)buf_reserve(&text, text.max);
     enum di_err err = coding_decode(buf_bytes(&r->body), r->body.len, &text);
     buf_fini(&r->body);
@@ -59,7 +59,7 @@ enum di_err reply_decode(struct reply *r, size_t max)
     if (err != DI_OK || !is_patch(r))
         return err;
     buf_init(&table, max);
-    /* The holder's address makes each row a little longer than in the base. */
+    /* Allow an extra eighth: the holder's address makes each row longer than in the base. */
     (void)buf_reserve(&table, DI_MIN(r->body.len + r->base->table.len / 8 * 9, max));
     wire_patch_apply(&table, r->base, &r->holder, r->head.same_ranges, buf_slice(&r->body));
     buf_fini(&r->body);

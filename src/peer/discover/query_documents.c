@@ -106,7 +106,7 @@ void query_documents(struct query_context *q, const struct addr *peer, const str
     enum di_err err = DI_PROTOCOL;
     struct neighbour_request claim = {.hurries_firewalled = limits->has_short_firewall_timeout,
                                       .job_start_us = query->job_start_us};
-    if (!originals_is_original(q->env->client_env.originals, peer)) {
+    if (!originals_uses_line_form(q->env->client_env.originals, peer)) {
         if (neighbours_probe_begin(q->neighbours, peer, &claim) != DI_OK)
             return;
         const bool prefers_index = rfcs->count >= PREFER_INDEX_MIN && !claim.was_unreachable;

@@ -40,7 +40,8 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     if (err == DI_OK)
         err = originals_new(true, &env->client_env.originals);
     for (size_t i = 0; i < cfg->rs_count && err == DI_OK; i++)
-        originals_record(env->client_env.originals, &cfg->rs[i], cfg->uses_classic_protocol);
+        originals_record_protocol(env->client_env.originals, &cfg->rs[i],
+                                  cfg->uses_classic_protocol);
     if (env->library_dir == NULL)
         return DI_NOMEM;
     return err;

@@ -177,8 +177,8 @@ static size_t list_addresses(struct rs_client *c, struct server_state *l,
     struct addr found[PEER_RS_MAX];
     size_t count = resolver_take_results(l->resolver, found);
     for (size_t i = 0; i < count; i++)
-        originals_record(c->env->client_env.originals, &found[i],
-                         c->env->cfg.uses_classic_protocol);
+        originals_record_protocol(c->env->client_env.originals, &found[i],
+                                  c->env->cfg.uses_classic_protocol);
     lock_acquire(&c->lock);
     struct rs_endpoint *s = &l->endpoint;
     if (count > 0) {

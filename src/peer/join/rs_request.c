@@ -82,7 +82,7 @@ static enum di_err call_server(struct membership *m, struct wire_request *q, int
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us = timeout_for_urgency(
+        limits.cancel_grace_us = timeout_for_urgency(
             NULL, m->registrar->server_count > 1 ? URGENCY_EXTRA_RESULTS : URGENCY_HINT);
     return rs_call(m->registrar->rs, m->server_index, q, &limits, out);
 }

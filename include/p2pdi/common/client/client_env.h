@@ -25,7 +25,7 @@ struct wire_peer_row;
 typedef void peer_trace_fn(void *arg, bool received, const struct addr *remote, const char *bytes,
                            size_t len);
 
-/* A body that is relayed instead of following its head (PROTOCOL.md, "Relayed bodies"). */
+/* A body that peers relay, instead of it following the head (PROTOCOL.md, "Relayed bodies"). */
 struct relayed_body {
     struct sha256 sha256;
     size_t len;
@@ -54,7 +54,7 @@ struct client_env {
     struct rtt rtt;
     struct originals *originals; /* servers that speak only the one-line form; may be NULL */
     const struct wire_peer_row *known_peers; /* see oneshot_set_known_peers */
-    size_t peer_count;
+    size_t known_peer_count;
     _Atomic(bool) *has_accepted; /* see oneshot_track_accepts */
     size_t accepted_count;
     /* Progress of all the lists that are currently being received. */
@@ -62,10 +62,10 @@ struct client_env {
     struct stats_window *download_stats; /* counts file and index body bytes; may be NULL */
 };
 
-/* Any thread. Counts received bytes of a file or an index. */
+/* Adds received bytes of a file or an index to the download statistics. Any thread. */
 void client_env_count_download(struct client_env *s, size_t bytes);
 
-/* Any thread. Traces a message: its head, and its body (may be NULL). */
+/* Traces a message's head and body. The body may be NULL. Any thread. */
 static inline void client_env_trace(struct client_env *s, bool received, const struct addr *remote,
                                     const char *head, size_t head_len, const char *body,
                                     size_t body_len)

@@ -9,7 +9,7 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
 
-/* For more documents than this, it is quicker to get the peer's index. */
+/* Above this many documents, fetching the peer's index is quicker than probing. */
 #define DOC_PROBE_MAX 256
 
 struct doc_probe {

@@ -35,7 +35,7 @@ struct fanout {
 
     /* Private. */
     _Atomic(bool) was_busy; /* see fanout_mark_busy */
-    struct lock lock;       /* guards all below */
+    struct lock lock;       /* guards the fields below */
     struct cond changed;
     size_t started_count, finished_count;
     int64_t last_start_us;

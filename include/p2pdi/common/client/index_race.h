@@ -13,16 +13,16 @@
 
 /* State shared by threads that request indexes concurrently. The fields are private. */
 struct index_race {
-    struct lock lock; /* guards the next four; never held during a callback */
+    struct lock lock; /* guards the next four fields; never held during a callback */
     struct cond changed;
     struct index_transfer *transfers;
-    uint64_t ended_count;
+    uint64_t ended_transfer_count;
     bool has_seen_digest; /* some peer has sent a digest */
     /*
      * The base is our own index, against which peers send patches. Overlapping calls share it, and
      * it is immutable until the last call ends.
      */
-    struct lock base_lock; /* guards all below; held during write_base */
+    struct lock base_lock; /* guards the fields below; held during write_base */
     struct wire_patch_base base;
     bool has_base;
     unsigned active_call_count;

@@ -20,7 +20,7 @@ struct doc_probe;
 
 #define ONESHOT_VERSION_SIZE 40
 
-/* trace: as in struct peer_config; may be NULL. Several threads may share one client. */
+/* Creates a client, which threads may share. `trace` is as in struct peer_config; may be NULL. */
 enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **out) DI_MUST_CHECK;
 void oneshot_free(struct oneshot *a);
 /*
@@ -31,7 +31,8 @@ void oneshot_set_classic(struct oneshot *a, bool on);
 /* Limits PQUERY: a server with more peers sends a sample of `limit` of them. 0: no limit. */
 void oneshot_limit_peers(struct oneshot *a, uint64_t limit);
 /*
- * Records whether the peer speaks the framed or the one-line form. oneshot_get_peers does this itself.
+ * Records whether the peer speaks the framed or the one-line form. oneshot_get_peers calls this for
+ * each peer.
  */
 void oneshot_record_peer(struct oneshot *a, const struct wire_peer_row *row);
 /*
@@ -85,7 +86,7 @@ enum di_err oneshot_get_holds(struct oneshot *a, const struct addr *rs, int64_t 
 struct oneshot_poll_state {
     char version[ONESHOT_VERSION_SIZE];
     unsigned long_poll_s;      /* how long the server may wait for the list to change */
-    bool has_changed;          /* the list differs from the last one, and was visited */
+    bool has_changed;          /* the list has changed, so `visit` was called for its rows */
     struct client **idle_conn; /* if not NULL, gets the open connection for reuse (reply_detach) */
 };
 /* Like oneshot_get_peers, but visits the list only if it differs from seen->version. */
@@ -134,7 +135,7 @@ struct oneshot_metric {
     bool is_present;
     uint32_t value; /* unchanged unless is_present */
 };
-/* Reads these numbers from the /metrics of a peer or server. Errors as for oneshot_page. */
+/* Reads the named metrics from the /metrics of a peer or server. Errors as for oneshot_page. */
 enum di_err oneshot_get_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
                                 struct oneshot_metric *metrics, size_t count) DI_MUST_CHECK;
 

@@ -20,8 +20,9 @@ struct originals;
 struct client_env;
 
 /*
- * With reads_documents, every document is downloaded once, so that an index can give its length and
- * digest. Otherwise both are 0.
+ * Creates the registry of peers and servers that run the original program. With reads_documents,
+ * every document is downloaded once, so that an index can give its length and digest. Otherwise
+ * both are 0.
  */
 enum di_err originals_new(bool reads_documents, struct originals **out) DI_MUST_CHECK;
 void originals_free(struct originals *o);
@@ -29,26 +30,26 @@ void originals_free(struct originals *o);
  * Records whether the server at this address runs the original program, according to the RS or the
  * user.
  */
-void originals_record(struct originals *o, const struct addr *a, bool is_original);
-bool originals_is_original(struct originals *o, const struct addr *a);
+void originals_record_protocol(struct originals *o, const struct addr *a, bool is_original);
+bool originals_uses_line_form(struct originals *o, const struct addr *a);
 /*
  * Records that the server responded like p2pdi, so it speaks the framed form. Overrides
- * originals_record.
+ * originals_record_protocol.
  */
 void originals_mark_framed(struct originals *o, const struct addr *a);
 /*
  * Looks up the length and digest of a server's document. Returns false if they are unknown; the
  * caller must then download the document.
  */
-bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
-                         struct rfc_attrs *out);
-void originals_set_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
-                         const struct rfc_attrs *f);
+bool originals_lookup_doc_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                                struct rfc_attrs *out);
+void originals_cache_doc_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                               const struct rfc_attrs *f);
 
 /* ---- the protocol adapter (original_link.c): one thread at a time ---------------------------- */
 
 struct original_link {
-    struct originals *originals; /* NULL: the connection does not use this link */
+    struct originals *originals; /* NULL: the connection does not use this adapter */
     struct client_env *env;
     struct addr to;
     struct net_waker *waker;                  /* may be NULL */
@@ -65,7 +66,7 @@ struct original_link {
  * to be p2pdi, *stream receives the connection. All requests have then been sent on it, and the
  * adapter is not needed any more.
  */
-enum di_err original_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
-                          int64_t deadline_us, struct net_stream **stream) DI_MUST_CHECK;
+enum di_err original_link_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
+                               int64_t deadline_us, struct net_stream **stream) DI_MUST_CHECK;
 
 #endif

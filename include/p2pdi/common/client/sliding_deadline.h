@@ -13,7 +13,7 @@
  */
 #define SLIDING_DEADLINE_BYTES 1024
 struct sliding_deadline {
-    int64_t deadline_us;   /* when the next bytes must have arrived */
+    int64_t deadline_us;   /* deadline for the next bytes */
     size_t received_bytes; /* received since the deadline was set */
 };
 /*
