@@ -64,7 +64,7 @@ void html_url_component(struct buf *out, struct slice text)
     }
 }
 
-/* Does *at begin with that conversion, such as "%s"? If so, advances *at past it. */
+/* If *at begins with `conversion`, such as "%s", advances *at past it and returns true. */
 static bool match_conversion(const char **at, const char *conversion)
 {
     size_t n = strlen(conversion);

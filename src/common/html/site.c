@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-/* The assembler copies the style sheet into the program. */
+/* Embeds style.css in the binary, as the NUL-terminated string site_style. */
 __asm__(".pushsection " HOST_RODATA_SECTION "\n"
         ".globl site_style\n"
         "site_style: .incbin \"src/common/html/style.css\"\n"

@@ -24,7 +24,7 @@ void html_url_component(struct buf *out, struct slice text);
 
 /* The Content-Security-Policy of a served page: no scripts, and nothing from other hosts. */
 #define HTML_POLICY_FORMS "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'"
-/* The same policy, but forms may not submit to other hosts either. */
+/* Like HTML_POLICY_FORMS, but also forbids submitting forms to other hosts. */
 #define HTML_POLICY HTML_POLICY_FORMS "; form-action 'self'"
 
 /* Set either `style_href` or `inline_css`. */

@@ -24,7 +24,7 @@ void site_begin(struct buf *out, const struct site_page *page);
 void site_write_search_box(struct buf *out, const struct site_page *page);
 /* Writes everything after the page's <main>. */
 void site_end(struct buf *out, const struct site_page *page);
-/* Appends the relative link from a page with that path to "/": "./", "../", "../../" and so on. */
+/* Appends the relative link from the page at `path` to "/": "./", "../", "../../" and so on. */
 void site_write_root_path(struct buf *out, struct slice path);
 /* Writes the complete "Page not found" page. */
 void site_write_not_found(struct buf *out, const char *root, bool is_rs_page);
