@@ -149,8 +149,8 @@ static enum di_err apply_request_locked(struct service_request *q, bool must_exi
         if (err != DI_OK)
             return err;
         rs_set_tunnel_consent_locked(q, r, rs_tunnel_tag(q));
-        peer_index_set_holds(rs->registry->index, &r->cookie_digest, SLICE(""),
-                             q->parsed->holds_on_request);
+        peer_index_set_held_rfcs(rs->registry->index, &r->cookie_digest, SLICE(""),
+                                 q->parsed->holds_on_request);
         return DI_OK;
     }
     const enum di_err err = registry_leave_locked(rs->registry, r);

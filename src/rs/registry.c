@@ -261,7 +261,7 @@ static void stage_change_locked(struct registry *g, const struct peer_record *r)
         g->on_change(g->on_change_arg, r);
     to->is_deleted = false;
     to->record = *r;
-    to->stamp_count = peer_index_copy_stamps(g->index, &r->cookie_digest, to->stamps);
+    to->stamp_count = peer_index_copy_registrations(g->index, &r->cookie_digest, to->stamps);
 }
 
 /*
@@ -287,7 +287,7 @@ static void stage_displaced_locked(struct registry *g, struct peer_record *rival
     rival->is_active = rival->is_reachable = rival->is_dead = false;
     rival->tunnel_tag = 0;
     rival->ttl_s = 0;
-    rival->expires_us = 0;
+    rival->expires_at_us = 0;
     if (!dropped || !sha256_equal(&cookie, &rival->cookie_digest))
         stage_change_locked(g, rival);
     else if (g->on_change != NULL)
@@ -377,7 +377,7 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
     lock_acquire(&g->lock);
     const bool is_dead = peer_index_find(g->index, &seen->cookie_digest, clock_mono_us(),
                                          clock_wall_s(), &r) == DI_OK &&
-                         r.expires_us == seen->expires_us &&
+                         r.expires_at_us == seen->expires_at_us &&
                          r.registration_count == seen->registration_count;
     if (is_dead) {
         peer_index_set_dead(g->index, &r.cookie_digest);
@@ -494,7 +494,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
     if (w->method == WIRE_KEEP_ALIVE)
-        peer_index_set_holds(g->index, &cookie, w->holds, w->holds_on_request);
+        peer_index_set_held_rfcs(g->index, &cookie, w->holds, w->holds_on_request);
     if (r->is_active)
         err = store_renewal_locked(g, &cookie, t.wall_s);
     lock_release(&g->lock);

@@ -93,7 +93,7 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
         row->reachable = SNAP_REACHABLE_TUNNEL;
     else
         row->reachable = SNAP_REACHABLE_UNKNOWN;
-    row->expires_us = r->expires_us;
+    row->expires_us = r->expires_at_us;
     row->last_registered_s = r->last_registered_s;
     set_text(&row->name, r->name);
     set_text(&row->os, r->os);

@@ -41,8 +41,8 @@ void records_make(struct stored_record *r, uint32_t peer)
     (void)snprintf(r->record.name, sizeof r->record.name, "host-%u", peer);
     (void)snprintf(r->record.os, sizeof r->record.os, "Linux");
     r->stamps[0] =
-        (struct peer_stamp){.time_s = NOW_S - PEER_WINDOW_S - 10, .registration_count = 7};
-    r->stamps[1] = (struct peer_stamp){.time_s = NOW_S - 5, .registration_count = 2};
+        (struct registration_stamp){.time_s = NOW_S - PEER_WINDOW_S - 10, .registration_count = 7};
+    r->stamps[1] = (struct registration_stamp){.time_s = NOW_S - 5, .registration_count = 2};
     r->stamp_count = 2;
 }
 

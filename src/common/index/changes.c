@@ -19,7 +19,7 @@ void changes_record(struct change_log *c, struct change_node *e)
     DL_APPEND(c->oldest, e);
 }
 
-void changes_forget(struct change_log *c, struct change_node *e)
+void changes_remove(struct change_log *c, struct change_node *e)
 {
     if (e->sequence == 0)
         return;

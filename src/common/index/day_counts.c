@@ -33,7 +33,7 @@ static size_t days_since_registration(const struct day_counts *s, uint32_t wall_
 }
 
 /* Shifts the counts for a new day, which is `days` after the day of the last registration. */
-static void begin_day(struct day_counts *s, size_t days)
+static void shift_day_counts(struct day_counts *s, size_t days)
 {
     uint16_t was = s->last_day_count < UINT16_MAX ? (uint16_t)s->last_day_count : UINT16_MAX;
 
@@ -59,7 +59,7 @@ void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count)
     size_t days = days_since_registration(s, now_s);
 
     if (days > 0)
-        begin_day(s, days);
+        shift_day_counts(s, days);
     s->last_registered_s = now_s;
     s->last_day_count =
         count < UINT32_MAX - s->last_day_count ? s->last_day_count + count : UINT32_MAX;
@@ -75,15 +75,15 @@ uint32_t day_counts_total(const struct day_counts *s, int64_t wall_s)
     return n < UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
 
-size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_STAMPS_MAX])
+size_t day_counts_copy(const struct day_counts *s, struct registration_stamp out[PEER_STAMPS_MAX])
 {
     size_t n = 0;
 
     for (size_t i = s->earlier_days != NULL ? EARLIER_DAYS : 0; i-- > 0;)
         if (s->earlier_days[i] > 0)
-            out[n++] = (struct peer_stamp){s->last_registered_s - (int64_t)(i + 1) * DAY_S,
-                                           s->earlier_days[i]};
+            out[n++] = (struct registration_stamp){s->last_registered_s - (int64_t)(i + 1) * DAY_S,
+                                                   s->earlier_days[i]};
     if (s->last_day_count > 0)
-        out[n++] = (struct peer_stamp){s->last_registered_s, s->last_day_count};
+        out[n++] = (struct registration_stamp){s->last_registered_s, s->last_day_count};
     return n;
 }

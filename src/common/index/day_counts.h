@@ -6,7 +6,7 @@
 
 #define STAMPS_DAYS 30
 
-/* Kept small, as there may be a million peers: 16 bytes for one that registered on a single day. */
+/* Kept small, as there may be a million peers: 16 bytes if a peer registered on one day only. */
 struct day_counts {
     uint32_t last_registered_s; /* wall clock; 0: never */
     uint32_t last_day_count;    /* registrations on the day of last_registered_s */
@@ -14,11 +14,11 @@ struct day_counts {
 };
 
 void day_counts_fini(struct day_counts *s);
-/* Adds registrations at that time. If memory is short, the counts of earlier days are lost. */
+/* Adds `count` registrations at wall_s. If out of memory, the counts of earlier days are lost. */
 void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count);
 /* Counts the registrations in the 30 days (UTC) that end with the day of wall_s. */
 uint32_t day_counts_total(const struct day_counts *s, int64_t wall_s);
 /* Copies the days' counts for the store, oldest first. Returns the number of stamps. */
-size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_STAMPS_MAX]);
+size_t day_counts_copy(const struct day_counts *s, struct registration_stamp out[PEER_STAMPS_MAX]);
 
 #endif

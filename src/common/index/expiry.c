@@ -15,12 +15,12 @@ static struct expiry_node **slot_for_time(struct expiry_wheel *x, int64_t at_s)
 
 void expiry_clear(struct expiry_wheel *x, struct expiry_node *n)
 {
-    if (n->prev_next == NULL)
+    if (n->pprev == NULL)
         return;
-    *n->prev_next = n->next;
+    *n->pprev = n->next;
     if (n->next != NULL)
-        n->next->prev_next = n->prev_next;
-    n->prev_next = NULL;
+        n->next->pprev = n->pprev;
+    n->pprev = NULL;
     x->count--;
 }
 
@@ -29,16 +29,16 @@ void expiry_set(struct expiry_wheel *x, struct expiry_node *n, uint32_t ttl_s, i
     int64_t at_s = now_us / CLOCK_US_PER_S + (ttl_s < EXPIRY_TTL_MAX_S ? ttl_s : EXPIRY_TTL_MAX_S);
 
     expiry_clear(x, n);
-    n->expires_s = at_s;
-    if (x->count == 0 || n->expires_s < x->next_expiry_s)
-        x->next_expiry_s = n->expires_s;
+    n->expires_at_s = at_s;
+    if (x->count == 0 || n->expires_at_s < x->next_expiry_s)
+        x->next_expiry_s = n->expires_at_s;
 
-    struct expiry_node **slot = slot_for_time(x, n->expires_s);
+    struct expiry_node **slot = slot_for_time(x, n->expires_at_s);
 
     n->next = *slot;
-    n->prev_next = slot;
+    n->pprev = slot;
     if (n->next != NULL)
-        n->next->prev_next = &n->next;
+        n->next->pprev = &n->next;
     *slot = n;
     x->count++;
 }
@@ -54,7 +54,7 @@ struct expiry_node *expiry_pop(struct expiry_wheel *x, int64_t now_us)
          * If nothing was popped for a full rotation of the wheel, a slot also holds nodes of later
          * rotations.
          */
-        while (n != NULL && n->expires_s > now_s)
+        while (n != NULL && n->expires_at_s > now_s)
             n = n->next;
         if (n != NULL) {
             expiry_clear(x, n);
@@ -66,9 +66,9 @@ struct expiry_node *expiry_pop(struct expiry_wheel *x, int64_t now_us)
 
 uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us)
 {
-    int64_t left_s = n->expires_s - now_us / CLOCK_US_PER_S;
+    int64_t left_s = n->expires_at_s - now_us / CLOCK_US_PER_S;
 
-    if (n->prev_next == NULL || left_s <= 0)
+    if (n->pprev == NULL || left_s <= 0)
         return 0;
     return left_s < EXPIRY_TTL_MAX_S ? (uint32_t)left_s : EXPIRY_TTL_MAX_S;
 }

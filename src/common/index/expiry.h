@@ -14,9 +14,8 @@
 
 struct expiry_node {
     struct expiry_node *next;
-    struct expiry_node *
-        *prev_next; /* the pointer that points to this node; NULL: not on the wheel */
-    int64_t expires_s;
+    struct expiry_node **pprev; /* the pointer that points to this node; NULL: not on the wheel */
+    int64_t expires_at_s;
 };
 
 struct expiry_wheel {

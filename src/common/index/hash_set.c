@@ -24,7 +24,7 @@ static const unsigned char *item_key(const struct hash_set *t, const void *item)
     return (const unsigned char *)item + t->key_offset;
 }
 
-/* The hash has a secret key, so that nobody on the network can choose keys that collide. */
+/* The hash function is keyed with a secret, so that attackers cannot force collisions. */
 static size_t slot_for_key(const struct hash_set *t, const void *key)
 {
     return hash_bytes(key, t->key_len) & (t->slot_count - 1);
@@ -87,7 +87,9 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
     t->slots = slots;
     t->slot_count = size;
     for (size_t i = 0; i < old.slot_count; i++) {
-        /* Prefetch, since hashing reads the item: a million cache misses would stall the caller. */
+        /*
+         * Rehashing reads every item, so prefetch: a million cache misses would stall the caller.
+         */
         if (i + PREFETCH_DISTANCE < old.slot_count && old.slots[i + PREFETCH_DISTANCE] != NULL)
             __builtin_prefetch(old.slots[i + PREFETCH_DISTANCE]);
         if (old.slots[i] != NULL)
@@ -123,7 +125,7 @@ void hash_set_remove(struct hash_set *t, const void *item)
         assert(t->slots[hole] != NULL);
         hole = next_slot(t, hole);
     }
-    /* Each following item moves into the hole, unless the hole lies before the item's home slot. */
+    /* Shift each following item back into the hole, unless that puts it before its home slot. */
     for (size_t at = next_slot(t, hole); t->slots[at] != NULL; at = next_slot(t, at)) {
         size_t distance = (at - home_slot(t, t->slots[at])) & (t->slot_count - 1);
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 struct hash_set {
-    size_t key_offset, key_len; /* the key's offset in an item, and its length; it has no padding */
+    size_t key_offset, key_len; /* where the key is in an item; it must have no padding */
     void **slots;
     size_t slot_count; /* 0 or a power of two */
     size_t count;

@@ -50,7 +50,7 @@ size_t pack_lower_bound(const struct pack *p, uint32_t rfc)
 
 /* ---- the holders of a pack ------------------------------------------------------------------- */
 
-bool pack_has_row(const struct rfc_holder *h, size_t position)
+bool pack_holder_has_row(const struct rfc_holder *h, size_t position)
 {
     return h->is_row_removed == NULL || !h->is_row_removed[position];
 }
@@ -73,7 +73,7 @@ static struct pack *unlink_holder(struct pack_set *all, struct rfc_holder *h)
     struct pack *p = h->pack;
 
     for (size_t i = 0; i < p->count; i++)
-        if (pack_has_row(h, i))
+        if (pack_holder_has_row(h, i))
             decrement_row_counts(all, h, i);
     DL_DELETE2(p->holders, h, pack_prev, pack_next);
     if (p->holders == NULL)
@@ -84,7 +84,7 @@ static struct pack *unlink_holder(struct pack_set *all, struct rfc_holder *h)
     return p;
 }
 
-void pack_attach(struct pack_set *all, struct pack *p, struct rfc_holder *h)
+void pack_attach_holder(struct pack_set *all, struct pack *p, struct rfc_holder *h)
 {
     struct pack *old = NULL;
 
@@ -104,7 +104,7 @@ void pack_attach(struct pack_set *all, struct pack *p, struct rfc_holder *h)
         pack_free(all, old);
 }
 
-void pack_detach(struct pack_set *all, struct rfc_holder *h)
+void pack_detach_holder(struct pack_set *all, struct rfc_holder *h)
 {
     struct pack *p = unlink_holder(all, h);
 
@@ -121,7 +121,8 @@ const struct rfc_edition *pack_find_edition(const struct rfc_holder *h, uint32_t
     const struct pack *p = h->pack;
     const size_t at = pack_lower_bound(p, rfc);
 
-    return at < p->count && p->rows[at]->rfc == rfc && pack_has_row(h, at) ? p->rows[at] : NULL;
+    return at < p->count && p->rows[at]->rfc == rfc && pack_holder_has_row(h, at) ? p->rows[at]
+                                                                                  : NULL;
 }
 
 enum di_err pack_remove_row(struct pack_set *all, struct rfc_holder *h, uint32_t rfc)

@@ -25,12 +25,12 @@ struct pack {
 
 struct pack_set {
     struct rfc_table *table;
-    struct pack *list;       /* the list of packs that have a holder */
+    struct pack *list;       /* packs that have at least one holder */
     size_t stored_row_count; /* rows stored in all packs */
     size_t live_row_count;   /* rows in use, counted once per holder */
 };
 
-/* Appends a row to a pack that has no holder yet. The rows must be sorted before it gets one. */
+/* Appends a row to a pack that has no holder yet. Sort the rows before attaching a holder. */
 enum di_err pack_append(struct pack_set *all, struct pack *p, const struct rfc_entry *row)
     DI_MUST_CHECK;
 /* Frees a pack that has no holder. */
@@ -41,11 +41,11 @@ struct pack *pack_find(const struct pack_set *all, const struct sha256 *digest);
 size_t pack_lower_bound(const struct pack *p, uint32_t rfc);
 
 /* Attaches the pack to the holder, replacing its previous pack. */
-void pack_attach(struct pack_set *all, struct pack *p, struct rfc_holder *h);
+void pack_attach_holder(struct pack_set *all, struct pack *p, struct rfc_holder *h);
 /* Detaches the holder from its pack. This may free the pack and the holder. */
-void pack_detach(struct pack_set *all, struct rfc_holder *h);
+void pack_detach_holder(struct pack_set *all, struct rfc_holder *h);
 /* Does the holder still have the row at this position of its pack? */
-bool pack_has_row(const struct rfc_holder *h, size_t position);
+bool pack_holder_has_row(const struct rfc_holder *h, size_t position);
 /* Returns the holder's edition of the RFC from its pack, or NULL. h may be NULL. */
 const struct rfc_edition *pack_find_edition(const struct rfc_holder *h, uint32_t rfc);
 /* Removes an RFC for this holder only. The RFC must be in its pack. May fail with DI_NOMEM. */

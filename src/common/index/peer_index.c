@@ -12,15 +12,15 @@
 _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 
 /*
- * Departed peers are retained for deltas until they outnumber the active peers by this much. A
- * delta with more would be longer than a full response.
+ * Departed peers are retained for deltas until they outnumber the active peers by this much. Beyond
+ * that, a delta would be longer than a full response.
  */
 #define DEPARTED_SLACK 1024
 
-/* The limit of expirations per call, so that a million at once do not stall the RS. */
+/* Maximum expirations per call, so that a million at once do not stall the RS. */
 #define EXPIRE_BATCH_MAX 10000
 
-/* per enum holds_kind; fits the lists of 400 full libraries */
+/* Memory limit for each enum holds_kind; enough for the RFC lists of 400 full libraries. */
 #define HOLDS_BYTES_MAX ((size_t)512 << 10)
 
 enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index **out)
@@ -107,8 +107,8 @@ static void set_holds(struct peer_index *ix, struct stored_peer *r, enum holds_k
         changes_record(&ix->changes, &r->change);
 }
 
-void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
-                          struct slice on_request)
+void peer_index_set_held_rfcs(struct peer_index *ix, const struct sha256 *cookie,
+                              struct slice holds, struct slice on_request)
 {
     struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
@@ -144,13 +144,13 @@ void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, u
 
 /* ---- activation and deactivation ------------------------------------------------------------- */
 
-static void idle_append(struct peer_index *ix, struct stored_peer *r, int64_t since_s)
+static void inactive_list_append(struct peer_index *ix, struct stored_peer *r, int64_t since_s)
 {
     r->idle.since_s = DI_MAX(since_s, (int64_t)r->registrations.last_registered_s);
     DL_APPEND2(ix->inactive_list, r, idle.older, idle.newer);
 }
 
-static void idle_remove(struct peer_index *ix, struct stored_peer *r)
+static void inactive_list_remove(struct peer_index *ix, struct stored_peer *r)
 {
     if (r->change.sequence != 0) {
         ix->departed_count--;
@@ -160,7 +160,7 @@ static void idle_remove(struct peer_index *ix, struct stored_peer *r)
     DL_DELETE2(ix->inactive_list, r, idle.older, idle.newer);
 }
 
-static void forget_departed(struct peer_index *ix)
+static void prune_departed_peers(struct peer_index *ix)
 {
     while (ix->departed_count > ix->active_count + DEPARTED_SLACK) {
         struct stored_peer *r = ix->oldest_departed;
@@ -168,7 +168,7 @@ static void forget_departed(struct peer_index *ix)
         ix->oldest_departed = r->idle.newer;
         if (r->change.sequence == 0)
             continue; /* the record was restored as inactive, so it is in no delta */
-        changes_forget(&ix->changes, &r->change);
+        changes_remove(&ix->changes, &r->change);
         ix->departed_count--;
     }
 }
@@ -184,12 +184,12 @@ static void deactivate_record(struct peer_index *ix, struct stored_peer *r, int6
     r->active_index = INACTIVE;
     hash_set_remove(&ix->by_addr, r);
     expiry_clear(&ix->expiry, &r->expiry);
-    idle_append(ix, r, since_s);
+    inactive_list_append(ix, r, since_s);
     changes_record(&ix->changes, &r->change);
     ix->departed_count++;
     if (ix->oldest_departed == NULL)
         ix->oldest_departed = r;
-    forget_departed(ix);
+    prune_departed_peers(ix);
 }
 
 /* Activates a record. The caller has reserved room in ix->active_records and ix->by_addr. */
@@ -221,14 +221,14 @@ static void compact_records(struct peer_index *ix)
 
 static void delete_record(struct peer_index *ix, struct stored_peer *r)
 {
-    idle_remove(ix, r);
-    changes_forget(&ix->changes, &r->change);
+    inactive_list_remove(ix, r);
+    changes_remove(&ix->changes, &r->change);
     hash_set_remove(&ix->by_cookie, r);
     ix->records[r->record_index] = NULL;
     record_free(r);
 }
 
-static void evict_oldest_idle(struct peer_index *ix)
+static void evict_oldest_inactive(struct peer_index *ix)
 {
     ix->has_evicted = true;
     ix->evicted_cookie = ix->inactive_list->cookie_digest;
@@ -265,7 +265,7 @@ static enum di_err reserve_record(struct peer_index *ix)
     return hash_set_reserve(&ix->by_addr, 1);
 }
 
-static enum di_err set_names(char **names, const char *name, const char *os)
+static enum di_err set_name_and_os(char **names, const char *name, const char *os)
 {
     size_t name_len = strnlen(name, PEER_NAME_SIZE - 1), os_len = strnlen(os, PEER_NAME_SIZE - 1);
 
@@ -301,7 +301,7 @@ static enum di_err record_new(const struct sha256 *cookie, uint32_t peer, const 
     r->cookie_digest = *cookie;
     r->peer_id = peer;
     r->active_index = INACTIVE;
-    if (set_names(&r->packed_strings, name, os) != DI_OK) {
+    if (set_name_and_os(&r->packed_strings, name, os) != DI_OK) {
         free(r);
         return DI_NOMEM;
     }
@@ -328,7 +328,8 @@ static void insert_record(struct peer_index *ix, struct stored_peer *r)
 }
 
 enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *from,
-                               const struct peer_stamp *stamps, size_t count, int64_t now_us)
+                               const struct registration_stamp *stamps, size_t count,
+                               int64_t now_us)
 {
     if (from->peer_id == 0)
         return DI_INVALID;
@@ -357,7 +358,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     r->was_reached = from->was_reached;
     r->is_dead = from->is_dead;
     if (full)
-        evict_oldest_idle(ix);
+        evict_oldest_inactive(ix);
     insert_record(ix, r);
 
     struct stored_peer *other = hash_set_find(&ix->by_addr, &r->addr);
@@ -367,7 +368,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
         other->registrations.last_registered_s > r->registrations.last_registered_s)
         active = false;
     if (!active) {
-        idle_append(ix, r, from->end_time_s);
+        inactive_list_append(ix, r, from->end_time_s);
         return DI_OK;
     }
     if (other != NULL)
@@ -376,7 +377,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     return DI_OK;
 }
 
-/* Finds or adds the text in ix->versions, and returns its index; 0 if the table is full. */
+/* Finds or adds the string in ix->versions, and returns its index; 0 if the table is full. */
 static uint8_t intern_version(struct peer_index *ix, const char *version)
 {
     size_t at = 0;
@@ -415,7 +416,7 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
     r->was_reached = reachable;
     if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
         return;
-    /* Older peers stop updating Holds (their list of RFCs) once the RS has reached them. */
+    /* Peers of older releases stop updating Holds (their RFC list) once the RS reaches them. */
     if (r->holds_kind == HOLDS_FIREWALLED)
         drop_holds(ix, r);
     r->is_reachable = reachable;
@@ -464,7 +465,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
         drop_holds(ix, r);
 
     enum di_err err = is_new ? new_record_if_room(ix, cookie, occupant != NULL, name, os, &r)
-                             : set_names(&r->packed_strings, name, os);
+                             : set_name_and_os(&r->packed_strings, name, os);
 
     if (err != DI_OK)
         return err;
@@ -473,10 +474,10 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
         deactivate_record(ix, occupant, wall_s);
     if (is_new) {
         if (ix->by_cookie.count >= ix->records_max)
-            evict_oldest_idle(ix);
+            evict_oldest_inactive(ix);
         insert_record(ix, r);
     } else if (r->active_index == INACTIVE) {
-        idle_remove(ix, r);
+        inactive_list_remove(ix, r);
     } else {
         hash_set_remove(&ix->by_addr, r);
     }
@@ -541,7 +542,7 @@ void peer_index_expire(struct peer_index *ix, int64_t now_us, int64_t wall_s,
             (struct stored_peer *)(void *)((char *)n - offsetof(struct stored_peer, expiry));
         struct peer_record copy;
 
-        deactivate_record(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->expires_s));
+        deactivate_record(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->expires_at_s));
         if (expired != NULL && peer_record_copy(ix, r, now_us, wall_s, &copy) == DI_OK)
             expired(arg, &copy);
     }

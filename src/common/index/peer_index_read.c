@@ -51,7 +51,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_pe
     };
     if (active) {
         out->ttl_s = expiry_left_s(&r->expiry, now_us);
-        out->expires_us = r->expiry.expires_s * CLOCK_US_PER_S;
+        out->expires_at_us = r->expiry.expires_at_s * CLOCK_US_PER_S;
     }
     if (r->holds_kind == HOLDS_FIREWALLED)
         out->holds = peer_record_holds(r);
@@ -102,17 +102,17 @@ void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SI
     changes_format_version(&ix->changes, out);
 }
 
-size_t peer_index_copy_stamps(struct peer_index *ix, const struct sha256 *cookie,
-                              struct peer_stamp out[PEER_STAMPS_MAX])
+size_t peer_index_copy_registrations(struct peer_index *ix, const struct sha256 *cookie,
+                                     struct registration_stamp out[PEER_STAMPS_MAX])
 {
     const struct stored_peer *r = hash_set_find(&ix->by_cookie, cookie);
 
     return r != NULL ? day_counts_copy(&r->registrations, out) : 0;
 }
 
-static bool visit_copy(const struct peer_index *ix, const struct stored_peer *r, int64_t now_us,
-                       int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),
-                       void *arg)
+static bool visit_record_copy(const struct peer_index *ix, const struct stored_peer *r,
+                              int64_t now_us, int64_t wall_s,
+                              bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
     struct peer_record copy;
 
@@ -134,7 +134,7 @@ void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us
             continue;
         if (which == PEER_WALK_INACTIVE && peer_record_is_active(r, now_us))
             continue;
-        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             return;
     }
 }
@@ -151,7 +151,7 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
         const struct stored_peer *r =
             (struct stored_peer *)(void *)((char *)c - offsetof(struct stored_peer, change));
 
-        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             break;
     }
     return true;
@@ -175,7 +175,7 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, 
         r->active_index = (uint32_t)i;
         if (r->peer_id == excluded_peer || r->is_dead || !peer_record_is_active(r, now_us))
             continue;
-        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             return;
         n--;
     }
@@ -184,7 +184,7 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, 
 
         if (r->peer_id == excluded_peer || !r->is_dead || !peer_record_is_active(r, now_us))
             continue;
-        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             return;
         n--;
     }

@@ -15,7 +15,7 @@
 #define INACTIVE UINT32_MAX
 #define VERSIONS_MAX 64
 
-/* The KEEP-ALIVE field in which the peer reported what it holds. */
+/* Which KEEP-ALIVE field carried the peer's list of RFCs. */
 enum holds_kind { HOLDS_NONE, HOLDS_FIREWALLED, HOLDS_ON_REQUEST, HOLDS_KINDS };
 
 struct stored_peer {
@@ -55,12 +55,12 @@ struct tunnel_peer {
 struct peer_index {
     struct tunnel_peer *tunnel_peers; /* hashed by peer id */
     struct hash_set by_cookie;
-    struct hash_set by_addr; /* active ones only */
+    struct hash_set by_addr; /* active records only */
     struct stored_peer **active_records;
     size_t active_count, active_cap;
     struct stored_peer **records; /* sorted by peer id; NULL where a record was deleted */
     size_t record_slot_count, record_slot_cap;
-    struct stored_peer *inactive_list;   /* the longest inactive first */
+    struct stored_peer *inactive_list;   /* longest inactive first */
     struct stored_peer *oldest_departed; /* the oldest inactive record that may appear in a delta */
     size_t departed_count;
     struct expiry_wheel expiry;
@@ -76,9 +76,7 @@ struct peer_index {
 
 /* Returns the tunnel details of the peer with this id, or NULL if it does not use tunnels. */
 struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uint32_t peer);
-/*
- * Returns where the peer's RFC list (its Holds value) begins in r->packed_strings, or would begin.
- */
+/* Returns the peer's RFC list (Holds) in r->packed_strings, or where it would be appended. */
 char *peer_record_holds(const struct stored_peer *r);
 /* Is the record's registration still valid? */
 bool peer_record_is_active(const struct stored_peer *r, int64_t now_us);

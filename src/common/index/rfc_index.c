@@ -12,8 +12,8 @@
 _Static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 
 /*
- * Withdrawn entries are retained for deltas until they outnumber the live entries by this much. A
- * delta with more would be longer than a full response.
+ * Withdrawn entries are retained for deltas until they outnumber the live entries by this much.
+ * Beyond that, a delta would be longer than a full response.
  */
 #define WITHDRAWN_SLACK 1024
 
@@ -51,9 +51,9 @@ static void entry_free(struct rfc_index *ix, struct table_entry *e)
     if (e->change_all.sequence != 0) {
         DL_DELETE(s->withdrawn_list, e);
         s->withdrawn_count--;
-        changes_forget(&ix->changes_all, &e->change_all);
+        changes_remove(&ix->changes_all, &e->change_all);
         if (e->key.holder == NULL)
-            changes_forget(&ix->changes_own, &as_own_entry(e)->change_own);
+            changes_remove(&ix->changes_own, &as_own_entry(e)->change_own);
     }
     rfc_table_remove(&ix->table, e);
 }
@@ -124,7 +124,7 @@ void rfc_index_free(struct rfc_index *ix)
     if (ix == NULL)
         return;
     while (ix->packs.list != NULL)
-        pack_detach(&ix->packs, ix->packs.list->holders);
+        pack_detach_holder(&ix->packs, ix->packs.list->holders);
     rfc_table_fini(&ix->table);
     free(ix);
 }
@@ -163,7 +163,7 @@ void rfc_index_drop_own(struct rfc_index *ix, uint32_t rfc)
 
 static uint32_t holder_ttl_s(const struct rfc_holder *h, int64_t now_us)
 {
-    const int64_t elapsed_s = now_us / CLOCK_US_PER_S - h->renewed_s;
+    const int64_t elapsed_s = now_us / CLOCK_US_PER_S - h->renewed_at_s;
 
     if (elapsed_s <= 0)
         return RFC_TTL_S;
@@ -184,7 +184,7 @@ static void detach_pack(struct rfc_index *ix, struct rfc_holder *h)
 {
     if (h == NULL || h->pack == NULL)
         return;
-    pack_detach(&ix->packs, h);
+    pack_detach_holder(&ix->packs, h);
     changes_invalidate_deltas(&ix->changes_all);
 }
 
@@ -199,7 +199,8 @@ static void expire_packs(struct rfc_index *ix, int64_t now_us)
             if (holder_ttl_s(h, now_us) == 0)
                 detach_pack(ix, h);
             else
-                ix->next_pack_expiry_s = DI_MIN(ix->next_pack_expiry_s, h->renewed_s + RFC_TTL_S);
+                ix->next_pack_expiry_s =
+                    DI_MIN(ix->next_pack_expiry_s, h->renewed_at_s + RFC_TTL_S);
         }
     }
 }
@@ -255,7 +256,7 @@ enum di_err rfc_index_merge_row(struct rfc_index *ix, const struct rfc_entry *ro
 
     if (!first_hand && h != NULL && (h->first_hand_count > 0 || h->packed_row_count > 0))
         return DI_OK;
-    if (pack_find_edition(h, row->rfc) != NULL) { /* an entry replaces the packed row */
+    if (pack_find_edition(h, row->rfc) != NULL) { /* the new row supersedes the packed one */
         if (pack_remove_row(&ix->packs, h, row->rfc) != DI_OK)
             return DI_NOMEM;
         changes_invalidate_deltas(&ix->changes_all);
@@ -293,7 +294,7 @@ enum di_err rfc_index_merge_row(struct rfc_index *ix, const struct rfc_entry *ro
     return DI_OK;
 }
 
-void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
+void rfc_index_begin_full_update(struct rfc_index *ix, const struct addr *holder)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
@@ -301,7 +302,7 @@ void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
         h->generation++;
 }
 
-void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
+void rfc_index_end_full_update(struct rfc_index *ix, const struct addr *holder)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
     struct table_entry *e, *next;
@@ -327,7 +328,7 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
     if (h == NULL)
         return;
     h->renewal_count++;
-    h->renewed_s = now_us / CLOCK_US_PER_S;
+    h->renewed_at_s = now_us / CLOCK_US_PER_S;
 }
 
 void rfc_index_drop_entries(struct rfc_index *ix, struct rfc_holder *h)
@@ -395,8 +396,8 @@ void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
 }
 
 /*
- * Calls visit with a copy of the entry. Other peers can download only texts, so RFC_SCOPE_ALL shows
- * other formats as withdrawn.
+ * Calls visit with a copy of the entry. Other peers can download only the text format, so
+ * RFC_SCOPE_ALL reports other formats as withdrawn.
  */
 static bool visit_entry(const struct table_entry *e, enum rfc_scope scope, int64_t now_us,
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
@@ -431,7 +432,7 @@ static bool visit_pack(const struct pack *p, uint32_t rfc, int64_t now_us,
     for (const struct rfc_holder *h = p->holders; h != NULL; h = h->pack_next) {
         copy.holder = h->addr;
         copy.ttl_s = holder_ttl_s(h, now_us);
-        if (pack_has_row(h, at) && !visit(arg, &copy))
+        if (pack_holder_has_row(h, at) && !visit(arg, &copy))
             return false;
     }
     return true;

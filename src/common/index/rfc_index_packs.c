@@ -9,12 +9,15 @@
 
 #include <stdlib.h>
 
-/* With entries_max at a million, 1,024 holders can each have a distinct pack of all RFCs. */
+/*
+ * Packed rows allowed per unit of entries_max. With entries_max at a million, 1,024 holders can
+ * each have a distinct pack of all RFCs.
+ */
 #define ROWS_PER_ENTRY 16
 /*
- * Packing invalidates the clients' deltas of the index that covers all holders. It is therefore
- * deferred until entries fill 1/PACK_FILL_DIVISOR of the index, and the holder has ENTRIES_TO_PACK
- * entries. Even 1,024 holders then leave room for second-hand entries.
+ * Packing invalidates clients' deltas for RFC_SCOPE_ALL, so it is deferred until entries fill
+ * 1/PACK_FILL_DIVISOR of the index and the holder has ENTRIES_TO_PACK entries. Even with 1,024
+ * holders, this leaves room for second-hand entries.
  */
 #define PACK_FILL_DIVISOR 8
 #define ENTRIES_TO_PACK 256
@@ -44,11 +47,11 @@ static enum di_err assign_pack(struct rfc_index *ix, struct pack *p, const struc
         return DI_NOMEM;
     if (h->pack != p || h->packed_row_count != p->count || h->live_count > 0) {
         rfc_index_drop_entries(ix, h);
-        pack_attach(&ix->packs, p, h);
+        pack_attach_holder(&ix->packs, p, h);
         changes_invalidate_deltas(&ix->changes_all);
     }
-    h->renewed_s = now_us / CLOCK_US_PER_S;
-    ix->next_pack_expiry_s = DI_MIN(ix->next_pack_expiry_s, h->renewed_s + RFC_TTL_S);
+    h->renewed_at_s = now_us / CLOCK_US_PER_S;
+    ix->next_pack_expiry_s = DI_MIN(ix->next_pack_expiry_s, h->renewed_at_s + RFC_TTL_S);
     rfc_table_release_holder(&ix->table, h);
     return DI_OK;
 }
@@ -115,7 +118,7 @@ static enum di_err collect_rows(struct rfc_index *ix, const struct rfc_holder *h
     for (size_t i = 0; h->pack != NULL && i < h->pack->count && err == DI_OK; i++) {
         const struct rfc_entry row = edition_to_row(h, h->pack->rows[i]);
 
-        if (pack_has_row(h, i))
+        if (pack_holder_has_row(h, i))
             err = append_row(ix, p, &row);
     }
     for (const struct table_entry *e = h->entries; e != NULL && err == DI_OK; e = e->next) {
@@ -128,7 +131,7 @@ static enum di_err collect_rows(struct rfc_index *ix, const struct rfc_holder *h
     return err;
 }
 
-void rfc_index_delta_end(struct rfc_index *ix, const struct addr *holder, int64_t now_us)
+void rfc_index_end_delta_update(struct rfc_index *ix, const struct addr *holder, int64_t now_us)
 {
     rfc_index_renew(ix, holder, now_us);
 
@@ -147,8 +150,8 @@ void rfc_index_delta_end(struct rfc_index *ix, const struct addr *holder, int64_
         pack_free(&ix->packs, p);
 }
 
-size_t rfc_index_packed_rows(const struct rfc_index *ix, const struct addr *holder, uint32_t first,
-                             struct rfc_entry *out, size_t max)
+size_t rfc_index_copy_packed_rows(const struct rfc_index *ix, const struct addr *holder,
+                                  uint32_t first, struct rfc_entry *out, size_t max)
 {
     const struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
     size_t count = 0;
@@ -156,7 +159,7 @@ size_t rfc_index_packed_rows(const struct rfc_index *ix, const struct addr *hold
     if (h == NULL || h->pack == NULL)
         return 0;
     for (size_t i = pack_lower_bound(h->pack, first); i < h->pack->count && count < max; i++)
-        if (pack_has_row(h, i))
+        if (pack_holder_has_row(h, i))
             out[count++] = edition_to_row(h, h->pack->rows[i]);
     return count;
 }

@@ -186,12 +186,12 @@ static enum di_err edition_find_or_add(struct rfc_table *t, const struct rfc_doc
         return DI_NOMEM;
     (*out)->attrs = row->attrs;
     (*out)->title = strndup(row->title != NULL ? row->title : "", RFC_TITLE_SIZE - 1);
-    return (*out)->title != NULL ? DI_OK : DI_NOMEM; /* the caller releases the edition */
+    return (*out)->title != NULL ? DI_OK : DI_NOMEM; /* on failure, the caller frees the edition */
 }
 
 /*
- * Our own title overrides any other; a learned title is used only if there is none. Sets *changed
- * if the title changed.
+ * Updates the edition's title. Our own title always wins; a learned one only fills in an empty
+ * title. Sets *changed if the title changed.
  */
 static enum di_err edition_update_title(struct rfc_edition *ed, const struct rfc_entry *row,
                                         bool *changed)

@@ -26,16 +26,16 @@ struct rfc_edition {
 
 struct rfc_holder {
     struct addr addr;
-    uint32_t refs;               /* the holder's entries, including withdrawn ones, and its pack */
+    uint32_t refs;               /* one per entry, even if withdrawn, and one for the pack */
     uint32_t live_count;         /* entries that are not withdrawn */
     uint32_t first_hand_count;   /* live entries reported by the holder itself */
     uint32_t generation;         /* incremented for each full response */
     struct table_entry *entries; /* the list of live entries */
     uint64_t renewal_count;      /* each renewal restores the full TTL of all first-hand entries */
-    int64_t renewed_s;           /* the time of the last renewal */
-    struct pack *pack;    /* further first-hand rows, which age from renewed_s; may be NULL */
-    bool *is_row_removed; /* per row of the pack: the holder no longer has it; NULL if it has all */
-    size_t packed_row_count;                  /* rows of the pack that the holder still has */
+    int64_t renewed_at_s;
+    struct pack *pack;       /* further first-hand rows, which age from renewed_at_s; may be NULL */
+    bool *is_row_removed;    /* one flag per row of the pack; NULL if none is removed */
+    size_t packed_row_count; /* rows of the pack that the holder still has */
     struct rfc_holder *pack_prev, *pack_next; /* links in the pack's list of holders */
 };
 
@@ -55,7 +55,7 @@ struct table_entry {
     } key;
     struct rfc_edition *edition;
     struct change_node change_all;
-    /* Fires early if the holder has renewed in the meantime, and is then rescheduled. */
+    /* Not updated when the holder renews, so it may fire early and is then rescheduled. */
     struct expiry_node expiry;
     uint64_t holder_renewal_count; /* holder->renewal_count when the entry was learned */
     struct table_entry *prev,
@@ -73,7 +73,7 @@ struct own_entry {
 
 struct rfc_table {
     struct hash_set documents, editions, holders, entries;
-    /* The documents by number, with new ones unsorted at the end; NULL where one was removed. */
+    /* Documents sorted by number, followed by unsorted new ones. Removed ones leave NULL. */
     struct rfc_document **sorted_documents;
     size_t sorted_count, sorted_cap;
     bool is_sorted;
@@ -84,7 +84,7 @@ void rfc_table_init(struct rfc_table *t);
 /* Frees everything, including the entries. All packs must have been freed. */
 void rfc_table_fini(struct rfc_table *t);
 
-/* Finds a holder's entry for a document. NULL: the holder never had that document. */
+/* Returns the holder's entry for a document, which may be withdrawn, or NULL if there is none. */
 struct table_entry *rfc_table_find_entry(const struct rfc_table *t, struct rfc_document *d,
                                          struct rfc_holder *h);
 

@@ -185,7 +185,7 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
 {
     (void)lock_and_expire(c);
     if (full)
-        rfc_index_full_begin(c->index, holder);
+        rfc_index_begin_full_update(c->index, holder);
     lock_release(&c->lock);
 }
 
@@ -223,9 +223,9 @@ void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
 {
     int64_t now_us = lock_and_expire(c);
     if (full)
-        rfc_index_full_end(c->index, holder);
+        rfc_index_end_full_update(c->index, holder);
     else
-        rfc_index_delta_end(c->index, holder, now_us);
+        rfc_index_end_delta_update(c->index, holder, now_us);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
 }
@@ -263,7 +263,7 @@ size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_
                            struct rfc_entry *out, size_t max)
 {
     (void)lock_and_expire(c);
-    const size_t count = rfc_index_packed_rows(c->index, holder, first, out, max);
+    const size_t count = rfc_index_copy_packed_rows(c->index, holder, first, out, max);
     lock_release(&c->lock);
     return count;
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The size of a stored peer_stamp: a time of 8 bytes and a count of 4 bytes, both little-endian. */
+/* The size of a stored registration_stamp: a time of 8 bytes and a count of 4 bytes, both little-endian. */
 #define STAMP_BYTES 12
 
 static void encode_le(uint8_t *to, uint64_t n, size_t bytes)

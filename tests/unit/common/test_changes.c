@@ -106,13 +106,13 @@ TEST(a_client_that_missed_a_forgotten_change_gets_everything)
     changes_record(&c, &a);
     changes_format_version(&c, between);
     changes_record(&c, &b);
-    changes_forget(&c, &a);
+    changes_remove(&c, &a);
     assert_int_equal(a.sequence, 0);
     assert_false(changes_parse_version(&c, slice_of(before), &after));
     assert_ptr_equal(changes_first_after(&c, since(&c, between)), &b);
 
     /* What never changed leaves no gap. */
-    changes_forget(&c, &a);
+    changes_remove(&c, &a);
     assert_int_equal(c.min_delta_sequence, 1);
 }
 
@@ -134,7 +134,7 @@ TEST(deltas_agree_with_a_naive_model)
                 changes_record(&c, &entry[i]);
                 when[i] = ++clock;
             } else {
-                changes_forget(&c, &entry[i]);
+                changes_remove(&c, &entry[i]);
                 lost = when[i] > lost ? when[i] : lost;
                 when[i] = 0;
             }

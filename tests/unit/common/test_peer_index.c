@@ -245,7 +245,7 @@ TEST(replaced_lists_of_rfcs_do_not_use_up_the_room_for_them)
     enrol(ix, 1, 0, WALL);
     for (int i = 0; i < 10000; i++) {
         memset(list, '1' + i % 2, sizeof(list) - 1);
-        peer_index_set_holds(ix, &cookie, SLICE(""), slice_of(list));
+        peer_index_set_held_rfcs(ix, &cookie, SLICE(""), slice_of(list));
     }
     const char *kept = look(ix, 1, 0, WALL).holds_on_request;
     assert_non_null(kept);

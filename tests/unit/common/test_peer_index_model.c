@@ -45,8 +45,8 @@ static struct peer_index *restart(struct peer_index *ix, int64_t now_us)
     assert_int_equal(peer_index_new((uint64_t)now_us, 100, &again), DI_OK);
     (void)walk(ix, PEER_WALK_ALL, now_us);
     for (size_t i = 0; i < seen.count; i++) {
-        struct peer_stamp stamps[PEER_STAMPS_MAX];
-        size_t count = peer_index_copy_stamps(ix, &seen.at[i].cookie_digest, stamps);
+        struct registration_stamp stamps[PEER_STAMPS_MAX];
+        size_t count = peer_index_copy_registrations(ix, &seen.at[i].cookie_digest, stamps);
 
         assert_int_equal(peer_index_restore(again, &seen.at[i], stamps, count, now_us), DI_OK);
     }

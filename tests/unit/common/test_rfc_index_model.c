@@ -154,7 +154,7 @@ static void operate(struct rfc_index *ix, struct model *m, struct prng *prng, in
             m->live[d][h] = false;
         break;
     case 4:
-        rfc_index_full_begin(ix, &holder);
+        rfc_index_begin_full_update(ix, &holder);
         for (unsigned i = 1; i < DOCS; i++)
             m->named[i][h] = false;
         for (unsigned i = 1; i < DOCS; i += 1 + (unsigned)prng_below(prng, 4)) {
@@ -163,7 +163,7 @@ static void operate(struct rfc_index *ix, struct model *m, struct prng *prng, in
         }
         if (prng_below(prng, 4) == 0)
             break; /* the answer broke off */
-        rfc_index_full_end(ix, &holder);
+        rfc_index_end_full_update(ix, &holder);
         for (unsigned i = 1; i < DOCS; i++)
             m->live[i][h] = m->live[i][h] && m->first_hand[i][h] && m->named[i][h];
         break;

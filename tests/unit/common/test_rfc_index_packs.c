@@ -52,10 +52,10 @@ static void put_plain(struct rfc_index *ix, struct library_rows l, int64_t now_u
     const struct addr holder = addr_of(l.holder);
     struct rfc_entry e;
 
-    rfc_index_full_begin(ix, &holder);
+    rfc_index_begin_full_update(ix, &holder);
     while (next_row(&l, &e))
         assert_int_equal(rfc_index_merge_row(ix, &e, true, now_us), DI_OK);
-    rfc_index_full_end(ix, &holder);
+    rfc_index_end_full_update(ix, &holder);
 }
 
 /* ---- against an index without packs ---------------------------------------------------------- */
@@ -134,7 +134,7 @@ static void operate(struct rfc_index *const both[2], int64_t now_us)
             put_plain(ix, library, now_us);
         } else if (what <= 5) { /* a delta that adds, replaces or withdraws a row */
             learn(ix, rfc, holder, edition, what == 3 ? 0 : RFC_TTL_S, now_us);
-            (i == 0 ? rfc_index_delta_end : rfc_index_renew)(ix, &at, now_us);
+            (i == 0 ? rfc_index_end_delta_update : rfc_index_renew)(ix, &at, now_us);
         } else if (what == 6) {
             hear(ix, rfc, holder, edition, 1 + rfc, now_us);
         } else if (what == 7) {
@@ -235,7 +235,7 @@ TEST(holders_that_grow_by_deltas_do_not_fill_the_index)
             const struct addr holder = addr_of(h);
 
             learn(ix, rfc, h, 0, RFC_TTL_S, 0);
-            rfc_index_delta_end(ix, &holder, 0);
+            rfc_index_end_delta_update(ix, &holder, 0);
         }
     }
     assert_int_equal(rfc_index_entry_count(ix), EACH * GROWERS);
@@ -267,8 +267,8 @@ TEST(packed_rows_are_read_in_parts)
 
     assert_int_equal(put_packed(ix, (struct library_rows){0, 1, 1, DOCS, 0}, 0), DI_OK);
     learn(ix, 11, 1, 0, 0, 0);
-    assert_int_equal(rfc_index_packed_rows(ix, &holder, 10, part, 3), 3);
+    assert_int_equal(rfc_index_copy_packed_rows(ix, &holder, 10, part, 3), 3);
     assert_true(part[0].rfc == 10 && part[1].rfc == 12 && part[2].rfc == 13);
-    assert_int_equal(rfc_index_packed_rows(ix, &holder, DOCS, part, 3), 1);
+    assert_int_equal(rfc_index_copy_packed_rows(ix, &holder, DOCS, part, 3), 1);
     rfc_index_free(ix);
 }

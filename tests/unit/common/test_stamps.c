@@ -11,7 +11,7 @@
 TEST(registrations_count_for_30_days)
 {
     struct day_counts s = {0}, restored = {0};
-    struct peer_stamp stored[PEER_STAMPS_MAX];
+    struct registration_stamp stored[PEER_STAMPS_MAX];
     struct prng prng;
     int64_t at[500], wall_s = WALL;
 
@@ -50,7 +50,7 @@ TEST(after_a_clock_is_set_back_registrations_still_run_out)
 TEST(absurd_stored_registrations_do_no_harm)
 {
     struct day_counts s = {0};
-    struct peer_stamp stored[PEER_STAMPS_MAX];
+    struct registration_stamp stored[PEER_STAMPS_MAX];
 
     day_counts_add(&s, INT64_MAX, UINT32_MAX);
     day_counts_add(&s, INT64_MIN, UINT32_MAX);

@@ -28,7 +28,7 @@ struct change_node {
 
 struct change_log {
     struct change_node *oldest;
-    uint64_t run_id; /* random per process, so that versions from before a restart are rejected */
+    uint64_t run_id; /* random per process, to reject versions from before a restart */
     uint64_t last_sequence;
     uint64_t min_delta_sequence; /* older versions cannot get a delta */
 };
@@ -37,12 +37,11 @@ void changes_init(struct change_log *c, uint64_t run);
 /* Records a change to the entry, and moves it to the end. A new entry must have sequence 0. */
 void changes_record(struct change_log *c, struct change_node *e);
 /* Removes the entry. Clients that have not seen its last change need a full response. */
-void changes_forget(struct change_log *c, struct change_node *e);
+void changes_remove(struct change_log *c, struct change_node *e);
 /*
  * Records a change that belongs to no entry. Clients with an earlier version need a full response.
  */
 void changes_invalidate_deltas(struct change_log *c);
-/* Writes the current version. */
 void changes_format_version(const struct change_log *c, char out[CHANGES_VERSION_SIZE]);
 /* Copies a version that a peer sent. If the version is too long, out is empty. */
 void changes_copy_version(char out[CHANGES_VERSION_SIZE], struct slice version);

@@ -23,12 +23,12 @@
 #define PEER_WINDOW_S (INT64_C(30) * 24 * 3600)
 #define PEER_NAME_SIZE 64
 #define PEER_VERSION_SIZE 32
-#define PEER_STAMPS_MAX 256 /* limit per stored record; we keep one stamp per day */
+#define PEER_STAMPS_MAX 256 /* limit per stored record; p2pdi writes one per day */
 
 struct peer_index;
 
 /* A timestamp, and the number of registrations attributed to it. */
-struct peer_stamp {
+struct registration_stamp {
     int64_t time_s;
     uint32_t registration_count;
 };
@@ -37,7 +37,7 @@ struct peer_stamp {
 struct peer_record {
     uint32_t peer_id;            /* public id, from 1, stable for a cookie */
     struct sha256 cookie_digest; /* digest of the cookie's decimal text; never shown */
-    struct addr addr; /* the host that the registration came from, and the announced port */
+    struct addr addr;            /* the registration's source host, with the announced port */
     bool is_active;
     bool is_dead;      /* still registered, but the peer exited without LEAVE */
     bool is_reachable; /* the RS could connect to that address. Not stored */
@@ -45,16 +45,16 @@ struct peer_record {
     bool
         is_on_all_interfaces; /* the peer listens on all addresses of the RS's machine. Not stored */
     uint32_t ttl_s;           /* remaining seconds, 1 to 7200; 0 if inactive */
-    int64_t expires_us;       /* monotonic; only while active */
+    int64_t expires_at_us;    /* monotonic; only while active */
     uint32_t registration_count; /* in the last 30 days */
     int64_t last_registered_s;   /* wall clock */
     int64_t end_time_s; /* wall clock: when the peer left or expires; only the store sets it */
     char name[PEER_NAME_SIZE]; /* the Host field, sanitised; for display only */
     char os[PEER_NAME_SIZE];
-    char version[PEER_VERSION_SIZE]; /* the peer's program version; empty: unknown. Not stored */
+    char version[PEER_VERSION_SIZE]; /* program version; empty if unknown. Not stored */
     /*
      * The RFCs that the peer claims to hold. At most one of the two is non-NULL (see
-     * peer_index_set_holds). Valid until the index changes.
+     * peer_index_set_held_rfcs). Valid until the index changes.
      */
     char *holds, *holds_on_request;
     uint64_t tunnel_tag; /* set with rtt_us by peer_index_set_tunnel; 0: no tunnels. Not stored */
@@ -70,15 +70,15 @@ enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index *
 void peer_index_free(struct peer_index *ix);
 
 /*
- * Copies a stored record into the index, before the first query. It stays active for ttl_s (at most
- * 7200; 0: inactive; expires_us is ignored), unless a more recently registered record is active at
- * that address. Restore records in ascending order of peer id, as PEER_WALK_ALL lists them. Fails
- * with DI_EXISTS (duplicate cookie), DI_INVALID (no peer id), DI_LIMIT (full of active records; the
- * peer id stays reserved) or DI_NOMEM.
+ * Loads a stored record into the index; call this before the first query. The record stays active
+ * for ttl_s (at most 7200; 0: inactive; expires_at_us is ignored), unless a more recently
+ * registered record is active at its address. Restore records in ascending order of peer id, as
+ * PEER_WALK_ALL lists them. Fails with DI_EXISTS (duplicate cookie), DI_INVALID (no peer id),
+ * DI_LIMIT (full of active records; the peer id stays reserved) or DI_NOMEM.
  */
 enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *from,
-                               const struct peer_stamp *stamps, size_t count, int64_t now_us)
-    DI_MUST_CHECK;
+                               const struct registration_stamp *stamps, size_t count,
+                               int64_t now_us) DI_MUST_CHECK;
 
 /* Copies the record with this cookie, or returns DI_NOT_FOUND. */
 enum di_err peer_index_find(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
@@ -115,8 +115,8 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
  * reaches the peer. `on_request` comes from a reachable peer, and causes no delta. Each kind has
  * its own memory limit, beyond which nothing is stored.
  */
-void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
-                          struct slice on_request);
+void peer_index_set_held_rfcs(struct peer_index *ix, const struct sha256 *cookie,
+                              struct slice holds, struct slice on_request);
 /*
  * Records that an active peer serves through tunnels, and its RTT. A tag of 0 means that it does
  * not. A new tag appears in deltas.
@@ -128,7 +128,7 @@ void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, u
  */
 enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t now_us,
                                    int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
-/* Marks that peer as dead, until it registers or renews. Deltas show both events. */
+/* Marks the peer as dead until it registers or renews. Both transitions appear in deltas. */
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
 /* Retrieves and clears the cookie of the last evicted record. Returns false if there is none. */
 bool peer_index_pop_evicted(struct peer_index *ix, struct sha256 *cookie);
@@ -162,12 +162,10 @@ size_t peer_index_active_count(const struct peer_index *ix);
 size_t peer_index_record_count(const struct peer_index *ix);
 void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SIZE]);
 /* Copies the record's registration stamps for the store, oldest first. Returns their number. */
-size_t peer_index_copy_stamps(struct peer_index *ix, const struct sha256 *cookie,
-                              struct peer_stamp out[PEER_STAMPS_MAX]);
+size_t peer_index_copy_registrations(struct peer_index *ix, const struct sha256 *cookie,
+                                     struct registration_stamp out[PEER_STAMPS_MAX]);
 
-/*
- * The order is by ascending peer id for ALL, descending for INACTIVE, and unspecified for ACTIVE.
- */
+/* Which records to walk. ALL ascends by peer id, INACTIVE descends, and ACTIVE is unordered. */
 enum peer_walk { PEER_WALK_ACTIVE, PEER_WALK_INACTIVE, PEER_WALK_ALL };
 /* Calls visit for records until it returns false. */
 void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us, int64_t wall_s,

@@ -66,11 +66,11 @@ enum di_err rfc_index_merge_row(struct rfc_index *ix, const struct rfc_entry *ro
                                 int64_t now_us) DI_MUST_CHECK;
 /*
  * Call these before and after merging the rows of a holder's full response (not a delta).
- * rfc_index_full_end drops the holder's entries that the response did not list, so omit it if the
+ * rfc_index_end_full_update drops the holder's entries that the response did not list, so omit it if the
  * response was truncated.
  */
-void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder);
-void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder);
+void rfc_index_begin_full_update(struct rfc_index *ix, const struct addr *holder);
+void rfc_index_end_full_update(struct rfc_index *ix, const struct addr *holder);
 /*
  * Resets the TTL of the holder's first-hand entries to 7200, after it reported no changes or sent a
  * delta. For a delta, call it either before or after merging the rows.
@@ -83,11 +83,11 @@ void rfc_index_expire(struct rfc_index *ix, int64_t now_us);
 
 /* ---- packed rows: compact, and shared by holders with identical indexes ---------------------- */
 
-/* A holder's complete index of its own texts, in strictly ascending order, with full TTLs. */
+/* A holder's complete index of its own RFCs, in strictly ascending order, with full TTLs. */
 struct rfc_full_index {
     struct addr holder;
     struct sha256 digest; /* identifies the rows; computed from them by the caller */
-    /* Writes the next row; false at the end. Must not call the index. */
+    /* Fills in the next row, or returns false at the end. Must not call back into the index. */
     bool (*next_row)(void *arg, struct rfc_entry *row);
     void *arg;
 };
@@ -109,17 +109,17 @@ enum di_err rfc_index_put_by_digest(struct rfc_index *ix, const struct addr *hol
  * Renews the holder's rows after a delta, and packs its entries if they use much memory, so that
  * holders that grow through deltas do not fill the index.
  */
-void rfc_index_delta_end(struct rfc_index *ix, const struct addr *holder, int64_t now_us);
+void rfc_index_end_delta_update(struct rfc_index *ix, const struct addr *holder, int64_t now_us);
 /*
  * Copies up to `max` of the holder's packed rows, without titles, starting at RFC number `first`.
  * Returns the number copied.
  */
-size_t rfc_index_packed_rows(const struct rfc_index *ix, const struct addr *holder, uint32_t first,
-                             struct rfc_entry *out, size_t max);
+size_t rfc_index_copy_packed_rows(const struct rfc_index *ix, const struct addr *holder,
+                                  uint32_t first, struct rfc_entry *out, size_t max);
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
-size_t rfc_index_document_count(const struct rfc_index *ix); /* distinct numbers */
+size_t rfc_index_document_count(const struct rfc_index *ix); /* distinct RFC numbers */
 size_t rfc_index_entry_count(const struct rfc_index *ix);    /* counts own and learned entries */
 size_t rfc_index_own_count(const struct rfc_index *ix);
 /* Does this peer hold the RFC as text? */

@@ -13,7 +13,7 @@ struct stored_record {
     /* For record_store_put: delete the record with this cookie, and ignore the other fields. */
     bool is_deleted;
     struct peer_record record;
-    struct peer_stamp stamps[PEER_STAMPS_MAX];
+    struct registration_stamp stamps[PEER_STAMPS_MAX];
     size_t stamp_count;
 };
 
