@@ -15,8 +15,8 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/* The source address that net_set_source_address has set. If it is the wildcard, the kernel chooses. */
-static struct addr own_address;
+/* Source address from net_set_source_address. If it is the wildcard, the kernel chooses. */
+static struct addr source_address;
 /* The interface on which we last reached a link-local address. We try that interface first. */
 static _Atomic(uint16_t) last_interface;
 
@@ -45,9 +45,8 @@ enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)
 /* ---- several addresses ----------------------------------------------------------------------- */
 
 /*
- * Turns TCP keep-alive on, because the other machine may vanish without closing the connection.
- * After 50 s of silence the connection then ends with an error. If an option fails, the connection
- * only takes longer to end.
+ * Enables TCP keep-alive, because the other machine may vanish without closing the connection. Such
+ * a connection fails after 50 s of silence. Errors are ignored, since they only delay that.
  */
 static void enable_keepalive(int fd)
 {
@@ -67,12 +66,12 @@ void connect_keep_nat_mapping(int fd)
 }
 
 /*
- * Binds fd to own_address. If this machine has lost that address, the kernel chooses another one.
+ * Binds fd to source_address. If this machine has lost that address, the kernel chooses another one.
  */
 static void bind_source(int fd)
 {
     struct sockaddr_storage sa;
-    socklen_t len = sockaddr_from_addr(&own_address, &sa);
+    socklen_t len = sockaddr_from_addr(&source_address, &sa);
 
     system_socket_hint(fd, SOCKET_WILL_CONNECT);
     (void)!bind(fd, (struct sockaddr *)&sa, len);
@@ -133,7 +132,7 @@ static void end_attempt(struct race *r, size_t i, enum di_err err)
     const size_t lane = lane_of_attempt(r, i);
 
     if (err == DI_OK || lane == 0)
-        r->connect_us = clock_mono_us() - r->began_us[i];
+        r->connect_duration_us = clock_mono_us() - r->attempt_start_us[i];
     if (err == DI_OK) {
         r->is_won = true;
         r->winning_attempt = i;
@@ -155,17 +154,17 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
     const size_t i = lane->next_attempt++;
     const struct addr *to = &r->addrs[i / 2];
     const bool is_last_address = i / 2 + 1 >= lane->end_attempt / 2;
-    /* If an address is listed twice in a row, its first entry uses own_address as the source. */
+    /* If an address is listed twice in a row, its first entry uses source_address as the source. */
     const bool from_own = !is_last_address && addr_equal(to, to + 1);
     const bool is_second = i % 2 == 1;
     bool is_open = false;
 
     if (is_second && r->fds[i - 1].fd < 0)
         return;
-    r->began_us[i] = clock_mono_us();
+    r->attempt_start_us[i] = clock_mono_us();
     const enum di_err err = start_connect(to, from_own, &r->fds[i].fd, &is_open);
     if (!is_second)
-        lane->next_start_us = r->began_us[i] + NET_STAGGER_US;
+        lane->next_start_us = r->attempt_start_us[i] + NET_STAGGER_US;
     if (is_open || (err != DI_OK && !is_second))
         end_attempt(r, i, err);
 }
@@ -303,7 +302,7 @@ enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
         else
             close_if_open(r->fds[i].fd);
     }
-    *took_us = r->connect_us;
+    *took_us = r->connect_duration_us;
     if (*fd < 0)
         return err != DI_OK ? err : r->err;
     if (addr_is_link_local(&r->addrs[r->winning_attempt / 2]))
@@ -372,13 +371,13 @@ void net_set_source_address(const struct addr *own)
 {
     if (addr_is_loopback(own))
         return;
-    own_address = *own;
-    own_address.port = 0;
+    source_address = *own;
+    source_address.port = 0;
 }
 
 static bool has_source_for(const struct addr *to)
 {
-    return !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to);
+    return !addr_is_any(&source_address) && addr_is_ipv4(&source_address) == addr_is_ipv4(to);
 }
 
 void race_begin(struct race *r, const struct addr *to, size_t count, const struct net_waker *cancel)
@@ -389,8 +388,8 @@ void race_begin(struct race *r, const struct addr *to, size_t count, const struc
         size_t ways = connect_expand_zones(&to[i], all);
 
         /*
-         * Try from own_address first, and then from any source address, because the other machine
-         * may have no route back to own_address.
+         * Try from source_address first, and then from any source address, because the other machine
+         * may have no route back to source_address.
          */
         if (ways == 1 && has_source_for(&to[i]))
             all[ways++] = all[0];

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 
 #define POLL_MS 10
-#define IDLE_S 1 /* the shortest silence after which TCP sends a probe */
+#define IDLE_S 1 /* minimum idle time before TCP sends a probe */
 
 /* Has no packet arrived for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
 static bool is_silent(int fd, bool *is_open)

@@ -19,7 +19,7 @@
 #define POLL_INTERVAL_US CLOCK_US_PER_S
 /*
  * How long a client prefers an older key that a server accepted. Afterwards it tries the newest key
- * first again, since the server may have got that key meanwhile.
+ * first again, since the server may have received that key in the meantime.
  */
 #define PREFER_US (10 * CLOCK_US_PER_S)
 
@@ -31,7 +31,7 @@ static struct {
     char *path; /* the key file, or NULL without keys; constant while there are connections */
     struct thread thread;
     struct lock lock;
-    /* The lock guards the fields from here on. */
+    /* The lock guards the fields below. */
     struct cond wake;
     bool should_stop;
     struct key_list list;
@@ -64,8 +64,8 @@ static bool find_key(struct slice name, struct key *out)
 /* ---- watching the key file ------------------------------------------------------------------- */
 
 /*
- * Replaces the keys, and shuts down the sockets whose key is gone. That wakes the thread which
- * waits on such a socket, and that thread closes the socket.
+ * Replaces the keys, and shuts down the sockets whose key was removed. This wakes any thread
+ * blocked on such a socket, which then closes it.
  */
 static void replace_keys_locked(const struct key_list *list)
 {

@@ -128,9 +128,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
     return result;
 }
 
-/*
- * Is all input read, both from the socket and from OpenSSL's buffer, which the poller cannot see?
- */
+/* Has all input been read, including OpenSSL's buffer, which the poller cannot see? */
 static bool is_all_read(const struct net_link *l)
 {
     return l->is_drained && !tls_has_pending(l->tls);

@@ -1,4 +1,4 @@
-/* Opens Unix domain sockets, and checks which user is at their other end. Any thread. */
+/* Opens Unix domain sockets, and checks the user id of the connected process. Any thread. */
 #include "p2pdi/common/net/local.h"
 
 #include "p2pdi/common/net/connect.h"
@@ -121,7 +121,7 @@ enum di_err net_local_connect(const char *dir, const char *name, int *out_fd)
 
     if (fd < 0 || call_with_path(connect, fd, dir, name) != 0)
         return close_with_error(fd);
-    /* Another user's program may be listening there to pose as ours. */
+    /* Guard against another user's program impersonating ours. */
     if (geteuid() != 0 && !is_trusted_user(fd)) {
         close(fd);
         return DI_ACCESS;

@@ -31,7 +31,7 @@ static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x4
 #define GROUPS6 (sizeof(groups6) / sizeof(groups6[0]))
 
 #define LINKS_MAX 256
-/* How many interfaces one socket joins the group on. Linux allows 20 (igmp_max_memberships). */
+/* Maximum group memberships per socket. Linux allows 20 (igmp_max_memberships). */
 #define LINKS_PER_SOCKET 16
 
 /*
@@ -162,7 +162,7 @@ static int score_address(const struct ifaddrs *i, const struct addr *a, const st
 
 bool net_own_address(struct addr *out)
 {
-    /* This address only serves to look up the default route; nothing is sent to it. */
+    /* A dummy destination for looking up the default route; nothing is sent to it. */
     const struct addr far = addr_ipv4(192, 0, 2, 1, 9);
     struct ifaddrs *all = NULL;
     struct addr a, source = {0};
@@ -412,8 +412,8 @@ bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const v
 }
 
 /*
- * Is the address in a directly attached network? A message's sender needs this check, because any
- * machine nearby can forge the source address.
+ * Is the address in a directly attached network? Senders must be checked, because any nearby
+ * machine can forge the source address.
  */
 static bool is_on_link(const struct addr *a)
 {
@@ -431,8 +431,8 @@ static bool is_on_link(const struct addr *a)
 }
 
 /*
- * Was the message m sent to our multicast group? Our sockets ask only for the destination address,
- * so that is in the first control message.
+ * Was the message m sent to our multicast group? The destination address is the only ancillary data
+ * that we request, so it is in the first control message.
  */
 static bool is_for_group(struct msghdr *m)
 {

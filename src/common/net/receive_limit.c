@@ -1,7 +1,7 @@
 /*
- * Limits what streams receive by a shared token bucket. A stream receives first, and pays for the
- * bytes afterwards. It receives again once the bucket is out of debt. So no thread waits while it
- * holds the lock, and the streams take turns. Any thread.
+ * Limits the receive rate of streams with a shared token bucket. A stream is charged after it has
+ * received the bytes, and may receive again once the bucket is out of debt. This way no thread
+ * waits while holding the lock, and the streams take turns. Any thread.
  */
 #include "receive_limit.h"
 
@@ -19,12 +19,12 @@
 #define DEBT_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
-    /* The most bytes that a stream receives at a time; UINT64_MAX: no limit. Written under lock. */
+    /* Maximum bytes per read; UINT64_MAX: no limit. Written under lock. */
     _Atomic(uint64_t) read_max_bytes;
     struct lock lock;
-    /* The lock guards the fields from here on. */
+    /* The lock guards the fields below. */
     struct bucket bucket;
-    unsigned active_streams; /* how many streams have something to receive */
+    unsigned active_streams; /* number of streams with input to receive */
 };
 
 void net_limit_set_rate(struct net_limit *l, uint64_t rate)

@@ -11,7 +11,7 @@
 int64_t net_limit_charge(struct net_limit *l, bool *joined, uint64_t n);
 /* Marks the stream as idle, because it has nothing to receive, and clears *joined. */
 void net_limit_mark_idle(struct net_limit *l, bool *joined);
-/* Returns the most bytes that a stream may receive in one call. */
+/* Returns the maximum number of bytes that a stream may receive in one call. */
 uint64_t net_limit_read_max(const struct net_limit *l);
 
 #endif

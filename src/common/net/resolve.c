@@ -1,6 +1,4 @@
-/*
- * Resolves host names, and orders their addresses for Happy Eyeballs. It blocks the calling thread.
- */
+/* Resolves host names, and orders their addresses for Happy Eyeballs. Blocks the caller. */
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/sockaddr.h"
@@ -26,8 +24,8 @@ static enum di_err map_gai_error(int rc)
 }
 
 /*
- * Reorders the list so that IPv6 and IPv4 addresses alternate. Then a broken IP version does not
- * delay all addresses of the other (RFC 8305, section 4).
+ * Reorders the list so that IPv6 and IPv4 addresses alternate. This keeps a broken address family
+ * from delaying the other one (RFC 8305, section 4).
  */
 static void interleave_families(struct addr *list, size_t count)
 {
@@ -47,7 +45,7 @@ static void interleave_families(struct addr *list, size_t count)
     }
 }
 
-/* Copies the distinct addresses that getaddrinfo has found, with port. Returns their number. */
+/* Copies the distinct addresses from getaddrinfo, and sets their port. Returns the count. */
 static size_t collect_addresses(const struct addrinfo *found, uint16_t port,
                                 struct addr out[CONNECT_MAX])
 {

@@ -34,8 +34,8 @@ _Static_assert(ROUTE_SERVERS_MAX <= RACE_EXTRA_FDS_MAX,
 /* ---- backoff after a server runs out of tunnels ---------------------------------------------- */
 
 /*
- * After a 503 no thread asks for a tunnel until this time. Then one thread at a time asks, until one
- * of them gets a tunnel. 0: there is no pause.
+ * After a 503, no thread requests a tunnel until this time. Then threads try one at a time until
+ * one succeeds. 0: no backoff.
  */
 static _Atomic(int64_t) paused_until_us;
 static _Atomic(int64_t) scarce_until_us;
@@ -62,7 +62,7 @@ static int64_t next_backoff_slot_us(void)
     return net_tunnels_are_scarce() ? paused_until_us : 0;
 }
 
-/* May this thread ask for a tunnel? Of all threads that have waited for turn_us, only one may. */
+/* Claims the backoff slot at turn_us for a tunnel request. Only one waiting thread succeeds. */
 static bool claim_backoff_slot(int64_t turn_us, int64_t now_us)
 {
     if (turn_us == 0)
@@ -92,7 +92,7 @@ struct route_attempt {
      * Once the peer's main address and all tunnels have failed, the attempts to its other addresses
      * may continue until this time.
      */
-    int64_t other_addrs_until_us;
+    int64_t other_addrs_deadline_us;
     bool has_short_deadline; /* the caller's deadline is short, and is not extended for a tunnel */
 };
 
@@ -113,7 +113,7 @@ static int64_t head_start_us(const struct route *r)
  */
 static int64_t tunnel_rtt_us(const struct route_attempt *a, size_t i)
 {
-    const int64_t more_us = a->dials[i].connect_us - a->routes[i].dial_request.rtt_us;
+    const int64_t more_us = a->dials[i].connect_duration_us - a->routes[i].dial_request.rtt_us;
 
     return a->routes[i].rtt_us + DI_MAX(more_us, 0);
 }
@@ -126,7 +126,7 @@ static bool has_pending_dial(const struct route_attempt *a)
     return false;
 }
 
-/* Has some request for a tunnel ended with this result? */
+/* Has any tunnel request ended with this result? */
 static bool has_dial_result(const struct route_attempt *a, enum di_err result)
 {
     for (size_t i = 0; i < a->started_dial_count; i++)
@@ -169,7 +169,7 @@ static int64_t next_dial_us(const struct route_attempt *a)
 static void begin_direct(struct route_attempt *a, int64_t now_us)
 {
     a->is_direct_deferred = false;
-    a->other_addrs_until_us = now_us + a->routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
+    a->other_addrs_deadline_us = now_us + a->routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
     race_begin(&a->direct_race, a->addresses.addrs, a->addresses.count, a->cancel);
 }
 
@@ -212,7 +212,7 @@ static enum di_err await_any_socket(struct route_attempt *a, int64_t until_us)
     return err == DI_TIMEOUT ? DI_OK : err;
 }
 
-/* Takes one step of the race: times out, waits for the sockets, or asks the next server. */
+/* Advances the race by one step: times out, polls the sockets, or dials the next server. */
 static enum di_err advance_attempt(struct route_attempt *a, struct rtt *rtt, int64_t now_us)
 {
     const int64_t turn_us = a->started_dial_count == 0 ? next_backoff_slot_us() : 0;
@@ -235,7 +235,7 @@ static enum di_err advance_attempt(struct route_attempt *a, struct rtt *rtt, int
  */
 static enum di_err await_other_addresses(struct route_attempt *a, int64_t now_us)
 {
-    const int64_t until_us = DI_MIN(a->other_addrs_until_us, a->deadline_us);
+    const int64_t until_us = DI_MIN(a->other_addrs_deadline_us, a->deadline_us);
     enum di_err err = DI_OK;
 
     while (err == DI_OK && !race_is_over(&a->direct_race) && now_us < until_us) {
@@ -249,7 +249,7 @@ static enum di_err await_other_addresses(struct route_attempt *a, int64_t now_us
  * Ends the attempt after a server has refused a tunnel because of its limit. If the direct
  * connection was postponed, it is still tried for a short time.
  */
-static enum di_err end_at_full_server(struct route_attempt *a, int64_t now_us)
+static enum di_err handle_tunnel_limit(struct route_attempt *a, int64_t now_us)
 {
     begin_tunnel_backoff(now_us);
     if (!a->is_direct_deferred)
@@ -264,7 +264,7 @@ static enum di_err end_at_full_server(struct route_attempt *a, int64_t now_us)
 
 /*
  * Races the direct connection against the tunnels. DI_OK means that one of them has connected, or
- * that all have failed and a->direct holds the error.
+ * that all have failed and a->direct_race holds the error.
  */
 static enum di_err run_race(struct route_attempt *a, struct rtt *rtt)
 {
@@ -278,7 +278,7 @@ static enum di_err run_race(struct route_attempt *a, struct rtt *rtt)
             a->started_dial_count == a->route_count && !has_pending_dial(a);
 
         if (all_tunnels_failed && has_dial_result(a, DI_NO_TUNNEL))
-            return end_at_full_server(a, now_us);
+            return handle_tunnel_limit(a, now_us);
         if (a->is_direct_deferred && (all_tunnels_failed || now_us >= a->direct_start_us))
             begin_direct(a, now_us);
         if (all_tunnels_failed && race_lane_has_failed(&a->direct_race, 0))
@@ -331,7 +331,7 @@ static enum di_err connect_directly(const struct route_target *to, int64_t deadl
         if (!yield_to_tunnel || !net_route_has_tunnel(&to->addr))
             err = DI_OK;
     }
-    err = race_end(&r, err, &out->fd, &out->connect_us);
+    err = race_end(&r, err, &out->fd, &out->connect_duration_us);
     record_winner(&r, &to->addr, &all, out);
     return err;
 }
@@ -355,13 +355,14 @@ static enum di_err finish_race(struct route_attempt *a, enum di_err err, struct 
     if (has_dial_result(a, DI_OK) && !race_is_over(&a->direct_race))
         route_pending_add(&a->routes[0].addr, &a->direct_race, &a->addresses);
     else
-        err = race_end(&a->direct_race, err, &out->fd, &out->connect_us);
+        err = race_end(&a->direct_race, err, &out->fd, &out->connect_duration_us);
     record_winner(&a->direct_race, &a->routes[0].addr, &a->addresses, out);
     for (size_t i = 0; i < a->started_dial_count; i++) {
         dial_cancel(&a->dials[i]);
         if (a->dials[i].err == DI_OK && out->fd < 0) {
-            *out = (struct route_conn){
-                .fd = a->dials[i].link.fd, .connect_us = tunnel_rtt_us(a, i), .is_tunnel = true};
+            *out = (struct route_conn){.fd = a->dials[i].link.fd,
+                                       .connect_duration_us = tunnel_rtt_us(a, i),
+                                       .is_tunnel = true};
             end_tunnel_backoff();
             err = DI_OK;
         } else {
@@ -373,9 +374,9 @@ static enum di_err finish_race(struct route_attempt *a, enum di_err err, struct 
 
 static bool has_direct_lost_recently(const struct route *r, int64_t now_us)
 {
-    if (r->direct_lost_us == 0 || r->direct_opened_us > r->direct_lost_us)
+    if (r->direct_failed_at_us == 0 || r->direct_opened_at_us > r->direct_failed_at_us)
         return false;
-    return now_us < r->direct_lost_us + DIRECT_PAUSE_US;
+    return now_us < r->direct_failed_at_us + DIRECT_PAUSE_US;
 }
 
 /*
@@ -401,7 +402,7 @@ bool route_is_direct_since(const struct addr *addr, int64_t since_us)
 {
     struct route routes[ROUTE_SERVERS_MAX];
 
-    return current_routes(addr, routes) > 0 && routes[0].direct_opened_us > since_us;
+    return current_routes(addr, routes) > 0 && routes[0].direct_opened_at_us > since_us;
 }
 
 /*
@@ -425,7 +426,7 @@ static bool take_pending_conn(const struct route *r, struct route_conn *out)
      * Report the route's round-trip time. The time that this slow connection took to open would
      * make the timeouts too long.
      */
-    *out = (struct route_conn){.fd = link.fd, .connect_us = r->rtt_us};
+    *out = (struct route_conn){.fd = link.fd, .connect_duration_us = r->rtt_us};
     record_winner(&race, &r->addr, &addresses, out);
     route_table_record_connect(&r->addr, false);
     return true;
@@ -463,9 +464,9 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
     const enum di_err err = finish_race(&a, run_race(&a, rtt), out);
 
     if (out->is_tunnel)
-        out->direct_lost_us = a.is_direct_deferred ? a.routes[0].direct_lost_us : now_us;
+        out->direct_failed_at_us = a.is_direct_deferred ? a.routes[0].direct_failed_at_us : now_us;
     if (!a.is_direct_deferred)
-        route_table_record_direct_loss(&to->addr, out->direct_lost_us);
+        route_table_record_direct_loss(&to->addr, out->direct_failed_at_us);
     if (err == DI_OK && !out->needs_probe)
         route_table_record_connect(&to->addr, out->is_tunnel);
     return err;

@@ -17,12 +17,12 @@ struct route_target {
 
 struct route_conn {
     int fd;
-    int64_t connect_us; /* how long connecting took; for a tunnel, the tunnel's round trip */
+    int64_t connect_duration_us; /* time taken to connect; for a tunnel, its round-trip time */
     bool is_tunnel;
     /* For a tunnel: when a direct connection to the peer was last tried without success. */
-    int64_t direct_lost_us;
-    struct addr remote; /* the address that has accepted a direct connection */
-    /* Another program may have accepted. Send PROBE and call route_check_probe before any use. */
+    int64_t direct_failed_at_us;
+    struct addr remote; /* the address at which a direct connection succeeded */
+    /* Another program may have accepted: send PROBE and call route_check_probe before use. */
     bool needs_probe;
     uint64_t
         peer_tag; /* the peer's identifier, which PROBE must return at an alternative address */

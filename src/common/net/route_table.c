@@ -14,13 +14,13 @@
 #define ALIAS_PORT_MIN 61000 /* synthetic ports lie above Linux's ephemeral range */
 /* Added to a tunnel's round trip, since a packet may be lost on any of three connections. */
 #define MARGIN_US (30 * CLOCK_US_PER_MS)
-/* The margin if a server does not report its round trip to the peer. Only Linux measures that. */
+/* Margin used if the server does not report its RTT to the peer; only Linux measures it. */
 #define UNKNOWN_RTT_US (300 * CLOCK_US_PER_MS)
 /* How long an alternative address of a peer is skipped after PROBE has failed there. */
 #define SUSPEND_US (60 * CLOCK_US_PER_S)
 /*
- * How long a route stays after its server has stopped listing a tunnel to the peer. A restarted
- * server learns only later who allows tunnels.
+ * How long a route is kept after its server stops listing a tunnel to the peer. A restarted server
+ * takes a while to relearn which peers allow tunnels.
  */
 #define GRACE_US (30 * CLOCK_US_PER_S)
 
@@ -29,7 +29,7 @@ static struct {
     struct route at[ROUTES_MAX];
     size_t count;
     uint64_t update_count;
-    /* One bit for each loopback port at which a server has reached a peer that has no tag. */
+    /* Bitmap of the loopback ports at which a server has reached a peer without a tag. */
     uint8_t untagged_ports[(UINT16_MAX + 1) / 8];
     /*
      * The tag that identifies this process, if a server lists another peer at this process's
@@ -87,7 +87,7 @@ static void update_route_locked(const struct wire_peer_row *row, const struct ad
     const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
 
     if (r->peer_tag != row->tunnel.tag || r->is_reached_by_server != is_reached)
-        r->direct_lost_us = 0;
+        r->direct_failed_at_us = 0;
     if (r->peer_tag != row->tunnel.tag)
         r->is_verified = false;
     r->peer_tag = row->tunnel.tag;
@@ -243,7 +243,7 @@ void route_table_record_connect(const struct addr *addr, bool is_tunnel)
             continue;
         r->is_tunnel = is_tunnel;
         if (!is_tunnel)
-            r->direct_opened_us = clock_mono_us();
+            r->direct_opened_at_us = clock_mono_us();
         else if (clock_mono_us() < r->expires_us)
             r->expires_us = INT64_MAX;
     }
@@ -255,7 +255,7 @@ void route_table_record_direct_loss(const struct addr *addr, int64_t direct_lost
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
         if (addr_equal(&r->addr, addr))
-            r->direct_lost_us = direct_lost_us;
+            r->direct_failed_at_us = direct_lost_us;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
@@ -289,14 +289,14 @@ bool net_route_is_at_server(const struct addr *peer)
 
 /* ---- identifying the peer at a loopback address ---------------------------------------------- */
 
-void net_route_record_displaced(uint64_t own_tag)
+void net_route_record_port_clash(uint64_t own_tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
     routes.displaced_tag = own_tag;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-/* Is the peer listed at loopback under a synthetic port, since another peer has its real one? */
+/* Is the peer listed under a synthetic loopback port, because another peer has its real one? */
 static bool is_displaced(const struct route *r)
 {
     return addr_is_loopback(&r->addr) && r->addr.port >= ALIAS_PORT_MIN && !r->is_reached_by_server;

@@ -13,10 +13,10 @@ struct route {
     struct addr addr;                 /* the address that callers use for the peer */
     uint64_t peer_tag;                /* identifies the peer's process at all of its servers */
     struct dial_request dial_request; /* asks the server for a tunnel to the peer */
-    int64_t rtt_us;      /* round trip via the tunnel; a direct one is not much longer */
-    int64_t margin_us;   /* timeouts add this margin to the round trip */
-    uint64_t update_seq; /* sequence number of the route's last update */
-    int64_t expires_us;  /* when the route expires; INT64_MAX while the server offers the tunnel */
+    int64_t rtt_us;                   /* RTT via the tunnel; the direct RTT is not much longer */
+    int64_t margin_us;                /* added to rtt_us when computing timeouts */
+    uint64_t update_seq;              /* sequence number of the route's last update */
+    int64_t expires_us; /* when the route expires; INT64_MAX while the server offers the tunnel */
     /*
      * After PROBE has failed at `addr`, connections to the peer's other addresses skip `addr` until
      * this time.
@@ -26,13 +26,12 @@ struct route {
      * When a tunnel last opened before a direct connection did. 0: the next attempt tries a direct
      * connection at once.
      */
-    int64_t direct_lost_us;
-    int64_t direct_opened_us;  /* when a direct connection last opened; 0: never */
-    bool is_reached_by_server; /* the server could connect to the peer at `addr` */
-    bool is_verified;          /* PROBE has confirmed this peer at the loopback address `addr` */
-    bool
-        is_chosen; /* among several peers at one address, net_route_choose_peer has picked this peer */
-    bool is_tunnel; /* the last connection to the peer went through a tunnel */
+    int64_t direct_failed_at_us;
+    int64_t direct_opened_at_us; /* when a direct connection last opened; 0: never */
+    bool is_reached_by_server;   /* the server could connect to the peer at `addr` */
+    bool is_verified;            /* PROBE has confirmed this peer at the loopback address `addr` */
+    bool is_chosen;              /* net_route_choose_peer picked this peer among those at `addr` */
+    bool is_tunnel;              /* the last connection to the peer went through a tunnel */
 };
 
 /* The addresses at which a peer may accept a direct connection. */

@@ -37,10 +37,10 @@ struct tls {
     struct buf output;
     struct key key;
     char identity[IDENTITY_LEN + 1]; /* the PSK identity that a client sends; empty in a server */
-    char first_bytes[16]; /* the first received bytes as a string, to explain a failed handshake */
+    char first_bytes[16];            /* start of the input, to diagnose a failed handshake */
     size_t first_len;
-    enum net_io end_status; /* how the connection ended or broke; NET_IO_DONE while it works */
-    int errnum;             /* the errno with which the connection broke */
+    enum net_io end_status; /* how the connection ended; NET_IO_DONE while it is open */
+    int errnum;             /* errno of the failure */
     bool has_failed;        /* OpenSSL had a fatal error, and allows no more I/O on this session */
     bool saw_certificate;
 };
@@ -53,7 +53,7 @@ static struct {
     char number[PROCESS_ID_DIGITS + 1]; /* a random id of this process, in hexadecimal */
 } shared;
 
-/* ---- the bytes on the wire ------------------------------------------------------------------- */
+/* ---- BIO callbacks --------------------------------------------------------------------------- */
 
 static int bio_read(BIO *b, char *bytes, size_t cap, size_t *got)
 {
@@ -109,8 +109,8 @@ static SSL_SESSION *session_new(SSL *ssl, const struct key *key, struct slice id
     return NULL;
 }
 
-static int on_client_key(SSL *ssl, const EVP_MD *md, const unsigned char **identity, size_t *len,
-                         SSL_SESSION **out)
+static int on_psk_use_session(SSL *ssl, const EVP_MD *md, const unsigned char **identity,
+                              size_t *len, SSL_SESSION **out)
 {
     const struct tls *t = SSL_get_app_data(ssl);
 
@@ -126,7 +126,7 @@ static int on_client_key(SSL *ssl, const EVP_MD *md, const unsigned char **ident
  * handshake fails, since the server has no certificate. An identity from this very process is
  * refused, or an outsider could reflect our own requests back to us (RFC 9257, section 4.1).
  */
-static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_SESSION **out)
+static int on_psk_find_session(SSL *ssl, const unsigned char *bytes, size_t len, SSL_SESSION **out)
 {
     struct tls *t = SSL_get_app_data(ssl);
     const char *identity = (const char *)bytes;
@@ -185,8 +185,8 @@ enum di_err tls_library_init(tls_find_fn *find_key)
     SSL_CTX_set_session_cache_mode(shared.ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_mode(shared.ctx, SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_read_ahead(shared.ctx, 1); /* without read-ahead, a record takes two system calls */
-    SSL_CTX_set_psk_use_session_callback(shared.ctx, on_client_key);
-    SSL_CTX_set_psk_find_session_callback(shared.ctx, on_server_key);
+    SSL_CTX_set_psk_use_session_callback(shared.ctx, on_psk_use_session);
+    SSL_CTX_set_psk_find_session_callback(shared.ctx, on_psk_find_session);
     SSL_CTX_set_cert_verify_callback(shared.ctx, on_certificate, NULL);
     return DI_OK;
 }
@@ -256,7 +256,7 @@ static enum net_io fail_session(struct tls *t)
     return t->end_status;
 }
 
-/* Translates what an OpenSSL call has returned, and leaves the thread's error queue empty. */
+/* Maps an OpenSSL return value to enum net_io, and clears the thread's error queue. */
 static enum net_io map_ssl_result(struct tls *t, int returned)
 {
     if (returned == 1)
@@ -278,9 +278,7 @@ enum net_io tls_handshake(struct tls *t)
 
     enum net_io result = map_ssl_result(t, SSL_do_handshake(t->ssl));
 
-    /*
-     * Insist that the handshake used the pre-shared key, which OpenSSL reports as a reused session.
-     */
+    /* Require that the pre-shared key was used, which OpenSSL reports as a reused session. */
     if (result == NET_IO_DONE && SSL_session_reused(t->ssl) != 1)
         return fail_session(t);
     return result;
@@ -301,7 +299,7 @@ enum di_err tls_handshake_error(const struct tls *t)
         return DI_CLOSED;
     if (strncmp(t->first_bytes, "P2P-D", strlen("P2P-D")) != 0)
         return DI_PROTOCOL;
-    /* An overloaded server refuses in plain text, even if it has a key. */
+    /* An overloaded server sends its 429 or 503 in plain text, even if it has a key. */
     if (strstr(t->first_bytes, " 429") != NULL || strstr(t->first_bytes, " 503") != NULL)
         return DI_BUSY;
     return DI_KEY_NONE;

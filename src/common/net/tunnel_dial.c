@@ -30,16 +30,17 @@ static void start_connect(struct dial *d, bool is_second)
     net_link_release(&d->link);
     d->state = DIAL_CONNECTING;
     d->poll_events = POLLOUT;
-    d->began_us = clock_mono_us();
+    d->started_at_us = clock_mono_us();
     d->next_step_us =
-        is_second ? INT64_MAX : d->began_us + TIMEOUT_RETRY_US + 2 * d->request.rtt_us;
+        is_second ? INT64_MAX : d->started_at_us + TIMEOUT_RETRY_US + 2 * d->request.rtt_us;
     const enum di_err err = connect_begin(&d->request.server, !is_second, &d->link.fd);
     if (err != DI_OK)
         finish_dial(d, err);
 }
 
 /*
- * Sends TUNNEL in one call, since a new socket has room for it. The response arrives without TLS.
+ * Sends TUNNEL in a single write, which always fits in a new socket's buffer. The response arrives
+ * without TLS.
  */
 static void send_request(struct dial *d)
 {
@@ -84,7 +85,7 @@ static void on_connected(struct dial *d)
 {
     struct key_list keys;
 
-    d->connect_us = clock_mono_us() - d->began_us + 1;
+    d->connect_duration_us = clock_mono_us() - d->started_at_us + 1;
     d->next_step_us = INT64_MAX;
     connect_keep_nat_mapping(d->link.fd);
     if (!net_keys_are_used()) {
@@ -108,7 +109,7 @@ static enum di_err parse_response(struct dial *d)
         return DI_BUSY;
     if (head.status != 200)
         return DI_NOT_FOUND;
-    if (head.location.p == NULL || !addr_parse(head.location, &d->other_end))
+    if (head.location.p == NULL || !addr_parse(head.location, &d->remote_addr))
         return DI_PROTOCOL;
     return DI_OK;
 }

@@ -12,17 +12,17 @@ static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di
     const bool refuses = err == DI_REFUSED;
     const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
 
-    /* A caller may give up while its connection still waits for a free tunnel. */
+    /* A caller may also time out while its connection is waiting for a free tunnel. */
     if (err == DI_NO_TUNNEL || (is_silent && row->tunnel.tag != 0 && net_tunnels_are_scarce()))
         return UNREACHED_TUNNEL_LIMIT;
     if ((!is_silent && !refuses) || row->location == WIRE_PLACE_UNLISTED)
         return UNREACHED_UNKNOWN;
     if (row->is_dead)
-        return UNREACHED_ENDED;
+        return UNREACHED_EXITED;
     if (row->is_firewalled)
         return UNREACHED_BEHIND_NAT;
     if (row->location == WIRE_PLACE_HERE)
-        return refuses ? UNREACHED_ENDED : UNREACHED_UNKNOWN;
+        return refuses ? UNREACHED_EXITED : UNREACHED_UNKNOWN;
     /*
      * Behind a port forward the peer's address is loopback. A timeout there means that a program
      * hangs, not that the network blocks the connection.
@@ -30,7 +30,7 @@ static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di
     if (row->location == WIRE_PLACE_FORWARDED)
         return refuses ? UNREACHED_AT_SERVER : UNREACHED_UNKNOWN;
     if (is_reached && refuses)
-        return UNREACHED_ENDED;
+        return UNREACHED_EXITED;
     if (row->location == WIRE_PLACE_AT_SERVER)
         return UNREACHED_AT_SERVER;
     return is_reached ? UNREACHED_ISOLATED : UNREACHED_BEHIND_NAT;

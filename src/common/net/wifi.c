@@ -32,7 +32,7 @@ static bool is_routed_elsewhere(const struct net_subnet *subnet)
     struct addr other = subnet->own_addr, source;
 
     /*
-     * Make up another address in the subnet by inverting the host bits of our own. The result is
+     * Derive another address in the subnet by inverting the host bits of our own. The result is
      * never the broadcast address.
      */
     for (size_t i = addr_is_ipv4(&other) ? 12 : 0; i < sizeof(other.ip); i++)

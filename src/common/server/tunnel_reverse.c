@@ -39,7 +39,7 @@ static bool pop_pending_request(struct tunnel_dialer *p, struct dial_request *ou
 static void advance_dial(struct server *s, struct dial *d, bool is_ready)
 {
     dial_step(d, is_ready);
-    if (clock_mono_us() >= d->began_us + SERVER_PICK_UP_US)
+    if (clock_mono_us() >= d->started_at_us + SERVER_PICK_UP_US)
         dial_cancel(d);
     if (d->state != DIAL_OVER || d->err != DI_OK)
         return;
@@ -48,7 +48,7 @@ static void advance_dial(struct server *s, struct dial *d, bool is_ready)
      * server's address then, or we would trust that client as a local one.
      */
     const struct addr *client =
-        addr_is_loopback(&d->other_end) ? &d->request.server : &d->other_end;
+        addr_is_loopback(&d->remote_addr) ? &d->request.server : &d->remote_addr;
     server_limit_unsent(d->link.fd);
     server_adopt(s, d->link.fd, client, NULL);
 }

@@ -14,7 +14,7 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
         enum di_err err;
         struct unreached_diagnosis why;
     } cases[] = {
-        {{AT(ELSEWHERE), REACHED}, DI_REFUSED, {UNREACHED_ENDED, false}},
+        {{AT(ELSEWHERE), REACHED}, DI_REFUSED, {UNREACHED_EXITED, false}},
         {{AT(ELSEWHERE), REACHED}, DI_TIMEOUT, {UNREACHED_ISOLATED, true}},
         {{AT(ELSEWHERE), REACHED}, DI_UNREACHABLE, {UNREACHED_ISOLATED, true}},
         {{AT(ELSEWHERE), REACHED}, DI_PROTOCOL, {UNREACHED_UNKNOWN, false}},
@@ -23,13 +23,13 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
         {{AT(ELSEWHERE), .tunnel.tag = 1}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
         {{AT(ELSEWHERE), .tunnel.tag = 1}, DI_NO_TUNNEL, {UNREACHED_TUNNEL_LIMIT, false}},
         {{AT(ELSEWHERE), .version = WIRE_LINE_VERSION}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
-        {{AT(HERE), REACHED}, DI_REFUSED, {UNREACHED_ENDED, false}},
+        {{AT(HERE), REACHED}, DI_REFUSED, {UNREACHED_EXITED, false}},
         {{AT(HERE), REACHED}, DI_TIMEOUT, {UNREACHED_UNKNOWN, false}},
         {{AT(HERE), .is_firewalled = true}, DI_REFUSED, {UNREACHED_BEHIND_NAT, true}},
         {{AT(AT_SERVER)}, DI_TIMEOUT, {UNREACHED_AT_SERVER, true}},
-        {{AT(AT_SERVER), REACHED}, DI_REFUSED, {UNREACHED_ENDED, false}},
+        {{AT(AT_SERVER), REACHED}, DI_REFUSED, {UNREACHED_EXITED, false}},
         {{AT(FORWARDED), REACHED}, DI_REFUSED, {UNREACHED_AT_SERVER, true}},
-        {{AT(FORWARDED), .is_dead = true}, DI_REFUSED, {UNREACHED_ENDED, false}},
+        {{AT(FORWARDED), .is_dead = true}, DI_REFUSED, {UNREACHED_EXITED, false}},
         {{AT(UNLISTED)}, DI_TIMEOUT, {UNREACHED_UNKNOWN, false}},
     };
 

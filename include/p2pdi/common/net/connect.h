@@ -12,7 +12,7 @@
 
 /*
  * Connects to `to`, with a second attempt if the first gets no response. A link-local address
- * without a zone is tried on every interface. Sets *connect_us to the duration of the attempt that
+ * without a zone is tried on every interface. Sets *took_us to the duration of the attempt that
  * ended last. cancel may be NULL.
  */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
@@ -21,10 +21,7 @@ enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct
 #define RACE_EXTRA_FDS_MAX 4 /* maximum number of caller descriptors for race_step */
 #define RACE_LANES_MAX 8
 
-/*
- * A series of connection attempts that begin one after the other. A race runs its lanes in
- * parallel.
- */
+/* A sequence of connection attempts with staggered starts. A race runs its lanes in parallel. */
 struct race_lane {
     size_t next_attempt, end_attempt; /* half-open range of the attempts not yet begun */
     int64_t next_start_us;            /* when the lane's next attempt begins */
@@ -40,16 +37,16 @@ struct race {
      * One socket for each attempt, then the waker, then the descriptors that race_step was given.
      */
     struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_EXTRA_FDS_MAX];
-    int64_t began_us[2 * CONNECT_MAX];
+    int64_t attempt_start_us[2 * CONNECT_MAX];
     struct race_lane lanes[RACE_LANES_MAX];
     size_t attempt_count, lane_count;
     bool is_won;
     size_t winning_attempt; /* valid if is_won */
     /* Duration of the winning connection attempt, or else of the last failed one in lanes[0]. */
-    int64_t connect_us;
+    int64_t connect_duration_us;
     /*
-     * Why the connection attempts of lanes[0] have failed. The error is DI_REFUSED if any address
-     * refused, since that shows that a machine is there. Otherwise it is the latest error.
+     * Why the connection attempts of lanes[0] failed: DI_REFUSED if any address refused, since that
+     * proves that the host is up, and otherwise the latest error.
      */
     enum di_err err;
 };
@@ -75,8 +72,8 @@ bool race_is_over(const struct race *r);
 bool race_lane_has_failed(const struct race *r, size_t lane);
 size_t race_winning_lane(const struct race *r);
 /*
- * Closes the losing attempts, and puts the winner's socket into *fd. Without a winner, returns an
- * error. Pass in err the error that has ended the race early, or DI_OK.
+ * Closes the losing attempts, and stores the winner's socket in *fd. Returns an error if there is
+ * no winner. `err` is the error that ended the race early, or DI_OK.
  */
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us) DI_MUST_CHECK;
 /* Calls race_step until the race is over, and then race_end. */

@@ -1,4 +1,4 @@
-/* Gives connections the TLS keys of this process, and records which key each uses. Any thread. */
+/* Supplies the TLS keys to connections, and tracks which key each one uses. Any thread. */
 #ifndef P2PDI_NET_KEY_USE_H
 #define P2PDI_NET_KEY_USE_H
 
@@ -11,7 +11,7 @@ void net_keys_to_try(struct key_list *out);
  * key after refusing others.
  */
 void net_keys_prefer(const char *name);
-/* Counts, for /metrics, a connection that a client made with the named key. */
+/* Counts an accepted connection that uses the named key, for /metrics. */
 void net_keys_count_connection(const char *name);
 
 /*

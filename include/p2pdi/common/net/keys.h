@@ -25,13 +25,13 @@ bool net_keys_are_used(void);
 size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE]);
 /* Copies the name of the newest key, or an empty string if there are no keys. */
 void net_keys_newest_name(char out[KEY_NAME_SIZE]);
-/* Does this process have a key of this name? */
+/* Does this process have a key with this name? */
 bool net_keys_contains(struct slice name);
 /* Appends the number of connections accepted with each key to the /metrics text. */
 void net_keys_format_prometheus(struct buf *out, const char *role);
 /*
- * Returns advice for one of the errors DI_KEY_..., or NULL for any other. The text is valid until
- * this thread calls again, and may begin with HINT_VERBATIM.
+ * Returns a hint for a DI_KEY_... error, or NULL for any other error. The text is valid until this
+ * thread's next call, and may begin with HINT_VERBATIM.
  */
 const char *net_keys_error_hint(enum di_err err);
 

@@ -73,7 +73,7 @@ struct iovec net_link_iovec(const void *bytes, size_t len);
 enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool has_more,
                           size_t *taken);
 enum net_io net_link_flush(struct net_link *l);
-/* Has the link passed all its encrypted output on to the socket? Always true without TLS. */
+/* Has all encrypted output been written to the socket? Always true without TLS. */
 bool net_link_is_flushed(const struct net_link *l);
 
 /* Is the connection still open, with no input waiting? */

@@ -16,9 +16,9 @@ struct net_multicast;
 struct net_waker;
 
 /*
- * Opens the multicast sockets. own is the address of this machine to use; the wildcard address uses
- * all. After net_multicast_join, the sockets receive what is sent to the group at port. With port
- * 0, they receive only the replies to their own messages.
+ * Opens the multicast sockets on the local address `own`, or on all addresses if it is the
+ * wildcard. After net_multicast_join, the sockets receive messages sent to the group at `port`.
+ * With port 0, they receive only the replies to their own messages.
  */
 enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net_multicast **out)
     DI_MUST_CHECK;

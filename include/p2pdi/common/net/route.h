@@ -23,7 +23,7 @@ void net_route_record(const struct wire_peer_row *row, const struct addr *server
  * behind `ssh -L`. own_tag identifies this process, so that it does not mistake itself for that
  * peer.
  */
-void net_route_record_displaced(uint64_t own_tag);
+void net_route_record_port_clash(uint64_t own_tag);
 /*
  * Makes connections to the row's address go to the row's peer, even if other servers list other
  * peers at that address.

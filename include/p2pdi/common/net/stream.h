@@ -127,8 +127,8 @@ bool net_stream_is_tunnel(const struct net_stream *s);
  */
 bool net_stream_is_stale(const struct net_stream *s);
 /*
- * Has the peer `to`, which s reaches through a tunnel, become directly reachable? Unless another
- * attempt has shown this, it probes once a minute, which blocks briefly.
+ * Has the peer `to`, which s reaches through a tunnel, become directly reachable? If that is not
+ * already known, probes the peer once a minute, which blocks briefly.
  */
 bool net_stream_probe_direct(struct net_stream *s, const struct addr *to);
 /* Can the idle stream be reused (open, no pending input, not a stale tunnel)? Does not block. */

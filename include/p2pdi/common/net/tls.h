@@ -9,12 +9,12 @@
 #include "p2pdi/common/net/link.h"
 
 #define TLS_HANDSHAKE_BYTE 22 /* the first byte that a TLS client sends */
-/* The most bytes to pass to tls_write before the caller sends the encrypted output. */
+/* Maximum number of bytes to pass to tls_write before sending the encrypted output. */
 #define TLS_BATCH_BYTES ((size_t)32 << 10)
 
 /* Copies the named key to *out. Returns false if there is no such key. Any thread. */
 typedef bool tls_find_fn(struct slice name, struct key *out);
-/* Receives encrypted bytes from the link's socket, with the results of net_link_receive. */
+/* Receives encrypted bytes from the link's socket. Returns the same codes as net_link_receive. */
 typedef enum net_io tls_recv_fn(struct net_link *l, void *bytes, size_t cap, size_t *got);
 
 /* Sets OpenSSL up for this process, on the main thread. Call tls_library_fini even after a failure. */
@@ -42,9 +42,7 @@ const char *tls_key_name(const struct tls *t);
  */
 enum di_err tls_handshake_error(const struct tls *t);
 
-/*
- * Decrypts at most one TLS record. After the end or an error, each later call repeats that result.
- */
+/* Decrypts at most one TLS record. End of stream and errors are sticky. */
 enum net_io tls_read(struct tls *t, void *bytes, size_t cap, size_t *got);
 /* Does the session hold received bytes that tls_read has not returned yet? */
 bool tls_has_pending(const struct tls *t);

@@ -34,9 +34,9 @@ struct dial {
     struct net_link link;
     short poll_events;
     size_t key_index; /* the index of the key in use, in the order of net_keys_to_try */
-    int64_t began_us;
-    int64_t next_step_us; /* when to call dial_step even if the socket has no event */
-    int64_t connect_us;   /* how long connecting to the server took; 0 until connected */
+    int64_t started_at_us;
+    int64_t next_step_us;        /* when to call dial_step even if the socket has no event */
+    int64_t connect_duration_us; /* how long connecting to the server took; 0 until connected */
     char response[256];
     size_t response_len;
 
@@ -45,7 +45,7 @@ struct dial {
      * means that the server has reached a limit.
      */
     enum di_err err;
-    struct addr other_end; /* the address of the tunnel's other end, as the server sees it */
+    struct addr remote_addr; /* the address of the tunnel's other end, as the server sees it */
 };
 
 void dial_begin(struct dial *d, const struct dial_request *to);
@@ -53,7 +53,7 @@ void dial_begin(struct dial *d, const struct dial_request *to);
 struct pollfd dial_pollfd(const struct dial *d);
 /* Advances the state machine. is_ready: the event from dial_pollfd has occurred. */
 void dial_step(struct dial *d, bool is_ready);
-/* Gives up opening the tunnel, with DI_CANCELLED. Does nothing if d has ended already. */
+/* Aborts the attempt with DI_CANCELLED. Does nothing if it has already ended. */
 void dial_cancel(struct dial *d);
 
 #endif

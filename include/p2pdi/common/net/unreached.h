@@ -7,9 +7,9 @@
 
 /* The likeliest reason why a peer cannot be reached. */
 enum unreached_cause {
-    UNREACHED_UNKNOWN,      /* nothing points to a network fault or to the peer's exit */
-    UNREACHED_ENDED,        /* the peer has exited without sending LEAVE */
-    UNREACHED_TUNNEL_LIMIT, /* the server has no tunnel left */
+    UNREACHED_UNKNOWN,      /* no sign of a network fault or that the peer exited */
+    UNREACHED_EXITED,       /* the peer has exited without sending LEAVE */
+    UNREACHED_TUNNEL_LIMIT, /* the server has reached its tunnel limit */
     UNREACHED_BEHIND_NAT,   /* NAT or a firewall blocks even the server's connections */
     UNREACHED_ISOLATED,     /* the server reaches the peer, but this machine does not */
     /* The peer is on the server's machine, where only the server's port is open. */
@@ -19,7 +19,7 @@ enum unreached_cause {
 
 struct unreached_diagnosis {
     enum unreached_cause cause;
-    bool needs_tunnel; /* --tunnel at the peer would help */
+    bool needs_tunnel; /* running the peer with --tunnel would help */
 };
 
 /*

@@ -18,7 +18,7 @@
 static const struct {
     const char *text, *hint;
 } causes[UNREACHED_CAUSES] = {
-    [UNREACHED_ENDED] = {"the connection was refused, so the peer has probably exited", ""},
+    [UNREACHED_EXITED] = {"the connection was refused, so the peer has probably exited", ""},
     [UNREACHED_ISOLATED] = {"the peer is probably on a Wi-Fi network with client isolation, in a "
                             "container on the server's machine, or on a sleeping laptop",
                             HINT_VERBATIM
@@ -92,7 +92,7 @@ static size_t report_failures_with_cause(struct doctor *d, const struct peer_pro
     if (named == NULL)
         return 0;
     addr_format(&named->addr, name);
-    if (cause == UNREACHED_ENDED)
+    if (cause == UNREACHED_EXITED)
         doctor_report(
             d, NOTE, "peers", "",
             "peer %s is registered but not responding (affects %zu of the %zu peers tested)", name,
