@@ -19,8 +19,8 @@
 #include <unistd.h>
 
 /*
- * The most unsent bytes that the kernel keeps for a client. Without this limit the kernel would
- * copy megabytes for each slow reader.
+ * Maximum unsent bytes that the kernel buffers per client. Without this limit the kernel would copy
+ * megabytes for each slow reader.
  */
 #define UNSENT_MAX (256 << 10)
 #define BACKLOG 4096
@@ -189,11 +189,11 @@ void server_acceptor_restore_spare(struct server_acceptor *a)
 
 void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t now_us)
 {
-    if (a->pause_us == 0)
-        a->pause_us = PAUSE_MIN_US;
+    if (a->pause_duration_us == 0)
+        a->pause_duration_us = PAUSE_MIN_US;
     else
-        a->pause_us = DI_MIN(2 * a->pause_us, PAUSE_MAX_US);
-    a->resume_us = now_us + a->pause_us;
+        a->pause_duration_us = DI_MIN(2 * a->pause_duration_us, PAUSE_MAX_US);
+    a->resume_at_us = now_us + a->pause_duration_us;
     a->is_paused =
         poller_watch(p, a->fd, EVENT_LISTEN, POLLER_LEVEL_TRIGGERED, &a->watched_events) == 0;
 }

@@ -21,14 +21,13 @@
 struct server_acceptor {
     int fd;
     /*
-     * A descriptor in reserve. When descriptors run out, closing it lets us accept and refuse a
-     * client.
+     * A spare descriptor. When descriptors run out, closing it lets us accept and refuse a client.
      */
     int spare_fd;
     uint32_t watched_events; /* the events that poller_watch has registered */
     bool is_paused;
-    int64_t resume_us;
-    int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
+    int64_t resume_at_us;
+    int64_t pause_duration_us; /* length of the last pause; reset to 0 by a successful accept */
 };
 
 enum server_accept_result {
@@ -49,11 +48,11 @@ void server_limit_unsent(int fd);
 
 enum server_accept_result server_acceptor_accept(struct server_acceptor *a, int *fd,
                                                  struct addr *remote);
-/* Opens the reserve descriptor again, if server_acceptor_accept has used it up. */
+/* Reopens the spare descriptor if server_acceptor_accept has closed it. */
 void server_acceptor_restore_spare(struct server_acceptor *a);
 
 /*
- * Stops watching the listening socket, and sets resume_us. The first pause lasts 10 ms, and each
+ * Stops watching the listening socket, and sets resume_at_us. The first pause lasts 10 ms, and each
  * further one twice as long, up to 100 ms.
  */
 void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t now_us);

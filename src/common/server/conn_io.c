@@ -12,13 +12,13 @@
 
 #include <assert.h>
 
-/* Once a worker has served one connection for this long, the next message waits for a new turn. */
+/* After serving a connection for this long, a worker defers its next message to a new turn. */
 #define TURN_US (5 * CLOCK_US_PER_MS)
-/* Once a connection has sent this much, the other connections get their turn. */
+/* Maximum bytes that a connection sends per turn, for fairness between connections. */
 #define TURN_SEND_BYTES (UINT64_C(256) << 10)
 /* Responses to pipelined requests are batched up to this size before they are sent. */
 #define BATCH_BYTES (UINT64_C(64) << 10)
-/* The most input that a closing connection discards while it waits for the client to close. */
+/* Maximum input that a lingering close discards while waiting for the client to close. */
 #define LINGER_BYTES (UINT64_C(16) << 20)
 #define READ_BYTES 16384
 #define TURN_READS 32 /* maximum reads per turn, for fairness between connections */
@@ -36,8 +36,8 @@ enum step {
 /* The budget of one thread's turn with one connection. */
 struct turn_budget {
     bool is_listener;
-    unsigned reads_left;    /* reads that this turn may still make */
-    uint64_t bytes_left;    /* bytes that this turn may still send */
+    unsigned reads_left;    /* remaining reads in this turn */
+    uint64_t bytes_left;    /* remaining bytes to send in this turn */
     bool has_served;        /* this turn has begun to serve messages */
     int64_t serve_until_us; /* when this turn stops serving; valid if has_served */
 };
@@ -114,7 +114,7 @@ static bool is_last_send(const struct server_conn *c, uint64_t max)
     const bool more_follows =
         c->is_parked || c->delayed_output.len > 0 || c->out.unsent_bytes > max;
 
-    return c->close_mode == ENDING_CLOSE && !more_follows && !c->is_tether;
+    return c->close_mode == CLOSE_MODE_NORMAL && !more_follows && !c->is_tether;
 }
 
 static enum step send_output(struct server_conn *c, struct turn_budget *w)
@@ -130,9 +130,7 @@ static enum step send_output(struct server_conn *c, struct turn_budget *w)
 
     if (max == 0)
         return STEP_THROTTLE;
-    /*
-     * Let the last data packet carry the FIN. If the hint fails, that only costs one more packet.
-     */
+    /* Piggyback the FIN on the last data packet. If the hint fails, it costs one extra packet. */
     if (is_last_send(c, max))
         system_socket_hint(c->link.fd, SOCKET_WILL_CLOSE);
 
@@ -199,7 +197,7 @@ static enum step read_more(struct server_conn *c, struct turn_budget *w)
     return buf_status(&c->in) == DI_OK ? STEP_CONTINUE : STEP_CLOSE;
 }
 
-/* Reads once from c, and throws the bytes away. */
+/* Reads once from c, and discards the bytes. */
 static enum step discard_input(struct server_conn *c)
 {
     char bytes[READ_BYTES];
@@ -233,8 +231,8 @@ static enum step begin_close(struct server_conn *c)
 {
     const bool is_input_used_up = c->discard_left_bytes == 0 && c->in.len == 0;
 
-    if (c->close_mode == ENDING_CLOSE && is_input_used_up) {
-        /* A duplicate of the socket keeps this connection open. Leave the input for its owner. */
+    if (c->close_mode == CLOSE_MODE_NORMAL && is_input_used_up) {
+        /* A tether stays open through a duplicate socket, so leave the input for its owner. */
         if (c->is_tether)
             return STEP_CLOSE;
         if (discard_input(c) != STEP_CONTINUE)
@@ -260,7 +258,7 @@ void server_conn_refuse(struct server_conn *c, enum server_refusal why)
     server_output_add_buf(&c->out, &response);
     buf_fini(&c->in);
     c->frame = (struct server_frame){0};
-    c->close_mode = ENDING_LINGER;
+    c->close_mode = CLOSE_MODE_LINGER;
     c->is_refused = true;
 }
 
@@ -328,7 +326,7 @@ static bool may_batch_more(const struct server_conn *c)
     const bool is_response_complete =
         !c->is_parked && c->delayed_output.len == 0 && !c->out.has_failed;
 
-    return is_response_complete && c->close_mode == ENDING_NONE &&
+    return is_response_complete && c->close_mode == CLOSE_MODE_NONE &&
            c->out.unsent_bytes < BATCH_BYTES;
 }
 
@@ -347,7 +345,7 @@ bool server_conn_resume_at_deadline(struct server_conn *c, int64_t now_us)
     const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.can_end_by_pause &&
                                     now_us < c->phase_start_us + c->server->cfg.head_timeout_us;
 
-    if (c->phase == PHASE_LATER)
+    if (c->phase == PHASE_DELAYED)
         server_output_add_buf(&c->out, &c->delayed_output);
     else if (pause_ends_message)
         c->frame.message_len = c->in.len;
@@ -370,13 +368,13 @@ static enum step step(struct server_conn *c, struct turn_budget *w)
         return send_output(c, w);
     case PHASE_LINGER:
         return linger(c, w);
-    case PHASE_LATER:
+    case PHASE_DELAYED:
     case PHASE_PARKED:
         return STEP_WAIT;
     default:
         break;
     }
-    if (c->close_mode != ENDING_NONE)
+    if (c->close_mode != CLOSE_MODE_NONE)
         return begin_close(c);
     switch (find_message(c)) {
     case FRAME_COMPLETE:
@@ -391,8 +389,8 @@ static enum step step(struct server_conn *c, struct turn_budget *w)
 }
 
 /*
- * Handles c's new events, and runs steps until one returns something other than STEP_CONTINUE,
- * which it returns.
+ * Applies c's pending events, and runs steps while they return STEP_CONTINUE. Returns the last
+ * step's result.
  */
 static enum step run_steps(struct server_conn *c, struct turn_budget *w)
 {

@@ -12,7 +12,7 @@ int server_conn_detach(struct server_conn *c)
     net_link_drop_tls(&c->link);
     c->link.fd = -1;
     c->is_broken_or_detached = true;
-    c->close_mode = ENDING_CLOSE;
+    c->close_mode = CLOSE_MODE_NORMAL;
     return fd;
 }
 

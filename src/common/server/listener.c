@@ -21,7 +21,7 @@
 #define STOP_POLL_US (10 * CLOCK_US_PER_MS)
 #define REFUSAL_MAX 4096
 
-/* How often one address may connect. A classroom behind one NAT router stays far below this. */
+/* Connection rate limit per address. A classroom behind one NAT router stays far below it. */
 static const struct quota_rate arrival_rate = {.burst = 5000, .actions_per_s = 500};
 
 struct event_loop {
@@ -29,7 +29,7 @@ struct event_loop {
     struct conn_queue
         jobs;       /* connections for the workers, collected during one round of the loop */
     int64_t now_us; /* when the poller last returned */
-    int64_t sweep_period_us; /* the usual time between two checks of all deadlines */
+    int64_t sweep_period_us; /* normal interval between deadline sweeps */
     int64_t last_sweep_us;   /* when all deadlines were last checked */
     int64_t next_tick_us;
 };
@@ -149,13 +149,11 @@ static void accept_round(struct event_loop *l)
     const bool is_full = !accept_clients(l, &fresh);
 
     server_acceptor_restore_spare(&s->acceptor);
-    /*
-     * A full server pauses accepting, or clients that retry at once would keep the listener busy.
-     */
+    /* Pause accepting when full, or clients that retry immediately would keep the listener busy. */
     if (is_full)
         server_acceptor_pause(&s->acceptor, s->poller, l->now_us);
     else
-        s->acceptor.pause_us = 0;
+        s->acceptor.pause_duration_us = 0;
     /* Read from the new connections last, because more of their requests have arrived by then. */
     while ((c = conn_queue_pop(&fresh)) != NULL)
         process_conn(l, c);
@@ -294,14 +292,14 @@ static void run_timers(struct event_loop *l)
         if (s->service.tick != NULL)
             s->service.tick(s->ctx, l->now_us);
     }
-    if (s->acceptor.is_paused && l->now_us >= s->acceptor.resume_us)
+    if (s->acceptor.is_paused && l->now_us >= s->acceptor.resume_at_us)
         server_acceptor_resume(&s->acceptor, s->poller);
     server_throttle_grant(&s->throttle, l->now_us, &l->jobs);
 }
 
 /* ---- the loop ---- */
 
-/* Returns how long the poller may wait for the next timer or latest_us; -1 means for ever. */
+/* Returns the poll timeout until the next timer or latest_us, whichever is first; -1: none. */
 static int poll_timeout_ms(const struct event_loop *l, int64_t latest_us)
 {
     struct server *s = l->server;
@@ -310,7 +308,7 @@ static int poll_timeout_ms(const struct event_loop *l, int64_t latest_us)
     if (atomic_load_explicit(&s->open_count, memory_order_relaxed) > 0)
         wake_us = DI_MIN(wake_us, next_sweep_us(l));
     if (s->acceptor.is_paused)
-        wake_us = DI_MIN(wake_us, s->acceptor.resume_us);
+        wake_us = DI_MIN(wake_us, s->acceptor.resume_at_us);
     if (atomic_load_explicit(&s->is_stopping, memory_order_relaxed))
         wake_us = l->now_us + STOP_POLL_US;
     if (wake_us == INT64_MAX)
@@ -355,7 +353,7 @@ static void run_loop_once(struct event_loop *l)
 /* ---- stopping ---- */
 
 /*
- * Closes the connections that only wait for a request. Returns true if all remaining connections
+ * Closes the connections that are waiting for a request. Returns true if all remaining connections
  * are parked, so that a stopping server need not wait any longer.
  */
 static bool close_idle_conns(struct event_loop *l)

@@ -84,9 +84,9 @@ static void consume_sent(struct server_output *o, uint64_t n)
 }
 
 /*
- * Sends at most max bytes in one call. It gathers the pieces that are in memory, up to the first
- * piece that has to be read. It reads the start of that piece into chunk, and sends that, too. Sets
- * *taken to the number of bytes that the link took.
+ * Sends at most max bytes in one call. Gathers the in-memory pieces up to the first piece with a
+ * read callback, and adds the start of that piece, read into `chunk`. Sets *taken to the number of
+ * bytes consumed.
  */
 static enum net_io send_pieces(const struct server_output *o, struct net_link *l, uint64_t max,
                                char *chunk, size_t *taken)

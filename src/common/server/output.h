@@ -1,6 +1,4 @@
-/*
- * Queues what a connection still has to send. It has no lock: only the connection's owner uses it.
- */
+/* A connection's output queue. Not locked: only the connection's owner uses it. */
 #ifndef P2PDI_SERVER_OUTPUT_H
 #define P2PDI_SERVER_OUTPUT_H
 
@@ -21,19 +19,22 @@ struct server_piece {
 };
 
 struct server_output {
-    struct server_piece *pieces; /* the unsent ones are first_unsent to count - 1 */
+    struct server_piece *pieces; /* unsent pieces are in [first_unsent, count) */
     size_t first_unsent, count, cap;
     uint64_t unsent_bytes;
     bool has_failed; /* out of memory: a piece was lost, so the output is invalid */
 };
 
-/* Releases what was not sent. The output is empty and usable again. */
+/* Releases the unsent pieces, and leaves the output empty and reusable. */
 void server_output_fini(struct server_output *o);
 
 /* Appends the piece and takes ownership: its release() will be called, even if out of memory. */
 void server_output_add(struct server_output *o, const struct server_piece *p);
 void server_output_add_shared(struct server_output *o, const struct server_shared_bytes *s);
-/* Appends b, takes its memory and leaves it empty. A buffer in error makes the output fail. */
+/*
+ * Appends b, takes ownership of its memory and leaves it empty. If b is in an error state, sets
+ * has_failed.
+ */
 void server_output_add_buf(struct server_output *o, struct buf *b);
 
 static inline bool server_output_is_empty(const struct server_output *o)

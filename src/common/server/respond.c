@@ -46,7 +46,7 @@ void server_conn_send_buf(struct server_conn *c, struct buf *b)
 void server_conn_send_delayed(struct server_conn *c, struct buf *b)
 {
     assert(c->delayed_output.len == 0);
-    /* Close the connection if b is incomplete, or the client would wait for the missing bytes. */
+    /* If b is in an error state, close the connection, or the client would wait for lost bytes. */
     if (buf_status(b) != DI_OK)
         c->out.has_failed = true;
     c->delayed_output = *b;
@@ -70,8 +70,8 @@ void server_conn_send_from_reader(struct server_conn *c, server_read_fn *read, u
 
 void server_conn_close_after_send(struct server_conn *c)
 {
-    if (c->close_mode == ENDING_NONE)
-        c->close_mode = ENDING_CLOSE;
+    if (c->close_mode == CLOSE_MODE_NONE)
+        c->close_mode = CLOSE_MODE_NORMAL;
 }
 
 struct server_token server_conn_park(struct server_conn *c)

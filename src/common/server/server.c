@@ -28,7 +28,7 @@
 #define IDLE_US (60 * CLOCK_US_PER_S)
 #define HEAD_US (10 * CLOCK_US_PER_S)
 #define SEND_US (10 * CLOCK_US_PER_S)
-#define SEND_RATE_MIN 100 /* bytes/s; our clients demand the same of a server: 1 KB in 10 s */
+#define SEND_RATE_MIN 100 /* bytes/s; matches our clients' minimum of 1 KB in 10 s */
 
 static unsigned connections_max_by_rlimit(void)
 {
@@ -50,9 +50,7 @@ static void apply_defaults(struct server_config *cfg)
         cfg->worker_count = 1;
     if (cfg->connections_max == 0)
         cfg->connections_max = CONNECTIONS_CAP;
-    /*
-     * More connections than the descriptor limit allows would leave no descriptors for documents.
-     */
+    /* Cap the connections, so that descriptors remain for documents. */
     cfg->connections_max = DI_MIN(cfg->connections_max, connections_max_by_rlimit());
     if (cfg->idle_timeout_us == 0)
         cfg->idle_timeout_us = IDLE_US;
@@ -162,7 +160,7 @@ enum di_err server_start(const struct server_config *cfg, const struct server_ca
     if (err != DI_OK)
         goto fail;
 
-    /* Set the caller's results before the threads start, since the first callback may need them. */
+    /* Set the output arguments before the threads start, since the first callback may need them. */
     *out = s;
     if (cfg->bound_addr != NULL)
         *cfg->bound_addr = s->addr;

@@ -70,39 +70,39 @@ enum conn_state { CONN_FREE, CONN_IDLE, CONN_BUSY };
  * What a connection waits for, for how long, and what the listener does at the deadline. The
  * timeout restarts with each phase, and whenever a message, a body or a response is complete.
  *
- *    phase      waits for                at most                      then the listener
- *    IDLE       the next message         idle_timeout_us              closes
- *    HANDSHAKE  the rest of a handshake  head_timeout_us              closes
- *    HEAD       the rest of a message    head_timeout_us              refuses, then closes
- *               or a pause that ends it  SERVER_PAUSE_US after the    treats it as complete
- *                                        latest byte
- *    SKIP       a body to discard        head_timeout_us, more for    closes
- *                                        a long body
- *    SEND       room in the socket       send_check_interval_us; again if the  closes
- *                                        client read at send_rate_min
- *    LATER      server_conn_send_delayed   100 ms                       queues the delayed part
- *    PARKED     server_respond           for ever; 2 s if the client  closes, notifies the service
- *                                        has half-closed
- *    LINGER     the client's close       2 s                          closes
+ *    phase      waits for                 at most                       then the listener
+ *    IDLE       the next message          idle_timeout_us               closes
+ *    HANDSHAKE  the rest of a handshake   head_timeout_us               closes
+ *    HEAD       the rest of a message     head_timeout_us               refuses, then closes
+ *               or a pause that ends it   SERVER_PAUSE_US after the     treats it as complete
+ *                                         latest byte
+ *    SKIP       a body to discard         head_timeout_us, more for     closes
+ *                                         a long body
+ *    SEND       room in the socket        send_check_interval_us; again closes
+ *                                         if read at send_rate_min
+ *    DELAYED    server_conn_send_delayed  100 ms                        queues the delayed part
+ *    PARKED     server_respond            for ever; 2 s if the client   closes, notifies service
+ *                                         has half-closed
+ *    LINGER     the client's close        2 s                           closes
  */
 enum server_phase {
-    PHASE_NEW, /* differs from every real phase, so server_conn_release restarts the timeout */
+    PHASE_NEW, /* matches no real phase, so server_conn_release restarts the timeout */
     PHASE_IDLE,
     PHASE_HANDSHAKE,
     PHASE_HEAD,
     PHASE_SKIP,
     PHASE_SEND,
-    PHASE_LATER,
+    PHASE_DELAYED,
     PHASE_PARKED,
     PHASE_LINGER
 };
 
 /* What happens to a connection once its output is sent. */
 enum server_close_mode {
-    ENDING_NONE,
-    ENDING_CLOSE, /* close the connection; first discard any input that is unread */
+    CLOSE_MODE_NONE,
+    CLOSE_MODE_NORMAL, /* close the connection; first discard any input that is unread */
     /* Discard input until the client closes, since a reset could destroy the response. */
-    ENDING_LINGER
+    CLOSE_MODE_LINGER
 };
 
 /* The response to a parked request. */
@@ -110,7 +110,7 @@ struct server_response {
     struct buf head;
     struct server_shared_bytes pieces[SERVER_SHARED_MAX]; /* sent after head */
     size_t piece_count;
-    bool is_requeued_request; /* head holds the request instead, for serve() to handle again */
+    bool is_requeued_request; /* head holds the request, to be passed to serve() again */
 };
 void server_response_free(struct server_response *a);
 
@@ -123,11 +123,11 @@ struct server_conn {
     struct server_response response;
     int64_t deadline_us; /* when the connection times out; valid in the state CONN_IDLE */
     enum server_upload_end upload_end;
-    int64_t upload_until_us; /* when the upload ends; INT64_MAX: not known yet; 0: there is none */
+    int64_t upload_until_us; /* upload end time; INT64_MAX: not yet known; 0: no upload */
 
     /*
-     * The fields from here on belong to the thread that owns the connection. In the state CONN_IDLE
-     * there is no owner, and a thread that holds the lock may read them.
+     * The fields below belong to the thread that owns the connection. In the state CONN_IDLE there
+     * is no owner, and a thread that holds the lock may read them.
      */
     struct server *server;
     struct server_conn *next; /* the next connection in the same conn_queue */
@@ -139,8 +139,8 @@ struct server_conn {
     struct buf delayed_output; /* bytes to send 100 ms after the rest of the response */
     struct server_frame frame; /* if message_len > 0, the input starts with a full message */
     /*
-     * How much input is still to be discarded: the rest of a request's body, or the most that a
-     * lingering close reads.
+     * Input still to be discarded: the rest of a request body, or the remaining limit of a
+     * lingering close.
      */
     uint64_t discard_left_bytes;
     _Atomic(uint64_t)
@@ -159,7 +159,7 @@ struct server_conn {
     bool is_half_closed;        /* the client has shut down its sending side */
     bool is_broken_or_detached; /* the connection must be closed */
     bool is_parked;             /* a request waits for server_respond */
-    bool is_lingering;          /* all is sent, and input is discarded until the client closes */
+    bool is_lingering;          /* output is sent; discarding input until the client closes */
     bool is_refused; /* the output is a short refusal, which the listener may send itself */
     bool is_tether;  /* a duplicate of the socket keeps the TCP connection open */
     bool is_tunnel;  /* the client came through a tunnel; only the listener sets this */
@@ -185,7 +185,7 @@ bool server_conn_claim(struct server_conn *c, uint32_t generation, unsigned even
                        struct server_response *response);
 /*
  * Makes the listener the owner of c, if c has no owner and its deadline is not after now_us.
- * Returns whether the listener got c.
+ * Returns true on success.
  */
 bool server_conn_claim_expired(struct server_conn *c, int64_t now_us);
 /*
@@ -214,14 +214,14 @@ struct server_token server_conn_token(const struct server_conn *c);
 struct server_throttle {
     /* Bytes that a connection may send in one turn; 0: no limit. Written under lock. */
     _Atomic(uint64_t) quantum_bytes;
-    atomic_bool was_limited; /* a limit was set at some time, so connections may be waiting */
+    atomic_bool was_limited; /* a limit has been set before, so connections may be waiting */
     struct lock lock;
-    /* The lock guards the fields from here on. */
+    /* The lock guards the fields below. */
     struct bucket bucket;
     /* A delay begins when the bucket is empty, and ends when no connection has bytes to send. */
     struct bucket_throttle delays;
     struct conn_queue waiting;
-    unsigned sender_count; /* how many connections are sending, or wait for their turn */
+    unsigned sender_count; /* connections that are sending or waiting for their turn */
 };
 void server_throttle_init(struct server_throttle *t, uint64_t rate);
 void server_throttle_fini(struct server_throttle *t);
@@ -279,7 +279,7 @@ struct worker_pool {
     unsigned worker_count;
     unsigned concurrency; /* how many workers can run at a time: the number of processors */
     struct lock lock;
-    /* The lock guards the fields from here on. */
+    /* The lock guards the fields below. */
     struct cond wake, drained;
     struct conn_queue jobs;   /* connections with work to do; the queue owns them */
     unsigned idle_count;      /* workers without a job */
@@ -300,7 +300,7 @@ void worker_pool_free(struct worker_pool *p);
 bool worker_pool_add_all(struct worker_pool *p, struct conn_queue *jobs);
 /* Adds c to the pool's queue. Returns whether it woke a worker. Any thread. */
 bool worker_pool_add(struct worker_pool *p, struct server_conn *c);
-/* Removes a job that is left after worker_pool_stop, for the listener to close. NULL: none is left. */
+/* Pops a job left over after worker_pool_stop, for the listener to close; NULL if none. */
 struct server_conn *worker_pool_pop_leftover(struct worker_pool *p);
 /*
  * Holds the listener back until the job queue is empty, for a millisecond at most. If the listener
@@ -373,11 +373,11 @@ struct server {
 
     struct server_conn *conns; /* an array of cfg.connections_max slots */
     _Atomic(uint32_t)
-        slots_used; /* how many slots of `conns` are initialised; the listener raises it */
+        slots_used; /* initialised slots in `conns`; only the listener increments it */
     _Atomic(uint64_t) uploads_started_count;
     _Atomic(unsigned) open_count;
     struct lock lock;
-    /* The lock guards the fields from here on. */
+    /* The lock guards the fields below. */
     struct conn_queue free_slots; /* the slots of closed connections, for reuse */
     struct server_adopted_conn *adopted_conns;
     struct tunnel_dialer *dialer; /* NULL until the server has to open its first tunnel */

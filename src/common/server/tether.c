@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 
 #define TETHERS_MAX 100000
-/* The most descriptors that a server is assumed to need for itself. */
+/* Upper estimate of the descriptors that a server needs for everything except tethers. */
 #define SERVER_FDS ((rlim_t)24576)
 /*
  * Seconds of silence before the kernel sends a TCP keep-alive probe. The probes also keep NAT

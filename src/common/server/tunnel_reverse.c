@@ -20,7 +20,7 @@ struct tunnel_dialer {
     struct thread thread;
     struct net_waker *waker;
     struct dial dials[DIALS_MAX];
-    /* The server's lock guards the fields from here on. */
+    /* The server's lock guards the fields below. */
     struct dial_request pending_requests[RINGS_MAX];
     size_t pending_count;
 };
@@ -44,8 +44,8 @@ static void advance_dial(struct server *s, struct dial *d, bool is_ready)
     if (d->state != DIAL_OVER || d->err != DI_OK)
         return;
     /*
-     * The registration server sees a client on its own machine at a loopback address. Use the
-     * server's address then, or we would trust that client as a local one.
+     * The registration server reports a client on its own machine as loopback. Substitute the
+     * server's address, or we would trust that client as a local one.
      */
     const struct addr *client =
         addr_is_loopback(&d->remote_addr) ? &d->request.server : &d->remote_addr;

@@ -15,8 +15,8 @@
 #define TUNNELS_MAX 4096
 #define COPY_BYTES 65536
 /*
- * The kernel's buffers for a tunnel's sockets; Linux doubles these sizes. Without the limits, a
- * reader that pauses would cost megabytes.
+ * Socket buffer sizes for a tunnel; Linux doubles them. Without these limits, a stalled reader
+ * would cost megabytes.
  */
 #define RESPONSE_BUFFER (128 << 10)
 #define REQUEST_BUFFER (16 << 10)

@@ -91,8 +91,8 @@ bool worker_pool_wait_drained(struct worker_pool *p)
         }
         p->is_listener_waiting = false;
         /*
-         * If jobs still wait, the busy workers may be blocked, so wake all idle ones. That also
-         * makes up for a signal that glibc has lost (its bug 25847).
+         * If jobs are still queued, the busy workers may be blocked, so wake all idle ones. This
+         * also works around lost signals in glibc (bug 25847).
          */
         if (has_jobs(p) && p->idle_count > 0)
             cond_broadcast(&p->wake);
@@ -149,8 +149,7 @@ static void run_worker(void *arg)
 
     while ((c = wait_for_job(p)) != NULL)
         if (server_conn_run_io(c, false))
-            worker_pool_add(p,
-                            c); /* c has more to do, but the other queued connections come first */
+            worker_pool_add(p, c); /* requeue c behind the other waiting connections */
 }
 
 enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const char *name)

@@ -67,7 +67,7 @@ struct server_token {
 enum frame_status { FRAME_INCOMPLETE, FRAME_COMPLETE, FRAME_MALFORMED };
 /* Filled in by the service's find_frame callback; zeroed by the server before each message. */
 struct server_frame {
-    size_t scanned_bytes; /* for the service's own use: how many bytes it has searched */
+    size_t scanned_bytes; /* bytes searched so far; private to the service */
     size_t message_len;   /* with FRAME_COMPLETE: how many bytes to hand to serve() */
     uint64_t discard_len; /* with FRAME_COMPLETE: the length of a body to read and discard */
     /*
@@ -124,12 +124,12 @@ struct server_config {
     struct addr listen_addr;        /* port 0 picks a free port; the host :: includes IPv4 */
     unsigned worker_count;          /* 0 counts as 1 */
     unsigned connections_max;       /* capped by the descriptor limit; 0: use that cap */
-    size_t message_max_bytes;       /* the server refuses an unfinished head of this many bytes */
+    size_t message_max_bytes;       /* an incomplete head of this size is refused */
     int64_t idle_timeout_us;        /* the timeout between two messages; 0: 60 s */
     int64_t head_timeout_us;        /* the timeout from a head's first byte to its last; 0: 10 s */
-    int64_t send_check_interval_us; /* how often the server checks that a client reads; 0: 10 s */
+    int64_t send_check_interval_us; /* interval of the send_rate_min check; 0: 10 s */
     uint64_t send_rate_min;         /* bytes/s; a slower reader is disconnected; 0: 100 */
-    uint64_t send_rate_max;         /* bytes/s to all connections together; 0: no limit */
+    uint64_t send_rate_max;         /* bytes/s over all connections; 0: no limit */
     const char *thread_prefix;      /* for thread names; at most 8 characters */
     struct addr *bound_addr; /* receives the bound address before a thread starts; may be NULL */
     bool *listen_failed;     /* set to true if the port cannot be opened; may be NULL */
@@ -143,7 +143,7 @@ struct server_config {
 enum di_err server_start(const struct server_config *cfg, const struct server_callbacks *service,
                          void *ctx, struct stats_counters *stats, struct server **out,
                          char why[160]) DI_MUST_CHECK;
-/* Returns the address where the server listens, with the real port if port 0 was asked for. */
+/* Returns the listening address, including the actual port if port 0 was requested. */
 const struct addr *server_addr(const struct server *s);
 /* Changes send_rate_max, even for responses in progress. Any thread. */
 void server_set_rate_limit(struct server *s, uint64_t rate);
@@ -173,8 +173,8 @@ bool server_conn_has_key(const struct server_conn *c);
 /* Returns the round-trip time to the client as the kernel measures it, or 0 if it is unknown. */
 int64_t server_conn_rtt_us(const struct server_conn *c);
 /*
- * Queues b for sending. Takes the buffer's memory and leaves it empty. If the buffer is in error,
- * the connection closes.
+ * Queues b for sending. Takes ownership of its memory, and leaves it empty. If b is in an error
+ * state, the connection is closed.
  */
 void server_conn_send_buf(struct server_conn *c, struct buf *b);
 /* Queues bytes for sending, without a copy. Borrows them until it calls release(arg). */
@@ -224,7 +224,7 @@ void server_respond(struct server *s, struct server_token token, struct buf *hea
  * be the complete message that serve() received.
  */
 void server_serve_again(struct server *s, struct server_token token, struct slice request);
-/* Makes the listener call the service's tick() at once. Several calls may lead to one tick. */
+/* Makes the listener call the service's tick() immediately. Calls may be coalesced. */
 void server_wake(struct server *s);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * Keeps a client's connection as a "tether": an idle TCP connection that stays open so that each
- * end notices when the other program ends. It carries only the single bytes that announce tunnels.
- * A tether costs a descriptor and some kilobytes in the kernel, but no thread and no wake-ups.
+ * end notices when the other program exits. It carries only the one-byte signals for tunnels. A
+ * tether costs a descriptor and a few kilobytes of kernel memory, but no thread and no wake-ups.
  */
 #ifndef P2PDI_SERVER_TETHER_H
 #define P2PDI_SERVER_TETHER_H

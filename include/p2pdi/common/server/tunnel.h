@@ -57,8 +57,8 @@ enum server_copy_status {
     SERVER_COPY_DONE
 };
 /*
- * Copies at most max bytes between two sockets without waiting, and adds their number to *moved.
- * When `from` ends, shuts down the sending side of `to`.
+ * Copies at most max bytes between two sockets without blocking, and adds the count to *moved. At
+ * EOF on `from`, shuts down the sending side of `to`.
  */
 enum server_copy_status server_tunnel_copy(int from, int to, size_t max, size_t *moved);
 
