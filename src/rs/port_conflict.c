@@ -51,7 +51,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
     } else {
         buf_init(&response, WIRE_HEAD_MAX);
         wire_error_format(&response, WIRE_FRAMED, &taken);
-        service_respond(&c->rs->service, c->token, &c->remote, &response, NULL);
+        service_respond_parked(&c->rs->service, c->token, &c->remote, &response, NULL);
     }
     free(c);
 }

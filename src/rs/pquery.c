@@ -271,7 +271,7 @@ bool rs_resume_poll(struct service *s, struct server_token token, const void *re
         service_respond_failure(s, token, &k->remote, err);
     } else if (is_ready) {
         format_head(k, &a, &head);
-        service_respond(s, token, &k->remote, &head, &a.body);
+        service_respond_parked(s, token, &k->remote, &head, &a.body);
     }
     shared_body_unref(a.body.page);
     return is_ready;

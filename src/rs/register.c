@@ -81,7 +81,7 @@ static void finish_step(struct pending_response *o)
         wire_head_field(&o->response, "Reachable", wire_reachable_name(o->reachable));
         end_response(&o->response, o->should_close);
     }
-    service_respond(&o->rs->service, o->token, &o->remote, &o->response, NULL);
+    service_respond_parked(&o->rs->service, o->token, &o->remote, &o->response, NULL);
     free(o);
 }
 

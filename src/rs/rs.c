@@ -33,7 +33,7 @@ static void on_http(struct service_request *q)
     if (is_library_request)
         rs_redirect_to_library(q);
     else
-        service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
+        service_serve_http_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
 }
 
 static void map_error_to_fault(struct wire_fault *fault, enum di_err err)

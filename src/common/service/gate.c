@@ -20,7 +20,7 @@ enum gate_web_access gate_web_access(void)
  * A malicious site can point its name at 127.0.0.1, and then read our pages through a browser on
  * this machine (DNS rebinding). Such requests still have the site's name in Host.
  */
-bool gate_is_local(const struct server_conn *c, const struct wire_request *r)
+bool gate_is_local_request(const struct server_conn *c, const struct wire_request *r)
 {
     const struct slice field = r->host;
     struct slice host = {0};
@@ -44,7 +44,7 @@ const char *gate_refusal_text(const struct server_conn *c, const struct wire_req
         return "tunnels do not accept one-line requests";
     if (r->form != WIRE_HTTP || (has_keys && server_conn_is_tunnel(c)))
         return has_keys ? "this network requires a key" : NULL;
-    if (web_access == GATE_WEB_ALL || (web_access == GATE_WEB_LOCAL && gate_is_local(c, r)))
+    if (web_access == GATE_WEB_ALL || (web_access == GATE_WEB_LOCAL && gate_is_local_request(c, r)))
         return NULL;
     if (web_access == GATE_WEB_OFF)
         return has_keys ? "this network requires a key, and web access is disabled"

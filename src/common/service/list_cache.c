@@ -25,8 +25,8 @@
 struct cache_slot {
     struct list_key key;
     struct shared_body *page; /* NULL: this cache slot is free */
-    int64_t write_start_us;   /* when writing the list began; 0 in a free slot */
-    int64_t expires_us;
+    int64_t write_start_us;   /* when building the list began; 0 in a free slot */
+    int64_t expires_at_us;
 };
 
 struct cache_group {
@@ -71,7 +71,7 @@ static struct cache_slot *find_slot_locked(struct list_cache *c, const struct li
     return NULL;
 }
 
-/* Are clients still reading so many bytes of stale lists that no new list may be written? */
+/* Do clients still hold so many bytes of stale lists that no new list may be built? */
 static bool is_stale_limit_reached_locked(struct list_cache *c, struct cache_group *s)
 {
     uint64_t cached_bytes = 0;
@@ -87,13 +87,13 @@ static bool is_fresh(const struct cache_slot *p, enum list_lifetime life, const 
 {
     if (p->write_start_us > requested_us)
         return true;
-    return clock_mono_us() < p->expires_us &&
+    return clock_mono_us() < p->expires_at_us &&
            (life >= LIST_ONE_SECOND ||
             strcmp(shared_body_get_meta(p->page)->version, version) == 0);
 }
 
-static enum di_err write_page(struct list_cache *c, const struct list_key *key,
-                              struct shared_body **out)
+static enum di_err build_list_body(struct list_cache *c, const struct list_key *key,
+                                   struct shared_body **out)
 {
     struct shared_body_meta meta = {.is_delta = is_delta(key)};
     struct buf text;
@@ -141,14 +141,15 @@ static struct shared_body *store_list_locked(struct list_cache *c, const struct 
     return old;
 }
 
-static enum di_err write_and_cache(struct list_cache *c, const struct list_key *key,
-                                   enum list_lifetime life, bool *is_writing,
-                                   struct shared_body **out)
+static enum di_err build_and_cache_list(struct list_cache *c, const struct list_key *key,
+                                        enum list_lifetime life, bool *is_writing,
+                                        struct shared_body **out)
 {
     struct cache_slot new = {.key = *key, .write_start_us = clock_mono_us()};
     struct shared_body *old = NULL;
-    enum di_err err = write_page(c, key, &new.page);
-    new.expires_us = new.write_start_us + lifetime_us(life, clock_mono_us() - new.write_start_us);
+    enum di_err err = build_list_body(c, key, &new.page);
+    new.expires_at_us =
+        new.write_start_us + lifetime_us(life, clock_mono_us() - new.write_start_us);
     lock_acquire(&c->lock);
     if (err == DI_OK)
         old = store_list_locked(c, &new);
@@ -170,7 +171,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         struct cache_group *s = find_group(c, key);
         struct cache_slot *p = find_slot_locked(c, key);
         bool *is_writing = life == LIST_HUGE ? &c->is_writing_huge : &s->is_writing;
-        /* If no list may be written, the cached one is served even if it is stale. */
+        /* If no new list can be built, serve the cached one even if it is stale. */
         bool is_blocked = is_stale_limit_reached_locked(c, s) || (*is_writing && life == LIST_HUGE);
         if (p != NULL && (is_blocked || is_fresh(p, life, version, requested_us))) {
             *out = shared_body_ref(p->page);
@@ -185,7 +186,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         if (!*is_writing) {
             *is_writing = true;
             lock_release(&c->lock);
-            return write_and_cache(c, key, life, is_writing, out);
+            return build_and_cache_list(c, key, life, is_writing, out);
         }
         cond_wait(&c->write_done, &c->lock);
         lock_release(&c->lock);
@@ -198,7 +199,7 @@ void list_cache_evict_stale(struct list_cache *c, int64_t now_us)
         for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++) {
             struct shared_body *old = NULL;
             lock_acquire(&c->lock);
-            if (p->page != NULL && now_us >= p->expires_us &&
+            if (p->page != NULL && now_us >= p->expires_at_us &&
                 !is_stale_limit_reached_locked(c, s)) {
                 old = p->page;
                 *p = (struct cache_slot){0};

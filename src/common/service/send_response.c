@@ -60,7 +60,7 @@ void service_trace_malformed(struct service_tracer *t, const struct addr *remote
     const size_t len = bytes.n < WIRE_HEAD_MAX ? bytes.n : WIRE_HEAD_MAX;
     struct slice rest = {bytes.p, len};
     for (bool has_begun = false; rest.n > 0;) {
-        /* An empty line still has its CR. */
+        /* A length of 1 allows for the CR of an empty line. */
         const bool is_empty = slice_split(rest, '\n', &rest).n <= 1;
         if (is_empty && has_begun)
             break;
@@ -103,11 +103,11 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
-    if (r->varies_by_accept) /* list both in one Vary, since some clients ignore a second */
+    if (r->varies_by_accept) /* use one Vary field: some clients ignore a second */
         wire_head_field(head, "Vary", "Accept, Accept-Encoding");
 }
 
-bool service_is_browser(struct service_request *q)
+bool service_client_is_browser(struct service_request *q)
 {
     q->parsed->varies_by_accept = true;
     return q->parsed->accepts_html;
@@ -142,9 +142,7 @@ void service_append_coding_fields(struct buf *head, enum wire_form form, enum co
         wire_head_field(head, "Vary", "Accept-Encoding");
 }
 
-/*
- * Deltas are many and small, and most have few readers, so they are compressed as fast as possible.
- */
+/* Deltas are numerous and small, and most have few readers, so they use the fastest level. */
 struct service_body service_encode_page(const struct service *s, struct shared_body *page,
                                         enum coding *c)
 {
@@ -362,8 +360,8 @@ void service_send_redirect(struct service_request *q, const char *location)
     service_send(q, &head, NULL);
 }
 
-void service_send_path(struct service_request *q, const struct service_route *paths, size_t count,
-                       const struct addr *local)
+void service_serve_http_path(struct service_request *q, const struct service_route *paths,
+                             size_t count, const struct addr *local)
 {
     const char *type = NULL;
     struct shared_body *page = NULL;
@@ -382,7 +380,7 @@ void service_send_path(struct service_request *q, const struct service_route *pa
             err = list_cache_get(q->service->list_cache, &key, q->now_us, &page);
         }
     }
-    if (type == NULL && service_is_browser(q)) {
+    if (type == NULL && service_client_is_browser(q)) {
         type = SITE_CONTENT_TYPE;
         q->status = 404;
         err = write_not_found_page(q, &page);
@@ -398,8 +396,8 @@ void service_send_path(struct service_request *q, const struct service_route *pa
 
 /* ---- parked connections ---------------------------------------------------------------------- */
 
-void service_respond(struct service *s, struct server_token token, const struct addr *remote,
-                     struct buf *head, const struct service_body *body)
+void service_respond_parked(struct service *s, struct server_token token, const struct addr *remote,
+                            struct buf *head, const struct service_body *body)
 {
     struct server_shared_bytes pieces[SERVER_SHARED_MAX];
     size_t count = trace_and_split_body(s, remote, head, body, pieces);
@@ -411,7 +409,7 @@ void service_respond_page(struct service *s, struct server_token token, const st
 {
     struct buf head;
     struct service_body body = build_page_response(s, r, type, page, &head);
-    service_respond(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
+    service_respond_parked(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
 }
 
 void service_respond_failure(struct service *s, struct server_token token,
@@ -422,7 +420,7 @@ void service_respond_failure(struct service *s, struct server_token token,
     error_to_fault(s, err, &fault);
     buf_init(&response, HEAD_MAX);
     wire_error_format(&response, WIRE_FRAMED, &fault);
-    service_respond(s, token, remote, &response, NULL);
+    service_respond_parked(s, token, remote, &response, NULL);
 }
 
 bool service_park_request(struct service_request *q, int64_t wait_us, const void *request,

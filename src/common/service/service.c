@@ -40,7 +40,7 @@ void service_format_refusal(void *ctx, enum server_refusal why, const char *data
                                  "too many connections from your address; try again in a second"},
     };
     (void)ctx;
-    /* Frame the same bytes again, to determine the form of the response and what was wrong. */
+    /* Run the framer again, to find out the request's wire format and what was wrong with it. */
     struct wire_frame frame = {0};
     enum wire_parse_status result = wire_frame_any_form(&frame, data, len);
     if (why != SERVER_REFUSE_BAD || result != WIRE_MALFORMED)
@@ -93,7 +93,7 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
 
     service_trace(s->tracer, true, server_conn_remote(c), message, len, NULL, 0);
     int status = wire_parse_any_form(message, len, &wire, &fault);
-    /* The request is CLOSE CONNECTION, from the one-line protocol. */
+    /* WIRE_METHOD_COUNT stands for the one-line protocol's CLOSE CONNECTION. */
     if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
         server_conn_close_after_send(c);
         return;

@@ -1,7 +1,7 @@
 /*
  * Response bodies shared by many requests. Any thread. A thread that needs a coding waits while
- * another thread produces it. Only one long text is compressed at a time, so that compression never
- * occupies all workers.
+ * another thread produces it. Only one large body is compressed at a time, so that compression
+ * never occupies all workers.
  */
 #include "p2pdi/common/service/shared_body.h"
 
@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-#define ENCODED_MIN 1280 /* a shorter text fits one packet even without compression */
-/* Compressing a text of this size takes too long for other workers to wait for it. */
+#define ENCODED_MIN 1280 /* a smaller body fits in one packet uncompressed */
+/* A body of this size takes so long to compress that other workers should not wait for it. */
 #define LONG_TEXT ((size_t)4 << 20)
 
 struct shared_body {

@@ -76,14 +76,14 @@ static bool should_redirect_to_page(struct service_request *q, const struct rfc_
     if (!is_document) {
         const bool is_series_info =
             a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"));
-        return is_series_info || service_is_browser(q);
+        return is_series_info || service_client_is_browser(q);
     }
     const bool is_missing = is_file_missing(serve_from_request(q), a->number, format);
     const bool is_official_path = slice_starts_with(path, SLICE("/rfc/rfc")) ||
                                   slice_starts_with(path, SLICE("/doc/html/rfc"));
     if (is_missing && format == LIBRARY_HTML && is_official_path)
         return true;
-    return (a->format == NULL || is_missing) && service_is_browser(q);
+    return (a->format == NULL || is_missing) && service_client_is_browser(q);
 }
 
 static void redirect_to_page(struct service_request *q, const struct rfc_address *a)
@@ -141,6 +141,6 @@ void serve_http(struct service_request *q)
     } else {
         const struct addr local =
             serve_advertised_addr(serve_from_request(q), server_conn_local(q->conn));
-        service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
+        service_serve_http_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }
 }

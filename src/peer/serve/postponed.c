@@ -56,7 +56,7 @@ bool serve_resume_postponed(struct service *s, struct server_token token, const 
     wire_fault_set(&fault, k->condition.timeout_status, "%s", k->condition.timeout_message);
     buf_init(&response, HEAD_MAX);
     service_format_error(&response, &k->request, &fault);
-    service_respond(s, token, &k->remote, &response, NULL);
+    service_respond_parked(s, token, &k->remote, &response, NULL);
     return true;
 }
 

@@ -112,7 +112,7 @@ static void respond_with_error(const struct page_job *job, enum di_err err)
                        di_err_text(err));
     buf_init(&render_and_respond, WIRE_HEAD_MAX);
     service_format_error(&render_and_respond, &job->wire_request, &fault);
-    service_respond(job->service, job->token, &job->remote, &render_and_respond, NULL);
+    service_respond_parked(job->service, job->token, &job->remote, &render_and_respond, NULL);
 }
 
 static void render_and_respond(struct render_thread *l, const struct page_job *job)

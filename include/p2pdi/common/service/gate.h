@@ -24,8 +24,8 @@ const char *gate_refusal_text(const struct server_conn *c, const struct wire_req
 /*
  * Does the request come from a browser on this machine, as GATE_WEB_LOCAL requires? Worker thread.
  */
-bool gate_is_local(const struct server_conn *c, const struct wire_request *r);
-/* Appends the gauge that shows who can view the pages of a server listening on this address. */
+bool gate_is_local_request(const struct server_conn *c, const struct wire_request *r);
+/* Appends a gauge showing who can view the pages of the server listening on listen_addr. */
 void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listen_addr);
 
 #endif

@@ -14,7 +14,7 @@
 #define LIST_KINDS_MAX 6
 
 struct list_key {
-    unsigned kind; /* rows, JSON or a page, as numbered by the source; below LIST_KINDS_MAX */
+    unsigned kind;          /* source-defined (rows, JSON, web page); below LIST_KINDS_MAX */
     struct addr local_addr; /* our own address, if the list contains it; else all zero */
     char since_version
         [PAGE_VERSION_SIZE]; /* list the changes after this version; empty: everything */
@@ -22,13 +22,13 @@ struct list_key {
 
 /* How long a list may be served. */
 enum list_lifetime {
-    LIST_UNTIL_CHANGE, /* until the next change */
-    LIST_WITH_TTLS,    /* until the next change, but at most a second, since its TTLs count down */
-    LIST_ONE_SECOND,   /* for a second, regardless of changes */
+    LIST_UNTIL_CHANGE,
+    LIST_WITH_TTLS,  /* until the next change, but at most a second, since its TTLs count down */
+    LIST_ONE_SECOND, /* for a second, regardless of changes */
     /*
-     * The list takes seconds to write. Only one such list is written at a time; other callers get
-     * the previous list or DI_BUSY meanwhile. It is served for ten times as long as it took to
-     * write, and for at least a second.
+     * For lists that take seconds to build. Only one is built at a time; meanwhile, other callers
+     * get the previous list or DI_BUSY. It is served for ten times as long as it took to build, and
+     * for at least a second.
      */
     LIST_HUGE
 };
@@ -49,19 +49,19 @@ struct list_source {
 struct list_cache;
 
 /*
- * Creates a cache. While clients are still reading `held_max` bytes of stale lists of one kind, no
- * new list of that kind is written. `source` and `ctx` must outlive the cache.
+ * Creates a cache. No new list of a kind is built while slow clients still hold `held_max` bytes of
+ * stale lists of that kind. `source` and `ctx` must outlive the cache.
  */
 enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t held_max,
                            struct list_cache **out) DI_MUST_CHECK;
 /* Frees the cache, after callers have released all its pages. Accepts NULL. */
 void list_cache_free(struct list_cache *c);
 /*
- * Returns a reference to the list. A list whose writing began after requested_us (clock_mono_us)
- * always counts as fresh, so that all long polls completed in one round share a list. Waits while
- * another thread writes a list of that kind, unless it is LIST_HUGE. Returns DI_BUSY if no list can
- * be written at the moment and there is no older one. Other errors are DI_NOMEM and those of the
- * source's write callback.
+ * Returns a reference to the list. A list whose build started after requested_us (clock_mono_us)
+ * always counts as fresh, so that all long polls completed in one round share a list. Blocks while
+ * another thread builds a list of that kind, unless it is LIST_HUGE. Returns DI_BUSY if no list can
+ * be built at the moment and none is cached. Other errors are DI_NOMEM and those of the source's
+ * write callback.
  */
 enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
                            struct shared_body **out) DI_MUST_CHECK;

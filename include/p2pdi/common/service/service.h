@@ -44,8 +44,8 @@ struct service_role {
     void (*tick)(struct service *s, int64_t now_us);
     /*
      * The listener calls this after `tick`, for each pending long poll. It responds if something
-     * has changed or the poll has expired, and returns false to keep the poll waiting. All polls of
-     * this round may share a list whose writing began after round_us.
+     * has changed or the poll has expired; otherwise it returns false, and the poll keeps waiting.
+     * All polls of this round may share a list whose build started after round_us.
      */
     bool (*complete_poll)(struct service *s, struct server_token token, const void *request,
                           bool expired, int64_t round_us);
@@ -69,7 +69,8 @@ struct service {
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
 /*
- * Starts listening. Overrides cfg.name and cfg.message_max_bytes. On failure, `why` receives a message.
+ * Starts listening. Overrides cfg.thread_prefix and cfg.message_max_bytes. On failure, `why`
+ * receives a message.
  */
 enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
@@ -129,8 +130,8 @@ struct service_body {
 /* Chooses the content coding for a page or list, from those that the request accepts. */
 enum coding service_choose_coding(const struct wire_request *r);
 /*
- * Returns the whole page as a body in coding *c. If the page stays uncompressed
- * (shared_body_encoded), sets *c to CODING_IDENTITY.
+ * Returns the whole page as a body in coding *c. Sets *c to CODING_IDENTITY if shared_body_encoded
+ * leaves the page uncompressed.
  */
 struct service_body service_encode_page(const struct service *s, struct shared_body *page,
                                         enum coding *c);
@@ -151,11 +152,11 @@ void service_format_error(struct buf *out, const struct wire_request *r,
 /* Sends head and body (may be NULL). Takes ownership of head's memory. */
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body);
 /*
- * Sends an error in the request's form, and closes the connection if PROTOCOL.md "Statuses"
- * requires it.
+ * Sends an error response in the same wire format as the request, and closes the connection if
+ * PROTOCOL.md "Statuses" requires it.
  */
 void service_send_error(struct service_request *q, int status, const char *text);
-/* Sends an error response for a failure of the server. */
+/* Sends the error response for err: 500 or 503, unless the role's customise_fault changes it. */
 void service_send_failure(struct service_request *q, enum di_err err);
 /*
  * Closes the connection after the response if the request has `Connection: close`. Call it once the
@@ -168,10 +169,10 @@ void service_close_if_requested(struct server_conn *c, const struct wire_request
  */
 void service_head_end(struct buf *head, bool close);
 
-/* Responds to an HTTP request with a page, honouring its conditions and accepted codings. */
+/* Responds to an HTTP request with a page, honouring its preconditions and Accept-Encoding. */
 void service_send_page(struct service_request *q, const char *type, struct shared_body *page);
 /* Is the client a browser? As a side effect, the response's Vary field will include Accept. */
-bool service_is_browser(struct service_request *q);
+bool service_client_is_browser(struct service_request *q);
 /* Responds to an HTTP request with 302. The location must not contain control characters. */
 void service_send_redirect(struct service_request *q, const char *location);
 
@@ -185,16 +186,16 @@ struct service_route {
  * Handles an HTTP GET or HEAD for a list in `paths`, for /metrics, or for a static file. `local` is
  * our own address, for lists that contain it.
  */
-void service_send_path(struct service_request *q, const struct service_route *paths, size_t count,
-                       const struct addr *local);
+void service_serve_http_path(struct service_request *q, const struct service_route *paths,
+                             size_t count, const struct addr *local);
 
-/* Any thread. Like service_send, for a parked connection. */
-void service_respond(struct service *s, struct server_token token, const struct addr *remote,
-                     struct buf *head, const struct service_body *body);
+/* Like service_send, but for a parked connection. Any thread. */
+void service_respond_parked(struct service *s, struct server_token token, const struct addr *remote,
+                            struct buf *head, const struct service_body *body);
 /* Like service_send_page, for a parked HTTP request. */
 void service_respond_page(struct service *s, struct server_token token, const struct addr *remote,
                           const struct wire_request *r, const char *type, struct shared_body *page);
-/* Like service_send_failure, for a parked connection of a peer. */
+/* Like service_send_failure, but for a peer's parked connection. */
 void service_respond_failure(struct service *s, struct server_token token,
                              const struct addr *remote, enum di_err err);
 
