@@ -98,7 +98,7 @@ enum di_err dashboard_file_set(const char *root, const char *name, const char *v
     if (value[0] != '\0')
         buf_printf(&text, "%s = %s\n", name, value);
     err = buf_status(&text);
-    /* Each process has its own temporary file. */
+    /* Include the PID, so that concurrent writers use different temporary files. */
     snprintf(temp_path, sizeof(temp_path), "%s.%ld", path, (long)getpid());
     if (err == DI_OK) /* these settings are not worth an fsync */
         err = sync_replace_file(path, temp_path, buf_slice(&text), false);

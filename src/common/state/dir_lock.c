@@ -67,7 +67,7 @@ bool state_lock_owner_is_remote(const char *dir, unsigned slot)
 {
     const struct dir_lock_owner found = find_lock_owner(dir);
 
-    /* Version 1.6.0 does not identify itself, but uses only its own computer's slot. */
+    /* Release 1.6.0 takes no identifying lock, but only ever uses its own computer's slot. */
     if (found.location == LOCK_OWNER_UNKNOWN)
         return state_own_slot() != 0 && state_own_slot() != slot;
     return found.location == LOCK_OWNER_REMOTE;
@@ -91,13 +91,13 @@ enum di_err state_lock_dir(const char *root, const char *name, struct state_dir 
 
 /* ---- a peer's directory ---------------------------------------------------------------------- */
 
-/* A peer tries the directory with the highest rank, and among equals the one in the lowest slot. */
+/* Preference among a peer's directories: the highest rank wins, then the lowest slot. */
 enum directory_rank {
     RANK_MISSING,
     RANK_REMOTE, /* another computer has locked the directory */
     RANK_FREE,
     RANK_USED_BY_PEER, /* free, and used by a peer, not only by `get` or `verify` */
-    RANK_LOCAL         /* locked by this computer, which must not get a second one */
+    RANK_LOCAL         /* locked by this computer, which must not open a second one */
 };
 
 static enum directory_rank rank_directory(const char *slot, const char *name)
@@ -148,7 +148,8 @@ enum di_err state_lock_peer_dir(const char *root, const char *name, struct state
 
     state_slot_selection_lock();
     /*
-     * choose_slot can miss an unidentified lock owner, or a directory that NFS does not list yet.
+     * Retry in later slots, since choose_slot can miss an unidentified lock owner, or a directory
+     * that NFS does not list yet.
      */
     do {
         slot = choose_slot(root, name, slot + 1);

@@ -75,7 +75,7 @@ uint64_t disk_usage_bytes(const char *dir, const char *prefix)
     (void)snprintf(inside, sizeof inside, "%s/.", dir);
     usage_walk.prefix = prefix;
     usage_walk.bytes = 0;
-    /* After an error the sum is partial. */
+    /* Ignore errors: a partial sum will do. */
     (void)nftw(inside, add_file_usage, WALK_DESCRIPTORS, FTW_PHYS);
     return usage_walk.bytes;
 }

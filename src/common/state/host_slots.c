@@ -56,7 +56,7 @@ static off_t slot_offset(unsigned slot)
     return slot * SLOT_BYTES;
 }
 
-/* Returns the byte that a computer locks in a slot. It is neither the slot's first nor its last. */
+/* Returns the offset of the byte that a computer locks in a slot; never the first or last. */
 static off_t host_lock_offset(const char *identity, unsigned slot)
 {
     struct sha256 digest;
@@ -178,7 +178,7 @@ static bool try_acquire_slot(const char *identity, unsigned slot)
     return true;
 }
 
-static bool join_own_slot(const char *identity)
+static bool join_held_slot(const char *identity)
 {
     const off_t end = slot_offset(STATE_SLOTS_MAX + 1);
 
@@ -198,8 +198,8 @@ static bool acquire_free_slot(const char *identity)
 }
 
 /*
- * Finds the name of the computer in slot 1. It checks the file's content against the lock, since a
- * computer that cannot write leaves an earlier holder's identity there.
+ * Reads the name of the computer in slot 1. Verifies the stored identity against the lock, since a
+ * computer without write access leaves an earlier holder's identity in the file.
  */
 static void read_first_holder_name(char out[STATE_HOST_NAME_SIZE])
 {
@@ -247,7 +247,7 @@ static bool has_host_identity(const char *path)
     return len > 0 && content[len - 1] == '\0';
 }
 
-/* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
+/* Opens hosts_fd for writing, or failing that read-only. Returns whether it is writable. */
 static bool open_hosts_file(const char *root, const char *path)
 {
     if (state_make_path(root) != DI_OK)
@@ -277,13 +277,13 @@ enum di_err state_slot_acquire(const char *root, enum slot_group group, bool can
         return DI_OK;
     can_write = open_hosts_file(root, path);
     if (hosts_fd < 0)
-        return DI_OK; /* a command that needs the directory reports what is wrong with it */
+        return DI_OK; /* commands that need the directory report the error later */
     read_own_identity(identity);
     state_slot_selection_lock();
     if (can_write && refuses_lock_upgrade())
         (void)disk_kind(hosts_fd, &unsupported_disk);
     if (can_use_other_slot || !is_slot_held_by_others(identity, 1))
-        has_slot = join_own_slot(identity) || acquire_free_slot(identity);
+        has_slot = join_held_slot(identity) || acquire_free_slot(identity);
     if (!has_slot)
         read_first_holder_name(holder);
     else if (own_slot == 1 && can_write)

@@ -1,6 +1,6 @@
 /*
- * Records, in the state's "mounts" directory, the mount of each library that is on a separate one.
- * Any thread.
+ * Records the mount point of each library that is on a separate mount, in the state's "mounts"
+ * directory. Any thread.
  */
 #include "p2pdi/common/state/mounts.h"
 
@@ -143,8 +143,8 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
         out->mount_point[0] != '/')
         out->mount_point[0] = '\0';
     /*
-     * A mount that was recorded without an id may be a disk or a sandbox's bind mount. Inside a
-     * sandbox that record stays unchanged.
+     * A mount recorded without an id may be either a disk or a sandbox's bind mount, so leave such
+     * a record unchanged when running inside a sandbox.
      */
     const bool has_id = state_file_load(dir, id_name, recorded_id, sizeof(recorded_id));
 

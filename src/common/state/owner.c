@@ -40,7 +40,7 @@ void state_chown_to_dir_owner(int fd, int dir_fd)
     if (geteuid() != 0 || fstat(dir_fd, &dir) != 0 || dir.st_uid == 0)
         return;
     if (system_root_can_use_any_file((dir.st_mode & S_ISVTX) != 0))
-        (void)!fchown(fd, dir.st_uid, dir.st_gid); /* some file systems have no owners */
+        (void)!fchown(fd, dir.st_uid, dir.st_gid); /* may fail: some file systems have no owners */
 }
 
 int state_open_file(const char *path, int flags)

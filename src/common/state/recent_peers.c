@@ -65,7 +65,7 @@ void recent_peers_save(const struct recent_peers_cache *cache, struct slice rows
     if (rows.n == 0)
         (void)unlink(path);
     if (rows.n == 0 || state_dir_open(cache->state_root, DIRECTORY, &dir, why) != DI_OK)
-        return; /* perhaps another command is saving a list */
+        return; /* another command may hold the lock to save a list */
     (void)snprintf(temp_path, sizeof temp_path, "%s/new", dir.path);
     if (asprintf(&text, FIRST_LINE "%.*s", (int)rows.n, rows.p) >= 0) {
         (void)!sync_replace_file(path, temp_path, slice_of(text), false);

@@ -135,7 +135,7 @@ bool state_running_find_site(const char *root, const char *library, struct state
 
 /* ---- the peers of one library ---------------------------------------------------------------- */
 
-/* Is this the library that the peer serves, or last served? `real` is its real path. */
+/* Does the peer serve, or did it last serve, the library whose real path is `real`? */
 static bool peer_serves_library(const char *peer, const char *real, bool *is_running)
 {
     char path[STATE_PATH_SIZE + NAME_MAX + sizeof RUNNING_FILE + 1], text[STATE_PATH_SIZE] = "";

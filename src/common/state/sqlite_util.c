@@ -201,8 +201,8 @@ static enum di_err check_last_page(sqlite3 *db, const char *path)
 }
 
 /*
- * Does the header forbid this SQLite version to write? If so, a later version wrote the file, or it
- * is damaged. check_writable has already ruled out a permission problem.
+ * Does the file's header forbid writes by this SQLite version? If so, a later version wrote the
+ * file, or it is damaged; check_writable has already ruled out a permission problem.
  */
 static bool is_read_only(sqlite3 *db)
 {
@@ -216,7 +216,7 @@ static bool is_read_only(sqlite3 *db)
 static enum di_err check_writable(const char *path, const struct sqlite_schema *schema)
 {
     struct stat st;
-    /* Closing a descriptor would release the locks of this process's other connections. */
+    /* Do not open a shared file: closing it would drop our other connections' locks. */
     if (schema->is_shared) {
         if (lstat(path, &st) != 0 || access(path, W_OK) != 0)
             return di_err_from_errno(errno);
@@ -248,8 +248,8 @@ static enum di_err open_with_wal(const char *path, const struct sqlite_schema *s
         err = sqlite_run(*out, "PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL");
     if (err == DI_OK && schema->is_cache && !is_exclusive) {
         /*
-         * Keep the WAL files for sqlite_open_read_only. With any size limit, the last connection
-         * empties the WAL.
+         * Keep the WAL files for sqlite_open_read_only. Setting a size limit, whatever its value,
+         * makes the last connection truncate the WAL on close.
          */
         (void)sqlite3_file_control(*out, "main", SQLITE_FCNTL_PERSIST_WAL, &(int){1});
         err = sqlite_run(*out, "PRAGMA journal_size_limit = 67108864");
@@ -275,7 +275,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     }
     if (err == DI_OK && is_read_only(db))
         err = DI_CORRUPT;
-    /* Another connection to a shared file may have begun a WAL. */
+    /* Skip shared files, since another connection may have started a WAL in the meantime. */
     if (err == DI_OK && !had_wal && !schema->is_shared)
         err = check_last_page(db, path);
     if (err != DI_OK) {
@@ -286,7 +286,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     return DI_OK;
 }
 
-/* SQLite would have to create a missing WAL, unless the URI says that the file is immutable. */
+/* Opens through a URI: unless that marks the file immutable, SQLite must create a missing WAL. */
 enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *schema,
                                   bool is_frozen, sqlite3 **out)
 {

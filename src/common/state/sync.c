@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Removes the last component of a path. Apple's dirname shares one buffer between all threads. */
+/* Removes the last component of a path. Avoids dirname, which is not thread-safe on macOS. */
 static const char *strip_last_component(char *path)
 {
     size_t n = strlen(path);

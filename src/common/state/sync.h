@@ -4,7 +4,6 @@
 
 #include "p2pdi/common/base/text.h"
 
-/* Syncs the entries of that directory. */
 enum di_err sync_directory(const char *path) DI_MUST_CHECK;
 /* Syncs the entries of the directory that holds path. */
 enum di_err sync_parent(const char *path) DI_MUST_CHECK;

@@ -22,8 +22,8 @@ enum di_err state_lock_peer_dir(const char *root, const char *name, struct state
                                 char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
- * Returns the id of the process that has locked dir, or 0 if there is none or its id is not visible
- * to this process.
+ * Returns the PID of the process that has locked dir, or 0 if there is none or its PID is not
+ * visible to this process.
  */
 pid_t state_lock_owner_pid(const char *dir);
 /*

@@ -1,4 +1,4 @@
-/* Syncs and measures files, allowing for the kind of disk that they are on. Any thread. */
+/* File syncing and disk usage, allowing for differences between file systems. Any thread. */
 #ifndef P2PDI_STATE_DISK_H
 #define P2PDI_STATE_DISK_H
 
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Does the system report every change in that directory? If not, the caller must rescan it. */
+/* Does the system report every change in the directory? If not, the caller must rescan it. */
 static inline bool disk_reports_changes(int dir_fd)
 {
     return system_watches_files && disk_kind(dir_fd, NULL) < DISK_FOREIGN;

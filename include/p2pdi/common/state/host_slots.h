@@ -19,8 +19,8 @@
 #define STATE_HOST_NAME_SIZE 256
 
 /*
- * A server shares no files with other commands, so the two groups acquire slots separately. A
- * server thus finds its records even while another computer runs a peer.
+ * Servers share no files with other commands, so the two groups acquire slots separately. This lets
+ * a server find its records even while another computer runs a peer.
  */
 enum slot_group { SLOT_GROUP_PEERS, SLOT_GROUP_SERVERS };
 
@@ -45,7 +45,7 @@ unsigned state_highest_slot(const char *root);
 /* Returns this computer's slot; 0 if the state directory has no slots. Any thread. */
 unsigned state_own_slot(void);
 
-/* Does this entry of the state directory name a slot that no computer holds? Any thread. */
+/* Is `name`, an entry of the state directory, a slot that no computer holds? Any thread. */
 bool state_slot_is_vacant(const char *name);
 
 /*
@@ -64,8 +64,8 @@ const char *state_db_error_text(enum di_err err);
 off_t state_host_lock_offset(void);
 
 /*
- * Between these calls, no other process can choose a slot or a peer's directory. The wait is
- * bounded, so a suspended process only delays others. Without slots, they do nothing. Main thread.
+ * Lock and unlock the selection of slots and peer directories against other processes. The wait is
+ * bounded, so a suspended process only delays others. No-ops without slots. Main thread.
  */
 void state_slot_selection_lock(void);
 void state_slot_selection_unlock(void);

@@ -18,8 +18,8 @@ struct absent_mount {
     char record_path[STATE_PATH_SIZE + STATE_DIGEST_SIZE];
 };
 /*
- * Is the library's recorded mount missing? If not, this records its current mount. root is the
- * --state directory.
+ * Is the library's recorded mount missing? If not, records the library's current mount as a side
+ * effect. root is the --state directory.
  */
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out);
 

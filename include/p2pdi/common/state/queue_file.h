@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/number_set.h"
 
-#define QUEUE_LINES_MAX 1024 /* the maximum number of peers */
+#define QUEUE_LINES_MAX 1024 /* one line per holder */
 
 struct queue_line {
     struct number_set rfcs;

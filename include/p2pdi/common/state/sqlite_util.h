@@ -11,8 +11,8 @@
 struct sqlite_schema {
     int application_id;
     int version;
-    bool is_cache; /* a power cut may corrupt the file, which is then recreated */
-    /* Other threads and processes may have the file open; they open it one at a time. */
+    bool is_cache; /* may be corrupted by a power cut, and is then recreated */
+    /* Other threads and processes may also have the file open. Their opens are serialised. */
     bool is_shared;
     const char *create_sql; /* statements that create the tables of a new file */
 };
@@ -40,11 +40,11 @@ enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *
 enum di_err sqlite_copy_to_memory(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
 /* Deletes a database with its logs. */
 void sqlite_delete(const char *path);
-/* Runs fixed statements without results. */
+/* Executes constant SQL statements that return no rows. */
 enum di_err sqlite_run(sqlite3 *db, const char *sql) DI_MUST_CHECK;
 /*
- * Runs a fixed statement and reads an integer from its first row. Returns DI_CORRUPT if there is
- * none.
+ * Executes a constant SQL query, and reads an integer from its first row. Returns DI_CORRUPT if
+ * there is no row.
  */
 enum di_err sqlite_query_int(sqlite3 *db, const char *sql, int *out) DI_MUST_CHECK;
 enum di_err sqlite_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **out) DI_MUST_CHECK;
