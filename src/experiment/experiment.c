@@ -184,9 +184,9 @@ static enum di_err run_once(struct experiment_runner *runner, enum experiment_ta
 
     if (runner->is_run_checked) {
         bound_compute(e, run, runner->docs.total_bytes);
-        e->repeat_us[t][e->repeat_counts[t]] = experiment_run_duration_us(run);
+        e->run_durations_us[t][e->repeat_counts[t]] = experiment_run_duration_us(run);
         runs[e->repeat_counts[t]++] = run;
-    } else if (run->interrupted_us > 0) {
+    } else if (run->interrupted_at_us > 0) {
         e->interrupted_run = run;
     } else {
         experiment_run_free(run);
@@ -264,7 +264,7 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
                                .peer_count = runner->cfg.peers,
                                .files_per_peer = runner->cfg.files_per_peer,
                                .seed = runner->cfg.seed,
-                               .started_s = clock_wall_s()};
+                               .started_at_s = clock_wall_s()};
     snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
     snprintf(out->documents_description, sizeof(out->documents_description), "%s",
              runner->docs.description);

@@ -167,9 +167,9 @@ static int compare_by_arrival(const void *a, const void *b)
 {
     const struct experiment_file *x = a, *y = b;
 
-    if (x->verified_us == y->verified_us)
+    if (x->verified_at_us == y->verified_at_us)
         return 0;
-    return x->verified_us < y->verified_us ? -1 : 1;
+    return x->verified_at_us < y->verified_at_us ? -1 : 1;
 }
 
 /*
@@ -189,15 +189,15 @@ static void normalise_times(struct run *r)
             struct experiment_file *f = &peer->files[k];
 
             /* Events are written a little late, so the arrival is capped at the time of publication. */
-            f->verified_us = DI_MIN(f->verified_us, f->published_us) + offset;
-            f->published_us += offset;
+            f->verified_at_us = DI_MIN(f->verified_at_us, f->published_at_us) + offset;
+            f->published_at_us += offset;
         }
         qsort(peer->files, peer->file_count, sizeof(*peer->files), compare_by_arrival);
         /* An interrupted peer has not reported completion, so also consider its last file. */
         peer->elapsed_us = t->last_complete_us + offset;
         for (size_t k = 0; k < peer->file_count; k++)
-            if (peer->files[k].published_us > peer->elapsed_us)
-                peer->elapsed_us = peer->files[k].published_us;
+            if (peer->files[k].published_at_us > peer->elapsed_us)
+                peer->elapsed_us = peer->files[k].published_at_us;
     }
 }
 
@@ -258,7 +258,7 @@ static enum di_err run_measured(struct run *r)
     err = run_rounds(r);
     normalise_times(r);
     if (err == DI_CANCELLED || r->runner->culprit_computer != 0)
-        r->result->interrupted_us = clock_mono_us() - r->start_us;
+        r->result->interrupted_at_us = clock_mono_us() - r->start_us;
     if (err != DI_OK)
         return err;
     run_enter_phase(r, EXPERIMENT_CHECKING);

@@ -321,8 +321,8 @@ static enum di_err on_download_done(struct run *r, size_t i, const struct experi
         .wire_bytes = ev->wire_bytes,
         .duration_us = ev->duration_us,
         .individual_us = ev->own_us,
-        .verified_us = start_t_us == 0 ? ev->time_us : start_t_us + ev->duration_us,
-        .published_us = ev->time_us};
+        .verified_at_us = start_t_us == 0 ? ev->time_us : start_t_us + ev->duration_us,
+        .published_at_us = ev->time_us};
     if (is_carried)
         r->runner->result->computer[r->children[holder].computer].is_relayed = true;
     r->children[i].first_failure_us = 0;

@@ -25,7 +25,7 @@ struct rs_view {
         is_watched; /* a dashboard is open: from the first snapshot until rs_stop_snapshots */
 
     struct lock lock; /* guards all below */
-    struct snap_board board;
+    struct snap_builder board;
     uint32_t *row_by_peer; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
     size_t row_by_peer_count, row_by_peer_cap;
     int64_t second_start_us, minute_start_us; /* start of the current samples */
@@ -93,7 +93,7 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
         row->reachable = SNAP_REACHABLE_TUNNEL;
     else
         row->reachable = SNAP_REACHABLE_UNKNOWN;
-    row->expires_us = r->expires_at_us;
+    row->expires_at_us = r->expires_at_us;
     row->last_registered_s = r->last_registered_s;
     set_text(&row->name, r->name);
     set_text(&row->os, r->os);
@@ -162,7 +162,7 @@ void rs_view_log(struct rs *rs, int level, struct slice line)
 {
     struct rs_view *v = rs->view;
     lock_acquire(&v->lock);
-    snap_board_log(&v->board, (enum snap_level)level, clock_wall_s(), line);
+    snap_builder_log(&v->board, (enum snap_level)level, clock_wall_s(), line);
     lock_release(&v->lock);
     notify_dashboard(v);
 }
@@ -272,7 +272,7 @@ static void report_key_refusals_locked(const struct rs *rs, struct rs_view *v, i
     v->refusals_log_due_us = now_us + OUTSIDERS_US;
     snprintf(line, sizeof(line), "refused %lld connection%s with a wrong or missing network key",
              count, count == 1 ? "" : "s");
-    snap_board_log(&v->board, SNAP_WARN, clock_wall_s(), slice_of(line));
+    snap_builder_log(&v->board, SNAP_WARN, clock_wall_s(), slice_of(line));
 }
 
 static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes)
@@ -290,7 +290,7 @@ static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t stor
     s->store_bytes = store_bytes;
     sample_rates_locked(v, clock_mono_us());
     report_key_refusals_locked(rs, v, clock_mono_us());
-    snap_board_mark_changed(&v->board);
+    snap_builder_mark_changed(&v->board);
 }
 
 struct snapshot *rs_snapshot(struct rs *rs)
@@ -316,7 +316,7 @@ struct snapshot *rs_snapshot(struct rs *rs)
     uint64_t store_bytes = record_store_size_bytes(rs->registry->store);
     lock_acquire(&v->lock);
     update_status_locked(rs, v, store_bytes);
-    struct snapshot *s = snap_board_snapshot(&v->board);
+    struct snapshot *s = snap_builder_snapshot(&v->board);
     lock_release(&v->lock);
     return s;
 }
@@ -345,7 +345,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     v->on_change_arg = cfg->on_change_arg;
     v->second_start_us = v->minute_start_us = clock_mono_us();
     lock_init(&v->lock);
-    snap_board_init(&v->board);
+    snap_builder_init(&v->board);
     v->board.content.rs.start_us = rs->started_us;
     snprintf(raw, sizeof(raw), "%s", cfg->state_dir);
     (void)text_sanitise(store, sizeof(store), slice_of(raw));
@@ -360,7 +360,7 @@ void rs_view_free(struct rs *rs)
     if (v == NULL)
         return;
     rs->view = NULL;
-    snap_board_fini(&v->board);
+    snap_builder_fini(&v->board);
     free(v->row_by_peer);
     lock_fini(&v->lock);
     free(v);

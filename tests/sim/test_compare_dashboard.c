@@ -70,8 +70,8 @@ static void compare_peers(const struct rows *shown, const struct rows *plain)
         const struct snap_peer *row = rows_at(shown, i);
         struct snap_peer fresh = *(const struct snap_peer *)rows_at(plain, i);
 
-        if (llabs(fresh.expires_us - row->expires_us) < TTL_JITTER_US)
-            fresh.expires_us = row->expires_us;
+        if (llabs(fresh.expires_at_us - row->expires_at_us) < TTL_JITTER_US)
+            fresh.expires_at_us = row->expires_at_us;
         compare_row("peers", &snap_peer_type, row, &fresh);
     }
 }
@@ -102,7 +102,7 @@ static void compare_totals(const struct snap_content *c)
     EXPECT(seeded_same_number("failed", (int64_t)c->peer.failed_count, failed));
     EXPECT(seeded_same_number("bytes", (int64_t)c->peer.job_bytes, bytes));
     EXPECT(seeded_same_number("wire_bytes", (int64_t)c->peer.job_wire_bytes, wire_bytes));
-    EXPECT(seeded_same_number("sum_us", c->peer.individual_sum_us, sum_us));
+    EXPECT(seeded_same_number("sum_us", c->peer.download_time_sum_us, sum_us));
 }
 
 static void compare_views(void)

@@ -38,7 +38,7 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
     *e = (struct experiment){.machine = "Linux 6.1 x86_64, 2 CPUs",
                              .version = "0.1.0",
                              .documents_description = "60 RFCs from <here & there>",
-                             .started_s = 1767323045,
+                             .started_at_s = 1767323045,
                              .seed = seed,
                              .peer_count = peers,
                              .files_per_peer = each * (peers - 1)};
@@ -68,8 +68,8 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
                     (int64_t)((200 + f->bytes / 20) * slowness[t] / 10 + prng_below(&p, 3000));
                 f->individual_us = t == EXPERIMENT_SWARM ? f->duration_us / 2 : f->duration_us;
                 clock += t == EXPERIMENT_SWARM ? f->duration_us / 4 : f->duration_us;
-                f->verified_us = clock;
-                f->published_us = clock + 1000;
+                f->verified_at_us = clock;
+                f->published_at_us = clock + 1000;
             }
             peer->elapsed_us = clock + 1000;
         }

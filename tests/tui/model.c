@@ -13,7 +13,7 @@
 
 struct child {
     struct model_shared *shared;
-    struct snap_board board;
+    struct snap_builder board;
     int scene;
     uint64_t version;
 };
@@ -55,8 +55,8 @@ static struct snapshot *child_snapshot(void *ctx)
         uint64_t version = c->version + 1000000; /* other than all of the board before */
 
         if (c->scene >= 0)
-            snap_board_fini(&c->board);
-        snap_board_init(&c->board);
+            snap_builder_fini(&c->board);
+        snap_builder_init(&c->board);
         c->board.content.peers.version = version;
         c->board.content.rfcs.version = version;
         c->board.content.transfers.version = version;
@@ -69,7 +69,7 @@ static struct snapshot *child_snapshot(void *ctx)
             c->board.content.peer.job_end_us += c->shared->late_us;
         c->scene = scene;
     }
-    return snap_board_snapshot(&c->board);
+    return snap_builder_snapshot(&c->board);
 }
 
 static bool child_stopping(void *ctx)
@@ -361,6 +361,6 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
     enum di_err err = tui_run(&cfg, why);
 
     if (child.scene >= 0)
-        snap_board_fini(&child.board);
+        snap_builder_fini(&child.board);
     return err;
 }

@@ -55,7 +55,7 @@ struct model_shared {
 };
 
 /* Fills b with a scene. */
-void model_fill(struct snap_board *b, enum model_scene scene, int64_t now_us);
+void model_fill(struct snap_builder *b, enum model_scene scene, int64_t now_us);
 /* Runs the screen of a scene, as the child. Returns what tui_run returns. */
 enum di_err model_run(struct model_shared *shared, enum model_scene scene, int wake_fd,
                       char why[256]);

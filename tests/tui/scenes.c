@@ -46,7 +46,7 @@ static struct shared_text *name_of(uint32_t peer)
     return peer == 7 ? text("thinkpad") : peer == 15 ? text("lab-3.example.net") : NULL;
 }
 
-static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
+static void add_peer(struct snap_builder *b, uint32_t id, int64_t now_us)
 {
     struct snap_peer *p = rows_append(&b->content.peers);
 
@@ -62,7 +62,7 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
         .addr = addr_ipv4(192, 168, 1, (uint8_t)(40 + id), (uint16_t)(40000 + id)),
         .name = name_of(id),
         .reachable = id == 15 ? SNAP_REACHABLE_NO : SNAP_REACHABLE_YES,
-        .expires_us = now_us + (7200 - 31 * (int64_t)id) * CLOCK_US_PER_S,
+        .expires_at_us = now_us + (7200 - 31 * (int64_t)id) * CLOCK_US_PER_S,
         .down_bps = id == 7 ? 3100000 : 0,
         .sent_bytes = id == 9 ? 4200000 : 0,
         .up_bps = id == 15 ? 72000 : 0,
@@ -70,7 +70,7 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
     };
 }
 
-static void add_rfc(struct snap_board *b, uint32_t i, bool bad, bool is_large)
+static void add_rfc(struct snap_builder *b, uint32_t i, bool bad, bool is_large)
 {
     struct snap_rfc *r = rows_append(&b->content.rfcs);
     bool two = i % 3 == 1;
@@ -89,7 +89,7 @@ static void add_rfc(struct snap_board *b, uint32_t i, bool bad, bool is_large)
         r->size_bytes = i < 59 ? 50000000 : 1;
 }
 
-static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool all_done,
+static void add_transfer(struct snap_builder *b, uint32_t i, int64_t now_us, bool all_done,
                          uint64_t more, bool bad)
 {
     struct snap_transfer *t = rows_append(&b->content.transfers);
@@ -131,7 +131,7 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
         t->elapsed_us = (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
 }
 
-static void add_upload(struct snap_board *b, uint32_t i)
+static void add_upload(struct snap_builder *b, uint32_t i)
 {
     static const uint32_t ids[] = {15, 33, 0};
     struct snap_upload *u = rows_append(&b->content.uploads);
@@ -152,7 +152,7 @@ static void add_upload(struct snap_board *b, uint32_t i)
         u->addr.port = 0; /* a browser */
 }
 
-static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_us)
+static void fill_peer(struct snap_builder *b, enum model_scene scene, int64_t now_us)
 {
     static const uint32_t ids[] = {7, 9, 12, 15, 21, 33, 34, 35};
     struct snap_peer_status *s = &b->content.peer;
@@ -167,7 +167,7 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         .is_registered = scene != SCENE_EMPTY && !only_downloads,
         .is_download_only = only_downloads,
         .reachable = SNAP_REACHABLE_YES,
-        .expires_us = now_us + 7188 * CLOCK_US_PER_S,
+        .expires_at_us = now_us + 7188 * CLOCK_US_PER_S,
         .load = {.workers = 4, .downloaders = 16, .up_limit_bps = 100000},
     };
     if (scene == SCENE_EMPTY || scene == SCENE_OUTSIDE)
@@ -199,23 +199,24 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     s->failed_count = done ? 0 : 2;
     s->job_start_us = MODEL_NOW_US - (done ? 62 : 2) * CLOCK_US_PER_S;
     s->job_end_us = done ? MODEL_NOW_US - 60 * CLOCK_US_PER_S : 0;
-    s->individual_sum_us = 1148000;
+    s->download_time_sum_us = 1148000;
     s->job_bytes = 2700000;
     s->job_done_count = done ? 54 : 41;
     s->job_failed_count = done ? 0 : 2;
     s->job_total_count = 54;
     s->remaining_bytes = done ? 0 : 743000;
     s->down_bps = done ? 0 : 96000;
-    snap_board_log(b, SNAP_INFO, WALL_S, SLICE("registered as peer 12, TTL 7200"));
-    snap_board_log(b, SNAP_WARN, WALL_S + 1, SLICE("peer 15 is not reachable"));
-    snap_board_log(b, SNAP_ERROR, WALL_S + 2,
-                   scene == SCENE_HOSTILE ? SLICE("bad \033[2Jname\202\033]0;x\007 \xe2\x80\xae"
-                                                  "evil")
-                                          : SLICE("RFC 8638: connection refused by 192.168.1.55"));
+    snap_builder_log(b, SNAP_INFO, WALL_S, SLICE("registered as peer 12, TTL 7200"));
+    snap_builder_log(b, SNAP_WARN, WALL_S + 1, SLICE("peer 15 is not reachable"));
+    snap_builder_log(b, SNAP_ERROR, WALL_S + 2,
+                     scene == SCENE_HOSTILE
+                         ? SLICE("bad \033[2Jname\202\033]0;x\007 \xe2\x80\xae"
+                                 "evil")
+                         : SLICE("RFC 8638: connection refused by 192.168.1.55"));
     if (moved) {
-        snap_board_log(b, SNAP_WARN, WALL_S + 3, SLICE("three more peers"));
-        snap_board_log(b, SNAP_INFO, WALL_S + 3,
-                       SLICE("RFC 8630 from 192.168.1.47: 95 kB in 1.0s"));
+        snap_builder_log(b, SNAP_WARN, WALL_S + 3, SLICE("three more peers"));
+        snap_builder_log(b, SNAP_INFO, WALL_S + 3,
+                         SLICE("RFC 8630 from 192.168.1.47: 95 kB in 1.0s"));
     }
 }
 
@@ -259,7 +260,7 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
     }
 }
 
-static void fill_rs(struct snap_board *b, uint32_t count)
+static void fill_rs(struct snap_builder *b, uint32_t count)
 {
     static const char *const systems[] = {"Linux 6.1", "Windows 10", "Darwin 22", "FreeBSD 13"};
     struct snap_rs_status *s = &b->content.rs;
@@ -282,7 +283,7 @@ static void fill_rs(struct snap_board *b, uint32_t count)
                               (uint16_t)(30000 + dice % 20000)),
             .is_active = dice % 5 != 0,
             .reachable = (enum snap_reachable)(dice % 3),
-            .expires_us = MODEL_NOW_US + (int64_t)(dice % 7200) * CLOCK_US_PER_S,
+            .expires_at_us = MODEL_NOW_US + (int64_t)(dice % 7200) * CLOCK_US_PER_S,
             .last_registered_s = WALL_S - (int64_t)(dice % 86400),
             .name = text(name),
             .os = shared_text_ref(os[dice % 4]),
@@ -322,10 +323,10 @@ static void fill_rs(struct snap_board *b, uint32_t count)
     }
     for (int i = 0; i < 60; i++)
         snap_history_push(&s->registration_history, i * 5 % 13);
-    snap_board_log(b, SNAP_INFO, WALL_S, SLICE("listening on 192.168.1.20:65423"));
+    snap_builder_log(b, SNAP_INFO, WALL_S, SLICE("listening on 192.168.1.20:65423"));
 }
 
-static void fill_demo(struct snap_board *b, bool over)
+static void fill_demo(struct snap_builder *b, bool over)
 {
     struct snap_demo *d = &b->content.demo;
 
@@ -363,7 +364,7 @@ static void fill_demo(struct snap_board *b, bool over)
     b->content.log.version++;
 }
 
-void model_fill(struct snap_board *b, enum model_scene scene, int64_t now_us)
+void model_fill(struct snap_builder *b, enum model_scene scene, int64_t now_us)
 {
     if (scene == SCENE_DEMO || scene == SCENE_DEMO_END) {
         fill_demo(b, scene == SCENE_DEMO_END);

@@ -24,10 +24,10 @@ static void measure(struct grid *t, const char *what)
 
 TEST(rows_are_sorted_and_filtered)
 {
-    struct snap_board board;
+    struct snap_builder board;
     struct grid t;
 
-    snap_board_init(&board);
+    snap_builder_init(&board);
     model_fill(&board, SCENE_RS_MANY, MODEL_NOW_US);
     grid_init(&t, &view_records);
     begin = clock();
@@ -65,7 +65,7 @@ TEST(rows_are_sorted_and_filtered)
     }
     measure(&t, "marks");
     grid_fini(&t);
-    snap_board_fini(&board);
+    snap_builder_fini(&board);
 }
 
 TEST(the_screen_scrolls_sorts_and_filters)

@@ -63,7 +63,7 @@ static void check_order(const struct table_type *type, const struct rows *rows,
 
 TEST(every_column_sorts_as_qsort_does)
 {
-    struct snap_board peer, rs;
+    struct snap_builder peer, rs;
     const struct {
         const struct table_type *type;
         const struct rows *rows;
@@ -74,8 +74,8 @@ TEST(every_column_sorts_as_qsort_does)
         {&view_records, &rs.content.records},       {&view_requests, &rs.content.requests},
     };
 
-    snap_board_init(&peer);
-    snap_board_init(&rs);
+    snap_builder_init(&peer);
+    snap_builder_init(&rs);
     model_fill(&peer, SCENE_MOVED, MODEL_NOW_US);
     model_fill(&rs, SCENE_RS, MODEL_NOW_US);
     for (size_t t = 0; t < sizeof(tables) / sizeof(tables[0]); t++) {
@@ -86,6 +86,6 @@ TEST(every_column_sorts_as_qsort_does)
                         (struct row_criteria){.sort_column = c, .is_reversed = true});
         }
     }
-    snap_board_fini(&peer);
-    snap_board_fini(&rs);
+    snap_builder_fini(&peer);
+    snap_builder_fini(&rs);
 }

@@ -13,7 +13,7 @@ static const struct doubt {
 __typeof__(model_fill) __real_model_fill, __wrap_model_fill;
 
 /* Makes the scene one in which all is known, except for the doubt. */
-void __wrap_model_fill(struct snap_board *b, enum model_scene scene, int64_t now_us)
+void __wrap_model_fill(struct snap_builder *b, enum model_scene scene, int64_t now_us)
 {
     struct snap_content *c = &b->content;
 

@@ -113,7 +113,7 @@ uint64_t experiment_fair_up_bps(const struct experiment *e)
     return bps < unit ? unit : bps / unit * unit;
 }
 
-const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE])
+const char *experiment_format_duration(int64_t us, char out[EXPERIMENT_TIME_SIZE])
 {
     const intmax_t s = us / CLOCK_US_PER_S;
 

@@ -25,7 +25,7 @@ void report_csv_files(struct buf *out, const struct experiment *e)
                            experiment_task_name(t), i, k + 1, f->rfc, f->holder_index,
                            (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
                            (long long)f->duration_us, (long long)cumulative,
-                           (long long)f->verified_us, (long long)f->published_us,
+                           (long long)f->verified_at_us, (long long)f->published_at_us,
                            (long long)f->individual_us, (long long)cumulative_own);
             }
         }
@@ -60,7 +60,7 @@ void report_csv_runs(struct buf *out, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         for (size_t i = 0; i < e->repeat_counts[t]; i++)
             buf_printf(out, "%s,%zu,%lld\n", experiment_task_name(t), i + 1,
-                       (long long)e->repeat_us[t][i]);
+                       (long long)e->run_durations_us[t][i]);
     }
 }
 
@@ -88,8 +88,8 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
         json_u64(out, "bytes", f->bytes);
         json_u64(out, "wire_bytes", f->wire_bytes);
         json_i64(out, "us", f->duration_us);
-        json_i64(out, "at_us", f->verified_us);
-        json_i64(out, "published_us", f->published_us);
+        json_i64(out, "at_us", f->verified_at_us);
+        json_i64(out, "published_us", f->published_at_us);
         json_i64(out, "own_us", f->individual_us);
         json_object_end(out);
     }
@@ -115,7 +115,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_i64(out, "skew_us", e->runs[task]->start_skew_us);
     json_array_begin(out, "repeats_us");
     for (size_t i = 0; i < e->repeat_counts[task]; i++)
-        json_i64(out, NULL, e->repeat_us[task][i]);
+        json_i64(out, NULL, e->run_durations_us[task][i]);
     json_array_end(out);
     json_array_begin(out, "peers");
     for (size_t i = 0; i < e->peer_count; i++) {
@@ -149,7 +149,7 @@ void report_json_members(struct buf *out, const struct experiment *e)
 {
     char when[TEXT_RFC3339_SIZE];
 
-    text_format_rfc3339(e->started_s, when);
+    text_format_rfc3339(e->started_at_s, when);
     json_text(out, "started", when);
     json_text(out, "version", e->version);
     json_text(out, "machine", e->machine);

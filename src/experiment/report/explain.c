@@ -168,7 +168,7 @@ static void put_fair_proposal(struct page *p, const struct experiment *e)
     page_printf(p, ". ");
     if (e->fair_repeat.min_duration_us != 0)
         page_printf(p, "This will take at least %s.",
-                    experiment_time_text(e->fair_repeat.min_duration_us, time));
+                    experiment_format_duration(e->fair_repeat.min_duration_us, time));
     page_paragraph(p);
     if (e->fair_repeat.command[0] != '\0')
         page_command(p, e->fair_repeat.command);

@@ -123,7 +123,7 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
     }
     t.fastest_repeat_us = t.slowest_repeat_us = t.slowest_us;
     for (size_t i = 0; i < e->repeat_counts[task]; i++) {
-        int64_t us = e->repeat_us[task][i];
+        int64_t us = e->run_durations_us[task][i];
 
         t.fastest_repeat_us = DI_MIN(t.fastest_repeat_us, us);
         t.slowest_repeat_us = DI_MAX(t.slowest_repeat_us, us);

@@ -129,7 +129,7 @@ static void put_curve(struct buf *out, const struct plot *p, const struct experi
     buf_append_str(out, " points=\"");
     put_point(out, p, 0, 0);
     for (size_t k = 0; k < peer->file_count; k++)
-        put_point(out, p, k + 1, peer->files[k].verified_us);
+        put_point(out, p, k + 1, peer->files[k].verified_at_us);
     /* The final vertical segment is the time until all documents are on disk. */
     put_point(out, p, peer->file_count, peer->elapsed_us);
     buf_append_str(out, "\"/>\n");

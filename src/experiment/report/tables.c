@@ -20,7 +20,7 @@ void put_setup(struct page *p, const struct experiment *e)
 {
     char when[TEXT_RFC3339_SIZE], program[160];
 
-    text_format_rfc3339(e->started_s, when);
+    text_format_rfc3339(e->started_at_s, when);
     snprintf(program, sizeof(program), "p2pdi %s, seed %llu, %s", e->version,
              (unsigned long long)e->seed, when);
     page_heading(p, "Setup");
@@ -98,7 +98,7 @@ static void put_files_table(struct page *p, const struct experiment *e,
             page_printf(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc,
                         f->holder_index, (unsigned long long)f->bytes,
                         (unsigned long long)f->wire_bytes, seconds_digits(f->individual_us).s,
-                        seconds_digits(cumulative).s, seconds_digits(f->verified_us).s);
+                        seconds_digits(cumulative).s, seconds_digits(f->verified_at_us).s);
         }
     }
     page_table(p, 1);
@@ -114,7 +114,7 @@ static void append_peer_legend(struct page *p, const struct experiment_run *run)
     page_printf(p,
                 "Sum: total of the documents' individual transfer times, in seconds. Time: seconds "
                 "from the start until the peer had %s. ",
-                run->interrupted_us > 0 ? "the documents counted here" : "every document");
+                run->interrupted_at_us > 0 ? "the documents counted here" : "every document");
 }
 
 /* Writes a table of each peer's download times, with a column for each holder. */
@@ -187,7 +187,7 @@ void put_interrupted_run(struct page *p, const struct experiment *e)
     if (run == NULL)
         return;
     snprintf(title, sizeof(title), "%s: interrupted after %s", experiment_task_title(run->task),
-             seconds_text_short(run->interrupted_us).s);
+             seconds_text_short(run->interrupted_at_us).s);
     page_heading(p, title);
     page_printf(p, "%s %s", experiment_task_description(run->task),
                 experiment_run_duration_us(run) == 0

@@ -142,7 +142,7 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     }
     if (s->is_running)
         update_rates_locked(d, p, now_us);
-    snap_board_mark_changed(&d->screen.board);
+    snap_builder_mark_changed(&d->screen.board);
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
 }
@@ -164,7 +164,7 @@ static void experiment_main(void *arg)
         s->comparison = shared_text_new(buf_slice(&text));
     s->is_running = false;
     d->screen.is_finished = !stays_open; /* an error or the report is printed after closing */
-    snap_board_mark_changed(&d->screen.board);
+    snap_builder_mark_changed(&d->screen.board);
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
     buf_fini(&text);

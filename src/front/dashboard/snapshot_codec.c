@@ -346,7 +346,7 @@ static enum di_err read_table(struct slice *in, struct rows *r)
     }
 }
 
-enum di_err snapshot_codec_read(struct snap_board *b, struct slice message)
+enum di_err snapshot_codec_read(struct snap_builder *b, struct slice message)
 {
     enum di_err err = DI_OK;
 
@@ -360,6 +360,6 @@ enum di_err snapshot_codec_read(struct snap_board *b, struct slice message)
         err = read_table(&message, &b->content.member);
     SNAP_TABLE_MAP(X)
 #undef X
-    snap_board_mark_changed(b);
+    snap_builder_mark_changed(b);
     return err == DI_OK && message.n > 0 ? DI_PROTOCOL : err;
 }

@@ -19,13 +19,13 @@ enum di_err top_screen_init(struct top_screen *s)
     *s = (struct top_screen){0};
     lock_init(&s->lock);
     cond_init(&s->changed);
-    snap_board_init(&s->board);
+    snap_builder_init(&s->board);
     return wake_fd_open(&s->wake) != 0 ? di_err_from_errno(errno) : DI_OK;
 }
 
 void top_screen_fini(struct top_screen *s)
 {
-    snap_board_fini(&s->board);
+    snap_builder_fini(&s->board);
     cond_fini(&s->changed);
     lock_fini(&s->lock);
     wake_fd_close(s->wake);
@@ -52,7 +52,7 @@ static struct snapshot *get_snapshot(void *ctx)
     struct top_screen *s = ctx;
 
     lock_acquire(&s->lock);
-    struct snapshot *now = snap_board_snapshot(&s->board);
+    struct snapshot *now = snap_builder_snapshot(&s->board);
     lock_release(&s->lock);
     return now;
 }

@@ -52,9 +52,9 @@ struct top_remote {
     bool should_stop; /* guarded by the screen's lock */
     /* Once the "top-remote" thread is running, only it uses the fields below. */
     struct oneshot_poll_state poll_state;
-    int64_t last_full_list_us;        /* when the full list was last requested */
-    struct snap_board incoming_board; /* collects the list that is being received */
-    bool is_out_of_memory;            /* out of memory: rows are missing */
+    int64_t last_full_list_us;          /* when the full list was last requested */
+    struct snap_builder incoming_board; /* collects the list that is being received */
+    bool is_out_of_memory;              /* out of memory: rows are missing */
 };
 
 /* ---- received lists -------------------------------------------------------------------------- */
@@ -73,7 +73,7 @@ static bool add_peer_record(void *arg, const struct wire_peer_row *from)
                                     .is_dead = from->is_dead,
                                     .allows_tunnels = from->tunnel.tag != 0,
                                     .reachable = (enum snap_reachable)from->reachable,
-                                    .expires_us = clock_mono_us() + from->ttl_s * CLOCK_US_PER_S,
+                                    .expires_at_us = clock_mono_us() + from->ttl_s * CLOCK_US_PER_S,
                                     .last_registered_s = from->last_registered_s};
     return row != NULL;
 }
@@ -163,7 +163,7 @@ static void publish_list(struct top_remote *f)
     c->rs.active_peer_count = c->rs.known_peer_count = c->records.count;
     c->peer.known_count = c->rfcs.count;
     c->peer.held_count = next->peer.held_count;
-    snap_board_mark_changed(&f->screen.board);
+    snap_builder_mark_changed(&f->screen.board);
     f->screen.has_data = true;
     top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
@@ -181,8 +181,8 @@ static enum di_err poll_remote(struct top_remote *f)
         f->poll_state.version[0] = '\0';
         f->last_full_list_us = now_us;
     }
-    snap_board_fini(&f->incoming_board);
-    snap_board_init(&f->incoming_board);
+    snap_builder_fini(&f->incoming_board);
+    snap_builder_init(&f->incoming_board);
     f->is_out_of_memory = false;
 
     enum di_err err;
@@ -203,7 +203,7 @@ static enum di_err poll_remote(struct top_remote *f)
 static void log_line(struct top_remote *f, enum snap_level level, struct slice text)
 {
     lock_acquire(&f->screen.lock);
-    snap_board_log(&f->screen.board, level, clock_wall_s(), text);
+    snap_builder_log(&f->screen.board, level, clock_wall_s(), text);
     top_screen_notify_locked(&f->screen);
     lock_release(&f->screen.lock);
 }
@@ -246,7 +246,7 @@ static void report_connection_state(struct top_remote *f, enum di_err err)
         s->rs_error = shared_text_new(slice_of(text));
         s->rs_hint = shared_text_new(SLICE("this view is out of date until the responses resume"));
     }
-    snap_board_mark_changed(&f->screen.board);
+    snap_builder_mark_changed(&f->screen.board);
     lock_release(&f->screen.lock);
     log_line(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
 }
@@ -520,7 +520,7 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     oneshot_free(f->client);
     discard_document(f);
     top_screen_fini(&f->screen);
-    snap_board_fini(&f->incoming_board);
+    snap_builder_fini(&f->incoming_board);
     free(f);
     return code;
 }

@@ -29,7 +29,7 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
         return;
     v->run_done_count += sign;
     v->last_saved_us = DI_MAX(v->last_saved_us, t->end_us);
-    s->individual_sum_us += sign * t->elapsed_us;
+    s->download_time_sum_us += sign * t->elapsed_us;
     s->job_bytes += (uint64_t)sign * t->received_bytes;
     s->job_wire_bytes += (uint64_t)sign * t->wire_bytes;
 }

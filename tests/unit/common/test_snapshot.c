@@ -140,7 +140,7 @@ TEST(random_changes_agree_with_an_array)
 /* A reader frees snapshots while the writer goes on: for ThreadSanitizer and the leak check. */
 struct shared {
     struct lock lock;
-    struct snap_board board; /* guarded by lock */
+    struct snap_builder board; /* guarded by lock */
     _Atomic(bool) stop;
 };
 
@@ -150,7 +150,7 @@ static void read_snapshots(void *arg)
 
     while (!atomic_load(&s->stop)) {
         lock_acquire(&s->lock);
-        struct snapshot *seen = snap_board_snapshot(&s->board);
+        struct snapshot *seen = snap_builder_snapshot(&s->board);
         lock_release(&s->lock);
         uint64_t sum = 0;
 
@@ -168,7 +168,7 @@ TEST(reader_and_writer_share)
     struct thread reader;
 
     lock_init(&s.lock);
-    snap_board_init(&s.board);
+    snap_builder_init(&s.board);
     fill(&s.board.content.records, 2000);
     assert_int_equal(thread_start(&reader, "reader", read_snapshots, &s), DI_OK);
     for (uint32_t i = 0; i < 3000; i++) {
@@ -177,7 +177,7 @@ TEST(reader_and_writer_share)
 
         shared_text_unref(row->name);
         row->name = shared_text_new(SLICE("new"));
-        snap_board_log(&s.board, SNAP_INFO, i, SLICE("a line \033[1m"));
+        snap_builder_log(&s.board, SNAP_INFO, i, SLICE("a line \033[1m"));
         lock_release(&s.lock);
     }
     atomic_store(&s.stop, true);
@@ -186,37 +186,37 @@ TEST(reader_and_writer_share)
     assert_string_equal(
         shared_text_str(((const struct snap_log_line *)rows_at(&s.board.content.log, 0))->text),
         "a line  [1m");
-    snap_board_fini(&s.board);
+    snap_builder_fini(&s.board);
     lock_fini(&s.lock);
 }
 
 TEST(a_version_changes_with_every_change)
 {
-    struct snap_board b;
+    struct snap_builder b;
 
-    snap_board_init(&b);
-    struct snapshot *one = snap_board_snapshot(&b), *two = snap_board_snapshot(&b);
+    snap_builder_init(&b);
+    struct snapshot *one = snap_builder_snapshot(&b), *two = snap_builder_snapshot(&b);
 
     assert_int_equal(one->version, two->version);
     snapshot_unref(two);
-    snap_board_mark_changed(&b);
-    two = snap_board_snapshot(&b);
+    snap_builder_mark_changed(&b);
+    two = snap_builder_snapshot(&b);
     assert_int_not_equal(one->version, two->version);
     snapshot_unref(one);
     snapshot_unref(two);
     snapshot_unref(NULL);
-    snap_board_fini(&b);
+    snap_builder_fini(&b);
 }
 
 TEST(a_flood_pushes_no_warning_out_of_the_log)
 {
-    struct snap_board b;
+    struct snap_builder b;
     int64_t before_s = -1;
     int warnings = 0;
 
-    snap_board_init(&b);
+    snap_builder_init(&b);
     for (int i = 0; i < 10000; i++)
-        snap_board_log(&b, i % 100 == 0 ? SNAP_WARN : SNAP_MESSAGE, i, SLICE("a line"));
+        snap_builder_log(&b, i % 100 == 0 ? SNAP_WARN : SNAP_MESSAGE, i, SLICE("a line"));
     assert_true(b.content.log.count < SNAP_LOG_MAX + ROWS_PER_CHUNK);
     for (size_t i = 0; i < b.content.log.count; i++) {
         const struct snap_log_line *line = rows_at(&b.content.log, i);
@@ -227,5 +227,5 @@ TEST(a_flood_pushes_no_warning_out_of_the_log)
             warnings++;
     }
     assert_int_equal(warnings, 100);
-    snap_board_fini(&b);
+    snap_builder_fini(&b);
 }

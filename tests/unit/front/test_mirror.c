@@ -28,7 +28,7 @@ static void change_record(struct snap_record *row, struct prng *r)
 }
 
 /* Does to the board what writers do. */
-static void change(struct snap_board *b, struct prng *r)
+static void change(struct snap_builder *b, struct prng *r)
 {
     struct rows *records = &b->content.records;
     size_t n = prng_below(r, 700);
@@ -52,12 +52,12 @@ static void change(struct snap_board *b, struct prng *r)
         break;
     case 4:
         for (; n > 0; n--)
-            snap_board_log(b, SNAP_INFO, (int64_t)n, SLICE("a line"));
+            snap_builder_log(b, SNAP_INFO, (int64_t)n, SLICE("a line"));
         break;
     case 5:
         set_text(&b->content.rs.store_description, r);
         b->content.peer.held_count = n;
-        snap_board_mark_changed(b);
+        snap_builder_mark_changed(b);
         break;
     default:
         rows_drop_front(records, n);
@@ -86,7 +86,7 @@ static void assert_same(const struct snap_content *a, const struct snap_content 
                          ((const struct snap_log_line *)rows_at(&b->log, i))->time_s);
 }
 
-static enum di_err read_all(struct snap_board *b, const struct buf *message)
+static enum di_err read_all(struct snap_builder *b, const struct buf *message)
 {
     return snapshot_codec_read(b, (struct slice){buf_bytes(message), message->len});
 }
@@ -94,19 +94,19 @@ static enum di_err read_all(struct snap_board *b, const struct buf *message)
 TEST(the_copy_follows_every_change)
 {
     struct prng r;
-    struct snap_board here, there;
+    struct snap_builder here, there;
     struct snapshot *before = NULL;
     struct buf message;
 
     prng_seed(&r, 20);
-    snap_board_init(&here);
-    snap_board_init(&there);
+    snap_builder_init(&here);
+    snap_builder_init(&there);
     buf_init(&message, SIZE_MAX);
     for (int i = 0; i < STEPS; i++) {
         change(&here, &r);
         if (prng_below(&r, 3) == 0)
             continue;
-        struct snapshot *s = snap_board_snapshot(&here);
+        struct snapshot *s = snap_builder_snapshot(&here);
 
         assert_non_null(s);
         buf_clear(&message);
@@ -118,55 +118,55 @@ TEST(the_copy_follows_every_change)
     }
     snapshot_unref(before);
     buf_fini(&message);
-    snap_board_fini(&here);
-    snap_board_fini(&there);
+    snap_builder_fini(&here);
+    snap_builder_fini(&there);
 }
 
 TEST(only_what_changed_is_sent)
 {
-    struct snap_board b;
+    struct snap_builder b;
     struct prng r;
     struct buf message;
 
     prng_seed(&r, 1);
-    snap_board_init(&b);
+    snap_builder_init(&b);
     buf_init(&message, SIZE_MAX);
     for (int i = 0; i < 100000; i++)
         change_record(rows_append(&b.content.records), &r);
-    struct snapshot *first = snap_board_snapshot(&b);
+    struct snapshot *first = snap_builder_snapshot(&b);
     change_record(rows_edit(&b.content.records, 5000), &r);
     change_record(rows_append(&b.content.records), &r);
-    struct snapshot *second = snap_board_snapshot(&b);
+    struct snapshot *second = snap_builder_snapshot(&b);
     snapshot_codec_write(&message, first, second);
     assert_in_range(message.len, 1, 300 * (sizeof(struct snap_record) + 60));
     snapshot_unref(first);
     snapshot_unref(second);
     buf_fini(&message);
-    snap_board_fini(&b);
+    snap_builder_fini(&b);
 }
 
 /* The sanitizers notice if a value that arrived leads astray. */
 TEST(a_damaged_message_is_refused_or_harmless)
 {
     struct prng r;
-    struct snap_board b;
+    struct snap_builder b;
     struct buf good;
     size_t refused = 0;
 
     prng_seed(&r, 4);
-    snap_board_init(&b);
+    snap_builder_init(&b);
     buf_init(&good, SIZE_MAX);
     for (int i = 0; i < 300; i++)
         change_record(rows_append(&b.content.records), &r);
-    snap_board_log(&b, SNAP_WARN, 1, SLICE("a line"));
-    struct snapshot *s = snap_board_snapshot(&b);
+    snap_builder_log(&b, SNAP_WARN, 1, SLICE("a line"));
+    struct snapshot *s = snap_builder_snapshot(&b);
     snapshot_codec_write(&good, NULL, s);
     snapshot_unref(s);
     for (int i = 0; i < 2000; i++) {
-        struct snap_board copy;
+        struct snap_builder copy;
         struct buf bad;
 
-        snap_board_init(&copy);
+        snap_builder_init(&copy);
         buf_init(&bad, SIZE_MAX);
         buf_append(&bad, buf_bytes(&good), good.len - prng_below(&r, 2) * prng_below(&r, good.len));
         for (size_t n = prng_below(&r, 4); n > 0; n--)
@@ -177,28 +177,28 @@ TEST(a_damaged_message_is_refused_or_harmless)
             assert_in_range(((const struct snap_log_line *)rows_at(&copy.content.log, k))->level, 0,
                             SNAP_DEBUG);
         buf_fini(&bad);
-        snap_board_fini(&copy);
+        snap_builder_fini(&copy);
     }
     assert_in_range(refused, 900, 1999);
     buf_fini(&good);
-    snap_board_fini(&b);
+    snap_builder_fini(&b);
 }
 
 TEST(texts_cannot_command_the_terminal)
 {
-    struct snap_board b, copy;
+    struct snap_builder b, copy;
     struct buf message;
 
-    snap_board_init(&b);
-    snap_board_init(&copy);
+    snap_builder_init(&b);
+    snap_builder_init(&copy);
     buf_init(&message, SIZE_MAX);
     b.content.rs.store_description = shared_text_new(SLICE("a\033[2Jb"));
-    struct snapshot *s = snap_board_snapshot(&b);
+    struct snapshot *s = snap_builder_snapshot(&b);
     snapshot_codec_write(&message, NULL, s);
     assert_int_equal(read_all(&copy, &message), DI_OK);
     assert_string_equal(shared_text_str(copy.content.rs.store_description), "a [2Jb");
     snapshot_unref(s);
     buf_fini(&message);
-    snap_board_fini(&b);
-    snap_board_fini(&copy);
+    snap_builder_fini(&b);
+    snap_builder_fini(&copy);
 }

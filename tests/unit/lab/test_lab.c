@@ -73,7 +73,7 @@ TEST_HERE(of_repeated_runs_the_median_one_is_kept)
     assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.repeat_counts[EXPERIMENT_BEST], 5);
     for (size_t i = 0; i < 5; i++) {
-        int64_t us = result.repeat_us[EXPERIMENT_BEST][i];
+        int64_t us = result.run_durations_us[EXPERIMENT_BEST][i];
 
         faster += us < experiment_run_duration_us(result.runs[EXPERIMENT_BEST]);
         slower += us > experiment_run_duration_us(result.runs[EXPERIMENT_BEST]);
@@ -99,13 +99,13 @@ TEST_HERE(every_task_gives_every_peer_what_it_lacks)
             assert_int_equal(p->file_count, i > 0 || distributed ? 6 : 0);
             for (size_t k = 0; k < p->file_count; k++) {
                 from[p->files[k].holder_index]++;
-                assert_true(p->files[k].verified_us >= at);
+                assert_true(p->files[k].verified_at_us >= at);
                 assert_true(p->files[k].duration_us > 0 &&
-                            p->files[k].duration_us <= p->files[k].verified_us);
-                assert_true(p->files[k].published_us >= p->files[k].verified_us);
-                assert_true(p->elapsed_us >= p->files[k].published_us);
+                            p->files[k].duration_us <= p->files[k].verified_at_us);
+                assert_true(p->files[k].published_at_us >= p->files[k].verified_at_us);
+                assert_true(p->elapsed_us >= p->files[k].published_at_us);
                 assert_true(p->files[k].bytes > 4000);
-                at = p->files[k].verified_us;
+                at = p->files[k].verified_at_us;
             }
             assert_true(p->elapsed_us >= at);
             for (size_t holder = 0; holder < 4 && p->file_count > 0; holder++)
@@ -121,8 +121,9 @@ TEST_HERE(a_round_begins_when_all_peers_have_ended_the_one_before)
     for (size_t round = 1; round < 3; round++) {
         for (size_t i = 0; i < 4; i++) {
             for (size_t k = 0; k < 4; k++)
-                assert_true(result.runs[EXPERIMENT_BEST]->peer[i].files[2 * round].verified_us >
-                            result.runs[EXPERIMENT_BEST]->peer[k].files[2 * round - 1].verified_us);
+                assert_true(
+                    result.runs[EXPERIMENT_BEST]->peer[i].files[2 * round].verified_at_us >
+                    result.runs[EXPERIMENT_BEST]->peer[k].files[2 * round - 1].verified_at_us);
         }
     }
 }

@@ -45,12 +45,13 @@ static void make_small(void)
     sample = (struct experiment){.machine = "machine",
                                  .version = "0.1.0",
                                  .documents_description = "4 RFCs",
-                                 .started_s = 0,
+                                 .started_at_s = 0,
                                  .seed = 7,
                                  .peer_count = 2,
                                  .files_per_peer = 2};
     for (enum experiment_task t = 0; t <= EXPERIMENT_BEST; t++) {
-        sample.repeat_us[t][sample.repeat_counts[t]++] = t == EXPERIMENT_CENTRALISED ? 10000 : 4200;
+        sample.run_durations_us[t][sample.repeat_counts[t]++] =
+            t == EXPERIMENT_CENTRALISED ? 10000 : 4200;
         sample.runs[t] = calloc(1, sizeof(*sample.runs[t]));
         assert_non_null(sample.runs[t]);
         for (size_t i = t == EXPERIMENT_CENTRALISED ? 1 : 0; i < 2; i++) {
@@ -127,7 +128,7 @@ TEST_HERE(plots_are_valid_xml_whatever_the_times)
             struct experiment_peer *p = &sample.runs[EXPERIMENT_BEST]->peer[i];
 
             for (size_t f = 0; f < 2; f++)
-                p->files[f].duration_us = p->files[f].individual_us = p->files[f].verified_us =
+                p->files[f].duration_us = p->files[f].individual_us = p->files[f].verified_at_us =
                     times[k];
             p->elapsed_us = times[k];
         }
@@ -195,7 +196,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     make_small();
     sample.interrupted_run = sample.runs[EXPERIMENT_BEST];
     sample.interrupted_run->task = EXPERIMENT_BEST;
-    sample.interrupted_run->interrupted_us = 5000;
+    sample.interrupted_run->interrupted_at_us = 5000;
     sample.runs[EXPERIMENT_BEST] = NULL;
     report_text(&out, &sample, false);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
@@ -237,11 +238,11 @@ TEST_HERE(a_difference_within_the_range_is_none)
 {
     make_small();
     sample.repeat_counts[EXPERIMENT_BEST] = sample.repeat_counts[EXPERIMENT_CENTRALISED] = 3;
-    memcpy(sample.repeat_us[EXPERIMENT_CENTRALISED], (int64_t[]){10000, 7000, 11000}, 24);
-    memcpy(sample.repeat_us[EXPERIMENT_BEST], (int64_t[]){4000, 6900, 4200}, 24);
+    memcpy(sample.run_durations_us[EXPERIMENT_CENTRALISED], (int64_t[]){10000, 7000, 11000}, 24);
+    memcpy(sample.run_durations_us[EXPERIMENT_BEST], (int64_t[]){4000, 6900, 4200}, 24);
     assert_result_says("0.00420  0.00400-0.00690");
     assert_result_says("(best case) was faster than the centralised case");
-    sample.repeat_us[EXPERIMENT_BEST][1] = 7100;
+    sample.run_durations_us[EXPERIMENT_BEST][1] = 7100;
     assert_result_says("(best case) was not clearly faster or slower than the centralised case");
 }
 

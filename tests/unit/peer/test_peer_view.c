@@ -73,7 +73,7 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     update(true);
     assert_int_equal(s->job_start_us, 1000);
     assert_int_equal(s->job_end_us, 5000);
-    assert_int_equal(s->individual_sum_us,
+    assert_int_equal(s->download_time_sum_us,
                      500 + 500); /* without the wait, and the time for saving */
     assert_int_equal(row(2)->elapsed_us, 500);
     assert_int_equal(s->done_count, 2);
@@ -168,7 +168,7 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_request_to_the_last_sa
         assert_int_equal(s->job_end_us, at_us + 4000);
         assert_int_equal(s->job_done_count, 2);
         assert_int_equal(s->job_bytes, 2 * 1000);
-        assert_int_equal(s->individual_sum_us, 2 * 500);
+        assert_int_equal(s->download_time_sum_us, 2 * 500);
     }
 
     /* The get that began later ends later. */

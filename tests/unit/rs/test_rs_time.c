@@ -116,7 +116,7 @@ TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
 
     assert_int_equal(row->registration_count, 3);
     assert_true(row->is_active);
-    assert_in_range((row->expires_us - clock_mono_us()) / CLOCK_US_PER_S, 7000, 7201);
+    assert_in_range((row->expires_at_us - clock_mono_us()) / CLOCK_US_PER_S, 7000, 7201);
     assert_in_range(clock_wall_s() - row->last_registered_s, 0, 200);
     assert_int_equal(look()->rs.active_peer_count, 1);
     assert_int_equal(ask_anew("KEEP-ALIVE", 7, ""), 401);

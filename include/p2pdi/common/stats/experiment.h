@@ -16,9 +16,7 @@
 #define EXPERIMENT_PEERS_MAX 64
 #define EXPERIMENT_COMPUTERS_MAX 61 /* the leader and its guests */
 #define EXPERIMENT_REPEAT_MAX 99
-/*
- * Size limits for a generated document, in bytes. Below the minimum, message heads would dominate.
- */
+/* Size limits for a generated document, in bytes. Below the minimum, headers would dominate. */
 #define EXPERIMENT_SIZE_MIN 2000
 #define EXPERIMENT_SIZE_MAX 10000000
 
@@ -53,17 +51,17 @@ struct experiment_file {
     uint32_t rfc;
     uint32_t holder_index; /* the peer that sent the document: 0 is P0 */
     uint64_t bytes, wire_bytes;
-    int64_t duration_us;   /* from the request until the document had arrived and was verified */
-    int64_t verified_us;   /* when the document was verified, since the run's start */
-    int64_t individual_us; /* duration_us minus the time queued behind other files */
-    int64_t published_us;  /* when the document was safe on disk and offered to others */
-    bool is_relayed;       /* relayed by the leader, from one guest to another */
+    int64_t duration_us;     /* from the request until the document was verified */
+    int64_t verified_at_us;  /* when the document was verified, since the run's start */
+    int64_t individual_us;   /* duration_us minus the time queued behind other files */
+    int64_t published_at_us; /* when the document was synced to disk and offered to others */
+    bool is_relayed;         /* relayed by the leader, from one guest to another */
 };
 
 struct experiment_peer {
     struct experiment_file *files; /* in order of arrival; owned */
     size_t file_count;
-    int64_t elapsed_us; /* from the common start to this peer's last document; 0 if it got none */
+    int64_t elapsed_us; /* from the run's start to this peer's last document; 0 if none */
 };
 
 /* The bottleneck link of a round. The round takes at least bytes / bps. */
@@ -75,10 +73,10 @@ struct experiment_bottleneck {
 
 struct experiment_run {
     enum experiment_task task;
-    /* the first experiment.peer_count are used */
+    /* Only the first experiment.peer_count entries are used. */
     struct experiment_peer peer[EXPERIMENT_PEERS_MAX];
-    int64_t interrupted_us; /* when the run was interrupted, since its start; 0: it finished */
-    int64_t lower_bound_us; /* the minimum time that the links allowed; 0: unknown */
+    int64_t interrupted_at_us; /* when the run was interrupted, since its start; 0: it finished */
+    int64_t lower_bound_us;    /* shortest duration that the link speeds allow; 0: unknown */
     /* The bottleneck of each round; lower_bound_us is computed from their durations. */
     struct experiment_bottleneck bottlenecks[EXPERIMENT_PEERS_MAX];
     size_t round_count;
@@ -111,7 +109,10 @@ enum experiment_exchange_kind {
         EXPERIMENT_EXCHANGES
 };
 
-/* Lines of sanitised text and tabs, with cookies masked and long bodies truncated. */
+/*
+ * A recorded request and response, as lines of sanitised text that may contain tabs. Cookies are
+ * masked, and long bodies truncated.
+ */
 struct experiment_exchange {
     struct buf request, response;
 };
@@ -119,10 +120,12 @@ struct experiment_exchange {
 /* The messages and indexes that an extra peer recorded after the timed part of the first run. */
 struct experiment_recording {
     enum experiment_task task;
-    char failure[DI_LONG_WHY_SIZE]; /* if not "", why the members below are invalid */
+    /* why recording failed, leaving the rest invalid; "" on success */
+    char failure[DI_LONG_WHY_SIZE];
     /* Tab-separated tables of sanitised text. The first row has the headings. */
     struct buf peer_index, rfc_index;
-    size_t entry_count, shown_entry_count; /* in the full RFC index, and in rfc_index */
+    /* rows in the full RFC index, and rows kept in rfc_index */
+    size_t entry_count, shown_entry_count;
     struct experiment_exchange exchange[EXPERIMENT_EXCHANGES];
 };
 
@@ -130,7 +133,7 @@ struct experiment {
     char machine[160];               /* "Linux 6.1 x86_64, 2 CPUs: Intel ..." */
     char version[64];                /* p2pdi's version */
     char documents_description[256]; /* "60 RFCs from DIR", "60 generated documents" */
-    int64_t started_s;               /* wall clock */
+    int64_t started_at_s;            /* wall clock */
     uint64_t seed;
     uint64_t up_bps; /* each peer's upload limit in bytes per second; 0: none */
     size_t peer_count;
@@ -139,8 +142,8 @@ struct experiment {
     /* An interrupted run with its partial results, or NULL; owned. */
     struct experiment_run *interrupted_run;
     struct experiment_recording *recording; /* NULL: no recording was attempted; owned */
-    /* The times of all runs of a task, in order. `runs` holds the one with the median time. */
-    int64_t repeat_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
+    /* The durations of all runs of each task, in order. `runs` holds the median run. */
+    int64_t run_durations_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
     size_t repeat_counts[EXPERIMENT_TASKS];
     size_t computer_count; /* 0: all peers ran on this machine; otherwise the first is the leader */
     struct experiment_computer computer[EXPERIMENT_COMPUTERS_MAX];
@@ -153,7 +156,7 @@ struct experiment {
     struct {
         int64_t min_duration_us; /* the minimum total time of the repeat's runs; 0: unknown */
         uint64_t size_bytes; /* the size of each document in the repeat; 0: the same documents */
-        /* The command that starts the repeat; "" if it uses the same documents. */
+        /* The command line for the repeat; "" if the repeat uses the same documents. */
         char command[400];
     } fair_repeat;
 };
@@ -163,25 +166,25 @@ static inline size_t experiment_peer_computer(const struct experiment *e, size_t
 {
     return e->computer_count == 0 ? 0 : peer % e->computer_count;
 }
-/* Returns the duration of the run, which is the time of its slowest peer. */
+/* Returns the duration of the run, which is the elapsed time of its slowest peer. */
 int64_t experiment_run_duration_us(const struct experiment_run *run);
 /* Returns the bytes that the leader relayed between guests. Accepts NULL. */
 uint64_t experiment_relayed_bytes(const struct experiment_run *run);
-/* Have tunnels raised the minimum possible time of any run? */
+/* Did tunnels raise the lower bound on the duration of any run? */
 bool experiment_is_tunnel_limited(const struct experiment *e);
 /*
- * Returns a value for --up, in whole kB, at which neither tunnels nor a shared channel limit the
- * peers. Returns 0 if neither has limited them.
+ * Returns a value for --up, in whole kB, low enough that neither tunnels nor a shared channel would
+ * be the bottleneck. Returns 0 if neither was the bottleneck.
  */
 uint64_t experiment_fair_up_bps(const struct experiment *e);
 /* Writes a duration, rounded down: "250 ms", "45 s", "2 min 53 s". Returns out. */
 #define EXPERIMENT_TIME_SIZE 40
-const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE]);
+const char *experiment_format_duration(int64_t us, char out[EXPERIMENT_TIME_SIZE]);
 /* Returns the number of completed tasks. */
 size_t experiment_completed_count(const struct experiment *e);
 /* Returns an empty recording, which experiment_fini frees, or NULL if out of memory. */
 struct experiment_recording *experiment_recording_new(enum experiment_task task);
-/* Accepts NULL. */
+/* Frees a run and its peers' file lists. Accepts NULL. */
 void experiment_run_free(struct experiment_run *run);
 void experiment_fini(struct experiment *e);
 

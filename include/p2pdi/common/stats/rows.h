@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* ---- strings that rows share ----------------------------------------------------------------- */
+/* ---- shared strings -------------------------------------------------------------------------- */
 
 /* An immutable, reference-counted string that is already sanitised (text_sanitise). */
 struct shared_text {
@@ -37,16 +37,16 @@ const char *shared_text_str(const struct shared_text *t); /* "" for NULL */
 
 #define ROWS_PER_CHUNK 256
 
-/* The size of a table's rows, and the offsets of the pointers to shared texts in a row. */
+/* Describes a row: its size, and the offsets of its struct shared_text pointers. */
 struct rows_type {
     size_t row_size;
     size_t text_count;
     size_t text_offsets[4];
 };
 
-/* Returns text i of a row, or NULL if it has none. */
+/* Returns the row's i-th shared string, which may be NULL. */
 struct shared_text *row_text(const struct rows_type *t, const void *row, size_t i);
-/* Sets text i of a row, without releasing the previous text. */
+/* Sets the row's i-th shared string, without releasing the previous one. */
 void row_set_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text);
 
 struct rows_chunk;
@@ -75,7 +75,7 @@ const void *rows_at(const struct rows *r, size_t i);
  * of memory.
  */
 void *rows_edit(struct rows *r, size_t i);
-void *rows_append(struct rows *r); /* a zeroed row at the end */
+void *rows_append(struct rows *r); /* returns a new zeroed row, or NULL */
 /* Removes row i by moving the last row into its slot. Returns false if out of memory. */
 bool rows_remove(struct rows *r, size_t i);
 void rows_clear(struct rows *r);
@@ -85,7 +85,8 @@ void rows_drop_front(struct rows *r, size_t max);
 enum di_err rows_snapshot(const struct rows *r, struct rows *out) DI_MUST_CHECK;
 /*
  * Is it time to scan a table of `count` rows again? The last scan was `age_us` ago, and took
- * `cost_us`. Small tables are always due; large ones get only a small share of the time.
+ * `cost_us`. Small tables are always due; scans of large ones are limited to a small fraction of
+ * the elapsed time.
  */
 bool rows_is_scan_due(size_t count, int64_t age_us, int64_t cost_us);
 

@@ -31,7 +31,7 @@ void report_demo_summary(struct buf *out, const struct experiment *e, const char
 
 /*
  * Writes a row for each downloaded document. The header (on one line) is:
- *    task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_us,own_us,
+ *    task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_at_us,own_us,
  *    cumulative_own_us
  */
 void report_csv_files(struct buf *out, const struct experiment *e);

@@ -20,7 +20,7 @@ struct top_screen {
     events_line_fn *on_line;
     struct lock lock; /* guards the fields below */
     struct cond changed;
-    struct snap_board board;
+    struct snap_builder board;
     bool has_data;
     bool is_finished; /* no more updates will arrive, so the dashboard closes */
 };

@@ -155,7 +155,7 @@ static void print_repeat_prompt(const struct experiment *x, struct events *e)
 
     if (least_us > 0)
         events_info(e, "Repeating the experiment will take at least %s.",
-                    experiment_time_text(least_us, time));
+                    experiment_format_duration(least_us, time));
     if (x->lost_computer != 0)
         events_info(e, "Repeat the experiment without %s? [Y/n]",
                     x->computer[x->lost_computer].name);

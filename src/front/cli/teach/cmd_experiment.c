@@ -58,7 +58,7 @@ static void show_progress(void *arg, const struct experiment_progress *progress)
 
     if (progress->min_duration_us > 0 && !s->has_printed_estimate)
         events_info(s->events, "The runs will take at least %s in total.",
-                    experiment_time_text(progress->min_duration_us, time));
+                    experiment_format_duration(progress->min_duration_us, time));
     s->has_printed_estimate = progress->min_duration_us > 0;
     if (s->events->json || s->events->level == EVENTS_QUIET)
         return;
