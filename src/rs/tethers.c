@@ -73,7 +73,7 @@ static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
     e->ring_state = RINGS_NEVER;
     if (e->fd < 0)
         return;
-    poller_forget(t->poller, e->fd);
+    poller_remove_before_close(t->poller, e->fd);
     server_tether_close(e->fd);
     e->fd = -1;
     t->open_count--;

@@ -129,7 +129,7 @@ static void close_tunnel_locked(struct tunnels *all, struct tunnel *t)
         tunnel_refuse(all->rs, t->fd[CLIENT], &t->client_addr, &unanswered);
     } else {
         for (int i = CLIENT; i <= PEER; i++) {
-            poller_forget(all->poller, t->fd[i]);
+            poller_remove_before_close(all->poller, t->fd[i]);
             server_tunnel_close(t->fd[i]);
         }
     }

@@ -19,7 +19,7 @@ static bool is_silent(int fd, bool *is_open)
     const struct tcp_status status = system_tcp_status(fd);
 
     *is_open = status.is_open;
-    return status.silent_ms >= IDLE_S * 1000;
+    return status.idle_ms >= IDLE_S * 1000;
 }
 
 bool net_is_alive(int fd, int64_t wait_us)

@@ -230,7 +230,7 @@ bool net_link_is_idle_alive(const struct net_link *l)
 
 uint64_t net_link_acked_bytes(const struct net_link *l)
 {
-    const uint64_t queued = host_socket_queued(l->fd);
+    const uint64_t queued = host_socket_unacked_bytes(l->fd);
 
     return l->sent_bytes - DI_MIN(queued, l->sent_bytes);
 }

@@ -98,7 +98,7 @@ static bool is_trusted_user(int fd)
 {
     uid_t user = 0;
 
-    return host_socket_user(fd, &user) && (user == geteuid() || user == 0);
+    return host_socket_peer_uid(fd, &user) && (user == geteuid() || user == 0);
 }
 
 int net_local_accept(int fd)

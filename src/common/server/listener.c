@@ -402,7 +402,7 @@ void listener_run(void *arg)
     while (!atomic_load_explicit(&s->is_stopping, memory_order_acquire))
         run_loop_once(&l);
 
-    poller_forget(s->poller, s->acceptor.fd);
+    poller_remove_before_close(s->poller, s->acceptor.fd);
     server_acceptor_close(&s->acceptor);
     s->acceptor.is_paused = false;
     while (!close_idle_conns(&l) && l.now_us < s->stop_deadline_us)

@@ -12,7 +12,7 @@
 
 #define WAIT_MAX_US (INT64_C(24) * 3600 * 1000000)
 
-/* The types are f_fstypename of statfs(2). */
+/* Known file systems, by the f_fstypename of statfs(2). */
 static const struct {
     const char *type;
     enum disk_kind kind;
@@ -41,20 +41,20 @@ enum disk_kind disk_kind(int fd, const char **name)
     return (fs.f_flags & MNT_LOCAL) != 0 ? DISK_FOREIGN : DISK_REMOTE;
 }
 
-/* According to fcntl(2), this covers every file on the drive for which fsync has returned. */
+/* According to fcntl(2), F_FULLFSYNC flushes every file on the drive that was already fsynced. */
 int host_flush_drive(int fd)
 {
     return fcntl(fd, F_FULLFSYNC) == -1 ? -1 : 0;
 }
 
-bool host_socket_user(int fd, uid_t *out)
+bool host_socket_peer_uid(int fd, uid_t *out)
 {
     gid_t group;
 
     return getpeereid(fd, out, &group) == 0;
 }
 
-uint64_t host_socket_queued(int fd)
+uint64_t host_socket_unacked_bytes(int fd)
 {
     int queued = 0;
     socklen_t len = sizeof(queued);

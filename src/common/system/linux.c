@@ -29,8 +29,8 @@ void system_prepare(void)
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
     /*
-     * Many threads allocate and free buffers of documents. glibc would give each thread a heap of its
-     * own, grow it page by page, and return the pages after each document.
+     * Many threads allocate and free document buffers. By default, glibc would give each thread its
+     * own heap, grow it page by page, and return the pages after each document.
      */
     (void)mallopt(M_ARENA_MAX, 1);
     (void)mallopt(M_TOP_PAD, 512 << 10);
@@ -49,7 +49,7 @@ static bool is_memory_limited(void)
 
 bool system_enable_thread_heaps(void)
 {
-    /* Each heap reserves 64 MB of address space. */
+    /* Each heap reserves 64 MB, so require a large, unlimited address space. */
     if (sizeof(void *) < 8 || is_memory_limited())
         return false;
     /* Each heap retains this much free memory at its top, which malloc_trim does not release. */
@@ -180,8 +180,9 @@ int system_write_back(int fd, bool should_wait)
 const bool system_watches_files = true;
 
 /*
- * The kernel grants no read lease on a file that is open for writing. If a process opens it while
- * we hold the lease, the kernel sends a signal: SIGIO would kill us, whereas SIGURG is ignored.
+ * The kernel refuses a read lease on a file that is open for writing. If a process opens the file
+ * while we hold the lease, the kernel signals us: select SIGURG, which is ignored, since the
+ * default SIGIO would kill us.
  */
 int system_check_no_writers(int fd)
 {
@@ -220,7 +221,7 @@ int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
 
     for (size_t i = 0; i < sizeof inotify_masks / sizeof inotify_masks[0]; i++)
         mask |= inotify_masks[i] & IN_ALL_EVENTS;
-    /* Watch by descriptor, since the name may refer to another directory by this time. */
+    /* Go through the descriptor, since the path may by now refer to another directory. */
     (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", dir_fd, path[0] == '\0' ? "." : path);
     const int wd = inotify_add_watch(fd, full, mask);
     if (wd >= 0)

@@ -14,7 +14,7 @@
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
-/* The numbers are those of statfs(2) and linux/magic.h, which does not have all of them. */
+/* Known file systems, by the f_type of statfs(2). Some are missing from linux/magic.h. */
 static const struct {
     uint32_t type;
     enum disk_kind kind;
@@ -44,7 +44,8 @@ static const struct {
 };
 
 /*
- * In a mountinfo line, the device precedes the first path, and the type follows a dash (proc(5)).
+ * Does mountinfo list the device as 9p? In each line, the device precedes the first path, and the
+ * type follows a dash (proc(5)).
  */
 static bool is_listed_as_9p(FILE *mounts, dev_t device)
 {
@@ -109,7 +110,7 @@ int host_flush_drive(int fd)
     return 0;
 }
 
-bool host_socket_user(int fd, uid_t *out)
+bool host_socket_peer_uid(int fd, uid_t *out)
 {
     struct ucred credentials;
     socklen_t len = sizeof(credentials);
@@ -120,7 +121,7 @@ bool host_socket_user(int fd, uid_t *out)
     return true;
 }
 
-uint64_t host_socket_queued(int fd)
+uint64_t host_socket_unacked_bytes(int fd)
 {
     int queued = 0;
 
@@ -132,7 +133,7 @@ bool host_is_wireless(const char *root, const char *interface)
     char path[PATH_MAX], line[64];
     bool is_found = false;
 
-    /* The name may be the label of an address, such as "wlan0:1". */
+    /* Strip an address label, such as the ":1" in "wlan0:1". */
     (void)snprintf(path, sizeof(path), "%s/sys/class/net/%.*s/uevent", root,
                    (int)strcspn(interface, ":"), interface);
 

@@ -42,8 +42,8 @@ struct tcp_status system_tcp_status(int fd)
     (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &i, &len);
     return (struct tcp_status){
         .is_open = i.tcpi_state == ESTABLISHED,
-        .silent_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
-                                                                  : i.tcpi_last_data_recv,
+        .idle_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
+                                                                : i.tcpi_last_data_recv,
         .rtt_us = i.tcpi_rtt,
     };
 }
@@ -71,7 +71,7 @@ void poller_free(struct poller *p)
     free(p);
 }
 
-/* Connections are edge-triggered, so most calls need no system call. */
+/* Connections are edge-triggered, so epoll_ctl can usually be skipped. */
 int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *watch_state)
 {
     struct epoll_event ev = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.u64 = id};
@@ -88,7 +88,7 @@ int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t
     return 0;
 }
 
-void poller_forget(struct poller *p, int fd)
+void poller_remove_before_close(struct poller *p, int fd)
 {
     (void)p, (void)fd; /* closing a descriptor removes it from epoll */
 }

@@ -10,7 +10,7 @@
 #include <sys/select.h>
 #include <sys/stat.h>
 
-#define DESCRIPTORS_MAX 10240 /* OPEN_MAX on macOS, whose setrlimit and poll reject more */
+#define DESCRIPTORS_MAX 10240 /* OPEN_MAX on macOS; setrlimit and poll reject higher values */
 #define PARENT_POLL_MS 100
 #define WAIT_MAX_US ((int64_t)INT_MAX * 1000)
 

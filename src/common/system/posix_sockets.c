@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define MACHINE_POLL_MS 2000
-#define CLOCK_JUMP_US 1000000 /* a smaller step is only an adjustment of the clock */
+#define CLOCK_JUMP_US 1000000 /* smaller steps are ordinary clock adjustments */
 
 const int system_send_more = 0;
 const bool system_shares_multicast_groups = false;
@@ -70,7 +70,7 @@ struct poller_entry {
     uint64_t id;
     short events;
     bool is_armed, is_level_triggered;
-    bool is_polled; /* the running poll() includes this entry, which has not changed since */
+    bool is_polled; /* in the running poll(), and unchanged since it began */
 };
 
 struct poller {
@@ -118,7 +118,7 @@ static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
         p->count = count;
     }
     const bool fits = fd < p->count;
-    /* Interrupt the running poll() even for a removed socket, which it might keep open. */
+    /* Interrupt the running poll() even for a removal, since it could keep the socket open. */
     if (fits && p->is_polling && (entry.is_armed || p->entries[fd].is_polled)) {
         p->is_polling = false;
         wake_fd_signal(p->wake_fd);
@@ -142,14 +142,14 @@ int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t
     return set_entry(p, (size_t)fd, e);
 }
 
-void poller_forget(struct poller *p, int fd)
+void poller_remove_before_close(struct poller *p, int fd)
 {
     (void)set_entry(p, (size_t)fd, (struct poller_entry){0});
 }
 
 void poller_remove(struct poller *p, int fd)
 {
-    poller_forget(p, fd);
+    poller_remove_before_close(p, fd);
 }
 
 /* Fills p->fds, starting with the wake_fd. Returns the count, or 0 if out of memory. */
@@ -173,8 +173,8 @@ static nfds_t fill_pollfds_locked(struct poller *p)
 }
 
 /*
- * Translates poll's events. macOS gives a reader POLLHUP as soon as the other side stops sending,
- * although that side may still read.
+ * Translates poll's events. macOS reports POLLHUP to a reader on a half-close, even though the
+ * remote side may still be reading.
  */
 static unsigned translate_events(const struct pollfd *f)
 {

@@ -46,9 +46,9 @@ extern char **environ;
 enum disk_kind {
     DISK_LOCAL,
     DISK_MEMORY, /* lost when the machine restarts (tmpfs) */
-    DISK_SIMPLE, /* has no owners, modes or stable inode numbers (vfat, exFAT) */
+    DISK_SIMPLE, /* no owners, modes or stable inode numbers (vfat, exFAT) */
     /*
-     * Another program or machine manages the files (FUSE, 9p). inotify does not report its changes,
+     * Another program or machine manages the files (FUSE, 9p). inotify misses changes made there,
      * and syncfs may do nothing. Unknown file systems also count as foreign.
      */
     DISK_FOREIGN,
@@ -64,11 +64,10 @@ enum disk_kind disk_kind(int fd, const char **name);
 int host_flush_drive(int fd);
 
 /* Gets the user id of the process at the other end of a local socket. */
-bool host_socket_user(int fd, uid_t *out);
+bool host_socket_peer_uid(int fd, uid_t *out);
 /* Returns the number of bytes that the remote side has not yet acknowledged, or 0 if unknown. */
-uint64_t host_socket_queued(int fd);
+uint64_t host_socket_unacked_bytes(int fd);
 
-/* Names the calling thread. */
 void host_name_thread(const char *name);
 /* Lowers the calling thread's CPU and I/O priority. nice is as in nice(1). */
 void host_lower_thread_priority(int nice);
@@ -80,7 +79,7 @@ int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadlin
 const char *host_program_name(void);
 /* Finds the mount point of a real path, which need not exist yet. Writes "" if it is unknown. */
 void host_mount_point(const char *path, char out[PATH_MAX]);
-/* Returns a path by which this program can be started again. */
+/* Returns a path with which this program can re-execute itself. */
 const char *host_program_path(void);
 /* Is this network interface Wi-Fi, according to the system? `root` is prefixed to system paths. */
 bool host_is_wireless(const char *root, const char *interface);

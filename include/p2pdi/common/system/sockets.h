@@ -27,18 +27,18 @@ extern const bool system_shares_multicast_groups;
 /* The kernel's view of a TCP connection. Unknown values are 0. */
 struct tcp_status {
     bool is_open;
-    uint32_t silent_ms; /* since the last packet from the remote side */
+    uint32_t idle_ms; /* time since the last packet received */
     uint32_t rtt_us;
 };
 struct tcp_status system_tcp_status(int fd);
 
-/* ---- poller: one thread waits; any thread may change what it waits for ----------------------- */
+/* ---- poller: one thread waits; any thread may modify the watched set ------------------------- */
 
 enum {
-    POLLER_READABLE = 1U << 0, /* data is available */
-    POLLER_WRITABLE = 1U << 1, /* the send buffer has space */
-    POLLER_EOF = 1U << 2,      /* the remote side has stopped sending; unread input may hide this */
-    POLLER_BROKEN = 1U << 3,   /* the connection is broken */
+    POLLER_READABLE = 1U << 0,
+    POLLER_WRITABLE = 1U << 1,
+    POLLER_EOF = 1U << 2, /* the remote side has stopped sending; unread input may hide this */
+    POLLER_BROKEN = 1U << 3,
     /* For descriptors other than connections: report input level-triggered. */
     POLLER_LEVEL_TRIGGERED = 1U << 4
 };
@@ -58,8 +58,8 @@ void poller_free(struct poller *p);
  * requested may also be reported. *watch_state belongs to the poller, and must start as 0.
  */
 int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *watch_state);
-/* Stops watching a descriptor that the caller closes next. */
-void poller_forget(struct poller *p, int fd);
+/* Stops watching a descriptor that the caller is about to close. */
+void poller_remove_before_close(struct poller *p, int fd);
 /* Stops watching a descriptor that stays open. */
 void poller_remove(struct poller *p, int fd);
 /* Returns the number of events, which may be 0 even before the timeout. */

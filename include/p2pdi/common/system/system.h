@@ -29,10 +29,7 @@ static inline void close_if_open(int fd)
 void system_prepare(void);
 /* Enables per-thread heaps; call it before any thread starts. Returns false if nothing changed. */
 bool system_enable_thread_heaps(void);
-/*
- * Returns free memory to the system. That may block on a background task's heap, so prefer
- * heap_trim.
- */
+/* Returns free memory to the system. May block on a background task's heap; prefer heap_trim. */
 void system_trim_heap(void);
 unsigned system_cpu_count(void);
 /*
@@ -55,8 +52,8 @@ int system_poll(struct pollfd *fds, size_t count, int64_t wait_us);
 int system_pipe(int ends[2]);
 
 /*
- * Wakes a polling thread: `fd` is readable from wake_fd_signal until wake_fd_clear. The struct may
- * be copied.
+ * Wakes a polling thread: `fd` becomes readable on wake_fd_signal, and stays readable until
+ * wake_fd_clear. The struct may be copied.
  */
 struct wake_fd {
     int fd, write_fd;
@@ -98,7 +95,7 @@ int system_replace_fd(int fd, int replaced_fd);
 /* Like openat, but no component of the path may be a symlink or escape the directory. */
 int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode);
 /*
- * Like openat, but never opens a device, since that can have side effects. Fails with ENXIO if it
+ * Like openat, but never opens a device, since that can have side effects. Fails with ENXIO if path
  * is not a regular file.
  */
 int system_open_regular(int dir_fd, const char *path, int flags);
@@ -127,13 +124,13 @@ int system_watch_mounts(void);
 
 enum file_event_kind {
     FILE_EVENTS_LOST,
-    /* These concern an entry of the directory. */
+    /* Events for an entry of the directory. */
     FILE_CREATED,
     FILE_WRITTEN, /* a file was closed after writing */
     FILE_MOVED_IN,
     FILE_REMOVED,
     FILE_TOUCHED,
-    /* These concern the directory itself. DIRECTORY_UNWATCHED follows each of the other two. */
+    /* Events for the directory itself. DIRECTORY_UNWATCHED follows each of the other two. */
     DIRECTORY_MOVED,
     DIRECTORY_GONE,
     DIRECTORY_UNWATCHED,
@@ -141,7 +138,7 @@ enum file_event_kind {
 
 struct file_event {
     enum file_event_kind kind;
-    int wd;           /* the watch's number from system_watch_add */
+    int wd;           /* watch descriptor from system_watch_add */
     const char *name; /* the name of the directory entry; NULL: none */
     bool is_directory;
 };
@@ -150,8 +147,8 @@ typedef void file_event_fn(void *arg, const struct file_event *e);
 /* Returns a descriptor that is readable while there are events. */
 int system_watch_open(void);
 /*
- * Watches the directory at `path` below dir_fd ("" for dir_fd itself); `dir` is the name of dir_fd.
- * Returns a watch number, which is always the same for the same directory.
+ * Watches the directory at `path` below dir_fd ("" for dir_fd itself); `dir` is the path of dir_fd.
+ * Returns a watch descriptor, which is always the same for the same directory.
  */
 int system_watch_add(int fd, int dir_fd, const char *dir, const char *path);
 /* Delivers a bounded number of events, without blocking. */
