@@ -463,7 +463,7 @@ static enum di_err restart_ttl_locked(struct registry *g, const struct wire_requ
         return DI_CLOSED;
     if (from != NULL && has_moved(from, &r->addr))
         return DI_CLOSED;
-    const bool uses_tunnels = w->has_tunnel_field && g->relays_tunnels;
+    const bool uses_tunnels = w->allows_tunnels && g->relays_tunnels;
     if (from != NULL && !uses_tunnels && registry_is_shadowed_locked(g, r, from)) {
         r->ttl_s = PEER_TTL_S;
         return DI_OK;

@@ -10,7 +10,7 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
 {
     const struct wire_request *w = q->parsed;
 
-    if (!w->has_tunnel_field || w->nonce.n == 0 || rs_from_request(q)->tunnels == NULL)
+    if (!w->allows_tunnels || w->nonce.n == 0 || rs_from_request(q)->tunnels == NULL)
         return 0;
     return wire_tunnel_tag(w->nonce);
 }

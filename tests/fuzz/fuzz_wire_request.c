@@ -38,7 +38,7 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(a->if_none_match_any == b->if_none_match_any && a->if_match_any == b->if_match_any);
     must(slice_equal(a->if_none_match, b->if_none_match) && slice_equal(a->if_match, b->if_match));
     must(same_bytes(a->nonce, b->nonce));
-    must(a->has_tunnel_field == b->has_tunnel_field && a->peer_id == b->peer_id);
+    must(a->allows_tunnels == b->allows_tunnels && a->peer_id == b->peer_id);
 }
 
 /* Inside the bytes parsed, or one of the parser's own constants. */

@@ -44,7 +44,7 @@ static enum di_err decompress(struct reply *r, size_t max)
 
 static bool is_patch(const struct reply *r)
 {
-    return r->base != NULL && r->head.same_ranges != 0;
+    return r->base != NULL && r->head.same_ranges_mask != 0;
 }
 
 size_t reply_decoded_length(const struct reply *r)
@@ -61,7 +61,7 @@ enum di_err reply_decode(struct reply *r, size_t max)
     buf_init(&table, max);
     /* Allow an extra eighth: the holder's address makes each row longer than in the base. */
     (void)buf_reserve(&table, DI_MIN(r->body.len + r->base->table.len / 8 * 9, max));
-    wire_patch_apply(&table, r->base, &r->holder, r->head.same_ranges, buf_slice(&r->body));
+    wire_patch_apply(&table, r->base, &r->holder, r->head.same_ranges_mask, buf_slice(&r->body));
     buf_fini(&r->body);
     r->body = table;
     return buf_status(&table) == DI_LIMIT ? DI_LONG_INDEX : buf_status(&table);

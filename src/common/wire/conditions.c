@@ -58,11 +58,11 @@ static bool parse_time(struct slice word, struct tm *t)
 }
 
 /*
- * The three forms of RFC 9110, section 5.6.7:
+ * Accepts the three date formats of RFC 9110, section 5.6.7:
  *
- *   Sun, 06 Nov 1994 08:49:37 GMT
- *   Sunday, 06-Nov-94 08:49:37 GMT
- *   Sun Nov  6 08:49:37 1994
+ *    Sun, 06 Nov 1994 08:49:37 GMT
+ *    Sunday, 06-Nov-94 08:49:37 GMT
+ *    Sun Nov  6 08:49:37 1994
  */
 bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
 {
@@ -100,14 +100,13 @@ bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
     const int day_of_month = t.tm_mday;
 
     *out_s = timegm(&t);
-    return t.tm_mday == day_of_month; /* timegm() turns 31 February into 3 March */
+    /* reject dates such as 31 February, which timegm() normalises */
+    return t.tm_mday == day_of_month;
 }
 
 /* ---- entity tags ----------------------------------------------------------------------------- */
 
-/*
- * Does a list of ETags contain this digest? A strong comparison ignores those that begin with W/.
- */
+/* Does a list of ETags contain this digest? A strong comparison ignores weak (W/) tags. */
 static bool etag_list_contains(struct slice tags, const char *hex, bool is_strong)
 {
     while (tags.p != NULL) {

@@ -1,4 +1,4 @@
-/* Writes and parses the UDP messages that find a registration server nearby. Pure. */
+/* Writes and parses the UDP messages that discover a registration server on the LAN. Pure. */
 #include "p2pdi/common/wire/discovery.h"
 
 #include <inttypes.h>
@@ -30,7 +30,10 @@ size_t wire_discovery_add_key(const char *name, size_t len, char out[WIRE_DISCOV
            (size_t)snprintf(out + len, WIRE_DISCOVERY_SIZE - len, KEY_PREFIX "%.8s\r\n", name);
 }
 
-/* Reads the nonce after the first word. The caller validates the message by formatting it again. */
+/*
+ * Reads the nonce that follows `word`, without validation: the caller re-formats the message and
+ * compares.
+ */
 static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
 {
     char digits[NONCE_DIGITS + 1] = "";

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-/* The line that ends in the LF at data[end]; without its CRLF. */
+/* Returns the line that ends with the LF at data[end], without its CRLF. */
 static struct slice line_ending_at(const char *data, size_t end)
 {
     const char *lf = text_find_last(data, '\n', end);
@@ -50,8 +50,8 @@ static bool check_first_line(struct wire_frame *f, struct slice line, bool is_re
 }
 
 /*
- * Returns the limit for a head's length. It is higher if the request line ends within the usual
- * limit and is HTTP.
+ * Returns the maximum length of a head. HTTP requests get a higher limit, provided that the request
+ * line ends within WIRE_HEAD_MAX.
  */
 static size_t max_head_len(const char *data, size_t len, bool is_request)
 {
@@ -209,7 +209,7 @@ static enum wire_form guess_form(struct slice line)
                : WIRE_FRAMED;
 }
 
-/* Parses the first line of a request of which len bytes were scanned. */
+/* Parses the request line from the len bytes scanned so far, guessing the form if it is invalid. */
 static struct head_request_line parse_scanned_first_line(const char *data, size_t len)
 {
     struct slice rest = head_skip_empty_lines((struct slice){data, len});

@@ -53,7 +53,7 @@ bool wire_holds_has_rfc(const struct wire_holds_cursor *h, uint32_t rfc)
     const char *digit = strchr(digits, h->bitmap.p[(rfc - h->bitmap_first_rfc) / DIGIT_BITS]);
     const unsigned bit = 1U << (rfc - h->bitmap_first_rfc) % DIGIT_BITS;
 
-    /* An invalid digit excludes nothing. */
+    /* Treat an invalid digit as if all its bits were set. */
     return digit == NULL || ((unsigned)(digit - digits) & bit) != 0;
 }
 

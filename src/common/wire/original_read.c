@@ -11,14 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096      /* size limit for one value in a pickle */
+#define TEXT_MAX 4096      /* maximum size of one value in a pickle */
 #define MEMO_MAX (1 << 19) /* entries in a pickle's memo: enough for an index of 4 MiB */
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
 /*
  * Consumes the first line of *rest, and returns whether it is a one-line request. Only that form
- * has fields after the version. A path before the version means HTTP.
+ * has fields after the version. A line with a path before the version counts as HTTP.
  */
 static bool split_one_line_request(struct slice *rest, struct slice *words, struct slice *fields)
 {
@@ -132,7 +132,7 @@ enum wire_parse_status wire_line_parse_response(struct slice text, enum wire_met
             return WIRE_INCOMPLETE;
         return text_parse_u64(word, INT64_MAX, cookie) ? WIRE_COMPLETE : WIRE_MALFORMED;
     }
-    /* Skip the server's address. The pickle begins with a byte that no address contains. */
+    /* Skip the server's address, up to the pickle: no address contains its first byte. */
     while (*end < text.n && (unsigned char)text.p[*end] < 0x80 &&
            strchr("(}", text.p[*end]) == NULL)
         ++*end;
@@ -143,9 +143,9 @@ enum wire_parse_status wire_line_parse_response(struct slice text, enum wire_met
 
 /*
  * A pickle is a program for a stack machine. This reader only reports its strings and numbers in
- * order. It builds nothing, so a short pickle cannot expand into a large amount of data. In the
- * dicts that we read, a number is a key of the outer dict, and any other string is a name followed
- * by its value.
+ * order. It builds no objects, so a short pickle cannot expand into a large amount of data. In the
+ * pickles that we read, every number that is not a value is a key of the outer dict; other strings
+ * are names, each followed by its value.
  */
 struct pickle_reader {
     struct slice rest;
@@ -161,7 +161,7 @@ struct pickle_reader {
 };
 
 enum pickle_action { ACTION_SKIP, ACTION_TEXT, ACTION_NUMBER, ACTION_MEMO_PUT, ACTION_MEMO_GET };
-/* Marks an argument that ends in LF; other values are the size of a little-endian argument. */
+/* An argument_size meaning "terminated by LF". Other sizes denote little-endian arguments. */
 #define LINE_ARGUMENT 16
 
 /*
@@ -200,10 +200,7 @@ static bool read_bytes(struct pickle_reader *r, size_t n, struct slice *out)
     return true;
 }
 
-/*
- * Parses the argument both as text and as a number. A negative number is meaningless, and becomes
- * 0.
- */
+/* Reads an instruction's argument, both as text and as a number. Negative numbers become 0. */
 static enum wire_parse_status read_argument(struct pickle_reader *r,
                                             const struct pickle_instruction *i, struct slice *text,
                                             uint64_t *n)
@@ -250,7 +247,7 @@ static bool parse_escape(struct slice *s, uint32_t *c)
 }
 
 /* Decodes a protocol 0 string: Latin-1, with \uXXXX and \UXXXXXXXX for other characters. */
-static struct slice unescape(struct buf *out, struct slice s)
+static struct slice unescape_pickle_string(struct buf *out, struct slice s)
 {
     buf_clear(out);
     for (struct slice rest = s; rest.n > 0;) {
@@ -268,7 +265,7 @@ static void handle_value(struct pickle_reader *r, struct slice value)
     if (r->pending_name.p != NULL) {
         if (r->visit != NULL)
             r->visit(r->arg, r->outer_key, r->pending_name,
-                     r->is_escaped ? unescape(&r->decoded, value) : value);
+                     r->is_escaped ? unescape_pickle_string(&r->decoded, value) : value);
         r->pending_name.p = NULL;
     } else if (!text_parse_u64(value, UINT64_MAX, &r->outer_key)) {
         r->pending_name = value;
@@ -318,7 +315,7 @@ static enum wire_parse_status run_instruction(struct pickle_reader *r,
     return v;
 }
 
-/* Sets *len to the number of bytes that were read. */
+/* Reads a pickle, calling visit for each value. Sets *len to the number of bytes consumed. */
 static enum wire_parse_status read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
                                           size_t *len)
 {

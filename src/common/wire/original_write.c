@@ -85,9 +85,9 @@ void wire_line_format_error(struct buf *out, int status)
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 /*
- * In pickle protocol 0 a number is I1\n, a text is V...\n, and s puts a pair into the dict below
- * it. Each name is put into the memo (p) and popped (0) before the dict begins. The rows then refer
- * to the name by its number (g).
+ * In pickle protocol 0, a number is I1\n, a string is V...\n, and s adds a key and value to the
+ * dict below them on the stack. Each field name is stored in the memo (p) and popped (0) before the
+ * dict begins. The rows then refer to the name by its memo index (g).
  */
 #define P2PDI_MARKER "(Vp2pdi\n0"
 #define PEER_NAMES                                                                                 \
@@ -100,9 +100,7 @@ void wire_line_format_error(struct buf *out, int status)
 #define NUMBERS_NAMES "(l(dVRFC Title\nVRFC\nsVpeer name\nVp2pdi\nsVTTL\nI7200\nsap0\n0d"
 #define NUMBERS_ROW "V%u\ng0\ns"
 
-/*
- * Appends the next row, unless the original cannot use it. Returns false if there are no more rows.
- */
+/* Appends the next row, unless the original program cannot use it. Returns false at the end. */
 typedef bool append_row_fn(struct buf *out, struct wire_rows_cursor *cursor, struct slice rows);
 
 /* Appends a pickle of as many rows as fit in max bytes. Returns false if some rows were omitted. */
@@ -139,7 +137,7 @@ static bool append_peer_row(struct buf *out, struct wire_rows_cursor *cursor, st
     struct tm tm;
 
     addr_format_host(&peer.addr, host);
-    if (gmtime_r(&t, &tm) != NULL) /* as ctime() writes it, in UTC */
+    if (gmtime_r(&t, &tm) != NULL) /* ctime() format, in UTC */
         (void)strftime(when, sizeof(when), "%a %b %e %H:%M:%S %Y", &tm);
     buf_printf(out, PEER_ROW, peer.peer_id, host, peer.addr.port, peer.is_active, peer.ttl_s, when,
                peer.registration_count);
@@ -152,13 +150,16 @@ static bool append_index_row(struct buf *out, struct wire_rows_cursor *cursor, s
 
     if (!wire_index_rows_next(cursor, rows, &rfc))
         return false;
-    if (rfc.ttl_s == 0) /* the holder has no text of this RFC */
+    if (rfc.ttl_s == 0) /* the holder does not have this RFC in text format */
         return true;
 
     char host[ADDR_HOST_SIZE];
 
     addr_format_host(&rfc.holder, host);
-    /* The original's programs save a document as NUMBER_TITLE.txt, even on Windows. */
+    /*
+     * Replace characters that are unsafe in file names: the original programs save a document as
+     * NUMBER_TITLE.txt, even on Windows.
+     */
     for (char *p = rfc.title; *p != '\0'; p++)
         if ((unsigned char)*p >= 0x7f || strchr("/\\:*?\"<>|_", *p) != NULL)
             *p = '-';

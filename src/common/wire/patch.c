@@ -6,7 +6,7 @@
 
 #define FINGERPRINT_DIGITS 16
 /* Libraries differ mostly in their newest RFCs, so the ranges shrink towards the end. */
-/* few enough that a request for all RFCs, short ranges included, fits one packet */
+/* Few enough that a request covering all RFCs, short ranges included, fits in one packet. */
 #define LONG_RANGES 40
 #define TAIL_SHARE 4 /* a range has at most 1/TAIL_SHARE of the remaining rows */
 #define RANGE_ROWS_MIN ((size_t)16)
@@ -14,7 +14,7 @@
 struct index_line {
     struct slice raw;
     struct slice before_holder,
-        after_holder;    /* the bytes around Hostname and Port; only with is_text_format */
+        after_holder;    /* the row around Hostname and Port, if is_text_format */
     uint32_t rfc;        /* 0 in the header row */
     bool is_text_format; /* other formats are always sent, so a PDF cannot make a range differ */
 };
@@ -60,7 +60,7 @@ static struct slice fingerprint_rows(struct slice *rows, uint32_t last, char hex
     return (struct slice){hex, FINGERPRINT_DIGITS};
 }
 
-/* Consumes the rows up to RFC `last`, and appends them, with or without the rows for texts. */
+/* Consumes and appends the rows up to RFC `last`. Skips text-format rows unless with_texts. */
 static void copy_rows_up_to(struct buf *out, struct slice *rows, uint32_t last, bool with_texts)
 {
     for (struct index_line l; next_line(rows, last, &l);)

@@ -332,7 +332,7 @@ void wire_index_digest(struct slice table, struct sha256 *out)
     struct sha256_stream rows;
 
     sha256_start(&rows);
-    (void)slice_split(table, '\n', &table); /* the header row */
+    (void)slice_split(table, '\n', &table); /* skip the header row */
     while (table.n > 0) {
         const struct slice line = slice_split(table, '\n', &table);
         const size_t after_holder = columns_len(line, WITH_HOLDER);

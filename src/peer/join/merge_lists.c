@@ -67,7 +67,7 @@ static int compare_by_tag(const void *a, const void *b)
 /* Merges a duplicate row. A peer is not a newcomer if any of its servers has listed it before. */
 static void merge_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
 {
-    kept->last_absent_us = DI_MIN(kept->last_absent_us, duplicate->last_absent_us);
+    kept->last_absent_at_us = DI_MIN(kept->last_absent_at_us, duplicate->last_absent_at_us);
 }
 
 /*

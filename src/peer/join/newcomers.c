@@ -28,11 +28,11 @@ void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *respo
         struct wire_peer_row *row = &response->list[i];
         const struct wire_peer_row *old = find_same_peer(&l->rows, row);
 
-        row->last_absent_us = 0;
+        row->last_absent_at_us = 0;
         if (old != NULL)
-            row->last_absent_us = old->last_absent_us;
+            row->last_absent_at_us = old->last_absent_at_us;
         else if (!l->is_sample && !has_left(l, row->peer_id))
-            row->last_absent_us = l->responded_us;
+            row->last_absent_at_us = l->responded_us;
     }
     for (size_t i = 0; i < l->rows.count; i++) {
         const struct wire_peer_row *row = find_same_peer(response, &l->rows.list[i]);

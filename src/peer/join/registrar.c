@@ -37,7 +37,7 @@ static void add_identity(void *arg, size_t server, struct wire_request *request)
     lock_acquire(&r->lock);
     request->has_cookie = m->has_cookie;
     request->cookie = m->cookie;
-    request->has_tunnel_field = r->allows_tunnels && request->nonce.n > 0;
+    request->allows_tunnels = r->allows_tunnels && request->nonce.n > 0;
 
     const uint16_t alias = request->method == WIRE_REGISTER ? m->tried_alias_port : m->alias_port;
 

@@ -159,7 +159,7 @@ struct registrar {
 
 /* ---- newcomers.c ----------------------------------------------------------------------------- */
 
-/* Sets last_absent_us in the rows of a response. Call this before applying them to the roster. */
+/* Sets last_absent_at_us in the rows of a response. Call this before applying them to the roster. */
 void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *response, bool is_delta);
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */

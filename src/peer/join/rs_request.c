@@ -175,7 +175,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
         return warn_bad_response(from, "REGISTER: the TTL field is missing or 0");
     save_cookie(m, head->cookie);
     enum wire_reachable reachable = parse_reachable(head->reachable);
-    const bool serves_by_tunnel = q->has_tunnel_field && head->tunnel_tag != 0;
+    const bool serves_by_tunnel = q->allows_tunnels && head->tunnel_tag != 0;
     bool silent = false;
     struct addr rs = rs_client_address(r->rs, m->server_index, &silent);
     lock_acquire(&r->lock);
@@ -197,7 +197,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     membership_wake_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_reported)
-        warn_unreachable(r, q->has_tunnel_field, serves_by_tunnel);
+        warn_unreachable(r, q->allows_tunnels, serves_by_tunnel);
     if (has_new_id)
         r->events.id_assigned(r->events.arg);
     emit_or_defer(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
@@ -256,7 +256,7 @@ enum di_err rs_request_register(struct membership *m, int64_t deadline_us)
         if (err != DI_OK)
             return err;
         const bool is_unknown = reply.head.status == 401 && q.has_cookie;
-        const bool is_taken = reply.head.status == 409 && q.has_tunnel_field;
+        const bool is_taken = reply.head.status == 409 && q.allows_tunnels;
         if (is_unknown)
             registrar_forget_cookie(m, q.cookie, &reply.body);
         else if (is_taken)
@@ -301,7 +301,7 @@ static void adopt_tether(struct membership *m, const struct wire_request *q, str
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
         m->tether = reply_take_client(reply);
-    m->has_tunnel_notices = m->tether != NULL && q->has_tunnel_field && reply->head.tunnel_tag != 0;
+    m->has_tunnel_notices = m->tether != NULL && q->allows_tunnels && reply->head.tunnel_tag != 0;
     lock_acquire(&m->registrar->lock);
     m->tether_due_us = INT64_MAX;
     m->serves_by_tunnel = m->has_tunnel_notices;

@@ -30,7 +30,7 @@ static void serve_probe(struct service_request *q)
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->parsed, 200);
     wire_head_field(&head, "Nonce", nonce);
-    if (q->parsed->has_tunnel_field)
+    if (q->parsed->allows_tunnels)
         wire_head_field_u64(&head, "Tunnel", serve_from_request(q)->env->tunnel_tag);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);

@@ -448,7 +448,7 @@ TEST(formatted_requests_parse_to_the_same)
         r.port = (uint16_t)random_number(&p, 65535);
         r.has_cookie = coin(&p);
         r.cookie = random_number(&p, INT64_MAX);
-        r.has_tunnel_field = coin(&p);
+        r.allows_tunnels = coin(&p);
         if (r.method == WIRE_TUNNEL && !r.has_cookie) {
             r.has_port = true;
             r.peer_id = (uint32_t)random_number(&p, UINT32_MAX);
@@ -488,7 +488,7 @@ TEST(formatted_requests_parse_to_the_same)
         assert_int_equal(buf_status(&out), DI_OK);
         if (wire_request_parse(buf_bytes(&out), out.len, &back, &fault) != 0)
             fail_msg("round %d: %s: %.*s", round, fault.text, (int)out.len, buf_bytes(&out));
-        assert_true(back.has_tunnel_field == r.has_tunnel_field && back.peer_id == r.peer_id);
+        assert_true(back.allows_tunnels == r.allows_tunnels && back.peer_id == r.peer_id);
         describe(&want, &r);
         describe(&got, &back);
         assert_string_equal(buf_bytes(&got), buf_bytes(&want));

@@ -246,7 +246,7 @@ static void list_peers(unsigned first, unsigned count)
 
 static bool note_newcomer(void *is_new, const struct wire_peer_row *row)
 {
-    ((bool *)is_new)[row->peer_id - FIRST_ID] = row->last_absent_us != 0;
+    ((bool *)is_new)[row->peer_id - FIRST_ID] = row->last_absent_at_us != 0;
     return true;
 }
 

@@ -10,7 +10,7 @@
 /* A cursor over the ranges of a Holds value. Its slices point into the value. */
 struct wire_holds_cursor {
     uint32_t first_rfc, last_rfc; /* the current range */
-    bool is_malformed;            /* the value is empty or invalid, so the peer may hold anything */
+    bool is_malformed;            /* the value is empty or invalid; the peer may hold anything */
     struct slice extra_items;     /* the list after the semicolon */
     /* The remaining fields are private. */
     struct slice ranges, bitmap;
@@ -24,7 +24,8 @@ bool wire_holds_next_range(struct wire_holds_cursor *h);
 bool wire_holds_has_rfc(const struct wire_holds_cursor *h, uint32_t rfc);
 
 /*
- * Appends a bitmap of the lowest numbers in `held` to `items`. `held` is ascending, and not empty.
+ * Appends a bitmap to the string `items`, covering as many of the lowest numbers in `held` as fit.
+ * `held` must be ascending and non-empty.
  */
 void wire_holds_append_bitmap(const uint32_t *held, size_t count, char items[WIRE_HOLDS_MAX]);
 

@@ -8,22 +8,21 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 
-/* The largest pickled peer list that the original reads, in bytes. */
+/* The largest pickled peer list that the original program can read, in bytes. */
 #define WIRE_LINE_PEERS_MAX 4096
 /*
- * The size limit for a pickled index, in bytes. The original reads only what has already arrived,
- * and loopback delivers 32 KiB at once.
+ * The size limit for a pickled index, in bytes. The original program reads only what has already
+ * arrived, and loopback delivers 32 KiB at once.
  */
 #define WIRE_LINE_INDEX_MAX 32000
-/* The Version in the row of a peer that speaks only the one-line form. */
+/* The Version column's value for a peer that speaks only the one-line form. */
 #define WIRE_LINE_VERSION "original"
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
 /*
- * Like wire_frame_request, but for all forms. A one-line request has f->form WIRE_LINE. It is
- * complete at a line ending, but may also be complete with WIRE_INCOMPLETE, since the line ending
- * is optional.
+ * Like wire_frame_request, but for all forms. Sets f->form to WIRE_LINE for a one-line request. Its
+ * line ending is optional, so such a request may be complete even if WIRE_INCOMPLETE is returned.
  */
 enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *data, size_t len);
 /*
@@ -49,7 +48,7 @@ struct slice wire_line_ok_prefix(enum wire_method m);
 /* Appends a successful response, with the cookie for REGISTER and otherwise the server's host. */
 void wire_line_format_response(struct buf *out, enum wire_method m, uint64_t cookie,
                                const char *host);
-/* Appends an error of only three words, since the original would read a fifth word as a cookie. */
+/* Appends a three-word error response: the original program would read a fifth word as a cookie. */
 void wire_line_format_error(struct buf *out, int status);
 /*
  * Parses the bytes received so far of the response to method m. Returns WIRE_MALFORMED unless it is
@@ -71,8 +70,9 @@ void wire_pickle_index(struct buf *out, struct slice rows);
 bool wire_pickle_is_ours(struct slice data);
 
 /*
- * Receives one name and value from an inner dict of a pickle. key: the outer dict's number for that
- * inner dict, or for the list that holds it. The slices are valid during the call.
+ * Receives one name and value from an inner dict of a pickle. `key` is the number under which the
+ * outer dict stores that dict, or the list containing it. The slices are valid only during the
+ * call.
  */
 typedef void wire_pickle_fn(void *arg, uint64_t key, struct slice name, struct slice value);
 /*

@@ -17,7 +17,7 @@
 enum wire_reachable { WIRE_REACHABLE_UNKNOWN, WIRE_REACHABLE_YES, WIRE_REACHABLE_NO };
 const char *wire_reachable_name(enum wire_reachable r);
 
-/* Where a listed peer runs, as the reader of the list sees it. */
+/* Where a listed peer runs, relative to the machine that received the list. */
 enum wire_peer_location {
     WIRE_PLACE_UNLISTED,  /* the row is cached, or was created for a peer that the user named */
     WIRE_PLACE_HERE,      /* the peer and the server both run on this machine */
@@ -43,14 +43,14 @@ struct wire_peer_row {
     uint32_t registration_count;
     int64_t last_registered_s; /* wall clock */
     /*
-     * Not from the wire: when this new peer was last absent from the server's full list; 0:
-     * unknown.
+     * Not from the wire. For a new peer, the last time that the server's full list did not include
+     * it; 0: unknown.
      */
-    int64_t last_absent_us;
+    int64_t last_absent_at_us;
     enum wire_reachable reachable;
     enum wire_peer_location location; /* not from the wire: net_route_locate_peer sets it */
     char version[WIRE_VERSION_SIZE];  /* the peer's program version; empty: unknown */
-    char name[WIRE_NAME_SIZE];        /* the peer's machine, in clean UTF-8; empty: unknown */
+    char name[WIRE_NAME_SIZE];        /* host name, as sanitised UTF-8; empty: unknown */
 };
 
 struct wire_index_row {
@@ -58,7 +58,7 @@ struct wire_index_row {
     uint32_t ttl_s; /* 0: withdrawn (in a delta) */
     struct addr holder;
     RFC_ATTRS;
-    char title[WIRE_TITLE_SIZE]; /* clean UTF-8 */
+    char title[WIRE_TITLE_SIZE]; /* sanitised UTF-8 */
 };
 
 /* These append the header row of a table, or one of its rows. */
