@@ -19,8 +19,8 @@ struct link_load {
 };
 
 /*
- * Replaces *busiest if this link needs more time for its bytes. `bps` is 0 if the rate is unknown
- * or unlimited.
+ * Replaces *busiest if this link takes longer to transfer `bytes`. `bps` is 0 if the rate is
+ * unknown or unlimited.
  */
 DI_PRINTF(4, 5)
 static void update_busiest(struct experiment_bottleneck *busiest, double bytes, uint64_t bps,
@@ -45,7 +45,7 @@ static struct experiment_bottleneck find_busiest(const struct experiment *e,
 
     for (size_t i = 0; i < e->peer_count; i++)
         update_busiest(&busiest, l->peer_up_bytes[i], e->up_bps, "from P%zu", i);
-    /* Computer c is named after its first peer, which also has the number c. */
+    /* A computer is named after its first peer; peer c is the first on computer c. */
     for (size_t c = 0; c < e->computer_count; c++) {
         update_busiest(&busiest, l->up_bytes[c], e->computer[c].up_bps, "from P%zu's computer", c);
         update_busiest(&busiest, l->down_bytes[c], e->computer[c].down_bps, "to P%zu's computer",

@@ -5,7 +5,7 @@
 #include "p2pdi/common/stats/experiment.h"
 
 /*
- * Sets the bound and the busiest links of a finished run, from e->up_bps and the link rates in
+ * Sets the lower bound and the bottlenecks of a finished run, from e->up_bps and the link rates in
  * e->computer. The bound is 0 if no limit is known. all_bytes is the total size of the documents.
  */
 void bound_compute(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);

@@ -14,7 +14,7 @@
 struct child {
     pid_t pid;                /* 0: not running (never started, or reaped) */
     int stdin_fd, stdout_fd;  /* our non-blocking ends of the pipes; -1: closed */
-    struct buf input, output; /* lines queued for the child, and read from it */
+    struct buf input, output; /* data to write to the child, and data read from it */
     bool should_close_input;  /* close `stdin_fd` once `input` is empty */
     int wait_status;          /* the status from waitpid; valid once the child is reaped */
     char log_path[4200];      /* file that receives the child's standard error */
@@ -25,7 +25,7 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
                         const char *log) DI_MUST_CHECK;
 /* Initialises the struct, so that child_fini is safe even if the child is never started. */
 void child_init(struct child *c);
-/* Kills the child if it runs, reaps it, and closes its pipes. */
+/* Kills the child if it is still running, reaps it, and closes its pipes. */
 void child_fini(struct child *c);
 
 /* Closes the child's standard input once all queued bytes are written. */
@@ -39,8 +39,8 @@ void child_fill_pollfds(const struct child *c, struct pollfd fds[2]);
  */
 enum di_err child_handle_io(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
 /*
- * Reaps the child if it has exited and its output is closed, and sets c->status. Returns true only
- * from the call that reaps it. Never blocks.
+ * Reaps the child if it has exited and its output is closed, and sets c->wait_status. Returns true
+ * only from the call that reaps it. Never blocks.
  */
 bool child_reap(struct child *c);
 /* Copies the last line of the child's standard error, after text_sanitise; "" if there is none. */

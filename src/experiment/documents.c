@@ -171,7 +171,7 @@ static enum di_err copy_from_directory(struct documents *d, const struct experim
     return err != DI_OK ? err : t.err;
 }
 
-static void count_text(void *arg, uint32_t rfc, const char *name)
+static void count_document(void *arg, uint32_t rfc, const char *name)
 {
     size_t *count = arg;
 
@@ -184,7 +184,7 @@ size_t documents_count_in_dir(const char *dir)
 {
     size_t count = 0;
 
-    return library_walk_texts(dir, count_text, NULL, &count) == DI_OK ? count : 0;
+    return library_walk_texts(dir, count_document, NULL, &count) == DI_OK ? count : 0;
 }
 
 /* ---- all documents --------------------------------------------------------------------------- */
@@ -311,7 +311,7 @@ void documents_remove_files(const struct documents *d)
 
     for (size_t i = 0; i < d->count; i++) {
         document_path(path, d->dir, d->list[i].number);
-        (void)unlink(path); /* a guest has only some of the files */
+        (void)unlink(path); /* may fail: a guest has only some of the files */
     }
 }
 
@@ -372,7 +372,7 @@ enum di_err documents_install(const struct documents *d, size_t first, size_t co
 
         document_path(from, d->dir, d->list[i].number);
         document_path(to, dir, d->list[i].number);
-        /* Not every file system has hard links. */
+        /* Fall back to copying, since not every file system supports hard links. */
         if (link(from, to) != 0)
             err = copy_file(from, to);
         if (err != DI_OK) {

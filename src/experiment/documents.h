@@ -46,10 +46,10 @@ void documents_remove_files(const struct documents *d);
 enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
                                  char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
-/* Initialises `out`, and reads the document at that index into it for a guest. Any thread. */
+/* Initialises `out`, and reads document `index` into it, to be sent to a guest. Any thread. */
 enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;
 bool documents_file_exists(const struct documents *d, size_t index);
-/* Stores the document at that index. Returns DI_MISMATCH unless the text has the listed hash. */
+/* Stores document `index`. Returns DI_MISMATCH if `text` does not have the expected hash. */
 enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 

@@ -11,7 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Upper limit of a time in an event (46 days), so that a million of them sum without overflow. */
+/*
+ * Maximum time value in an event (46 days); a million such values can be summed without overflow.
+ */
 #define TIME_MAX_US INT64_C(4000000000000)
 
 static const char *const event_names[] = {
@@ -35,7 +37,7 @@ static enum experiment_event_kind parse_kind(const char *name)
     return EXPERIMENT_EV_OTHER;
 }
 
-/* Sets ev->text, such as "RFC 8590: 127.0.0.1:40001 timed out; 127.0.0.1:40002 refused". */
+/* Sets ev->error_text, e.g. "RFC 8590: 127.0.0.1:40001 timed out; 127.0.0.1:40002 refused". */
 static void describe_failure(json_t *tried, struct experiment_event *ev)
 {
     struct buf b;

@@ -33,8 +33,8 @@ struct experiment_event {
     enum experiment_event_kind kind;
     int64_t time_us; /* time since the child's start */
     /*
-     * For `listening`, the child's own address; for `start`, `done` and `failed`, the first
-     * holder's.
+     * For `listening`, the child's own address; for `start`, `done` and `failed`, the address of
+     * the first holder.
      */
     struct addr addr;
     uint64_t count; /* other active peers in `peers`, known RFCs in `index`; 1 in other events */

@@ -168,7 +168,7 @@ static struct experiment_run *take_median_run(struct experiment_run **runs, size
     return runs[(count - 1) / 2];
 }
 
-/* Runs a task, and adds it to runs if its files were downloaded and checked. */
+/* Runs a task once, and appends the result to `runs` if the downloads were verified. */
 static enum di_err run_once(struct experiment_runner *runner, enum experiment_task t,
                             struct experiment_run **runs, char why[DI_LONG_WHY_SIZE])
 {

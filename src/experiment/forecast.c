@@ -44,7 +44,7 @@ static uint64_t largest_fitting_doc_size(const struct experiment_config *cfg,
                                          const struct documents *docs, const struct experiment *e)
 {
     const int64_t us_per_kb = sum_bounds(cfg, docs, e, 1000) + 1;
-    /* The guests have agreed to the present total size, so the new documents must be smaller. */
+    /* The guests have agreed to the current total size, so the new documents must be smaller. */
     const uint64_t max_kb = (docs->total_bytes - 1) / docs->count / 1000;
     const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_REPEAT_MAX_US / us_per_kb), max_kb);
 
@@ -60,7 +60,7 @@ void forecast_repeats(const struct experiment_config *cfg, const struct document
         next.computer_count--;
         for (size_t c = e->lost_computer; c < next.computer_count; c++)
             next.computer[c] = e->computer[c + 1];
-        /* On a single computer the peers may compress, so there is no forecast. */
+        /* No forecast for a single computer, where the peers may use compression. */
         if (next.computer_count > 1)
             e->min_us_without_lost_computer = forecast_min_duration_us(cfg, docs, &next);
     }

@@ -15,7 +15,7 @@
 #define PAGE_BODY_LINES 52 /* lines of a page's body; header and footer add three each, making 58 */
 #define HEAD_LINES 12      /* lines of the first page's body used by the document header */
 #define FOOTER_BYTES (2 + TEXT_WIDTH + 1)
-#define LINE_RESERVE_BYTES 360 /* bytes for a page break, a line, and the end of that new page */
+#define LINE_RESERVE_BYTES 360 /* room for a page break, one line, and the rest of the new page */
 
 static const char *const title_adjectives[] = {
     "Simple",    "Extensible", "Distributed",   "Secure",   "Lightweight", "Reliable",
@@ -74,7 +74,7 @@ struct generator {
     uint32_t rfc_number;
     char title[64], author[32], month[24];
     size_t body_line_count; /* lines written so far, without page headers and footers */
-    size_t max_len;         /* the length that out must not exceed */
+    size_t max_len;         /* upper limit for out->len */
 };
 
 /*
@@ -115,8 +115,8 @@ static void choose_metadata(struct generator *d)
 }
 
 /* Writes a line with left-aligned, centred and right-aligned text. */
-static void put_three_columns(struct generator *d, const char *left, const char *middle,
-                              const char *right)
+static void write_three_columns(struct generator *d, const char *left, const char *middle,
+                                const char *right)
 {
     int room = TEXT_WIDTH - (int)(strlen(left) + strlen(middle) + strlen(right));
 
@@ -131,7 +131,7 @@ static void end_page(struct generator *d)
         buf_append_char(d->out, '\n');
     snprintf(page, sizeof(page), "[Page %zu]", d->body_line_count / PAGE_BODY_LINES);
     buf_append_str(d->out, "\n\n");
-    put_three_columns(d, d->author, "Informational", page);
+    write_three_columns(d, d->author, "Informational", page);
 }
 
 static bool is_full(const struct generator *d)
@@ -139,7 +139,7 @@ static bool is_full(const struct generator *d)
     return d->out->len + LINE_RESERVE_BYTES > d->max_len || buf_status(d->out) != DI_OK;
 }
 
-static void put_line(struct generator *d, const char *text)
+static void write_line(struct generator *d, const char *text)
 {
     if (is_full(d))
         return;
@@ -149,7 +149,7 @@ static void put_line(struct generator *d, const char *text)
         end_page(d);
         buf_append_str(d->out, "\f\n");
         snprintf(rfc, sizeof(rfc), "RFC %u", d->rfc_number);
-        put_three_columns(d, rfc, d->title + strlen("The "), d->month);
+        write_three_columns(d, rfc, d->title + strlen("The "), d->month);
         buf_append_str(d->out, "\n\n");
     }
     buf_append_str(d->out, text);
@@ -158,7 +158,7 @@ static void put_line(struct generator *d, const char *text)
 }
 
 /* Writes the document's header. The first page has empty lines instead of a page header. */
-static void put_header(struct generator *d)
+static void write_header(struct generator *d)
 {
     buf_printf(d->out,
                "\n\n\n"
@@ -176,7 +176,7 @@ static void put_header(struct generator *d)
 }
 
 /* Writes a paragraph of random words, wrapped at TEXT_WIDTH. */
-static void put_paragraph(struct generator *d)
+static void write_paragraph(struct generator *d)
 {
     char line[TEXT_WIDTH + 1] = "  ";
     size_t used = 2, left = 0;
@@ -193,7 +193,7 @@ static void put_paragraph(struct generator *d)
         if (count == 1)
             left = 0;
         if (used + strlen(word) + 2 > TEXT_WIDTH) {
-            put_line(d, line);
+            write_line(d, line);
             used = 2;
         }
         line[used] = ' ';
@@ -202,12 +202,12 @@ static void put_paragraph(struct generator *d)
             line[used + 1] = (char)toupper((unsigned char)*word);
         used += strlen(line + used);
     }
-    put_line(d, line);
-    put_line(d, "");
+    write_line(d, line);
+    write_line(d, "");
 }
 
-/* Writes the document without the end of its last page. If size is 0, draws a random size. */
-static void put_text(struct generator *d, uint64_t seed, uint64_t size)
+/* Writes the document, leaving its last page unfinished. A size of 0 selects a random size. */
+static void write_document(struct generator *d, uint64_t seed, uint64_t size)
 {
     const size_t before = d->out->len;
 
@@ -215,17 +215,17 @@ static void put_text(struct generator *d, uint64_t seed, uint64_t size)
     choose_metadata(d);
     if (size == 0)
         size = random_size(&d->prng);
-    put_header(d);
+    write_header(d);
     for (unsigned section = 1; d->out->len - before < size && !is_full(d); section++) {
         char heading[TEXT_WIDTH + 1];
         const char *adjective = PICK(&d->prng, title_adjectives);
         const char *noun = PICK(&d->prng, title_nouns);
 
         snprintf(heading, sizeof(heading), "%u.  %s %s", section, adjective, noun);
-        put_line(d, heading);
-        put_line(d, "");
+        write_line(d, heading);
+        write_line(d, "");
         for (uint64_t n = 2 + prng_below(&d->prng, 8); n > 0 && d->out->len - before < size; n--)
-            put_paragraph(d);
+            write_paragraph(d);
     }
 }
 
@@ -233,7 +233,7 @@ void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 {
     struct generator d = {.out = out, .rfc_number = number, .max_len = SIZE_MAX};
 
-    put_text(&d, seed, 0);
+    write_document(&d, seed, 0);
     end_page(&d);
 }
 
@@ -241,7 +241,7 @@ void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, str
 {
     struct generator d = {.out = out, .rfc_number = number, .max_len = out->len + bytes};
 
-    put_text(&d, seed, bytes);
+    write_document(&d, seed, bytes);
 
     const size_t empty_lines =
         (PAGE_BODY_LINES - d.body_line_count % PAGE_BODY_LINES) % PAGE_BODY_LINES;

@@ -38,12 +38,12 @@ struct guest_session {
     bool
         expects_new_doc_list; /* between runs: the next EXPERIMENT_MSG_DOCUMENT starts a new list */
     struct experiment_progress progress;
-    int64_t start_us, last_progress_us;
+    int64_t start_us, last_progress_at_us;
 };
 
 /*
- * Returns the maximum number of peers that a guest may have to run. A sole guest runs the most:
- * half of all peers, rounded down.
+ * Returns the maximum number of peers that a guest may have to run. The worst case is a single
+ * guest, which runs half of all peers, rounded down.
  */
 static size_t max_local_peers(const struct guest_session *v)
 {
@@ -52,8 +52,8 @@ static size_t max_local_peers(const struct guest_session *v)
 
 static void report_progress_now(struct guest_session *v)
 {
-    v->last_progress_us = clock_mono_us();
-    v->progress.elapsed_us = v->last_progress_us - v->start_us;
+    v->last_progress_at_us = clock_mono_us();
+    v->progress.elapsed_us = v->last_progress_at_us - v->start_us;
     if (v->cfg->on_progress != NULL)
         v->cfg->on_progress(v->cfg->arg, &v->progress);
 }
@@ -311,15 +311,15 @@ static enum di_err run_order_loop(struct guest_session *v)
         if (err == DI_OK && others[0].revents != 0)
             err = leader_conn_read_orders(&v->leader_conn);
         if (v->progress.phase == EXPERIMENT_RUNNING &&
-            clock_mono_us() - v->last_progress_us >= PROGRESS_INTERVAL_US)
+            clock_mono_us() - v->last_progress_at_us >= PROGRESS_INTERVAL_US)
             report_progress_now(v);
     }
     return err;
 }
 
 /*
- * Reads the result and the `bye` that may still be in flight after the leader has closed a
- * connection. A leader that has finished does not wait for a slow guest.
+ * Reads any `result` and `bye` messages still in flight after the leader has closed a connection. A
+ * leader that has finished does not wait for a slow guest.
  */
 static enum di_err read_final_orders(struct guest_session *v)
 {

@@ -36,7 +36,9 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
  */
 void leader_conn_close(struct leader_conn *t, const char *why);
 
-/* Waits for orders, at most until until_us. Returns true if leader_conn_read_orders will not block. */
+/*
+ * Waits for orders, with deadline until_us. Returns true if leader_conn_read_orders will not block.
+ */
 bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
 /*
  * Reads orders into t->orders. Call it when t->order_pipe[0] is readable. Fails at the end of the
@@ -45,7 +47,7 @@ bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
 enum di_err leader_conn_read_orders(struct leader_conn *t) DI_MUST_CHECK;
 /* Sends a message with this guest's token. */
 enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m) DI_MUST_CHECK;
-/* Sends `bytes` zero bytes, with which the leader measures the link. */
+/* Sends `bytes` zero bytes, so that the leader can measure the link rate. */
 enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes) DI_MUST_CHECK;
 /* Receives a response of `bytes` bytes, and appends it to `out` unless that is NULL. */
 enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct buf *out)

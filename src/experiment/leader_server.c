@@ -45,7 +45,7 @@ static void drop_silent_guests_locked(struct leader_server *r)
     }
 }
 
-/* Generates the invitation code from letters and digits that cannot be confused on a blackboard. */
+/* Generates the invitation code, avoiding characters that are easily confused when handwritten. */
 static void make_invitation_code(char code[CODE_LENGTH + 1])
 {
     static const char letters[] = "23456789abcdefghjkmnpqrstuvwxyz";
@@ -250,7 +250,7 @@ void leader_server_end_runs(struct leader_server *r, size_t culprit, const char 
             queue_order_locked(g, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = why});
             leader_drop_guest_locked(r, g, "was removed from the experiment");
         } else if (!is_guest_connected(g)) {
-            g->token = 0; /* if the guest wakes up, its next request ends the connection */
+            g->token = 0; /* if the guest returns, its next request is rejected */
         }
         g->is_participating = false;
     }

@@ -17,7 +17,7 @@ struct leader_server;
 enum di_err leader_server_open(const struct experiment_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
-/* Dismisses all guests with the message `error`, which is "" on success. r may be NULL. */
+/* Disconnects all guests, sending them `error` ("" on success). r may be NULL. */
 void leader_server_close(struct leader_server *r, const char *error);
 /* Returns the invitation for guests, such as "192.0.2.7:40001/k7m2x9". */
 const char *leader_server_invitation(const struct leader_server *r);
@@ -51,7 +51,10 @@ void leader_server_stop_rs(struct leader_server *r);
 /* Queues an order for a guest. After EXPERIMENT_MSG_RESET, the guest's reports on the previous task are dropped. */
 void leader_server_queue_order(struct leader_server *r, size_t computer,
                                const struct experiment_message *order);
-/* Queues an order for all guests. Guests that wait for a later run get no EXPERIMENT_MSG_RESET. r may be NULL. */
+/*
+ * Queues an order for all guests. EXPERIMENT_MSG_RESET is not sent to guests that are waiting for a
+ * later run. r may be NULL.
+ */
 void leader_server_queue_order_all(struct leader_server *r, const struct experiment_message *order);
 /* Sends the queued orders to the guests. */
 void leader_server_flush(struct leader_server *r);
@@ -59,8 +62,9 @@ void leader_server_flush(struct leader_server *r);
 /* Returns a descriptor that is readable when leader_server_read_reports has reports. */
 int leader_server_fd(const struct leader_server *r);
 /*
- * Calls `on_report` for each pending report, until it fails. Every call reports each lost guest as
- * EXPERIMENT_MSG_LEAVE, with a text such as "has left: ..." to print after the guest's name.
+ * Calls `on_report` for each pending report, stopping at the first error. Lost guests are reported
+ * on every call, as EXPERIMENT_MSG_LEAVE with a text such as "has left: ..." to print after the
+ * guest's name.
  */
 enum di_err leader_server_read_reports(struct leader_server *r, experiment_report_fn *on_report,
                                        void *arg) DI_MUST_CHECK;

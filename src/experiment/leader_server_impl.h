@@ -34,11 +34,11 @@ struct guest {
     struct buf orders, reports;
     bool is_poll_parked; /* the guest's long poll is pending */
     struct server_token poll_token;
-    bool has_stay_request; /* the `stay` request is open; if it closes, the guest is gone */
-    struct server_token stay_token;
+    bool has_presence_request; /* the `stay` request is open; if it closes, the guest is gone */
+    struct server_token presence_token;
     int64_t last_seen_us, poll_parked_us;
     bool is_participating;
-    bool can_retry; /* the guest has sent EXPERIMENT_MSG_REPEATS */
+    bool can_retry; /* the guest supports retries (it sent EXPERIMENT_MSG_REPEATS) */
     /* Total size of the documents in the list last sent to the guest; 0: none sent. */
     uint64_t doc_list_total_bytes;
     unsigned pending_resets; /* EXPERIMENT_MSG_RESET orders not yet confirmed */

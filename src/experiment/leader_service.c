@@ -19,7 +19,7 @@ void leader_drop_guest_locked(struct leader_server *r, struct guest *g, const ch
 {
     if (is_guest_connected(g))
         text_sanitise(g->lost_reason, sizeof(g->lost_reason), slice_of(reason));
-    /* If the guest wakes up, its next request ends the connection. Then the guest joins again. */
+    /* Invalidate the token: if the guest returns, it is disconnected and joins again. */
     if (!g->is_participating)
         g->token = 0;
     wake_fd_signal(r->wake);
@@ -87,7 +87,7 @@ static void admit_guest_locked(struct leader_server *r, struct guest *g, struct 
     text_sanitise(g->info.machine, sizeof(g->info.machine), machine);
     addr_format_host(server_conn_remote(c), host);
     snprintf(g->info.name, sizeof(g->info.name), "%s (%s)", name, host);
-    /* A late guest gets the document list when the repeat starts, since it may still change. */
+    /* The document list may still change, so a late guest only gets it when the repeat starts. */
     if (r->phase == LEADER_GATHERING)
         leader_queue_documents_locked(r, g);
     else if (r->phase == LEADER_RUNNING)
@@ -164,8 +164,8 @@ static bool record_message_locked(struct leader_server *r, struct server_conn *c
         g->poll_parked_us = g->last_seen_us;
         g->can_retry = strcmp(m->text, EXPERIMENT_MSG_REPEATS) == 0;
     } else if (m->kind == EXPERIMENT_MSG_STAY) {
-        g->stay_token = server_conn_park(c);
-        g->has_stay_request = true;
+        g->presence_token = server_conn_park(c);
+        g->has_presence_request = true;
     } else if (m->kind == EXPERIMENT_MSG_LEAVE) {
         snprintf(reason, sizeof(reason), "has left: %s", m->text);
         leader_drop_guest_locked(r, g, reason);
@@ -191,7 +191,7 @@ static void release_nothing(void *arg)
     (void)arg;
 }
 
-/* Handles a guest's request. Returns false if the connection has to close. */
+/* Handles a guest's request. Returns false if the connection must be closed. */
 static bool handle_request(struct leader_server *r, struct server_conn *c,
                            const struct experiment_message *m)
 {
@@ -223,7 +223,7 @@ static bool handle_request(struct leader_server *r, struct server_conn *c,
     return is_valid;
 }
 
-/* Parses a message that ends with its newline; m->text points into line. */
+/* Copies a newline-terminated message to `line` and parses it; m->text points into `line`. */
 static bool parse_message(const char *bytes, size_t len, char *line, struct experiment_message *m)
 {
     memcpy(line, bytes, len - 1);
@@ -251,7 +251,7 @@ static void pass_to_rs(struct leader_server *r, struct server_conn *c)
     lock_release(&r->lock);
 }
 
-static void serve(void *ctx, struct server_conn *c, const char *bytes, size_t len)
+static void serve_message(void *ctx, struct server_conn *c, const char *bytes, size_t len)
 {
     /*
      * Requests for the registration server start with an upper-case letter; guest messages do not.
@@ -287,8 +287,8 @@ static enum frame_status frame_message(void *ctx, struct server_frame *f, const 
     return f->discard_len <= EXPERIMENT_MSG_PROBE_MAX ? FRAME_COMPLETE : FRAME_MALFORMED;
 }
 
-static void refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
-                   struct buf *out)
+static void write_refusal(void *ctx, enum server_refusal why, const char *data, size_t len,
+                          struct buf *out)
 {
     (void)ctx;
     (void)data;
@@ -298,13 +298,13 @@ static void refuse(void *ctx, enum server_refusal why, const char *data, size_t 
                                                                     .text = "the leader is busy"});
 }
 
-static void on_dropped(void *ctx, struct server_token token)
+static void on_parked_closed(void *ctx, struct server_token token)
 {
     struct leader_server *r = ctx;
 
     lock_acquire(&r->lock);
     for (struct guest *g = r->guests; g < r->guests + GUESTS_MAX; g++) {
-        if (g->has_stay_request && memcmp(&g->stay_token, &token, sizeof(token)) == 0)
+        if (g->has_presence_request && memcmp(&g->presence_token, &token, sizeof(token)) == 0)
             leader_drop_guest_locked(
                 r, g, "has left: its p2pdi process was killed or the connection was lost");
     }
@@ -318,7 +318,7 @@ static void on_tick(void *ctx, int64_t now_us)
 }
 
 const struct server_callbacks leader_service = {.find_frame = frame_message,
-                                                .serve = serve,
-                                                .write_refusal = refuse,
-                                                .on_parked_closed = on_dropped,
+                                                .serve = serve_message,
+                                                .write_refusal = write_refusal,
+                                                .on_parked_closed = on_parked_closed,
                                                 .tick = on_tick};

@@ -16,7 +16,7 @@
 #define MEASURE_MIN_US (250 * CLOCK_US_PER_MS)
 #define MEASURE_TARGET_US (350 * CLOCK_US_PER_MS)
 #define GROWTH_MAX 8
-#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have hit a network outage */
+#define STALLED_US (2 * CLOCK_US_PER_S) /* a slower transfer suggests a network outage */
 #define TRANSFER_TRIALS 3
 #define CHANNEL_TRIALS 2
 
@@ -60,13 +60,13 @@ static enum di_err wait_for_reports(struct link_probe *p)
 
 static struct experiment_message probe_order(enum direction d, uint64_t bytes)
 {
-    /* The guest pulls at least one byte, so that every transfer has the same round trips. */
+    /* The guest pulls at least one byte, so that all probes take the same number of round trips. */
     if (d == TO_LEADER)
         return (struct experiment_message){EXPERIMENT_MSG_PROBE, .numbers = {bytes, 1}};
     return (struct experiment_message){EXPERIMENT_MSG_PROBE, .numbers = {0, bytes}};
 }
 
-static enum di_err time_orders_once(struct link_probe *p, int64_t *us)
+static enum di_err time_probes_once(struct link_probe *p, int64_t *us)
 {
     int64_t start_us = clock_mono_us();
 
@@ -82,17 +82,17 @@ static enum di_err time_orders_once(struct link_probe *p, int64_t *us)
 }
 
 /*
- * Times the probe orders, which the computers execute in parallel. Repeats the transfer while it
- * takes stalled_us or longer, and stores the shortest time in *us.
+ * Times the probe orders, which the computers execute in parallel. If they take stalled_us or
+ * longer, tries again, up to TRANSFER_TRIALS times in all. Stores the shortest time in *us.
  */
-static enum di_err time_orders(struct link_probe *p, int64_t stalled_us, int64_t *us)
+static enum di_err time_probes(struct link_probe *p, int64_t stalled_us, int64_t *us)
 {
-    enum di_err err = time_orders_once(p, us);
+    enum di_err err = time_probes_once(p, us);
 
     for (int i = 1; i < TRANSFER_TRIALS && err == DI_OK && *us >= stalled_us; i++) {
         int64_t again_us = 0;
 
-        err = time_orders_once(p, &again_us);
+        err = time_probes_once(p, &again_us);
         *us = DI_MIN(*us, again_us);
     }
     return err;
@@ -104,12 +104,12 @@ static enum di_err time_transfer(struct link_probe *p, enum direction d, uint64_
 {
     for (size_t c = p->first_computer; c < p->first_computer + p->computer_count; c++)
         p->order[c] = probe_order(d, bytes);
-    return time_orders(p, stalled_us, us);
+    return time_probes(p, stalled_us, us);
 }
 
 /*
- * Returns the duration above which a transfer may have hit temporary congestion: it would end the
- * measurement with less than half the rate of the fastest link so far.
+ * Returns the duration above which a transfer is retried in case of temporary congestion. A
+ * transfer that slow would end the measurement at less than half the best rate seen so far.
  */
 static int64_t retry_threshold_us(const struct link_probe *p, uint64_t bytes)
 {
@@ -123,8 +123,8 @@ static int64_t retry_threshold_us(const struct link_probe *p, uint64_t bytes)
 }
 
 /*
- * Increases the transfer size until a transfer takes long enough. Raises *bps to its rate, which is
- * the total for all computers.
+ * Measures the combined rate of the computers, increasing the transfer size until a transfer lasts
+ * MEASURE_MIN_US. Updates *bps if the result is higher.
  */
 static enum di_err measure_rate(struct link_probe *p, enum direction d, uint64_t *bps)
 {
@@ -134,7 +134,7 @@ static enum di_err measure_rate(struct link_probe *p, enum direction d, uint64_t
 
     while (err == DI_OK) {
         err = time_transfer(p, d, bytes, retry_threshold_us(p, bytes), &us);
-        /* Temporary congestion may have inflated the measured round-trip time. */
+        /* Subtract the round-trip time, but at most 25%: congestion may have inflated it. */
         us -= DI_MIN(trips_us, us / 4);
 
         uint64_t rate = bytes * p->computer_count * CLOCK_US_PER_S / (uint64_t)us;
@@ -179,9 +179,9 @@ enum di_err link_rates_measure(struct experiment_runner *runner, char why[DI_LON
 }
 
 /*
- * Times an upload of half a second by one guest, then a download by another, then both at once. On
- * a switch, both together take as long as the slower one. On a shared channel, the two times add
- * up.
+ * Times a half-second upload by one guest, then a download by another, then both at once. On a
+ * switched network, both together take as long as the slower one. On a shared channel, the two
+ * times add up.
  */
 bool link_rates_detect_shared_channel(struct experiment_runner *runner)
 {
@@ -204,7 +204,7 @@ bool link_rates_detect_shared_channel(struct experiment_runner *runner)
     p.first_computer = 1;
     p.computer_count = 2;
     for (int i = 0; i < CHANNEL_TRIALS && err == DI_OK; i++) {
-        err = time_orders(&p, STALLED_US, &both_us);
+        err = time_probes(&p, STALLED_US, &both_us);
         if (both_us < halfway_us)
             return false;
     }

@@ -177,7 +177,10 @@ static bool parse_peer_addr(const struct local_peers *s, const char *text, struc
            (!addr_is_loopback(out) || addr_is_loopback(&s->leader_addr));
 }
 
-/* Briefly probes a peer on another computer. A download would take most of a minute to fail. */
+/*
+ * Probes a peer on another computer with a short timeout; a download would take most of a minute to
+ * fail.
+ */
 static enum di_err check_reachable(const struct local_peers *s, size_t peer, const char *addr_text)
 {
     struct addr to;
@@ -198,7 +201,8 @@ static void begin_command(struct local_peers *s, size_t i, const char *text)
     buf_printf(&s->child[i].input, "%s%s", s->is_multi_host ? "-" : "", text);
 }
 
-static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const char *holder)
+static enum di_err send_get_command(struct local_peers *s, size_t i, size_t round,
+                                    const char *holder)
 {
     struct buf *to = &s->child[i].input;
     struct task_plan_download get;
@@ -247,7 +251,7 @@ static enum di_err execute_for_peer(struct local_peers *s, size_t i,
 {
     switch (order->kind) {
     case EXPERIMENT_MSG_START:
-        /* Connect to the port that this guest joined on: a router may forward it to another one. */
+        /* Use the port that this guest joined on, since a router may map it to a different one. */
         if (s->leader_addr.port != 0 && order->text != NULL &&
             strcmp(order->text, EXPERIMENT_MSG_SAME_PORT) == 0)
             return start_peer(s, i, s->leader_addr.port, why);
@@ -266,7 +270,7 @@ static enum di_err execute_for_peer(struct local_peers *s, size_t i,
         begin_command(s, i, "rfcquery all\n");
         return DI_OK;
     case EXPERIMENT_MSG_GET:
-        return send_get(s, i, (size_t)order->numbers[1], order->text);
+        return send_get_command(s, i, (size_t)order->numbers[1], order->text);
     case EXPERIMENT_MSG_CHECK:
         return check_files(s, i, why);
     case EXPERIMENT_MSG_END:

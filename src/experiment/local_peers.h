@@ -13,7 +13,7 @@
 #include "p2pdi/common/base/addr.h"
 
 #define RS EXPERIMENT_PEERS_MAX /* the registration server's index among the children */
-#define EXTRA_PEER (RS + 1)     /* the index of the peer that records the messages */
+#define EXTRA_PEER (RS + 1)     /* index of the peer whose messages are recorded for the report */
 #define CHILDREN_MAX (EXTRA_PEER + 1)
 #define LOCAL_PEERS_FDS ((size_t)2 * CHILDREN_MAX)
 
@@ -23,7 +23,7 @@ struct local_peers {
     const char *temp_dir; /* the experiment's temporary directory */
     const struct documents *docs;
     size_t total_peer_count; /* number of peers on all computers together */
-    /* The address of this computer, and that of the leader as seen by a guest. */
+    /* This computer's address, and the leader's address as seen from this computer. */
     struct addr own_addr, leader_addr;
     bool is_multi_host; /* other computers take part */
     experiment_report_fn *on_report;

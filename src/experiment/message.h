@@ -19,18 +19,18 @@
  * WAIT_EXPERIMENT_SILENCE.
  */
 #define EXPERIMENT_MSG_HEARTBEAT_US (3 * CLOCK_US_PER_S)
-/* Text of `start`: the registration server shares the port on which the guest has joined. */
+/* Text of a `start` message: the RS listens on the port that the guest used to join. */
 #define EXPERIMENT_MSG_SAME_PORT "here"
-/* Text of `next`: the guest can retry a failed order and accept a new document list. */
+/* Text of a `next` message: the guest can retry a failed order and accept a new document list. */
 #define EXPERIMENT_MSG_REPEATS "repeats"
 
 /*
- * The messages: X(NAME, keyword, count of numbers). Each row's comment describes its numbers, then
- * its text.
+ * Message table: X(NAME, keyword, number of numeric arguments). Each row's comment describes the
+ * numeric arguments, then the text argument.
  */
 #define EXPERIMENT_MSG_MAP(X)                                                                      \
     /* The leader's responses to `join`. */                                                        \
-    X(WELCOME, "welcome", 4) /* token, peers, files for each peer, bytes of all documents */       \
+    X(WELCOME, "welcome", 4) /* token, peer count, files per peer, total document bytes */         \
     X(WAIT, "wait", 0)                                                                             \
     X(REFUSED, "refused", 0) /* text: the reason for the refusal */                                \
     /* Orders for a computer's peers, run by local_peers_execute_order. */                         \
@@ -49,7 +49,7 @@
     X(DOCUMENT, "document", 2) /* RFC number, size in bytes; text: the SHA-256 */                  \
     X(PROBE, "probe", 2)       /* bytes to send and to receive, to measure the link */             \
     X(RESULT, "result", 0)     /* text: a line to show to the guest's user */                      \
-    X(BYE, "bye", 0)           /* text: what went wrong, if anything did */                        \
+    X(BYE, "bye", 0)           /* text: the error message; empty on success */                     \
     X(OVER, "over", 0)                                                                             \
     /* Requests of a guest. Except in `join`, the first number is the guest's token. */            \
     X(JOIN, "join", 1) /* EXPERIMENT_MSG_VERSION; text: code, host name, system; tab-separated */  \
@@ -85,7 +85,7 @@ struct experiment_message {
 /* Indexes into experiment_message.numbers for a report. */
 enum { REPORT_TOKEN, REPORT_PEER, REPORT_VALUE };
 
-/* Handles a report from that computer. Computer 0 is the leader. */
+/* Handles a report from `computer`. Computer 0 is the leader. */
 typedef enum di_err experiment_report_fn(void *arg, size_t computer,
                                          const struct experiment_message *report);
 
@@ -94,8 +94,8 @@ void experiment_message_format(struct buf *out, const struct experiment_message 
 /* Parses a line without its newline, or returns DI_PROTOCOL. m->text points into the line, or is "". */
 enum di_err experiment_message_parse(const char *line, struct experiment_message *m) DI_MUST_CHECK;
 /*
- * Removes the next complete line from b and returns it, or NULL. The string is valid until b is
- * written to.
+ * Removes the next complete line from b and returns it, or NULL. The string is valid until the next
+ * write to b.
  */
 char *experiment_next_line(struct buf *b);
 

@@ -43,7 +43,7 @@ static bool next_traced_message(struct slice *trace, struct traced_message *m)
     return false;
 }
 
-/* Consumes the text of a traced line up to the next TAB. line->p is NULL after the last field. */
+/* Consumes the next TAB-separated field of a traced line. line->p is NULL after the last field. */
 static struct slice next_field(struct slice *line)
 {
     const char *tab = memmem(line->p, line->n, TAB, strlen(TAB));
@@ -57,8 +57,9 @@ static struct slice next_field(struct slice *line)
 }
 
 /*
- * Appends traced lines without their margin, and turns each TAB back into a tab. In an RFC index
- * row, only the first and the last five are separators: the title may contain a literal TAB.
+ * Appends traced lines without their margin, and unescapes each TAB separator. In an RFC index row,
+ * only the first and the last five TABs are separators, since the title may contain the same
+ * character sequence.
  */
 static void append_traced_lines(struct buf *out, struct slice text, bool is_index)
 {
@@ -81,7 +82,10 @@ static void append_traced_lines(struct buf *out, struct slice text, bool is_inde
     }
 }
 
-/* Consumes messages of the trace, up to the next one that matches all the arguments. */
+/*
+ * Advances to the next traced message with the given direction, remote address (NULL: any), prefix
+ * `start` and substring `part`.
+ */
 static bool find_traced_message(struct slice *trace, bool is_sent, const struct slice *remote,
                                 const char *start, const char *part, struct traced_message *m)
 {
@@ -95,8 +99,8 @@ static bool find_traced_message(struct slice *trace, bool is_sent, const struct 
 }
 
 /*
- * Finds the first request of a kind, its response, and any body that the trace shows. A peer also
- * sends requests on its own, so the response is recognised by its content, not by its position.
+ * Finds the first request of the given kind, its response, and the body if it was traced. A peer
+ * also sends background requests, so the response is matched by content, not by position.
  */
 static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind,
                           struct experiment_exchange *out, struct slice *body)
@@ -239,7 +243,9 @@ static bool read_trace(const struct run *r, size_t document)
     struct slice bodies[EXPERIMENT_EXCHANGES] = {0};
     struct buf peers, index, text;
     char *trace = NULL;
-    /* The trace omits the document. The extra peer has verified that it received these bytes. */
+    /*
+     * The trace omits the document body, so use the original, which the extra peer's copy matched.
+     */
     bool is_complete = documents_read(&runner->docs, document, &text) == DI_OK &&
                        text_file_read(runner->local_peers.child[EXTRA_PEER].log_path,
                                       TRACE_BYTES_MAX, &trace) == DI_OK;

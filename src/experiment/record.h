@@ -1,4 +1,4 @@
-/* Records the peer index, an RFC index and one exchange of each kind for the report. */
+/* Records the peer index, an RFC index and a sample of each request and response for the report. */
 #ifndef P2PDI_EXPERIMENT_RECORD_H
 #define P2PDI_EXPERIMENT_RECORD_H
 

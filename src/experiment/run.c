@@ -20,11 +20,11 @@ static enum di_err send_peer_order(struct run *r, size_t i, struct experiment_me
 
     t->current_order = m;
     t->retry_at_us = 0;
-    t->first_failure_us = 0;
+    t->first_failure_at_us = 0;
     return run_send_order(r, t->computer, &m);
 }
 
-static enum di_err send_order_to_all(struct run *r, const struct experiment_message *m)
+static enum di_err broadcast_order(struct run *r, const struct experiment_message *m)
 {
     for (size_t c = 1; c < r->runner->result->computer_count; c++)
         leader_server_queue_order(r->runner->leader_server, c, m);
@@ -49,7 +49,7 @@ static enum di_err start_rs(struct run *r)
 static enum di_err start_processes(struct run *r)
 {
     struct experiment_runner *runner = r->runner;
-    enum di_err err = send_order_to_all(
+    enum di_err err = broadcast_order(
         r, &(struct experiment_message){
                EXPERIMENT_MSG_TASK,
                .numbers = {r->task, runner->up_bps, runner->run_number, runner->run_count}});
@@ -120,7 +120,7 @@ static enum di_err discover_peers(struct run *r)
     if (err == DI_OK)
         err = run_step(r, EXPERIMENT_MSG_RFCQUERY, EXPERIMENT_EV_INDEX, r->runner->docs.count,
                        "requesting the indexes");
-    /* A second peer list shows which peers each peer has reached through a tunnel. */
+    /* Request the peer lists again, to learn which peers were reached through a tunnel. */
     return err == DI_OK && r->runner->local_peers.is_multi_host ? list_peers(r) : err;
 }
 
@@ -133,7 +133,7 @@ static enum di_err begin_round(struct run *r, size_t round)
         struct task_plan_download get;
         bool is_downloading = task_plan_get_download(r->task, round, i, run_peer_count(r), &get);
 
-        /* A peer with nothing to download is complete at once. */
+        /* Mark a peer with nothing to download as already complete. */
         t->event_counts[EXPERIMENT_EV_COMPLETE] = is_downloading ? 0 : 1;
         t->unresponsive_peer_mask = 0;
         if (!is_downloading)
@@ -152,7 +152,7 @@ static enum di_err run_rounds(struct run *r)
 {
     r->start_us = clock_mono_us();
 
-    enum di_err err = send_order_to_all(r, &(struct experiment_message){.kind = EXPERIMENT_MSG_GO});
+    enum di_err err = broadcast_order(r, &(struct experiment_message){.kind = EXPERIMENT_MSG_GO});
 
     for (size_t round = 0;
          round < task_plan_round_count(r->task, run_peer_count(r)) && err == DI_OK; round++) {
@@ -188,20 +188,20 @@ static void normalise_times(struct run *r)
         for (size_t k = 0; k < peer->file_count; k++) {
             struct experiment_file *f = &peer->files[k];
 
-            /* Events are written a little late, so the arrival is capped at the time of publication. */
+            /* Events are logged with a slight delay, so cap verified_at_us at published_at_us. */
             f->verified_at_us = DI_MIN(f->verified_at_us, f->published_at_us) + offset;
             f->published_at_us += offset;
         }
         qsort(peer->files, peer->file_count, sizeof(*peer->files), compare_by_arrival);
         /* An interrupted peer has not reported completion, so also consider its last file. */
-        peer->elapsed_us = t->last_complete_us + offset;
+        peer->elapsed_us = t->last_complete_at_us + offset;
         for (size_t k = 0; k < peer->file_count; k++)
             if (peer->files[k].published_at_us > peer->elapsed_us)
                 peer->elapsed_us = peer->files[k].published_at_us;
     }
 }
 
-/* Fails unless the peer has reported each of its documents once. */
+/* Checks that the peer has reported each of its downloads exactly once. */
 static enum di_err check_reported_downloads(struct run *r, size_t i)
 {
     const struct experiment_peer *peer = &r->result->peer[i];

@@ -73,9 +73,10 @@ static void publish_progress(struct run *r, bool force)
     const struct experiment_config *cfg = &r->runner->cfg;
     int64_t now_us = clock_mono_us();
 
-    if (cfg->on_progress == NULL || (!force && now_us - r->last_progress_us < PROGRESS_INTERVAL_US))
+    if (cfg->on_progress == NULL ||
+        (!force && now_us - r->last_progress_at_us < PROGRESS_INTERVAL_US))
         return;
-    r->last_progress_us = now_us;
+    r->last_progress_at_us = now_us;
     r->progress.elapsed_us = r->start_us == 0 ? 0 : now_us - r->start_us;
     cfg->on_progress(cfg->arg, &r->progress);
 }
@@ -132,9 +133,9 @@ static size_t find_suspect_peer(const struct run *r, size_t requester)
 }
 
 /*
- * Has contact failed, in either direction, between the leader's peer P0 and each peer of a guest?
- * Peers that have finished their downloads do not count. The remaining peers must be on at least two
- * guests.
+ * Has communication failed, in either direction, between P0 (on the leader) and every guest peer?
+ * Peers that have finished downloading are ignored. Returns false unless the remaining peers span
+ * at least two guests.
  */
 static bool is_leader_cut_off(const struct run *r)
 {
@@ -237,7 +238,7 @@ static void on_index_event(struct run *r, size_t i, const struct experiment_even
     }
 }
 
-/* Does that peer keep running after a command has failed? */
+/* Does peer i keep running after a command has failed? */
 static bool peer_survives_failure(const struct run *r, size_t i)
 {
     const size_t computer = r->children[i].computer;
@@ -252,7 +253,7 @@ static void schedule_retry(struct child_state *t)
     t->retry_at_us = clock_mono_us() + RETRY_PAUSE_US;
 }
 
-/* A failed download ends the run only if its retries also fail. */
+/* Handles a failed download, which aborts the run only if its retries also fail. */
 static enum di_err on_download_failed(struct run *r, size_t i, const struct experiment_event *ev)
 {
     struct child_state *t = &r->children[i];
@@ -261,10 +262,10 @@ static enum di_err on_download_failed(struct run *r, size_t i, const struct expe
 
     if (holder < run_peer_count(r))
         t->unresponsive_peer_mask |= peer_bit(holder);
-    if (t->first_failure_us == 0)
-        t->first_failure_us = clock_mono_us();
+    if (t->first_failure_at_us == 0)
+        t->first_failure_at_us = clock_mono_us();
     if (peer_survives_failure(r, i) &&
-        clock_mono_us() - t->first_failure_us < timeout_scaled(WAIT_EXPERIMENT_RETRY))
+        clock_mono_us() - t->first_failure_at_us < timeout_scaled(WAIT_EXPERIMENT_RETRY))
         return DI_OK;
     if (is_leader_cut_off(r))
         return experiment_blame_computer(
@@ -278,7 +279,7 @@ static enum di_err on_download_failed(struct run *r, size_t i, const struct expe
     return experiment_blame_computer(r->runner, r->children[holder].computer, reason, r->why);
 }
 
-/* Records when a download began. If its holder fails, another `start` follows, which is ignored. */
+/* Records when a download began. Later `start` events, sent after a holder fails, are ignored. */
 static void on_download_start(struct run *r, size_t i, const struct experiment_event *ev)
 {
     const struct experiment_document *doc = documents_find(&r->runner->docs, ev->rfc);
@@ -325,7 +326,7 @@ static enum di_err on_download_done(struct run *r, size_t i, const struct experi
         .published_at_us = ev->time_us};
     if (is_carried)
         r->runner->result->computer[r->children[holder].computer].is_relayed = true;
-    r->children[i].first_failure_us = 0;
+    r->children[i].first_failure_at_us = 0;
     r->children[i].unresponsive_peer_mask &= ~peer_bit(holder);
     r->progress.peer[i].done_count = peer->file_count;
     r->progress.peer[i].bytes += ev->bytes;
@@ -372,7 +373,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct experiment_eve
             schedule_retry(t);
             return DI_OK;
         }
-        t->last_complete_us = ev->time_us;
+        t->last_complete_at_us = ev->time_us;
         break;
     case EXPERIMENT_EV_FAILED:
         return on_download_failed(r, i, ev);
@@ -406,10 +407,7 @@ static enum di_err on_event_line(struct run *r, size_t i, const char *line, int6
                            r->children[i].name, clean);
 }
 
-/*
- * Fails unless the child was ordered to exit and did so cleanly; r->why then describes how it
- * exited.
- */
+/* Handles a child's exit. Unless it was requested and clean, fails and describes it in r->why. */
 static enum di_err on_child_exit(struct run *r, size_t i, int status, const char *stderr_line)
 {
     struct child_state *t = &r->children[i];

@@ -52,9 +52,9 @@ struct child_state {
     bool has_tunnels;
     /* The address at which this peer sees each other peer; port 0: not reported yet. */
     struct addr peer_addrs[EXPERIMENT_PEERS_MAX];
-    /* For each kind of event, the last reported count of peers or RFCs. Kinds without a count get 1. */
+    /* Last peer or RFC count reported by each kind of event; 1 for events without a count. */
     uint64_t event_counts[EXPERIMENT_EVENT_KINDS];
-    int64_t last_complete_us;
+    int64_t last_complete_at_us;
     int64_t *
         download_start_us; /* for each document, the time of its first `start` event; 0: none yet */
     /*
@@ -69,8 +69,8 @@ struct child_state {
     struct experiment_message current_order;
     char holder_addr[ADDR_TEXT_SIZE]; /* the text of an EXPERIMENT_MSG_GET order */
     int64_t retry_at_us;              /* when to resend the order; 0: no retry scheduled */
-    /* time of the first failed download since the last success; 0: none */
-    int64_t first_failure_us;
+    /* Time of the first failed download since the last success; 0: none. */
+    int64_t first_failure_at_us;
     uint64_t
         unresponsive_peer_mask; /* a bit per peer that has not responded to this one, or MISSED_ALL */
 };
@@ -87,7 +87,7 @@ struct run {
     struct child_state children[CHILDREN_MAX];
     enum experiment_event_kind awaited_event; /* the event that ends the current step */
     struct experiment_progress progress;
-    int64_t last_progress_us;
+    int64_t last_progress_at_us;
 };
 
 size_t run_peer_count(const struct run *r);

@@ -7,10 +7,10 @@
 
 #include "p2pdi/common/stats/experiment.h"
 
-#define TASK_PLAN_ANYONE SIZE_MAX      /* for task_plan_download.holder: all holders at once */
-#define TASK_PLAN_ALL_BUT_OWN SIZE_MAX /* for only_group: all groups except the peer's own */
+#define TASK_PLAN_ANYONE SIZE_MAX      /* as `holder`: download from all holders at once */
+#define TASK_PLAN_ALL_BUT_OWN SIZE_MAX /* as `only_group`: all groups except the peer's own */
 
-/* The documents that a peer holds. The list of documents has one group of group_size for each peer. */
+/* The documents that a peer holds. The document list has group_size entries per peer. */
 struct task_plan_share {
     size_t first, count; /* a range of indexes into the list of documents */
 };
@@ -28,7 +28,7 @@ struct task_plan_share task_plan_share(enum experiment_task task, size_t peer, s
 bool task_plan_is_downloader(enum experiment_task task, size_t peer);
 /* Returns the number of rounds. A round begins when all peers have finished the previous one. */
 size_t task_plan_round_count(enum experiment_task task, size_t peers);
-/* Sets what the peer downloads in this round, counted from 0. Returns false if it downloads nothing. */
+/* Gets the peer's download for `round` (0-based). Returns false if it has none. */
 bool task_plan_get_download(enum experiment_task task, size_t round, size_t peer, size_t peers,
                             struct task_plan_download *out);
 

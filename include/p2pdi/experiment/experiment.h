@@ -25,10 +25,10 @@ struct experiment_config {
     const char *rfc_dir; /* directory with the RFCs to use; NULL: generate them from the seed */
     size_t peers;        /* 2 to EXPERIMENT_PEERS_MAX; 0 means 6, or `machines` if that is more */
     size_t machines;     /* number of computers, this one included; 0 or 1: no guest can join */
-    /* the address on which to listen for guests; all zero: any address, and a free port */
+    /* Address on which to listen for guests; all zero means any address and a free port. */
     struct addr listen;
     size_t repeat_count; /* runs of each task; 0 means one run */
-    /* How many files each peer downloads: a multiple of peers - 1; 0: ten from each other peer. */
+    /* Files per downloading peer, a multiple of peers - 1; 0 means ten from each other peer. */
     size_t files_per_peer;
     bool may_reduce_files; /* use fewer files if `peers` or `rfc_dir` requires it */
     uint64_t seed;         /* chooses the documents and their distribution over the peers */
@@ -40,18 +40,18 @@ struct experiment_config {
     int64_t centralised_target_s;
     bool
         should_record; /* record the indexes and protocol messages after the first run's timed part */
-    const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
+    const char *program; /* executable for the child processes; NULL: this program */
     /* When this becomes readable, the experiment stops and cleans up. Never read; -1: none. */
     int interrupt_fd;
     experiment_progress_fn *on_progress; /* may be NULL */
     void *arg;
 };
 
-/* Sets the defaults, which run all tasks. */
+/* Initialises cfg with the defaults, which select all tasks. */
 void experiment_config_init(struct experiment_config *cfg);
 /*
- * Sets the demo's configuration: the tasks centralised, best case and swarm, with generated documents.
- * There are enough documents, and the links are slow enough, for the user to watch.
+ * Initialises cfg for the demo: the centralised, best-case and swarm tasks with generated
+ * documents. The document count and link rates make the runs slow enough to watch.
  */
 void experiment_config_init_demo(struct experiment_config *cfg);
 
@@ -103,11 +103,11 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
 enum di_err experiment_run_interactive(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 
-/* Returns the "HOST:PORT/CODE" with which guests join. Requires several machines. */
+/* Returns the "HOST:PORT/CODE" that guests use to join. Requires cfg.machines > 1. */
 const char *experiment_invitation(const struct experiment_runner *runner);
-/* Describes the connected guests in `out`, and returns their number. Requires several machines. */
+/* Describes the connected guests in `out`, and returns their count. Requires cfg.machines > 1. */
 size_t experiment_list_guests(struct experiment_runner *runner, struct experiment_computer *out);
-/* Sends these lines to all guests, which show them to their users. */
+/* Sends lines of text to all guests for display. */
 void experiment_broadcast_text(struct experiment_runner *runner, struct slice text);
 
 /* ---- a guest --------------------------------------------------------------------------------- */
