@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-/* A run that exceeds this percentage of its bound was limited by more than the links. */
+/* A run that takes longer than this percentage of its bound had bottlenecks besides the links. */
 #define NEAR_BOUND_PERCENT 150
-/* The links do not explain a run that takes less than this percentage of its bound. */
+/* A run that takes less than this percentage of its bound is not attributed to the link rates. */
 #define BELOW_BOUND_PERCENT 90
 
 static bool is_comparable_to_centralised(const struct experiment *e, enum experiment_task task)
@@ -20,7 +20,8 @@ static bool is_faster(const struct experiment *e, enum experiment_task a, enum e
     struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
 
     return fast.slowest_repeat_us < slow.fastest_repeat_us &&
-           strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
+           strcmp(seconds_text_no_unit(fast.slowest_us).s,
+                  seconds_text_no_unit(slow.slowest_us).s) != 0;
 }
 
 /* Compares a task with the centralised one. */
@@ -29,7 +30,8 @@ static void describe_comparison(struct page *p, const struct experiment *e,
 {
     int64_t us = run_totals(e, task).slowest_us;
     int64_t central_us = run_totals(e, EXPERIMENT_CENTRALISED).slowest_us;
-    struct value_text task_time = seconds_digits(us), central = seconds_digits(central_us);
+    struct value_text task_time = seconds_text_no_unit(us),
+                      central = seconds_text_no_unit(central_us);
     const char *name = arrangement_name(task);
 
     if (is_faster(e, task, EXPERIMENT_CENTRALISED))
@@ -95,8 +97,8 @@ static void describe_bound(struct page *p, const struct experiment *e,
 
     if (run->lower_bound_us == 0)
         return;
-    page_printf(p, "The run took %s s, against a theoretical minimum of %s s", seconds_digits(us).s,
-                seconds_digits(run->lower_bound_us).s);
+    page_printf(p, "The run took %s s, against a theoretical minimum of %s s",
+                seconds_text_no_unit(us).s, seconds_text_no_unit(run->lower_bound_us).s);
     if (us * 100 < run->lower_bound_us * BELOW_BOUND_PERCENT)
         page_printf(p, ". ");
     else if (us * 100 <= run->lower_bound_us * NEAR_BOUND_PERCENT)
@@ -114,14 +116,14 @@ static void describe_bound(struct page *p, const struct experiment *e,
         page_printf(p, "a link can be faster than its measured speed. ");
 }
 
-void put_question(struct page *p, const struct experiment *e)
+void put_experiment_question(struct page *p, const struct experiment *e)
 {
     page_printf(
         p,
         "A peer is a program that can both download and serve documents. There are %zu peers, "
         "and each downloading peer needs %zu document%s. Is it faster for them to download "
         "from one server or from each other? In this experiment, %s.",
-        e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s", links_text(e).s);
+        e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s", link_limits_text(e).s);
     page_paragraph(p);
     if (e->failure[0] != '\0') {
         page_printf(p, "The experiment is incomplete: %s.", e->failure);
@@ -129,7 +131,7 @@ void put_question(struct page *p, const struct experiment *e)
     }
 }
 
-static void put_tunnels(struct page *p, const struct experiment *e)
+static void put_tunnel_summary(struct page *p, const struct experiment *e)
 {
     uint64_t bytes = 0, all_bytes = 0;
     size_t carried = 0;
@@ -157,7 +159,7 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     page_paragraph(p);
 }
 
-static void put_fair_proposal(struct page *p, const struct experiment *e)
+static void put_fair_repeat_advice(struct page *p, const struct experiment *e)
 {
     char time[EXPERIMENT_TIME_SIZE];
 
@@ -177,7 +179,7 @@ static void put_fair_proposal(struct page *p, const struct experiment *e)
 /* Describes how the network affected the comparison, and suggests a remedy. */
 static void put_network_effects(struct page *p, const struct experiment *e)
 {
-    put_tunnels(p, e);
+    put_tunnel_summary(p, e);
     if (e->shares_channel) {
         page_printf(p,
                     "The peers transferred data far more slowly than their link speeds allow. The "
@@ -188,10 +190,10 @@ static void put_network_effects(struct page *p, const struct experiment *e)
         page_paragraph(p);
     }
     if (experiment_fair_up_bps(e) != 0)
-        put_fair_proposal(p, e);
+        put_fair_repeat_advice(p, e);
 }
 
-void put_answer(struct page *p, const struct experiment *e)
+void put_verdict(struct page *p, const struct experiment *e)
 {
     size_t compared = 0, wins = 0, losses = 0;
 
@@ -218,9 +220,7 @@ void put_answer(struct page *p, const struct experiment *e)
     else
         page_printf(p, "Answer: neither approach was clearly faster.");
     page_paragraph(p);
-    /*
-     * The text report would otherwise describe the network only at its end, with the comparisons.
-     */
+    /* In the text report the comparisons come last, so describe the network effects here too. */
     if (p->format == PAGE_TEXT)
         put_network_effects(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computer_count == 0) {

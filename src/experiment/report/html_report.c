@@ -5,7 +5,7 @@
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/experiment/report/report.h"
 
-/* The page's style sheet. In dark mode the background has the same colour as that of the plots. */
+/* The page's style sheet. The dark-mode background matches that of the plots. */
 static const char style[] =
     "body{font:15px/1.5 system-ui,sans-serif;max-width:48rem;margin:2rem auto;padding:0 1rem;"
     "overflow-wrap:break-word;color:#1a1a1a;background:#fff}\n"
@@ -72,11 +72,11 @@ void report_html(struct buf *out, const struct experiment *e)
     html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .inline_css = style});
     html_page_begin_body(out);
     html_printf(out, "<main>\n<h1>%s</h1>\n", PAGE_TITLE);
-    put_question(&p, e);
+    put_experiment_question(&p, e);
     svg_arrangements(&svg, e);
     embed_svg(out, &svg);
     html_printf(out, "<div class=\"answer\">\n");
-    put_answer(&p, e);
+    put_verdict(&p, e);
     put_comparisons(&p, e);
     html_printf(out, "</div>\n");
     if (experiment_completed_count(e) > 0) {
@@ -86,7 +86,7 @@ void report_html(struct buf *out, const struct experiment *e)
         put_section(&p, e, put_bounds_table);
     }
     put_section(&p, e, put_computers_table);
-    put_section(&p, e, put_setup);
+    put_section(&p, e, put_setup_section);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;

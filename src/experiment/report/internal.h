@@ -1,11 +1,11 @@
-/* Helpers shared by the report's files: sums, rounding and number formatting. Pure. */
+/* Internal helpers of the report module: sums, rounding and number formatting. Pure. */
 #ifndef P2PDI_REPORT_INTERNAL_H
 #define P2PDI_REPORT_INTERNAL_H
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
 
-/* A formatted number, returned by value: printf("%s", seconds_digits(us).s). */
+/* A formatted number, returned by value: printf("%s", seconds_text_no_unit(us).s). */
 struct value_text {
     char s[48];
 };
@@ -19,13 +19,13 @@ const char *arrangement_name(enum experiment_task task);
  */
 struct value_text ratio_text(int64_t a, int64_t b);
 /* Formats a time as seconds with three significant digits, without a unit. */
-struct value_text seconds_digits(int64_t us);
+struct value_text seconds_text_no_unit(int64_t us);
 /* Format a value with three significant digits and a unit: "12.3 ms", "1.05 s"; "15.1 MB". */
 struct value_text seconds_text_short(int64_t us);
 struct value_text bytes_text(uint64_t bytes);
 
 /* Describes the links, as in "each peer sends at most 4.1M/s" or "no link is rate-limited". */
-struct value_text links_text(const struct experiment *e);
+struct value_text link_limits_text(const struct experiment *e);
 
 /* The summed download times of a peer's files, from one holder or from ALL_HOLDERS. */
 struct time_sums {

@@ -1,6 +1,6 @@
 /*
- * Writes the parts of a report for a terminal or a browser. A part collects text with page_printf, and
- * then writes that text as a paragraph, a table or a legend. Pure.
+ * Builds a report page as plain text or HTML. Callers accumulate text with page_printf, and then
+ * emit it as a paragraph, a table or a legend. Pure.
  */
 #ifndef P2PDI_REPORT_PAGE_H
 #define P2PDI_REPORT_PAGE_H
@@ -12,7 +12,7 @@ enum page_format { PAGE_TEXT, PAGE_HTML };
 struct page {
     struct buf *out;
     enum page_format format;
-    bool is_saved_report;    /* a saved report: includes the recording, but no tips for the user */
+    bool is_saved_report;    /* report file: includes the recorded messages, omits the tips */
     struct buf pending_text; /* collected by page_printf; its errors propagate to `out` */
 };
 
@@ -36,19 +36,19 @@ void page_legend(struct page *p);
 /* Writes a request and its response verbatim under a title. */
 void page_exchange(struct page *p, const char *title, struct slice request, struct slice response);
 
-/* Defined in recording.c, and used only for the report's files. */
+/* Defined in recording.c; used only for saved reports. */
 /* Writes the recorded peer index and RFC index, or the reason why nothing was recorded. */
 void put_recorded_indexes(struct page *p, const struct experiment *e);
 /* Writes the recorded messages, if there are any. */
 void put_recorded_messages(struct page *p, const struct experiment *e);
 
 /* Defined in tables.c. */
-void put_setup(struct page *p, const struct experiment *e);
+void put_setup_section(struct page *p, const struct experiment *e);
 void put_computers_table(struct page *p, const struct experiment *e);
 /* Writes the table of the peers of a finished task. With `files`, also lists each document. */
 void put_task_results(struct page *p, const struct experiment *e, enum experiment_task task,
                       bool files);
-/* Writes what the peers had received in an interrupted task, if there is one. */
+/* Writes the partial results of the interrupted task, if any. */
 void put_interrupted_run(struct page *p, const struct experiment *e);
 /* Writes a table with a row for each finished task. At least one task must have finished. */
 void put_summary_table(struct page *p, const struct experiment *e);
@@ -60,11 +60,11 @@ void put_time_sums(struct page *p, const struct experiment *e);
 /* Defined in explain.c. */
 #define PAGE_TITLE "Which is faster: one server or peer-to-peer?"
 /* States the experiment's question, and whether the experiment is incomplete. */
-void put_question(struct page *p, const struct experiment *e);
+void put_experiment_question(struct page *p, const struct experiment *e);
 /* Answers the experiment's question in one sentence, and warns if no link was limited. */
-void put_answer(struct page *p, const struct experiment *e);
+void put_verdict(struct page *p, const struct experiment *e);
 /*
- * Compares each task with the centralised one, unless that has not run or tunnels made the
+ * Compares each task with the centralised one, unless the latter did not run or tunnels made the
  * comparison unfair. Also describes the network's effects.
  */
 void put_comparisons(struct page *p, const struct experiment *e);

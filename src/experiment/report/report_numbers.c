@@ -46,7 +46,7 @@ struct value_text ratio_text(int64_t a, int64_t b)
     return out;
 }
 
-struct value_text seconds_digits(int64_t us)
+struct value_text seconds_text_no_unit(int64_t us)
 {
     return ratio_text(us, 1000000);
 }
@@ -70,7 +70,7 @@ struct value_text bytes_text(uint64_t bytes)
                           : format_with_unit((int64_t)bytes, 1000000, "MB");
 }
 
-struct value_text links_text(const struct experiment *e)
+struct value_text link_limits_text(const struct experiment *e)
 {
     struct value_text out = {"no link is rate-limited"};
     char rate[TEXT_HUMAN_SIZE];

@@ -10,10 +10,10 @@
 #define PX INT64_C(10)
 #define EN_SPACE "\xe2\x80\x82"
 
-/* Number of curve colours, safe for colour-blind readers (Okabe and Ito). Further curves get dashes. */
+/* Number of colour-blind-safe curve colours (Okabe and Ito). Additional curves are dashed. */
 #define SVG_COLOURS 7
 
-/* Scales a value to a length, such that `max` (> 0) gets the length `full`. */
+/* Scales `value` from the range 0..max (max > 0) to the range 0..full. */
 static inline int64_t svg_scale(int64_t value, int64_t max, int64_t full)
 {
     return (int64_t)((double)full * (double)value / (double)max);

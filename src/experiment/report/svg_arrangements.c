@@ -15,7 +15,7 @@ struct point {
     double x, y;
 };
 
-/* The peers are arranged in a circle, with P0 at the top. */
+/* Returns a peer's position. The peers are arranged in a circle, with P0 at the top. */
 static struct point peer_position(enum experiment_task task, size_t peer, size_t peers)
 {
     double angle = 2 * M_PI * (double)peer / (double)peers;

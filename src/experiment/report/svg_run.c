@@ -17,22 +17,22 @@
 struct plot {
     const struct experiment *experiment;
     enum experiment_task task;
-    int64_t width, height;          /* size of the plot area, inside the margins */
-    int64_t files_max, time_max_us; /* the upper ends of the axes */
+    int64_t width, height;               /* size of the plot area, inside the margins */
+    int64_t file_count_max, time_max_us; /* the upper ends of the axes */
 };
 
 /* Extends the axes so that the peer's whole curve fits. */
 static void extend_axes(struct plot *p, const struct experiment_peer *peer)
 {
-    if ((int64_t)peer->file_count > p->files_max)
-        p->files_max = (int64_t)peer->file_count;
+    if ((int64_t)peer->file_count > p->file_count_max)
+        p->file_count_max = (int64_t)peer->file_count;
     if (peer->elapsed_us > p->time_max_us)
         p->time_max_us = peer->elapsed_us;
 }
 
 static int64_t files_to_x(const struct plot *p, size_t files)
 {
-    return LEFT + p->width * (int64_t)files / p->files_max;
+    return LEFT + p->width * (int64_t)files / p->file_count_max;
 }
 
 static int64_t time_to_y(const struct plot *p, int64_t us)
@@ -41,8 +41,8 @@ static int64_t time_to_y(const struct plot *p, int64_t us)
 }
 
 /*
- * Returns the slowest peer of the centralised run, whose curve is drawn for comparison. Returns NULL
- * if there is none to compare with, or if it would push the other curves below two thirds of the
+ * Returns the slowest peer of the centralised run, whose curve is drawn for comparison. Returns
+ * NULL if there is none, or if its curve would squeeze the others into less than two thirds of the
  * plot's height.
  */
 static const struct experiment_peer *reference_peer(const struct plot *p)
@@ -90,7 +90,7 @@ static struct value_text tick_text(int64_t us, int64_t step_us)
 static void put_axes(struct buf *out, const struct plot *p)
 {
     int64_t us_step = round_tick_step(p->time_max_us, TICKS);
-    int64_t files_step = round_tick_step(p->files_max, 10);
+    int64_t files_step = round_tick_step(p->file_count_max, 10);
     int64_t baseline = TOP + p->height;
 
     for (int64_t us = 0; us <= p->time_max_us; us += us_step) {
@@ -99,7 +99,7 @@ static void put_axes(struct buf *out, const struct plot *p)
         svg_line(out, LEFT, y, LEFT + p->width, y, us == 0 ? "axis" : "grid");
         svg_text(out, LEFT - 10 * PX, y + 4 * PX, SVG_END, "tick", tick_text(us, us_step).s);
     }
-    for (int64_t files = 0; files <= p->files_max; files += files_step) {
+    for (int64_t files = 0; files <= p->file_count_max; files += files_step) {
         int64_t x = files_to_x(p, (size_t)files);
         char text[24];
 
@@ -162,8 +162,8 @@ static size_t add_label(const struct plot *p, struct curve_label *labels, size_t
 }
 
 /*
- * Places each label as close to its curve's end as the others allow. The labels are sorted from top
- * to bottom.
+ * Moves the labels apart so that they do not overlap, keeping each close to the end of its curve.
+ * `labels` must be sorted from top to bottom.
  */
 static void spread_labels(const struct plot *p, struct curve_label *labels, size_t count)
 {
@@ -171,7 +171,7 @@ static void spread_labels(const struct plot *p, struct curve_label *labels, size
         if (labels[i].y < labels[i - 1].y + LABEL_GAP)
             labels[i].y = labels[i - 1].y + LABEL_GAP;
     }
-    /* Move labels that were pushed down halfway back up. */
+    /* Move each displaced label halfway back towards its curve. */
     for (size_t i = count; i-- > 0;) {
         labels[i].y -= (labels[i].y - labels[i].end_y) / 2;
         if (i + 1 < count && labels[i].y > labels[i + 1].y - LABEL_GAP)
@@ -230,7 +230,7 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     struct plot p = {.experiment = e,
                      .task = task,
                      .width = WIDTH - LEFT - RIGHT,
-                     .files_max = 1,
+                     .file_count_max = 1,
                      .time_max_us = 1};
     char sub[400];
 
@@ -252,7 +252,7 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
              "Time each peer took to receive a given number of documents. A curve ends when all "
              "of them are saved.");
-    snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peer_count, links_text(e).s,
+    snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peer_count, link_limits_text(e).s,
              e->documents_description);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
     if (task == EXPERIMENT_WORST) {

@@ -28,9 +28,9 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
     if (run->lower_bound_us > 0)
         svg_line(out, LEFT + bound, y - 3 * PX, LEFT + bound, y + BAR_HEIGHT + 3 * PX, "bound");
     if (central == NULL || run == central)
-        snprintf(text, sizeof(text), "%s s", seconds_digits(us).s);
+        snprintf(text, sizeof(text), "%s s", seconds_text_no_unit(us).s);
     else
-        snprintf(text, sizeof(text), "%s s (%sx centralised)", seconds_digits(us).s,
+        snprintf(text, sizeof(text), "%s s (%sx centralised)", seconds_text_no_unit(us).s,
                  ratio_text(us, experiment_run_duration_us(central)).s);
     svg_text(out, x, y + 15 * PX, SVG_START, "", text);
 }
@@ -48,7 +48,7 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
         if (run != NULL && run->lower_bound_us > bound_us)
             bound_us = run->lower_bound_us;
     }
-    snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peer_count, links_text(e).s,
+    snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peer_count, link_limits_text(e).s,
              bound_us > 0 ? " The marks show the theoretical minimum time." : "");
     svg_begin(out, WIDTH, TOP + (int64_t)experiment_completed_count(e) * ROW_HEIGHT, TITLE, sub);
     svg_text(out, 4 * PX, 24 * PX, SVG_START, "head", TITLE);

@@ -16,7 +16,7 @@ static void put_property(struct page *p, const char *name, const char *value)
         buf_printf(p->out, "%-9s  %s\n", name, value);
 }
 
-void put_setup(struct page *p, const struct experiment *e)
+void put_setup_section(struct page *p, const struct experiment *e)
 {
     char when[TEXT_RFC3339_SIZE], program[160];
 
@@ -28,7 +28,7 @@ void put_setup(struct page *p, const struct experiment *e)
         buf_append_char(p->out, '\n');
     put_property(p, "Documents", e->documents_description);
     put_property(p, e->computer_count == 0 ? "Machine" : "Leader", e->machine);
-    put_property(p, "Links", links_text(e).s);
+    put_property(p, "Links", link_limits_text(e).s);
     put_property(p, "Program", program);
 }
 
@@ -42,7 +42,7 @@ static int64_t largest_skew_us(const struct experiment *e)
     return max_us;
 }
 
-/* Formats a value in MB or MB/s; "-" if the experiment failed before the link was measured. */
+/* Formats a value in MB or MB/s. Returns "-" for 0, i.e. a link that was never measured. */
 static struct value_text megabytes_text(uint64_t bytes)
 {
     if (bytes == 0)
@@ -97,8 +97,9 @@ static void put_files_table(struct page *p, const struct experiment *e,
             cumulative += f->individual_us;
             page_printf(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc,
                         f->holder_index, (unsigned long long)f->bytes,
-                        (unsigned long long)f->wire_bytes, seconds_digits(f->individual_us).s,
-                        seconds_digits(cumulative).s, seconds_digits(f->verified_at_us).s);
+                        (unsigned long long)f->wire_bytes, seconds_text_no_unit(f->individual_us).s,
+                        seconds_text_no_unit(cumulative).s,
+                        seconds_text_no_unit(f->verified_at_us).s);
         }
     }
     page_table(p, 1);
@@ -132,9 +133,10 @@ static void put_matrix_table(struct page *p, const struct experiment *e,
             continue;
         page_printf(p, "P%zu", i);
         for (size_t holder = 0; holder < e->peer_count; holder++)
-            page_printf(p, "\t%s", seconds_digits(peer_time_sums(peer, holder).own_us).s);
-        page_printf(p, "\t%s\t%s\n", seconds_digits(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
-                    seconds_digits(peer->elapsed_us).s);
+            page_printf(p, "\t%s", seconds_text_no_unit(peer_time_sums(peer, holder).own_us).s);
+        page_printf(p, "\t%s\t%s\n",
+                    seconds_text_no_unit(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
+                    seconds_text_no_unit(peer->elapsed_us).s);
     }
     page_table(p, 1);
     append_peer_legend(p, run);
@@ -155,8 +157,9 @@ static void put_peers_table(struct page *p, const struct experiment *e,
             bytes += peer->files[k].bytes;
         if (peer->file_count > 0)
             page_printf(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
-                        seconds_digits(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
-                        seconds_digits(peer->elapsed_us).s, peer->file_count, bytes_text(bytes).s);
+                        seconds_text_no_unit(peer_time_sums(peer, ALL_HOLDERS).own_us).s,
+                        seconds_text_no_unit(peer->elapsed_us).s, peer->file_count,
+                        bytes_text(bytes).s);
     }
     page_table(p, 1);
     append_peer_legend(p, run);
@@ -226,12 +229,12 @@ void put_summary_table(struct page *p, const struct experiment *e)
         struct run_totals totals = run_totals(e, t);
         int64_t bound_us = e->runs[t]->lower_bound_us;
 
-        page_printf(p, "%s\t%s", arrangement_name(t), seconds_digits(totals.slowest_us).s);
+        page_printf(p, "%s\t%s", arrangement_name(t), seconds_text_no_unit(totals.slowest_us).s);
         if (has_range)
-            page_printf(p, "\t%s-%s", seconds_digits(totals.fastest_repeat_us).s,
-                        seconds_digits(totals.slowest_repeat_us).s);
+            page_printf(p, "\t%s-%s", seconds_text_no_unit(totals.fastest_repeat_us).s,
+                        seconds_text_no_unit(totals.slowest_repeat_us).s);
         if (has_bound)
-            page_printf(p, "\t%s\t%s", seconds_digits(bound_us).s,
+            page_printf(p, "\t%s\t%s", seconds_text_no_unit(bound_us).s,
                         ratio_text(totals.slowest_us, bound_us).s);
         page_printf(p, "\t%s\n", bytes_text(totals.wire_bytes).s);
     }
@@ -269,10 +272,10 @@ void put_bounds_table(struct page *p, const struct experiment *e)
 
             page_printf(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? arrangement_name(t) : "", i + 1,
                         link->name, megabytes_text(link->bytes).s, megabytes_text(link->bps).s,
-                        seconds_digits(link->duration_us).s);
+                        seconds_text_no_unit(link->duration_us).s);
         }
         if (run != NULL && run->round_count > 1)
-            page_printf(p, "\tall\t\t\t\t%s\n", seconds_digits(run->lower_bound_us).s);
+            page_printf(p, "\tall\t\t\t\t%s\n", seconds_text_no_unit(run->lower_bound_us).s);
     }
     page_table(p, 3);
     page_printf(p, "MB: the amount of data that must cross the link. ");
@@ -302,8 +305,8 @@ void put_time_sums(struct page *p, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             page_printf(p, "%s\t%s\t%s\n", arrangement_name(t),
-                        seconds_digits(run_totals(e, t).slowest_us).s,
-                        seconds_digits(run_totals(e, t).sums.own_us).s);
+                        seconds_text_no_unit(run_totals(e, t).slowest_us).s,
+                        seconds_text_no_unit(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
     page_printf(p, "Time: seconds until the slowest peer had every document. Sum of all peers: the "

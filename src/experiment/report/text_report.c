@@ -28,8 +28,8 @@ void report_guest_summary(struct buf *out, const struct experiment *e)
 static void put_report(struct page *p, const struct experiment *e, bool files)
 {
     page_heading(p, PAGE_TITLE);
-    put_question(p, e);
-    put_answer(p, e);
+    put_experiment_question(p, e);
+    put_verdict(p, e);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             put_task_results(p, e, t, files);
@@ -40,7 +40,7 @@ static void put_report(struct page *p, const struct experiment *e, bool files)
         put_recorded_indexes(p, e);
         put_recorded_messages(p, e);
     }
-    put_setup(p, e);
+    put_setup_section(p, e);
     put_result(p, e);
 }
 

@@ -10,7 +10,7 @@
 
 #define REPORT_BYTES_MAX (256u << 20)
 
-/* The files that every report has. */
+/* The files common to all reports. */
 static const struct {
     const char *name;
     void (*write)(struct buf *out, const struct experiment *e);
@@ -86,10 +86,7 @@ enum di_err report_prepare_dir(const char *dir, bool *was_created, char why[DI_L
     return err;
 }
 
-/*
- * Creates the first of dir/earlier-1, dir/earlier-2 and so on that does not exist. Sets errno on
- * failure.
- */
+/* Creates dir/earlier-N with the lowest unused N. Sets errno on failure. */
 static bool make_archive_dir(const char *dir, char out[PATH_MAX])
 {
     for (unsigned number = 1;; number++) {

@@ -42,7 +42,7 @@ void report_csv_files(struct buf *out, const struct experiment *e);
 void report_csv_matrix(struct buf *out, const struct experiment *e);
 /* Writes a row for each run, repeats included. Header: task,repeat,slowest_us */
 void report_csv_runs(struct buf *out, const struct experiment *e);
-/* Writes report.txt. Unlike report_text, it includes the recording, and gives the user no tips. */
+/* Writes report.txt. Unlike report_text, it includes the recorded messages and omits the tips. */
 void report_text_file(struct buf *out, const struct experiment *e);
 /* Writes the whole report as a self-contained HTML page. */
 void report_html(struct buf *out, const struct experiment *e);
