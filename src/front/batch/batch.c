@@ -242,7 +242,7 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
     if (rfc_set_explain_invalid(word, p->why))
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
-        *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */
+        *p->hint = "ls WORD..."; /* suggest a search of the titles instead */
     return syntax_error(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s",
                         quote_len(word), word.p, gets ? ", 'all' or 'missing'" : " or 'all'");
 }
@@ -386,7 +386,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
     }
     struct slice all = p.rest;
     struct slice word = user_text_next_word(&p.rest);
-    if (user_text_equals(word, "p2pdi")) /* the user typed it as in a shell: "p2pdi get 1" */
+    if (user_text_equals(word, "p2pdi")) /* accept the shell form too: "p2pdi get 1" */
         word = user_text_next_word(&p.rest);
     if (find_verb(word, &out->verb))
         return parse_arguments(&p);

@@ -26,7 +26,7 @@ static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_s
     if (list->unlisted.count > 0) {
         const struct phrase why =
             phrase("%s not on %s", list->unlisted.count == 1 ? "it is" : "they are",
-                   format_list_date(g).text);
+                   describe_signed_list(g).text);
 
         add_failure(v, CLI_EXIT_NOBODY, format_cannot_download(&list->unlisted).text, why.text,
                     g->in_dashboard ? "restart this peer with --unlisted"
@@ -35,7 +35,7 @@ static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_s
         const struct phrase line =
             phrase("skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
                    list->unlisted_offer_count, list->unlisted_offer_count == 1 ? "" : "s",
-                   format_list_date(g).text);
+                   describe_signed_list(g).text);
 
         add_message(v, EXIT_STATUS_INFO, line.text);
     }
@@ -49,7 +49,7 @@ static void check_differing_editions(const struct exit_status_input *g,
     if (differing->count == 0)
         return;
     const struct phrase why =
-        phrase("no reachable peer has an edition that matches %s", format_list_date(g).text);
+        phrase("no reachable peer has an edition that matches %s", describe_signed_list(g).text);
 
     add_failure(v, CLI_EXIT_MISMATCH, format_cannot_download(differing).text, why.text,
                 HINT_SIGNER);
@@ -175,7 +175,7 @@ static void check_missing_listed_rfcs(const struct exit_status_input *g,
     const struct phrase what =
         phrase("%s (%s)", format_missing_count(missing).text, format_rfcs(missing).text);
     const struct phrase why = phrase("%s includes %s, but no reachable peer has %s",
-                                     format_list_date(g).text, them, them);
+                                     describe_signed_list(g).text, them, them);
 
     add_incomplete(v, what.text, why.text, HINT_SIGNER);
 }
@@ -264,7 +264,7 @@ static void run_all_checks(const struct exit_status_input *g, struct exit_status
     check_oversized_rfc(g, v);
     check_local_copies(g, v);
     exit_status_check_peers(g, v);
-    /* This comes last, since a dashboard shows only the last line. */
+    /* Add this message last, since the dashboard shows only the last line. */
     if (g->snapshot->unreached.may_be_incomplete && g->snapshot->unreached.has_stale_peer_list)
         add_message(
             v, EXIT_STATUS_NOTICE,

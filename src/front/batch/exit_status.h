@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/library/companion/kind.h"
 
-/* What a dashboard suggests instead of `p2pdi peers`. */
+/* The hint that the dashboard shows instead of `p2pdi peers`. */
 #define EXIT_STATUS_PEERS_HINT "press p to refresh the peer list"
 
 struct exit_status_input {
@@ -21,7 +21,7 @@ struct exit_status_input {
 enum exit_status_line_kind {
     EXIT_STATUS_ERROR,         /* something is missing; only this kind has a cause and a hint */
     EXIT_STATUS_WARNING,       /* written to the log */
-    EXIT_STATUS_NOTICE,        /* a note on missing information; shown even with -q */
+    EXIT_STATUS_NOTICE,        /* warns of an incomplete result; shown even with -q */
     EXIT_STATUS_INFO,          /* informational; hidden by -q */
     EXIT_STATUS_SILENT_SERVER, /* names a server that did not respond */
 };
@@ -36,8 +36,8 @@ struct exit_status_line {
 };
 
 /*
- * Each check adds at most two lines, or one for each server, companion file (such as
- * rfc-index.txt) or truncated text.
+ * Each check adds at most two lines, or one line per server, companion file (such as rfc-index.txt)
+ * or truncated RFC.
  */
 #define EXIT_STATUS_LINES_MAX (16 + PEER_RS_MAX + COMPANION_COUNT + PEER_SILENT_MAX)
 

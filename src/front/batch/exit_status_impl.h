@@ -19,7 +19,7 @@ void exit_status_check_peers(const struct exit_status_input *g, struct exit_stat
 
 /* ---- message fragments ----------------------------------------------------------------------- */
 
-/* A part of a message. It is returned by value, so it lasts until the end of the statement. */
+/* A message fragment. Returned by value, so a temporary is valid until the end of the statement. */
 struct phrase {
     char text[400];
 };
@@ -58,10 +58,6 @@ static inline struct phrase format_missing_count(const struct rfc_summary *rfcs)
     return phrase("%zu %s missing", rfcs->count, rfcs->count == 1 ? "RFC is" : "RFCs are");
 }
 
-/*
- * Reports missing RFCs that are on the signed list, except after `get ... from`, which queries only
- * one peer.
- */
 static inline struct phrase format_peer(const struct addr *peer)
 {
     struct phrase name = {""};
@@ -70,7 +66,7 @@ static inline struct phrase format_peer(const struct addr *peer)
     return name;
 }
 
-static inline struct phrase format_list_date(const struct exit_status_input *g)
+static inline struct phrase describe_signed_list(const struct exit_status_input *g)
 {
     char date[SUMS_DATE_SIZE];
 

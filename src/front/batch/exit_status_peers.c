@@ -6,8 +6,8 @@
 #define HINT_CANCEL HINT_RETRY ", or cancel these downloads with "
 
 /*
- * Does the library have every file that it may accept? With --trust and without --unlisted, these
- * are the files on the signed list, so other peers could add nothing.
+ * Does the library already have every file that it would accept? With --trust and without
+ * --unlisted, only files on the signed list are accepted, so other peers could add nothing.
  */
 static bool has_all_listed_files(const struct exit_status_input *g)
 {
@@ -24,7 +24,7 @@ static void report_no_response(const struct exit_status_input *g, struct exit_st
 {
     const struct phrase remark =
         phrase("%s; the library has every file on %s, but a newer list may exist", what,
-               format_list_date(g).text);
+               describe_signed_list(g).text);
 
     if (has_all_listed_files(g))
         add_message(v, EXIT_STATUS_INFO, remark.text);
@@ -71,8 +71,8 @@ static void report_unresponsive_servers(const struct exit_status_input *g,
 }
 
 /*
- * Reports servers that did not respond. Peers that have registered since their last response may
- * have more RFCs.
+ * Reports unresponsive servers. Peers that registered after a server's last response are unknown,
+ * and may have more RFCs.
  */
 static void check_servers(const struct exit_status_input *g, struct exit_status_result *v)
 {
@@ -148,7 +148,7 @@ static void report_harmless_no_response(const struct exit_status_input *g,
             .text);
 }
 
-/* Describes what only the firewalled peer may have. Returns an empty string if there is nothing. */
+/* Describes the files that only firewalled peers may have. Returns "" if there are none. */
 static struct phrase format_exclusive_files(const struct exit_status_input *g)
 {
     const struct silent_peers *silent = &g->snapshot->unreached.silent;

@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 
 #define IDLE_TIMEOUT_S 2 /* exit after this long without an upload */
-#define LINGER_MAX_S 120 /* the longest wait: somebody may be copying a whole library */
+#define LINGER_MAX_S 120 /* upper limit, since another peer may be copying the whole library */
 #define POLL_INTERVAL_US (100 * CLOCK_US_PER_MS)
 
 static bool should_linger(const struct batch_session *s)
@@ -18,7 +18,8 @@ static bool should_linger(const struct batch_session *s)
         !peer_is_registered(s->peer))
         return false;
     /*
-     * On a fast network, this peer can finish before the peers it waited for have sent a request.
+     * Linger after `wait peers` even without uploads: on a fast network, this peer can finish
+     * before the others have sent their first request.
      */
     return s->waited_for_peers || peer_uploads(s->peer).started_count > 0;
 }
@@ -50,8 +51,8 @@ static bool wait_until_idle(struct peer *peer)
         const struct server_upload_counts uploads = peer_uploads(peer);
 
         /*
-         * Other scripts keep serving while this peer has idle connections to them. A stopped download
-         * may leave a new idle connection at any time.
+         * Idle connections from this peer keep other scripts lingering. Close them on every
+         * iteration, because a stopped download can leave a new one at any time.
          */
         peer_close_idle_connections(peer);
         if (before.running_count > 0 || uploads.started_count > before.started_count)

@@ -24,7 +24,7 @@ static enum cli_exit report_syntax_error(const struct batch_session *s, const ch
     return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%.150s:%u", name, line);
 }
 
-/* Finds the next command in the rest of `t`, or else in pending input from a pipe or file. */
+/* Gets the next command from `t`, or else from input already waiting in a pipe or file. */
 static bool find_next_command(const struct batch_session *s, struct batch_iter *t,
                               struct slice *command)
 {
@@ -85,7 +85,7 @@ enum cli_exit script_run_input(struct batch_session *s)
 {
     enum cli_exit code = CLI_EXIT_OK;
     struct slice line = {0};
-    /* A copy of the line, since `hold` reads more input while the line is in use. */
+    /* Work on a copy of the line, since `hold` reads more input while the line is in use. */
     struct buf copy;
 
     buf_init(&copy, INPUT_MAX);

@@ -91,7 +91,7 @@ struct batch_verb_info {
 };
 const struct batch_verb_info *batch_verb_info(enum batch_verb v);
 
-/* Slices point into the text that was parsed. */
+/* A parsed command. Its slices point into the source text. */
 struct batch_command {
     enum batch_verb verb;
     bool may_fail;            /* prefixed with "-": a failure does not stop the script */
@@ -123,10 +123,10 @@ void batch_command_fini(struct batch_command *c);
 enum batch_verb batch_parse_verb(struct slice *text);
 
 #define BATCH_HELP_COLUMN 29 /* the column at which descriptions start in the help */
-/* Writes a line of help for each command, or two where its arguments are long. */
+/* Appends one line of help per command, or two lines if its argument list is long. */
 void batch_format_help(struct buf *out);
 
-/* Does the text have at least one command, and only commands that are valid in a script? */
+/* Is `text` a non-empty sequence of commands that are all valid in a script? */
 bool batch_is_script(struct slice text);
 
 /*
@@ -137,7 +137,7 @@ struct batch_iter {
     struct slice rest;
     struct slice line;
     unsigned line_number;         /* line number of the last command returned */
-    struct slice suspect_comment; /* a comment on that command that looks like RFC numbers */
+    struct slice suspect_comment; /* that command's comment, if it looks like RFC numbers */
 };
 bool batch_iter_next(struct batch_iter *t, struct slice *command);
 
