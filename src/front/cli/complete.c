@@ -8,7 +8,7 @@
 #include <strings.h>
 
 struct completions {
-    struct slice prefix;    /* "rfc", if the user has typed that */
+    struct slice prefix;    /* the "rfc" prefix, if the user typed one */
     struct slice digits;    /* the digits of the RFC number typed so far */
     bool has_longer_number; /* a longer RFC number begins with the typed digits */
     struct buf lines;

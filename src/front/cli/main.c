@@ -93,7 +93,7 @@ static enum cli_exit run_with_options(command_fn *run, const struct options *o,
     if (code == CLI_EXIT_OK) {
         struct cmd_context w = user_library_choose(needs, o, user_file, &host, e);
 
-        /* Record this before running the command, since a peer may never exit. */
+        /* Record the locations before running the command, since a peer may never exit. */
         xdg_fallback_record_locations(o->command);
         code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
@@ -238,7 +238,7 @@ static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct bu
     else if (strcasecmp(word, "man") == 0)
         help_man_page(text, next);
     else if (strcasecmp(word, "batch") == 0 && strcmp(next, "--help") == 0)
-        help_batch(text); /* from `p2pdi help batch` */
+        help_batch(text); /* `p2pdi help batch` is rewritten to this form */
     else if (strcasecmp(word, "options") == 0 && strcmp(next, "--help") == 0)
         help_shared_options(text);
     else if (strcmp(next, "--help") == 0 && help_explain_word(text, name))
@@ -274,7 +274,10 @@ int main(int argc, char **argv)
         argv = help_argv;
     }
 
-    /* In the background, reading the terminal or showing a dashboard would stop the process. */
+    /*
+     * Close stdin in a background job: reading the terminal or showing a dashboard would stop the
+     * process.
+     */
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
     reopen_closed_standard_streams();
