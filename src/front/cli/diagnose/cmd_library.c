@@ -12,7 +12,7 @@
 #include <string.h>
 
 struct excluded_files {
-    char **files; /* each is the name and the reason, both NUL-terminated */
+    char **files; /* each entry holds a file name and then the reason, both NUL-terminated */
     size_t count, cap;
     bool is_incomplete; /* some files were dropped (out of memory) */
 };

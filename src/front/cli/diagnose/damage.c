@@ -1,4 +1,4 @@
-/* Reports texts that have been silently corrupted on disk (bit rot), for `verify`. Main thread. */
+/* Reports RFC files that were silently corrupted on disk (bit rot), for `verify`. Main thread. */
 #include "damage.h"
 
 #include "p2pdi/front/setup/signed_list.h"

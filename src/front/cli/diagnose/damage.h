@@ -1,4 +1,4 @@
-/* Reports texts that have been silently corrupted on disk (bit rot), for `verify`. Main thread. */
+/* Reports RFC files that were silently corrupted on disk (bit rot), for `verify`. Main thread. */
 #ifndef P2PDI_DIAGNOSE_DAMAGE_H
 #define P2PDI_DIAGNOSE_DAMAGE_H
 
@@ -17,8 +17,8 @@ struct damage_report {
 };
 
 /*
- * Reports a surveyed text if it is corrupt. If the signed list (is_signed) or the other holders
- * confirm its contents, corrects the cached hash instead.
+ * Reports file f if it is corrupt. If its contents match the signed list (`is_signed` is true) or
+ * are confirmed by the other holders, updates the cached hash instead.
  */
 void damage_check_file(struct damage_report *d, const struct survey_entry *f, bool is_signed);
 /* Explains how to replace or accept the damaged files. Returns CLI_EXIT_OK if there are none. */

@@ -59,8 +59,8 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
     buf_fini(&out);
 }
 
-void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
-                         const struct problem *p)
+void doctor_report_problem(struct doctor *d, enum cli_exit code, const char *name,
+                           const struct problem *p)
 {
     doctor_report(d, (int)code, name, p->hint, "%s: %s", p->what, p->why);
 }

@@ -5,7 +5,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 /*
- * A check's result is either an exit code or this value, which is informational and not a failure.
+ * Result of a check that is informational rather than a failure. All other results are exit codes.
  */
 #define NOTE (-1)
 
@@ -15,7 +15,7 @@ struct doctor {
     struct events *events;
     struct oneshot *client;
     struct peer *peer;      /* NULL: could not be started */
-    struct state_dir state; /* lock_fd -1: could not be opened */
+    struct state_dir state; /* its lock_fd is -1 if it could not be opened */
     struct addr servers[PEER_RS_MAX];
     size_t server_count;
     size_t responsive_count;
@@ -30,13 +30,17 @@ struct doctor {
  */
 void doctor_report(struct doctor *d, int result, const char *name, const char *hint,
                    const char *fmt, ...) DI_PRINTF(5, 6);
-void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
-                         const struct problem *p);
+void doctor_report_problem(struct doctor *d, enum cli_exit code, const char *name,
+                           const struct problem *p);
 
-/* Check the state directory and the library (doctor_disks.c). The first also opens d->state. */
+/*
+ * These check the state directory and the library (doctor_disks.c). The first also opens d->state.
+ */
 void doctor_check_state_dir(struct doctor *d);
 void doctor_check_library(struct doctor *d);
-/* Check the local signed list, and those that the active peers offer (doctor_signed_list.c). */
+/*
+ * These check the local signed list, and the lists that active peers offer (doctor_signed_list.c).
+ */
 void doctor_check_signed_list(struct doctor *d);
 void doctor_check_signers(struct doctor *d);
 /* Reports whether a peer would treat this machine's link as Wi-Fi (doctor_wifi.c). */

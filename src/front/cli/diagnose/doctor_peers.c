@@ -43,8 +43,8 @@ static bool is_on_server_host(const struct wire_peer_row *row)
 }
 
 /*
- * Chooses the peers to try. A peer on the server's machine often has the library, so it is always
- * tried.
+ * Selects the peers to probe. A peer on the server's machine often holds the library, so it is
+ * always included.
  */
 static bool select_peer(void *arg, const struct wire_peer_row *row)
 {
@@ -69,7 +69,7 @@ static void probe_peer(void *arg, size_t i)
     t->err[i] = net_probe_peer(&t->rows[i].addr, t->deadline_us, NULL);
 }
 
-/* Reports one of the peers that failed for this cause, and returns how many did. */
+/* Reports one of the peers whose probe failed with this cause. Returns the number of such peers. */
 static size_t report_failures_with_cause(struct doctor *d, const struct peer_probes *t,
                                          enum unreached_cause cause)
 {

@@ -69,7 +69,7 @@ void doctor_check_signed_list(struct doctor *d)
 
 /* ---- other peers' lists ---------------------------------------------------------------------- */
 
-struct signer_survey {
+struct signed_list_queries {
     struct oneshot *client;
     int64_t deadline_us;
     size_t count;
@@ -83,7 +83,7 @@ struct signer_survey {
 
 static bool add_peer(void *arg, const struct wire_peer_row *row)
 {
-    struct signer_survey *a = arg;
+    struct signed_list_queries *a = arg;
 
     a->offers[a->count++].peer = row->addr;
     return a->count < QUERIED_PEERS_MAX;
@@ -91,7 +91,7 @@ static bool add_peer(void *arg, const struct wire_peer_row *row)
 
 static void query_peer(void *arg, size_t i)
 {
-    struct signer_survey *a = arg;
+    struct signed_list_queries *a = arg;
     struct offered_list *o = &a->offers[i];
     struct buf field;
 
@@ -101,7 +101,8 @@ static void query_peer(void *arg, size_t i)
     buf_fini(&field);
 }
 
-static bool is_first_offer_of_signer(const struct signer_survey *a, const struct offered_list *o)
+static bool is_first_offer_of_signer(const struct signed_list_queries *a,
+                                     const struct offered_list *o)
 {
     for (const struct offered_list *before = a->offers; before < o; before++)
         if (before->description[0] != '\0' && sha256_equal(&before->signer, &o->signer))
@@ -111,7 +112,7 @@ static bool is_first_offer_of_signer(const struct signer_survey *a, const struct
 
 void doctor_check_signers(struct doctor *d)
 {
-    struct signer_survey a = {.client = d->client};
+    struct signed_list_queries a = {.client = d->client};
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() || oneshot_get_peers(d->client, d->responsive_server,
