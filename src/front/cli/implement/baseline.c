@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define HASH_DIGITS 8
-#define HASH_CONTEXT_BYTES 80 /* bytes hashed on each side of a citation's start, at most */
+#define HASH_CONTEXT_BYTES 80 /* maximum bytes hashed on each side of a citation's start */
 
 struct baseline_use {
     bool is_used;
@@ -47,7 +47,7 @@ static void collapse_spaces(char *text)
     *to = '\0';
 }
 
-static bool is_valid_line(struct slice line)
+static bool is_valid_baseline_line(struct slice line)
 {
     struct slice word = {0};
     size_t words = 0;
@@ -68,7 +68,7 @@ enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
 
     *line = 1;
     while (is_baseline && rest.p != NULL) {
-        is_baseline = is_valid_line(slice_split(rest, '\n', &rest));
+        is_baseline = is_valid_baseline_line(slice_split(rest, '\n', &rest));
         if (is_baseline)
             (*line)++;
     }

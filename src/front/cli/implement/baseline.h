@@ -18,7 +18,7 @@
 /* The accepted findings of `check`. A zeroed baseline accepts nothing. */
 struct baseline {
     struct sorted_lines lines;
-    struct baseline_use *entry_uses; /* one per line */
+    struct baseline_use *entry_uses; /* match state of each line */
 };
 
 /* Does the text start with the baseline header? */
@@ -33,10 +33,10 @@ void baseline_fini(struct baseline *b);
 uint32_t baseline_hash_line(const char *text, size_t offset);
 void baseline_append_entry(struct buf *out, const struct finding *f);
 /*
- * Does an unused entry match `line`, as written by baseline_append_entry? If so, marks the entry as
- * used. Match all findings with `needs_hash` set first, and then the rest without it. That way an
- * edited source line stays accepted, and if a section is cited twice, the new citation is the one
- * reported.
+ * Does an unused entry match `line`, which baseline_append_entry wrote? If so, marks the entry as
+ * used. Call this for all findings with `needs_hash` set, and then for the unmatched ones without
+ * it. That way a finding stays accepted when its source line is edited, and if a section is cited
+ * twice, the new citation is the one reported.
  */
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
 /*

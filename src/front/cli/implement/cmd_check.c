@@ -26,8 +26,8 @@ struct citation_entry {
     uint32_t line_hash;
     enum finding_kind kind;
     /*
-     * Offsets in check_state.findings of the baseline entry, of the output, and of the output's
-     * end.
+     * Offsets in check_state.findings: start of the baseline entry, and start and end of the
+     * formatted finding.
      */
     size_t baseline_offset, output_offset, end_offset;
 };
@@ -48,13 +48,13 @@ struct check_state {
     bool has_only_unknown_rfcs; /* the only failures are RFCs missing from rfc-index.txt */
     bool has_rfc_index, is_out_of_memory, is_index_missing, is_errata_missing,
         has_unsigned_metadata;
-    struct lookup_gaps unknown_gaps; /* what was unavailable for the last unknown RFC */
+    struct lookup_gaps unknown_gaps; /* sources that were unavailable for the last unknown RFC */
     enum cli_exit exit_code;         /* the exit code, if something could not be checked */
 };
 
 /* Data about the RFC whose citations are being checked. */
 struct cited_rfc {
-    struct lookup_rfc doc; /* has no text if no section is cited */
+    struct lookup_rfc doc; /* the text is loaded only if a section is cited */
     struct rfc_anchors anchors;
     bool is_unknown;
 };
@@ -114,7 +114,7 @@ static void add_file(void *arg, const char *path, const char *text)
 
     c->current_path = path;
     c->current_text = text;
-    if (!baseline_has_header(text)) /* the paths in a baseline may look like citations */
+    if (!baseline_has_header(text)) /* skip baselines: their paths may look like citations */
         rfc_citations_find(text, add_citation, c);
 }
 
@@ -142,7 +142,7 @@ static int compare_by_rfc(const void *a, const void *b)
  * Does a paragraph begin with this number, such as "4.2"? Then it may be a heading that the parser
  * has missed, or a numbered paragraph.
  */
-static bool has_paragraph_numbered(const struct rfc_text *t, const char *number)
+static bool has_numbered_paragraph(const struct rfc_text *t, const char *number)
 {
     const size_t n = strlen(number);
 
@@ -163,7 +163,7 @@ static bool has_paragraph_numbered(const struct rfc_text *t, const char *number)
     return false;
 }
 
-/* Adds the ids of the section's verified technical errata. */
+/* Adds the IDs of the section's verified technical errata to `out`. */
 static void collect_errata(const struct lookup_rfc *doc, const struct rfc_section *s,
                            struct number_set *out)
 {
@@ -194,7 +194,7 @@ static void classify_citation(struct cited_rfc *k, const struct rfc_citation *ci
     } else if (!citation->is_anchor_certain ||
                !rfc_anchor_parse_number(citation->anchor, v->section)) {
         v->section[0] = '\0';
-    } else if (t != NULL && !has_paragraph_numbered(t, v->section)) {
+    } else if (t != NULL && !has_numbered_paragraph(t, v->section)) {
         v->kind = FINDING_NO_SECTION;
     }
     if (s != NULL)

@@ -1,4 +1,4 @@
-/* `p2pdi diff`: compares an RFC or section with its successor, or with another one. Main thread. */
+/* `p2pdi diff`: compares an RFC or section with its successor, or with a given one. Main thread. */
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/front/cli/commands.h"
@@ -12,7 +12,7 @@
 
 #define COLUMNS_DEFAULT 80
 #define COLUMNS_MAX 100     /* longer lines are hard to read */
-#define SECTION_MAX 99      /* a second number up to this is a section, as in "7231 6" */
+#define SECTION_MAX 99      /* in "7231 6", a second number up to this limit is a section */
 #define QUOTED_BYTES_MAX 80 /* maximum bytes of arguments quoted in a message */
 
 struct diff_request {
@@ -157,7 +157,8 @@ enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
                         "expected one or two RFCs, sections or existing files",
                         "cannot compare `%.*s`", (int)DI_MIN(words.n, QUOTED_BYTES_MAX), words.p);
     /*
-     * If both arguments name the same RFC and one is also a file, compare the RFC with that file.
+     * If both arguments parse as the same RFC and one also names a file, compare the RFC with that
+     * file.
      */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
         if (p.old_location.rfc == p.new_location.rfc && p.new_location.anchor[0] == '\0' &&

@@ -19,7 +19,7 @@ struct mcp_server {
     struct events *events;
     struct mcp_session session;
     bool is_input_closed; /* calls already received are still answered */
-    bool should_exit;     /* the client closed our output, or a signal arrived */
+    bool should_exit;     /* the client closed our stdout, or a signal arrived */
 
     struct mcp_call call;
     struct buf response;    /* the response to the current call */
@@ -33,7 +33,7 @@ static void pump_io(struct mcp_server *s, bool should_wait)
     struct buf *out = &s->session.out;
     const bool should_read = !s->is_input_closed && !mcp_session_is_full(&s->session);
     struct pollfd fds[] = {{.fd = should_read ? STDIN_FILENO : -1, .events = POLLIN},
-                           {.fd = STDOUT_FILENO}, /* detects a close by the client */
+                           {.fd = STDOUT_FILENO}, /* detects the client closing stdout */
                            {.fd = signals_fd(), .events = POLLIN}};
     if (buf_status(out) != DI_OK)
         event_writer_set_failed(&s->events->writer);
@@ -117,7 +117,7 @@ static void handle_call(struct mcp_server *s, const struct options *o)
     if (s->response.len > 0 && s->diagnostics.len > 0)
         buf_append_str(&s->response, "\nNotes on this answer:\n");
     buf_append(&s->response, buf_bytes(&s->diagnostics), s->diagnostics.len);
-    pump_io(s, false); /* picks up a cancellation sent at the end of the call */
+    pump_io(s, false); /* handle any cancellation that arrived as the call ended */
     if (!s->should_exit)
         mcp_session_finish_call(&s->session, &s->response, code != CLI_EXIT_OK);
     pump_io(s, false);

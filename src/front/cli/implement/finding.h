@@ -53,7 +53,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
  */
 void finding_begin_sarif(struct buf *out);
 void finding_append_sarif(struct buf *out, const struct finding *f);
-/* Ends the SARIF log. is_complete: every citation could be checked. */
+/* Ends the SARIF log. `is_complete` means that every citation could be checked. */
 void finding_end_sarif(struct buf *out, bool is_complete);
 
 #endif

@@ -22,7 +22,7 @@
 
 #define LIST_MAX ((size_t)256 << 20)
 #define READ_CHUNK_BYTES ((size_t)64 << 10)
-#define GIT_TIMEOUT_MS 60000   /* git hangs if .gitignore is a named pipe */
+#define GIT_TIMEOUT_MS 60000   /* needed because git hangs if .gitignore is a named pipe */
 #define EXIT_NOT_INSTALLED 127 /* exit status of env(1) if git is not found */
 
 /*
@@ -132,7 +132,7 @@ enum di_err git_files_query(const char *dir, struct git_files *out)
     if (err != DI_OK)
         return err;
     err = run_ls_files(dir, ignored, &out->ignored);
-    /* git 2.39 fails when it runs deep inside an ignored directory. */
+    /* Tolerate a failure here: git 2.39 fails when run deep inside an ignored directory. */
     return err == DI_INVALID ? DI_OK : err;
 }
 
@@ -154,7 +154,8 @@ bool git_ignores(const struct git_files *g, const char *path)
 
 bool git_tracks_below(const struct git_files *g, const char *path)
 {
-    const struct slice submodule = {path, strlen(path) - 1}; /* git lists it without the slash */
+    /* git lists it without the final slash */
+    const struct slice submodule = {path, strlen(path) - 1};
     const size_t at = sorted_lines_find(&g->tracked_hidden, submodule);
 
     return has_line_with_prefix(&g->tracked_hidden, slice_of(path)) ||

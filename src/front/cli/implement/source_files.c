@@ -36,7 +36,7 @@ struct tree_walk {
 /* What git reports about the directory being walked. */
 struct git_checkout {
     struct git_files files;
-    bool has_git_failed; /* any hidden directory may then have tracked files */
+    bool has_git_failed; /* if set, assume any hidden directory has tracked files */
     size_t root_len;     /* length of the prefix to strip to get a path relative to where git ran */
 };
 
@@ -84,7 +84,8 @@ static ssize_t read_chunk(int fd, char *room)
 
 static void read_open_file(struct tree_walk *w, const char *path, int fd)
 {
-    size_t checked_len = 0; /* length at the last binary check, which is repeated when it doubles */
+    /* bytes last checked for binary data; rechecked when the size doubles */
+    size_t checked_len = 0;
 
     buf_clear(&w->raw_bytes);
     for (ssize_t n = 1; n > 0;) {
@@ -175,7 +176,9 @@ static bool matches_exclude(const struct tree_walk *w, struct slice given, const
     return false;
 }
 
-/* Should the directory be skipped as hidden? `relative` is its path from where git ran. */
+/*
+ * Should the directory be skipped as hidden? `relative` is relative to the directory where git ran.
+ */
 static bool is_skipped_as_hidden(const struct git_checkout *git, const char *name,
                                  const char *relative)
 {
@@ -264,7 +267,7 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
         else if (S_ISDIR(st.st_mode))
             read_directory(w, path, git);
         else
-            read_file(w, path, O_NOFOLLOW); /* it may have been replaced by a symlink */
+            read_file(w, path, O_NOFOLLOW); /* in case it became a symlink after lstat */
         free(path);
     }
     free((void *)names);
@@ -291,7 +294,7 @@ enum cli_exit source_files_read(const struct cmd_context *context, struct events
         const char *path = o->args[i];
         struct stat st;
 
-        /* /dev/stdin cannot be opened if it is a socket. */
+        /* Read stdin directly, since /dev/stdin cannot be opened if it is a socket. */
         if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0)
             read_stdin(&w, path);
         else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))

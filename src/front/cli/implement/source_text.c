@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-#define BINARY_NUL_RUN 8 /* this many NULs in a row mean binary, even in UTF-32 */
+#define BINARY_NUL_RUN 8 /* this many consecutive NULs mark a file as binary, even in UTF-32 */
 #define UTF32_LE_BOM SLICE("\xff\xfe\0\0")
 #define UTF32_BE_BOM SLICE("\0\0\xfe\xff")
 
-/* Do the bytes begin like UTF-16 or UTF-32? Such a text may contain any byte value. */
+/* Does the data look like the start of UTF-16 or UTF-32 text, which may contain any byte value? */
 static bool is_wide_encoding(struct slice s)
 {
     size_t alternating = 1;
