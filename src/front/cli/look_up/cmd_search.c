@@ -14,7 +14,7 @@
 
 #define MARGIN "    "
 #define SECTION_BULLET "  - " /* precedes the second and third section */
-#define RESERVED_ROWS 3       /* for the command, the closing hint and the prompt */
+#define RESERVED_ROWS 3       /* rows for the command line, the final hint and the prompt */
 
 struct search_command {
     struct search_request request;

@@ -21,12 +21,12 @@
 #define WIDE_COLUMNS 72     /* minimum columns to show the full status */
 #define TALL_ROWS 36        /* minimum rows to show two lines per snippet */
 #define BEST_SNIPPET_ROWS 5 /* maximum rows for the snippet of the best hit */
-#define ANSWER_HITS 3       /* top hits that may get full sentences for a question */
+#define ANSWER_HITS 3       /* for a question, how many top hits may show full sentences */
 
 struct row_writer {
     struct buf *out;
     const struct search_query *query;
-    int cells_left; /* in the current row */
+    int cells_left; /* free columns in the current row */
     size_t row_count;
 };
 
@@ -107,7 +107,7 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
     for (size_t i = 0; hit->is_obsolete && i < hit->current_count; i++)
         n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see RFC " : ", ",
                       hit->current_rfcs[i]);
-    /* This gap and the one before the first attribute add up to the margin. */
+    /* Indent by one GAP; the first attribute adds another, which completes MARGIN. */
     buf_append_str(s->out, GAP);
     s->cells_left -= (int)strlen(GAP);
     append_cell(s, GAP, OUTPUT_ERROR, false, hit->is_unchecked ? "unchecked" : "");
