@@ -56,8 +56,8 @@ static void append_skipped(struct buf *out, const struct mirror_status *s)
 }
 
 /*
- * Appends the rest of a sentence that begins with "the mirror". With --trust and without
- * --unlisted, only the signed list decides what the mirror should have.
+ * Describes the mirror's state by completing a sentence that begins with "the mirror". With --trust
+ * and without --unlisted, only the signed list determines which RFCs the mirror should have.
  */
 static enum mirror_phase describe_mirror(const struct mirror_status *s, bool accepts_unlisted,
                                          struct buf *out)
