@@ -25,7 +25,7 @@
 struct key_command {
     struct events *events;
     const char *path;
-    char resolved_path[PATH_MAX]; /* the real path, so that writing preserves a symlink */
+    char resolved_path[PATH_MAX]; /* symlinks resolved, so that writing does not replace one */
     const char *name_to_drop;
     struct key_list list;
 };
@@ -44,7 +44,10 @@ static void make_directories(char *path)
     }
 }
 
-/* Writes the new file, copying the old one's owner, group and mode, since a service may read it. */
+/*
+ * Writes the new file with the old file's owner, group and mode, since a service may need to read
+ * it.
+ */
 static bool write_new_file(int fd, const char *old, const struct buf *text)
 {
     struct stat st;
@@ -76,9 +79,9 @@ static enum di_err replace_atomically(const char *path, const char *temp_path,
 }
 
 /*
- * Replaces the key file, or removes it if the text is empty. The temporary file has a fixed name,
- * so the next change deletes any keys that a killed process left in it. The lock on the directory
- * protects the temporary file of a process that is still running.
+ * Replaces the key file, or removes it if `text` is empty. The temporary file has a fixed name, so
+ * that the next update removes any keys left behind by a killed process. Locking the directory
+ * prevents the removal of a temporary file that another process is still writing.
  */
 static enum di_err update_key_file(const struct key_command *k, const struct buf *text)
 {
@@ -92,7 +95,7 @@ static enum di_err update_key_file(const struct key_command *k, const struct buf
     const int dir_fd = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd >= 0)
-        (void)flock(dir_fd, LOCK_EX); /* some file systems do not support locks */
+        (void)flock(dir_fd, LOCK_EX); /* best effort: not all file systems support locks */
     (void)unlink(temp_path);
     if (text->len > 0)
         err = replace_atomically(k->resolved_path, temp_path, text);
@@ -226,7 +229,7 @@ static enum cli_exit run_new(struct key_command *k)
 }
 
 /* Reads one line from a terminal, or everything from a pipe or file. */
-static void read_input(struct events *e, struct buf *out)
+static void read_key_input(struct events *e, struct buf *out)
 {
     const bool is_typed = isatty(STDIN_FILENO) == 1;
     struct input in;
@@ -251,7 +254,7 @@ static enum cli_exit run_add(struct key_command *k)
     char why[KEY_WHY_SIZE] = "the input is too long";
 
     buf_init(&text, KEY_FILE_MAX);
-    read_input(k->events, &text);
+    read_key_input(k->events, &text);
 
     enum di_err err = buf_status(&text);
 
@@ -275,8 +278,8 @@ static enum cli_exit run_add(struct key_command *k)
 }
 
 /*
- * Warns about files next to the key file that still contain the dropped key. They are not deleted:
- * an editor or an earlier release may have left them, but so may the user.
+ * Warns about files next to the key file that still contain the dropped key. They may be leftovers
+ * from an editor or an earlier release, but are not deleted because the user may have created them.
  */
 static void warn_about_key_copies(const struct key_command *k)
 {

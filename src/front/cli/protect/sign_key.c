@@ -40,8 +40,8 @@ static void fail_with_fix_command(const struct sign_key *key, const char *why, c
 }
 
 /*
- * Describes a failure that requires a different key. A new key would cut off the peers that trust
- * the previous signer, so creating one is suggested only for the first list.
+ * Describes a failure that requires a different key. Suggests creating a key only if there is no
+ * previous list, because peers that trust the previous signer would reject a new key.
  */
 static void fail_needs_other_key(const struct sign_key *key, const char *why, struct problem *p)
 {
@@ -68,7 +68,7 @@ bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
     return false;
 }
 
-static bool contains(struct slice s, const char *text)
+static bool slice_has_substring(struct slice s, const char *text)
 {
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
 }
@@ -93,10 +93,10 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
 
     if (S_ISDIR(st.st_mode))
         fail_with_fix_command(key, "it is a directory, but --with requires a key file", "ls", p);
-    else if (contains(head, "PuTTY-User-Key-File"))
+    else if (slice_has_substring(head, "PuTTY-User-Key-File"))
         fail_with_fix_command(key, "it is in PuTTY's format",
                               "puttygen -O private-openssh-new -o FILE", p);
-    else if (contains(head, "ssh-ed25519 "))
+    else if (slice_has_substring(head, "ssh-ed25519 "))
         set_key_problem(
             key, "it is a public key, and no SSH agent could sign with it",
             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
@@ -110,11 +110,11 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
         fail_with_fix_command(key, "other users can read or modify it", "chmod 600", p);
     else if (memchr(raw.p, '\0', raw.n) != NULL)
         fail_with_fix_command(key, "it was saved as UTF-16", "dos2unix", p);
-    else if (contains(raw, "\r"))
+    else if (slice_has_substring(raw, "\r"))
         fail_with_fix_command(key, "it has CRLF line endings", "dos2unix", p);
-    else if (contains(raw, "\xef\xbb\xbf"))
+    else if (slice_has_substring(raw, "\xef\xbb\xbf"))
         fail_with_fix_command(key, "it has a byte order mark", "dos2unix", p);
-    else if (contains(head, UNENCRYPTED_KEY_PREFIX))
+    else if (slice_has_substring(head, UNENCRYPTED_KEY_PREFIX))
         set_key_problem(
             key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
             "make a fresh copy of the original key file", p);
@@ -171,7 +171,9 @@ static enum di_err write_file(const char *path, struct slice text)
     return fclose(f) == 0 && is_written ? DI_OK : di_err_from_errno(errno);
 }
 
-/* Signs in a private directory, where nobody can swap the text. */
+/*
+ * Signs in a private temporary directory, so that nobody can replace the list before it is signed.
+ */
 struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct problem *p)
 {
     const char *tmp = getenv("TMPDIR"), *why = NULL;

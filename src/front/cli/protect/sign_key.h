@@ -1,4 +1,4 @@
-/* The SSH key with which `p2pdi sign` signs a library. Main thread. */
+/* The SSH key that `p2pdi sign` uses to sign a library. Main thread. */
 #ifndef P2PDI_CLI_SIGN_KEY_H
 #define P2PDI_CLI_SIGN_KEY_H
 
@@ -8,7 +8,7 @@
 
 struct sign_key {
     const char *path;
-    const struct sha256 *previous_signer; /* of the library's previous list, or NULL */
+    const struct sha256 *previous_signer; /* signer of the library's previous list, or NULL */
 };
 
 /* Is the key file readable? If not, fills *p with the cause and a hint. */
