@@ -64,7 +64,7 @@ static void refresh_guests(struct experiment_runner *runner, size_t machines,
 }
 
 /*
- * Prints the command that other computers run to join. It is essential, so -q and --json do not
+ * Prints the command that other computers run to join. The user needs it, so -q and --json do not
  * suppress it.
  */
 static void print_invitation(struct experiment_runner *runner, size_t machines, struct events *e)

@@ -19,15 +19,15 @@ bool classroom_wait_for_guests(struct experiment_runner *runner, size_t machines
 /* Reports each computer that the others can reach only through tunnels. */
 void classroom_report_tunnelled(const struct experiment_progress *p, struct events *e);
 /*
- * A "fair" repeat uses an upload rate so low that neither tunnels nor Wi-Fi limit the peers. If it
- * needs a different document size, this writes its command line to x->fair_repeat.command. `o`
- * holds the leader's options.
+ * Writes the command line for a "fair" repeat to x->fair_repeat.command, if the repeat needs a
+ * different document size. A fair repeat uses an upload rate so low that neither tunnels nor Wi-Fi
+ * limit the peers. `o` holds the leader's options.
  */
 void classroom_format_fair_command(const struct options *o, struct experiment *x);
 /*
- * Asks whether to repeat the experiment, either without a lost computer or at the fair upload rate.
- * Meanwhile, reports the computers that join or leave. Returns false if the user does not answer in
- * time.
+ * Asks whether to repeat the experiment, either without the computer that dropped out or at the
+ * fair upload rate. While waiting, reports computers that join or leave. Returns false if the user
+ * does not answer in time.
  */
 bool classroom_ask_to_repeat(struct experiment_runner *runner, size_t machines,
                              const struct experiment *x, struct events *e, struct input *in);

@@ -29,13 +29,13 @@ struct experiment_session {
     char why[DI_LONG_WHY_SIZE];
     char last_step[REPORT_STEP_SIZE]; /* the last progress step printed */
     char fair_up_rate_text[32];       /* the --up rate of a repeat, such as "500k", or "" */
-    bool has_printed_estimate;        /* for the current attempt */
+    bool has_printed_estimate;        /* the estimated duration of this attempt was printed */
     bool has_joined;
     bool has_tmpdir_failed; /* the temporary directory could not be created */
     bool wants_own_peer;    /* the user wants to try their own peer after the demo */
 };
 
-/* Draws a progress bar for each peer, as many as fit in the terminal. */
+/* Draws a progress bar for each peer, up to the height of the terminal. */
 static void draw_progress_bars(struct events *e, const struct experiment_progress *progress)
 {
     struct buf text;
@@ -163,7 +163,10 @@ static bool can_use_full_screen(const struct events *e)
            terminal_prefers_full_screen(STDIN_FILENO, STDOUT_FILENO);
 }
 
-/* Runs the tasks. The demo and a multi-computer leader use the full-screen view if possible. */
+/*
+ * Runs the tasks. The demo and the leader of a multi-computer experiment use the full-screen view
+ * if possible.
+ */
 static enum di_err run_tasks(struct experiment_session *s, struct experiment *x)
 {
     bool is_demo = s->options->command == COMMAND_DEMO;
@@ -265,7 +268,7 @@ static enum cli_exit write_report(struct experiment_session *s, const struct exp
     return CLI_EXIT_OK;
 }
 
-static bool offers_fair_repeat(const struct experiment_session *s, const struct experiment *x)
+static bool should_offer_fair_repeat(const struct experiment_session *s, const struct experiment *x)
 {
     return experiment_fair_up_bps(x) != 0 && s->fair_up_rate_text[0] == '\0' && !s->events->json &&
            s->events->level != EVENTS_QUIET && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
@@ -279,7 +282,7 @@ static void send_result_to_guests(struct experiment_session *s, const struct exp
     if (x->lost_computer != 0)
         buf_printf(&text, "The experiment is incomplete: %s.\n", x->failure);
     report_guest_summary(&text, x);
-    if (x->lost_computer != 0 || offers_fair_repeat(s, x))
+    if (x->lost_computer != 0 || should_offer_fair_repeat(s, x))
         buf_append_str(
             &text, "\nWaiting in case the leader repeats the experiment. Press Ctrl-C to leave.\n");
     experiment_broadcast_text(s->runner, buf_slice(&text));
@@ -331,7 +334,8 @@ static enum cli_exit lead_experiment(struct experiment_session *s, size_t machin
     struct input in;
 
     input_init(&in, true);
-    in.decoder.encoding = TEXT_ENCODING_BYTES; /* a lone Enter is too short to detect an encoding */
+    /* a bare newline is too short for encoding detection */
+    in.decoder.encoding = TEXT_ENCODING_BYTES;
 
     bool should_continue =
         machines <= 1 || classroom_wait_for_guests(s->runner, machines, s->events, &in);
@@ -344,7 +348,7 @@ static enum cli_exit lead_experiment(struct experiment_session *s, size_t machin
         code = run_attempt(s, &x, number);
 
         const bool offers_fair =
-            code == CLI_EXIT_OK && s->why[0] == '\0' && offers_fair_repeat(s, &x);
+            code == CLI_EXIT_OK && s->why[0] == '\0' && should_offer_fair_repeat(s, &x);
 
         should_continue = (x.lost_computer != 0 || offers_fair) &&
                           classroom_ask_to_repeat(s->runner, machines, &x, s->events, &in);
@@ -476,7 +480,7 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
     experiment_config_init(&cfg);
     cfg.should_record = dir != NULL; /* only the report files use the recording */
     if (!experiment_parse_tasks(slice_of(options_text(o, OPT_TASK)), &cfg.task_mask))
-        return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
+        return CLI_EXIT_USAGE; /* unreachable: options_load has validated --task */
     enum cli_exit code = setup_resolve_listen(w, &cfg.listen, &p);
     if (code != CLI_EXIT_OK) {
         events_report_problem(e, &p);
