@@ -14,14 +14,14 @@
 #include <unistd.h>
 
 #define SIGNAL_POLL_US (50 * CLOCK_US_PER_MS) /* a waiting caller checks for a signal this often */
-#define GRACE_US (500 * CLOCK_US_PER_MS)      /* time left for writing after a terminating signal */
+#define GRACE_US (500 * CLOCK_US_PER_MS) /* time allowed for writing after a terminating signal */
 #define KICK_US (20 * CLOCK_US_PER_MS)
 #define KICK_SIGNAL SIGUSR2
 /* Text that is not urgent waits this long after the last write, so that lines are batched. */
 #define BATCH_DELAY_US (100 * CLOCK_US_PER_MS)
 #define CHUNK_BYTES ((size_t)64 << 10)
 
-/* Returns 0 or an errno. */
+/* Writes all bytes, unless the writer is aborted. Returns 0 or an errno value. */
 static int write_all(struct event_writer *w, int fd, const char *bytes, size_t len)
 {
     while (len > 0 && !w->is_aborted) {

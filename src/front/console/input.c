@@ -21,7 +21,7 @@
 void input_init(struct input *in, bool should_buffer)
 {
     *in = (struct input){.should_buffer = should_buffer};
-    /* Detecting the encoding takes two bytes, but a lone Enter on a terminal is one byte. */
+    /* Skip encoding detection on a terminal: it needs two bytes, and a lone Enter is only one. */
     if (isatty(STDIN_FILENO) == 1)
         in->decoder.encoding = TEXT_ENCODING_BYTES;
     buf_init(&in->raw, INPUT_MAX);

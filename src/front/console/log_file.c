@@ -48,7 +48,7 @@ static void rotate(struct log_file *f)
     log_file_close(f);
     snprintf(old, sizeof(old), "%s.1", f->path);
     if (rename(f->path, old) != 0)
-        (void)unlink(f->path); /* losing the log is better than letting it grow for ever */
+        (void)unlink(f->path); /* if rotation fails, delete the log to bound its size */
     f->bytes = 0;
     f->fd = open_path(f->path);
 }

@@ -109,8 +109,8 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
 }
 
 /*
- * Returns the length in bytes of the first word, or 1 for a space. Text quoted by shell_word counts
- * as one word, even after "<" or "=". Stores the display width in *cells.
+ * Returns the length in bytes of the first word, or 1 for a space. A string quoted by shell_word
+ * counts as one word, even after "<" or "=". Stores the display width in *cells.
  */
 static size_t measure_word(struct slice text, size_t *cells)
 {
@@ -135,7 +135,7 @@ static size_t measure_word(struct slice text, size_t *cells)
     return n;
 }
 
-static void fold_line(struct buf *out, size_t columns, struct slice line)
+static void soft_wrap_line(struct buf *out, size_t columns, struct slice line)
 {
     size_t used = 0;
 
@@ -159,7 +159,7 @@ void output_soft_wrap(struct buf *out, int fd, struct slice text)
     const size_t columns = get_winsize(fd).ws_col;
 
     while (columns > 0 && text.n > 0) {
-        fold_line(out, columns, slice_split(text, '\n', &text));
+        soft_wrap_line(out, columns, slice_split(text, '\n', &text));
         if (text.p != NULL)
             buf_append_char(out, '\n');
     }

@@ -253,7 +253,7 @@ void progress_init(struct progress *p, struct events *e)
 
 enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar)
 {
-    lock_acquire(&p->lock); /* p may have been used for an earlier download */
+    lock_acquire(&p->lock); /* reset the state of any earlier download */
     p->should_stop = p->is_stall_reported = false;
     p->finished_count = p->total_count = 0;
     p->finished_bytes = p->shown_bytes = p->activity_count = 0;

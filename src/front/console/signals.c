@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 /*
- * timeout(1) and others signal both the process and its group, so a signal that is repeated within
- * this time counts only once.
+ * timeout(1) and others signal both the process and its group, so a signal repeated within this
+ * window counts only once.
  */
 #define DUPLICATE_WINDOW_US (100 * CLOCK_US_PER_MS)
 
@@ -75,7 +75,7 @@ static void wait_for_signals(void *arg)
         int code = sig == SIGINT ? 130 : 143;
         int none = 0;
         if (!atomic_compare_exchange_strong(&exit_code, &none, code)) {
-            terminal_restore(); /* a second signal exits at once, but leaves the terminal usable */
+            terminal_restore(); /* second signal: restore the terminal and exit at once */
             _exit(code);
         }
         first_sig = sig;
@@ -118,7 +118,7 @@ enum di_err signals_start(void)
      */
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    (void)signal(SIGIO, noop_handler); /* macOS ignores it by default */
+    (void)signal(SIGIO, noop_handler); /* macOS ignores SIGIO by default */
     if (wake_fd_open(&signal_wake) != 0)
         return di_err_from_errno(errno);
     return thread_start(&signal_thread, "signals", wait_for_signals, NULL);

@@ -351,13 +351,13 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
     struct number_set current = {0};
     const enum rfc_standing standing = briefs != NULL ? briefs_standing(briefs, e->rfc) : 0;
 
-    /* Pipes get no "[updated]", because scripts parse the titles. */
+    /* Omit "[updated]" in piped output, because scripts parse the titles. */
     if (standing == RFC_STANDING_UPDATED && output_columns() > 0)
         buf_append_str(out, "[updated] ");
     if (standing == RFC_STANDING_OBSOLETE) {
         lineage_find_current(&briefs->lineage, e->rfc, &current);
         if (is_short && current.count > 2)
-            current.count = 0; /* so many successors would leave no room for the title */
+            current.count = 0; /* omit a long list, to leave room for the title */
         buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");
         number_set_format(&current, out);
         buf_append_str(out, "] ");
@@ -378,10 +378,10 @@ static void append_holders(struct buf *out, const struct edition_holders *e,
         buf_printf(out, ",+%zu", e->holder_count - e->count);
 }
 
-/* The layouts of the table of documents, for wide and for narrow terminals. */
+/* Column layouts of the index table for wide and narrow terminals. */
 static const struct index_layout {
     int number_width, holders_width;
-    size_t holders_shown;
+    size_t max_holders;
     const char *holders_title;
 } wide_layout = {8, 14, 6, "Held by peers"}, narrow_layout = {5, 7, 2, "Held by"};
 
@@ -406,7 +406,7 @@ static void format_index_text(struct index_table *t, const struct peer_table *pe
         text_format_bytes_short(first->size_bytes, size);
         buf_printf(out, "%*" PRIu32 "  %5s  ", layout->number_width, first->rfc, size);
         size_t start = out->len;
-        collect_edition_holders(t, i, layout->holders_shown, &edition);
+        collect_edition_holders(t, i, layout->max_holders, &edition);
         append_holders(out, &edition, peers);
         int used = (int)(out->len - start);
         buf_printf(out, "%*s  ", DI_MAX(layout->holders_width - used, 0), "");

@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-/* The queue's limit in bytes. A longer text waits until the queue is empty. */
+/* Queue capacity in bytes. A larger message is accepted only when the queue is empty. */
 #define EVENT_WRITER_MAX ((size_t)4 << 20)
 
 /* Consecutive bytes of the queued text that go to the same stream. */
@@ -21,11 +21,11 @@ struct event_segment {
 };
 
 struct event_writer {
-    struct thread thread;     /* if it could not start, event_writer_enqueue writes directly */
+    struct thread thread;     /* if it failed to start, event_writer_enqueue writes directly */
     struct lock lock;         /* guards the fields below */
     struct cond text_queued;  /* signalled when text is queued, or the writer is closing */
     struct cond text_written; /* signalled when the thread has written some text */
-    struct buf text;          /* not yet written */
+    struct buf text;          /* queued output that has not been written yet */
     struct event_segment *segments; /* the stream of each part of `text`, in order */
     size_t segment_count, segment_cap;
     size_t queued_bytes; /* queued bytes, including those being written */
@@ -38,13 +38,13 @@ struct event_writer {
 
 void event_writer_init(struct event_writer *w);
 /*
- * Copies the text into the queue. Texts are written intact and in order. Unless `is_urgent` is set,
- * the text may be delayed by 100 ms to batch it with later ones. Blocks while the queue is full,
- * but for at most 500 ms after a terminating signal; the remaining text is then dropped.
+ * Copies `text` into the queue. Messages are written intact and in order. Unless `is_urgent` is
+ * set, the write may be delayed by 100 ms to batch it with later ones. Blocks while the queue is
+ * full, but for at most 500 ms after a terminating signal; the remaining output is then dropped.
  */
 void event_writer_enqueue(struct event_writer *w, int fd, const char *text, size_t len,
                           bool is_urgent);
-/* Marks standard output as failed, because text was lost when memory ran out. */
+/* Marks standard output as failed. Called when output was lost for lack of memory. */
 void event_writer_set_failed(struct event_writer *w);
 /* Waits until everything is written, but at most half a second after a terminating signal. */
 void event_writer_flush(struct event_writer *w);

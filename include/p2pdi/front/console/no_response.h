@@ -1,4 +1,4 @@
-/* Reports the hosts whose responses are missing from a result. Any thread. */
+/* Reports servers and peers that did not respond, so a result may be incomplete. Any thread. */
 #ifndef P2PDI_CONSOLE_NO_RESPONSE_H
 #define P2PDI_CONSOLE_NO_RESPONSE_H
 

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
 
-/* The size of the terminal; 0 if there is none. */
+/* Return the terminal's width and height, or 0 if standard output is not a terminal. */
 size_t output_columns(void);
 size_t output_rows(void);
 /* Is standard error connected to the systemd journal? */
@@ -21,8 +21,8 @@ void output_styled(struct buf *out, enum output_style style, struct slice text);
  */
 size_t output_fitting_len(struct slice text, size_t cells);
 /*
- * Appends text without control characters to a line on which `used` cells are taken. Truncates it
- * with "..." if it does not fit.
+ * Appends `text`, which has no control characters, to a line that already occupies `used` cells.
+ * Truncates it with "..." if it does not fit.
  */
 void output_truncate(struct buf *out, size_t used, struct slice text);
 /* Works like output_truncate, but wraps the text. Further lines are indented by `used` cells. */

@@ -35,7 +35,7 @@ enum cli_exit {
 #undef X
 };
 
-/* What failed, the likely cause, and a command to try next. why and hint may be empty. */
+/* An error: what failed, the likely cause, and a command to try. `why` and `hint` may be empty. */
 struct problem {
     char what[256];
     char why[DI_LONG_WHY_SIZE];

@@ -34,7 +34,7 @@ struct progress {
     /* Only the drawing thread uses the fields from here to has_bar. */
     size_t total_count;
     uint64_t shown_bytes;           /* the highest byte count shown so far */
-    struct progress_amount resumed; /* the largest amount that was resumed from earlier attempts */
+    struct progress_amount resumed; /* largest amount resumed from earlier attempts */
     uint64_t activity_count;        /* a counter that changes whenever data arrives */
     int64_t last_data_us;           /* when data last arrived */
     bool is_stall_reported;         /* the current stall has been reported */
@@ -64,8 +64,7 @@ struct progress_state {
     struct progress_amount received, resumed;
     int64_t elapsed_us;
     struct queue_growth growth;
-    char stalled_holder
-        [ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
+    char stalled_holder[ADDR_TEXT_SIZE]; /* address of the stalled holder; empty if not stalled */
     int64_t stalled_us;
 };
 #define PROGRESS_LINE_SIZE 256

@@ -21,9 +21,9 @@
 struct peer_table {
     struct wire_peer_row *rows; /* owned */
     size_t count, cap;
-    bool is_out_of_memory; /* out of memory: rows are missing */
+    bool is_out_of_memory; /* some rows could not be added */
 };
-/* Adds a row. A visitor for peer_walk_peers and the like; arg is the table. */
+/* Adds a row. Usable as a visitor for peer_walk_peers; `arg` is the table. */
 bool peer_table_add(void *arg, const struct wire_peer_row *row);
 void peer_table_fini(struct peer_table *t);
 /*
@@ -44,7 +44,7 @@ struct index_holders {
 struct index_row {
     struct rfc_entry entry;
     char *title; /* owned; entry.title points to it */
-    /* the first is entry.holder; NULL if there are no others */
+    /* all holders, starting with entry.holder; NULL if that is the only one */
     const struct index_holders *holders;
     enum pattern_grade match_grade;
 };
@@ -53,7 +53,7 @@ struct index_row {
 struct index_table {
     struct slice pattern;        /* borrowed; only matching documents are added; empty: all */
     const struct briefs *briefs; /* years and statuses; NULL: not shown. Borrowed */
-    /* Prints the events while they are formatted, since they may take a gigabyte. May be NULL. */
+    /* If not NULL, JSON events are flushed here during formatting, as they can reach a gigabyte. */
     struct events *printer;
     struct index_row *rows; /* owned */
     size_t count, cap;
@@ -62,22 +62,23 @@ struct index_table {
 };
 void index_table_fini(struct index_table *t);
 /*
- * Sets the holders of the rows that are added next. The holders must be in ascending order, and the
- * rows must name the first. Copies the array; `arg` is the table. Returns false if out of memory.
+ * Sets the holders for subsequently added rows. `holders` must be in ascending order, and each
+ * row's holder must be the first of them. Copies the array; `arg` is the table. Returns false if
+ * out of memory.
  */
 bool index_table_set_holders(void *arg, const struct addr *holders, size_t count);
-/* Adds a row if the entry matches the pattern. A visitor for a walk of the index; arg is the table. */
+/* Adds a row if the entry matches the pattern. Usable as an index visitor; `arg` is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
 /*
- * Grades each title by how well it matches the words, so that the best sort first. On a terminal it
- * drops all rows of a worse grade, and returns the number of dropped documents.
+ * Grades each title by how well it matches `words`, so that the best matches sort first. On a
+ * terminal, keeps only the rows with the best grade. Returns the number of documents dropped.
  */
 size_t index_table_rank_matches(struct index_table *t, struct slice words);
 /*
- * Sorts and appends the table, and returns the number of distinct documents. The text has a line
- * for each edition of a document, with its holders' IDs, or their addresses if they are not in
- * `peers`; it is empty if there are no rows. The events are an `entry` for each holder of each
- * document, then `index`.
+ * Sorts and appends the table, and returns the number of distinct documents. Text output has one
+ * line per edition of a document, with its holders' IDs (or addresses, if they are not in `peers`),
+ * and is empty if there are no rows. JSON output has one `entry` event per holder of each document,
+ * followed by an `index` event.
  */
 size_t index_table_format(struct index_table *t, const struct peer_table *peers,
                           const struct events *e, struct buf *out);
