@@ -1,7 +1,7 @@
 /*
  * Shows the demo on a terminal. The "experiment" thread runs the experiment and reports its
- * progress; the main thread draws. The thread must live until the end, because the peer processes
- * die with the thread that started them.
+ * progress; the main thread draws. The experiment thread must live until the end, because the peer
+ * processes die with the thread that started them.
  */
 #include "p2pdi/front/dashboard/demo.h"
 
@@ -17,13 +17,13 @@
 #include <unistd.h>
 
 /*
- * Rates are averaged over this many samples. Documents count once they are safely on disk, which
- * happens in batches, so over a shorter time a steady sender would seem to exceed its limit.
+ * Rates are averaged over this many samples. Documents are counted in batches as they reach the
+ * disk, so a shorter window would make a steady sender appear to exceed its limit.
  */
 #define RATE_SAMPLES 6
 #define SAMPLE_US (500 * CLOCK_US_PER_MS)
 
-/* The bytes that each peer had received and sent at the time at_us. */
+/* Cumulative bytes received and sent by each peer at `at_us`. */
 struct traffic_sample {
     int64_t at_us;
     uint64_t down_bytes[EXPERIMENT_PEERS_MAX], up_bytes[EXPERIMENT_PEERS_MAX];
@@ -38,14 +38,14 @@ struct demo_run {
     enum di_err err;
     struct wake_fd interrupt; /* signalled to interrupt the experiment */
     struct thread thread;
-    /* Guarded by the screen's lock. */
+    /* The fields below are guarded by screen.lock. */
     struct traffic_sample samples[RATE_SAMPLES]; /* a ring buffer of the latest samples */
     size_t sample_count;                         /* the number of samples taken in this run */
 };
 
 /* ---- experiment thread ----------------------------------------------------------------------- */
 
-/* Clears the board for a new run, but keeps the durations of earlier runs. */
+/* Clears the snapshot builder for a new run, but keeps the durations of earlier runs. */
 static void begin_run_locked(struct demo_run *d, const struct experiment_progress *p)
 {
     struct snap_demo *s = &d->screen.board.content.demo;
@@ -163,7 +163,7 @@ static void experiment_main(void *arg)
     if (stays_open)
         s->comparison = shared_text_new(buf_slice(&text));
     s->is_running = false;
-    d->screen.is_finished = !stays_open; /* an error or the report is printed after closing */
+    d->screen.is_finished = !stays_open; /* close, so the error or report can be printed */
     snap_builder_mark_changed(&d->screen.board);
     top_screen_notify_locked(&d->screen);
     lock_release(&d->screen.lock);
@@ -209,7 +209,7 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
         signals_set_exit_callback(on_signal, d);
         err = tui_run(&tui, tui_why);
         signals_set_exit_callback(NULL, NULL);
-        wake_fd_signal(d->interrupt); /* the user has quit */
+        wake_fd_signal(d->interrupt); /* stop the experiment if it is still running */
         thread_join(&d->thread);
         if (err == DI_INVALID)
             snprintf(why, DI_LONG_WHY_SIZE, "%s", tui_why);

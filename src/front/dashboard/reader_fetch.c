@@ -29,7 +29,7 @@ struct fetch_slot {
      * and the fields below.
      */
     struct tui_fetch_status status;
-    bool is_planned;
+    bool is_scheduled;
     char save_error[128]; /* why the RFC could not be saved locally, or "" */
 };
 
@@ -37,7 +37,7 @@ struct reader_fetch {
     struct peer *peer;
     struct oneshot *client;
     struct lock lock;
-    struct cond planned;
+    struct cond scheduled_cond;
     struct fetch_slot slots[READER_FETCH_MAX];
 };
 
@@ -174,8 +174,8 @@ static void on_planned(void *arg)
     struct fetch_slot *t = arg;
 
     lock_acquire(&t->owner->lock);
-    t->is_planned = true;
-    cond_signal(&t->owner->planned);
+    t->is_scheduled = true;
+    cond_signal(&t->owner->scheduled_cond);
     lock_release(&t->owner->lock);
 }
 
@@ -194,7 +194,9 @@ static void fetch_main(void *arg)
     struct other_formats copies = {.rfc = t->status.rfc};
 
     peer_status(peer, &status);
-    /* Move the RFC to the front of the queue, or else give it its own connection. */
+    /*
+     * Move the RFC to the front of the queue if it is queued; otherwise use a separate connection.
+     */
     get.is_serial = !peer_promote_download(peer, range.first) && status.pending_count > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.no_holder_count > 0)
@@ -245,8 +247,8 @@ void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
     enum di_err err = thread_start(&t->thread, "reader-fetch", fetch_main, t);
     lock_acquire(&f->lock);
     /* Wait until the download is scheduled, since the next key press may cancel it. */
-    while (err == DI_OK && !t->is_planned)
-        cond_wait(&f->planned, &f->lock);
+    while (err == DI_OK && !t->is_scheduled)
+        cond_wait(&f->scheduled_cond, &f->lock);
     if (err != DI_OK) {
         snprintf(t->status.why, sizeof(t->status.why), "Cannot download this RFC: %s.",
                  di_err_text(err));
@@ -269,8 +271,8 @@ static bool visit_transfer(void *arg, const struct peer_transfer *t)
 }
 
 /*
- * Returns what is blocking the download, or "" if nothing is, or if holders are still being
- * searched for.
+ * Describes what is blocking the download. Returns "" if nothing is, or during the search for
+ * holders.
  */
 static const char *describe_wait(struct peer *peer, uint32_t rfc, bool is_receiving)
 {
@@ -333,7 +335,7 @@ enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out)
     }
     f->peer = peer;
     lock_init(&f->lock);
-    cond_init(&f->planned);
+    cond_init(&f->scheduled_cond);
     *out = f;
     return DI_OK;
 }
@@ -350,7 +352,7 @@ void reader_fetch_free(struct reader_fetch *f)
     if (f == NULL)
         return;
     oneshot_free(f->client);
-    cond_fini(&f->planned);
+    cond_fini(&f->scheduled_cond);
     lock_fini(&f->lock);
     free(f);
 }

@@ -20,7 +20,7 @@ void reader_fetch_free(struct reader_fetch *f);
 void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc);
 /* Gets the progress of a download, or the reason why it failed. Dashboard thread only. */
 void reader_fetch_status(struct reader_fetch *f, uint32_t rfc, struct tui_fetch_status *out);
-/* Records which peers were tried without success. Call this for each event of the peer. */
+/* Records the peers that a failed download tried. Call this for every peer event. */
 void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev);
 
 #endif

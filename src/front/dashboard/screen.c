@@ -1,8 +1,8 @@
 /*
  * Connects a peer or RS to its dashboard. The main thread draws; other threads wake it after a
- * change. Meanwhile, all output goes to the dashboard's log and to a file. Without a terminal,
- * other processes draw (viewers.h), and output goes to the standard streams and to the viewers'
- * log.
+ * change. While the dashboard is shown, all output goes to its log and to a file. Without a
+ * terminal, other processes draw (viewers.h), and output goes to the standard streams and to the
+ * viewers' log.
  */
 #include "p2pdi/front/dashboard/screen.h"
 
@@ -42,13 +42,13 @@ struct screen {
     _Atomic(struct reader_fetch *) reader_fetch;
     const char *state_root; /* the state directory (--state) */
     const char *library;
-    bool has_search_index; /* the texts are indexed for full-text search */
+    bool has_search_index; /* local RFCs are indexed for full-text search */
     bool should_ring_bell; /* ring the bell when a long download ends */
     bool is_manual;        /* --manual: the peer sends requests only on the user's command */
     struct wake_fd wake;
     struct wake_fd wake_viewers; /* wakes the viewers when the local dashboard uses `wake` */
     _Atomic(bool) should_quit;   /* a `quit` command has run */
-    struct log_file log;         /* guarded by the lock of events */
+    struct log_file log;         /* guarded by events->lock */
     bool is_hidden;              /* not on a terminal; only `p2pdi top` shows it */
     struct viewers *viewers;
     _Atomic(bool) has_viewer;
@@ -78,13 +78,16 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     peer_view_on_event(s->view, ev);
     if (fetches != NULL)
         reader_fetch_on_event(fetches, ev);
-    /* JSON output reports each cancelled document. Text output gives only their number. */
+    /* For a bulk cancellation, JSON output lists every document; text output gives only a total. */
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
     if (s->is_hidden)
         events_on_peer_event(s->events, ev);
     const bool has_screen = !s->is_hidden || atomic_load(&s->has_viewer);
-    /* There may be thousands of start and done events, and the table of transfers shows them. */
+    /*
+     * While no viewer is attached, keep start and done events out of the viewers' log: there may be
+     * thousands, and the transfers table shows them.
+     */
     if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
         return;
     if (has_screen && ev->kind == PEER_EV_COMPLETE &&
@@ -175,7 +178,7 @@ static void on_select_peer(void *ctx, uint32_t peer)
     peer_view_select_peer(((struct screen *)ctx)->view, peer);
 }
 
-static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_document(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     return peer_read(((struct screen *)ctx)->peer, rfc, bytes, len);
 }
@@ -190,7 +193,7 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *ou
     reader_fetch_status(((struct screen *)ctx)->reader_fetch, rfc, out);
 }
 
-/* Runs `p2pdi top` for this address. Returns true on success. */
+/* Runs `p2pdi top` on the server address `rs`, and waits for it. Returns true on success. */
 static bool run_top(struct screen *s, const char *rs)
 {
     pid_t pid = 0;
@@ -239,7 +242,7 @@ static const struct tui_config peer_config = {.kind = TUI_PEER,
                                               .cancel_downloads = on_cancel,
                                               .show_server = on_show_server,
                                               .select_peer = on_select_peer,
-                                              .read_document = on_read_rfc,
+                                              .read_document = on_read_document,
                                               .start_fetch = on_fetch,
                                               .fetch_status = on_fetch_status,
                                               .command_completions = peer_commands,
@@ -264,7 +267,7 @@ struct tui_command_line screen_classify_line(const char *line)
         if (v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS)
             out.prints_table = true;
     }
-    rest = slice_of(line); /* start again, keeping "#" comments: a filter may be "#8609" */
+    rest = slice_of(line); /* reparse with comments kept: a filter may be "#8609" */
     enum batch_verb verb = batch_parse_verb(&rest);
     bool is_q = user_text_equals(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
     bool is_single = strchr(line, ';') == NULL;
@@ -362,7 +365,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     screen_commands_resume_downloads(s->commands, startup_commands == NULL);
     if (startup_commands != NULL) {
         screen_commands_submit(s->commands, startup_commands, false);
-        peer_watch(peer); /* the server may start later than this peer */
+        peer_watch(peer); /* keep polling: the server may start after this peer */
     }
     enum cli_exit code = run_dashboard(s, &peer_config);
     screen_commands_stop(s->commands);
@@ -372,7 +375,10 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 
 /* ---- without a terminal ---------------------------------------------------------------------- */
 
-/* Starts what only viewers need, when the first one subscribes. Runs on the "viewers" thread. */
+/*
+ * Starts the components that only viewers need. Called on the "viewers" thread at the first
+ * subscription.
+ */
 static bool on_first_viewer(void *ctx)
 {
     struct screen *s = ctx;
@@ -465,7 +471,7 @@ void screen_stop_serving(struct screen *s)
 
 /* ---- setup and teardown ---------------------------------------------------------------------- */
 
-/* Checks that the terminal can show a dashboard, and reports it if not. */
+/* Checks that the terminal can show a dashboard, and reports an error if not. */
 static enum cli_exit check_terminal(const struct options *o, struct events *e)
 {
     char why[DI_WHY_SIZE] = "";

@@ -22,13 +22,11 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
  * `is_typed` is set, the result also appears as a message at the bottom of the dashboard.
  */
 void screen_commands_submit(struct screen_commands *runner, const char *text, bool is_typed);
-/*
- * Resumes the download queue of the last run (peer_resume_queue), ahead of lines submitted later.
- */
+/* Resumes the previous run's download queue (peer_resume_queue) before any later command runs. */
 void screen_commands_resume_downloads(struct screen_commands *runner, bool should_start_paused);
 /*
- * Maps a log level to the dashboard's. LOG_INFO becomes SNAP_RESULT while this thread runs a typed
- * line.
+ * Maps a log level to a dashboard level. LOG_INFO becomes SNAP_RESULT while the calling thread is
+ * running a typed command.
  */
 enum snap_level screen_commands_snap_level(enum log_level level);
 /*

@@ -18,7 +18,7 @@
 
 struct search_worker {
     struct search_worker_config config;
-    /* Only the worker thread uses these two. */
+    /* Only the worker thread uses the next two fields. */
     struct briefs remote_briefs;    /* years and statuses received from other peers */
     struct number_set queried_rfcs; /* RFCs that peers were already asked about */
 
@@ -31,9 +31,8 @@ struct search_worker {
     bool should_query_peers;
     bool has_new_status; /* `status` has not been collected yet */
     struct tui_search_status status;
-    size_t document_count,
-        document_count_at_lookup; /* document count: current, and at the last lookup */
-    bool has_new_briefs;          /* `briefs` has not been collected yet */
+    size_t document_count, document_count_at_lookup; /* now, and at the last lookup */
+    bool has_new_briefs;                             /* `briefs` has not been collected yet */
     struct briefs briefs;
 };
 
@@ -84,8 +83,8 @@ static bool collect_unqueried(void *arg, const struct rfc_entry *e)
 }
 
 /*
- * Asks the peers once for each RFC's year and status. Asks again after unverified results, since a
- * signed index may still arrive.
+ * Queries the peers for the year and status of each RFC, once. Unverified results are queried
+ * again, since a signed index may still arrive.
  */
 static void query_remote_briefs(struct search_worker *l, struct lookup *c)
 {
@@ -167,8 +166,8 @@ static void format_search_note(const struct lookup_gaps *gaps, struct tui_search
 }
 
 /*
- * Turns the last word of the query into a prefix: "retr" becomes "retr*". Returns false if it
- * cannot.
+ * Turns the last query word into a prefix search ("retr" becomes "retr*"). Returns false if that is
+ * not possible.
  */
 static bool make_last_word_prefix(struct search_query *q)
 {
@@ -178,8 +177,8 @@ static bool make_last_word_prefix(struct search_query *q)
            query_parse(slice_of(typed), q) == DI_OK;
 }
 
-static void search_texts(struct search_worker *l, const struct search_query *q,
-                         bool should_query_peers)
+static void run_full_text_search(struct search_worker *l, const struct search_query *q,
+                                 bool should_query_peers)
 {
     struct search_request request = {.query = *q, .limit = HITS_MAX};
     struct tui_search_status f = {.is_done = true};
@@ -220,7 +219,7 @@ static void worker_main(void *arg)
             const bool should_query_peers = l->should_query_peers;
             l->has_query = false;
             lock_release(&l->lock);
-            search_texts(l, &q, should_query_peers);
+            run_full_text_search(l, &q, should_query_peers);
             lock_acquire(&l->lock);
         } else if (l->document_count == l->document_count_at_lookup) {
             cond_wait(&l->changed, &l->lock);
@@ -281,7 +280,7 @@ static bool on_poll_briefs(void *arg, size_t documents, struct briefs *out)
     lock_acquire(&l->lock);
     if (documents != l->document_count) {
         l->document_count = documents;
-        (void)wake_locked(l); /* without a thread the columns stay empty */
+        (void)wake_locked(l); /* on failure, year and status stay empty */
     }
     bool is_new = l->has_new_briefs;
     if (is_new) {
@@ -295,8 +294,8 @@ static bool on_poll_briefs(void *arg, size_t documents, struct briefs *out)
 }
 
 /*
- * Looks up the notes of an RFC. This blocks the dashboard, so it uses the old errata while new ones
- * load.
+ * Looks up the notes of an RFC. This call blocks the dashboard, so it accepts stale errata rather
+ * than wait for new ones.
  */
 static void on_look_up_notes(void *arg, unsigned parts, struct lookup_rfc *doc)
 {
@@ -304,11 +303,10 @@ static void on_look_up_notes(void *arg, unsigned parts, struct lookup_rfc *doc)
     struct lookup *c = NULL;
     cfg.accepts_stale_cards = true;
     cfg.urgency = URGENCY_HINT;
-    if (doc->shown_text ==
-        NULL) /* the download that follows queries the peers, and can be cancelled */
+    if (doc->shown_text == NULL) /* leave peer queries to the cancellable download */
         cfg.walk_peers = NULL;
     if (lookup_new(&cfg, &c) == DI_OK)
-        (void)!lookup_open(c, parts, doc); /* the text is shown in any case */
+        (void)!lookup_open(c, parts, doc); /* on failure, the RFC is shown without notes */
     lookup_free(c);
 }
 

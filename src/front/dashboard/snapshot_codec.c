@@ -27,8 +27,8 @@ union any_row {
 };
 
 /*
- * Members whose range the receiver must check: enums, booleans and lengths of arrays.
- * X(type of the rows, struct, member, greatest value)
+ * Members that the receiver must range-check: enums, booleans and array lengths.
+ * X(row type, struct, member, maximum value)
  */
 #define LIMIT_MAP(X)                                                                               \
     X(snap_record_type, snap_record, is_active, 1)                                                 \
@@ -271,7 +271,7 @@ static void decode_rfc_format(char *raw)
     memcpy(member, &format, sizeof(format));
 }
 
-/* Replaces a row, including its strings. */
+/* Decodes one row and its strings, overwriting `row`. */
 static enum di_err read_row(struct slice *in, const struct rows_type *t, void *row)
 {
     char raw[sizeof(union any_row)];

@@ -41,13 +41,13 @@ struct viewers {
     struct thread thread;
     bool is_running, should_stop;
 
-    /* Only the thread "viewers" uses the rest. */
+    /* Only the "viewers" thread uses the fields below. */
     struct viewer viewer[VIEWERS_MAX];
     size_t count;
-    bool is_attached;         /* on_first_viewer was called, and on_last_viewer has not succeeded */
+    bool has_subscribed;      /* on_first_viewer was called, and on_last_viewer has not succeeded */
     int64_t last_snapshot_us; /* when the last snapshot was taken */
     bool has_changes;         /* something has changed since the last snapshot */
-    bool is_downloading;      /* downloads are running; their progress causes no wake-up */
+    bool is_downloading;      /* download progress causes no wake-up, so poll for it */
 };
 
 /* ---- messages -------------------------------------------------------------------------------- */
@@ -70,7 +70,7 @@ static void send_snapshot(struct viewer *w, struct snapshot *s)
     buf_append(&w->out, &head, sizeof(head));
     snapshot_codec_write(&w->out, w->last_sent, s);
     if (buf_status(&w->out) != DI_OK)
-        return; /* flush_viewer closes the connection */
+        return; /* flush_viewer sees the error and disconnects */
     head.len = w->out.len - at - sizeof(head);
     memcpy(w->out.data + w->out.start + at, &head, sizeof(head));
     snapshot_unref(w->last_sent);
@@ -128,12 +128,12 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
     const struct tui_config *screen = &v->cfg.tui;
 
     if (m->request == VIEWER_WATCH) {
-        if (!v->is_attached)
-            v->is_attached = v->cfg.on_first_viewer(screen->ctx);
-        w->is_subscribed = v->is_attached;
-        if (!v->is_attached)
+        if (!v->has_subscribed)
+            v->has_subscribed = v->cfg.on_first_viewer(screen->ctx);
+        w->is_subscribed = v->has_subscribed;
+        if (!v->has_subscribed)
             net_local_hang_up(w->fd);
-    } else if (!v->is_attached || screen->kind != TUI_PEER) {
+    } else if (!v->has_subscribed || screen->kind != TUI_PEER) {
         return;
     } else if (m->request == VIEWER_COMMAND && m->len > 0 && body[m->len - 1] == '\0') {
         screen->submit_command(screen->ctx, body);
@@ -200,7 +200,7 @@ static bool flush_viewer(struct viewer *w)
     }
     if (buf_status(&w->out) != DI_OK)
         return false;
-    buf_fini(&w->out); /* the first message may have been large */
+    buf_fini(&w->out); /* release the buffer, which may have grown large */
     return true;
 }
 
@@ -224,9 +224,9 @@ static bool accept_viewers(struct viewers *v)
         buf_init(&w->out, MESSAGE_MAX);
         send_greeting(v, w);
     }
-    if (v->count == 0 && v->is_attached)
-        v->is_attached = !v->cfg.on_last_viewer(v->cfg.tui.ctx);
-    v->is_running = !v->should_stop && (v->count > 0 || v->is_attached);
+    if (v->count == 0 && v->has_subscribed)
+        v->has_subscribed = !v->cfg.on_last_viewer(v->cfg.tui.ctx);
+    v->is_running = !v->should_stop && (v->count > 0 || v->has_subscribed);
     bool should_continue = v->is_running;
     lock_release(&v->lock);
     return should_continue;
@@ -277,14 +277,14 @@ static int poll_timeout_ms(const struct viewers *v)
     const int64_t next_us = next_snapshot_us(v);
     const int64_t left_us = next_us - clock_mono_us();
 
-    if (v->count == 0) /* the viewers are gone, but one of their commands still runs */
+    if (v->count == 0) /* no viewers remain; wait for their commands to finish */
         return 1000;
     if (next_us == INT64_MAX)
         return -1;
     return left_us <= 0 ? 0 : (int)(left_us / 1000) + 1;
 }
 
-/* Waits for the sockets, a wake-up, or the time of the next snapshot. Then reads and writes. */
+/* Waits for socket activity, a wake-up or the next snapshot, then services the viewers. */
 static void poll_viewers(struct viewers *v)
 {
     struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listen_fd, .events = POLLIN},
@@ -345,7 +345,7 @@ enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out
     v->cfg = *cfg;
     lock_init(&v->lock);
     signals_set_sigio_callback(on_viewer_connect, v);
-    lock_acquire(&v->lock); /* blocks on_viewer_connect until the socket is set */
+    lock_acquire(&v->lock); /* hold off on_viewer_connect until listen_fd is set */
     enum di_err err = net_local_listen(cfg->state_dir, VIEWERS_SOCKET, &v->listen_fd);
     lock_release(&v->lock);
     if (err == DI_OK) {

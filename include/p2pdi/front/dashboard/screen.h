@@ -56,11 +56,11 @@ void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, c
 void screen_stop_serving(struct screen *s);
 
 /*
- * Shows a dashboard on the terminal until it ends, and then stops redirecting the output of e.
- * root: the state directory for the user's settings; NULL: they are not saved. Main thread.
+ * Runs a dashboard on the terminal, then stops redirecting the output of `e`. `root` is the state
+ * directory for the user's settings; if it is NULL, they are not saved. Main thread.
  */
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
-/* Sets the words that a dashboard of cfg->kind completes. */
+/* Sets the command completions for a dashboard of kind cfg->kind. */
 void screen_set_completions(struct tui_config *cfg);
 /*
  * Classifies a line that was typed after `:`. screen_run installs this as tui_config.classify_line.

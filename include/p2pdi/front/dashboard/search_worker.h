@@ -15,7 +15,7 @@ struct peer;
 struct search_worker_config {
     const char *state_dir; /* the state directory (--state); may be NULL */
     const char *library;
-    bool has_search_index;        /* false: local texts are neither indexed nor searched */
+    bool has_search_index;        /* false: local RFCs are neither indexed nor searched */
     struct peer *peer;            /* source of the peer list; NULL: no peers are queried */
     struct wake_fd wake;          /* wakes the dashboard when there are new results */
     const char *fallback_library; /* searched for RFCs that are not in `library`; may be NULL */

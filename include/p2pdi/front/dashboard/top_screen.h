@@ -28,7 +28,10 @@ struct top_screen {
 enum di_err top_screen_init(struct top_screen *s) DI_MUST_CHECK;
 void top_screen_fini(struct top_screen *s);
 
-/* Wakes the dashboard after `board` or `is_finished` has changed. The caller holds the lock. */
+/*
+ * Wakes the dashboard after the snapshot builder or `is_finished` has changed. The caller holds the
+ * lock.
+ */
 void top_screen_notify_locked(struct top_screen *s);
 /* Fills in the terminal descriptors and the snapshot callback of `cfg`, with `s` as the context. */
 void top_screen_configure(struct top_screen *s, struct tui_config *cfg);

@@ -32,8 +32,8 @@ enum viewer_request {
     VIEWER_CHOOSE,
     VIEWER_FETCH,
     /*
-     * The body holds the ranges. The response holds the count, followed by the byte ends_get_all if
-     * the count is 0.
+     * The request body holds RFC ranges. The response holds the number of cancelled downloads; if
+     * that is 0, one more byte holds the ends_get_all flag.
      */
     VIEWER_CANCEL,
     VIEWER_OPEN,        /* the response holds the text of the document */
