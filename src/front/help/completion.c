@@ -46,9 +46,9 @@ static bool takes_files(enum command c)
 #define LOCATION_PATTERN "^([Rr][Ff][Cc])?[0-9]"
 
 /*
- * The bash code that completes RFC numbers and sections. Readline inserts whatever it is given, so
- * the code filters out JSON errors. It keeps the titles only while readline lists the candidates,
- * which is when COMP_TYPE is '?' (63).
+ * The bash code that completes RFC numbers and sections. It filters out JSON error lines, which
+ * readline would otherwise insert. Titles are included only when readline lists the candidates,
+ * that is, when COMP_TYPE is '?' (63).
  */
 static const char bash_location_code[] =
     "    if [[ ${cur#[\\'\\\"]} =~ " LOCATION_PATTERN " ]]; then\n"
@@ -75,7 +75,7 @@ static const char fish_location_code[] =
     "    and $line[1] completion places $line[2..-1] 2>/dev/null\nend\n"
     "complete -c p2pdi -f -k -a '(__p2pdi_places)'\n";
 
-/* Returns the name of the only command that takes the option, or "*". */
+/* Returns the command's name if only one command accepts the option, otherwise "*". */
 static const char *command_pattern(const struct option_info *o)
 {
     for (enum command c = 0; c < COMMAND_COUNT; c++)
@@ -85,8 +85,9 @@ static const char *command_pattern(const struct option_info *o)
 }
 
 /*
- * File and directory names are left to readline, which handles "~", quotes and spaces, and does not
- * add a space after a directory. "--share=DIR" arrives as three words.
+ * Writes the bash script. File and directory names are left to readline, which handles "~", quotes
+ * and spaces, and does not add a space after a directory. Bash splits "--share=DIR" into three
+ * words.
  */
 static void write_bash_script(struct buf *out)
 {
@@ -158,7 +159,7 @@ static void append_zsh_value(struct buf *out, const struct option_info *o)
 static void append_zsh_option(struct buf *out, const struct option_info *o)
 {
     buf_printf(out, " \\\n  '--%s", o->name);
-    /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
+    /* In zsh, "=" accepts both `--opt VALUE` and `--opt=VALUE`; "=-" accepts only the latter. */
     if (has_optional_value(o->kind))
         buf_append_str(out, "=-");
     else if (o->value_name != NULL)
@@ -234,7 +235,7 @@ static void write_fish_script(struct buf *out)
 
 bool help_completion_script(struct buf *out, const char *shell)
 {
-    const char *slash = strrchr(shell, '/'); /* "$SHELL" is a path */
+    const char *slash = strrchr(shell, '/'); /* `shell` may be a path, as in $SHELL */
     const char *name = slash == NULL ? shell : slash + 1;
 
     if (strcasecmp(name, "bash") == 0)

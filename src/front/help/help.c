@@ -62,7 +62,7 @@ void help_batch(struct buf *out)
 
 #define ON_LIBRARY_READERS (ON_LOOKUP | ON(LS) | ON(OPEN) | ON(STATUS))
 
-/* An option text that applies only to certain commands. The first matching row of a table wins. */
+/* Help text for an option of specific commands. In a table, the first matching row wins. */
 struct option_text {
     enum option_id id;
     unsigned command_mask;
@@ -181,7 +181,7 @@ static void explain_option(struct buf *out, const struct option_info *o, const c
 
 /* The groups of options, in the order in which a command's help lists them. */
 enum option_group { GROUP_OWN, GROUP_LOCATION, GROUP_RELATED, GROUP_SHARED };
-/* An option that at least this many commands accept belongs to GROUP_SHARED. */
+/* Options accepted by at least this many commands belong to GROUP_SHARED. */
 #define SHARED_MIN_COMMANDS 10
 
 static enum option_group classify_option(enum option_id id)
@@ -325,7 +325,7 @@ void help_settings(struct buf *out, const struct options *o)
         if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT)
             continue;
         /*
-         * Omit a default key file that does not exist, since naming it in a configuration is an
+         * Omit the default key file if it does not exist: configuring a missing key file is an
          * error.
          */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)

@@ -72,7 +72,10 @@ static bool should_break_line(const char *space, size_t column)
     return column + 1 + strcspn(space + 1, " ") > LINE_WIDTH_MAX;
 }
 
-/* Appends running text, in which a newline starts a paragraph and a tab starts an example line. */
+/*
+ * Appends prose as mdoc. In the input, a newline starts a paragraph and a tab starts an example
+ * line.
+ */
 static void append_prose(struct buf *out, const char *c)
 {
     size_t column = 0;
@@ -146,7 +149,7 @@ static void append_commands(struct buf *out, bool for_experiment)
     }
 }
 
-/* Appends the sentence that lists the commands that accept an option. */
+/* Appends a sentence listing the commands that accept the option. */
 static void append_accepting_commands(struct buf *text, enum option_id id)
 {
     size_t count = 0, named = 0;

@@ -1,4 +1,4 @@
-/* The running text of the manual pages. Main thread. */
+/* The prose sections of the manual pages. Main thread. */
 #include "manual_text.h"
 
 const struct manual_section manual_sections[] = {
@@ -234,7 +234,7 @@ const struct manual_section manual_sections[] = {
 };
 const size_t manual_section_count = sizeof(manual_sections) / sizeof(manual_sections[0]);
 
-/* The pages p2pdi-NAME(7). The Makefile lists them too. */
+/* The topic pages, p2pdi-NAME(7). Keep in sync with the list in the Makefile. */
 const struct manual_topic manual_topics[] = {
     {"batch",
      "scripting language for controlling a peer",

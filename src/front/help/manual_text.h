@@ -34,7 +34,7 @@ struct manual_section {
 extern const struct manual_section manual_sections[];
 extern const size_t manual_section_count;
 
-/* A page p2pdi-NAME(7). */
+/* A topic page, p2pdi-NAME(7). */
 struct manual_topic {
     const char *name, *summary;
     struct manual_section section;
