@@ -24,7 +24,7 @@ struct tool_result {
     uint32_t
         current_page; /* the page that the next line falls on; only the requested page is written */
     size_t page_bytes;
-    const struct rfc_section *last_section; /* avoids repeating a heading */
+    const struct rfc_section *last_section; /* the last section whose heading was written */
 };
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
@@ -103,7 +103,8 @@ static void write_rfc_header(struct tool_result *a, const char *title)
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
         write_rfc_list(a, ". OBSOLETE. Current replacement: RFC ", n->current_replacements.rfcs,
                        n->current_replacements.count);
-    else if (!n->has_index) /* a trailing note explains why rfc-index.txt is missing */
+    /* a note at the end of the result explains why rfc-index.txt is missing */
+    else if (!n->has_index)
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index_date[0] != '\0')
         buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index_date);
@@ -375,8 +376,8 @@ static enum di_err run_diff(struct tool_result *a)
 }
 
 /*
- * Writes one search hit. The best hit has an excerpt for each section, the others only for their
- * first.
+ * Writes one search hit. The best hit gets an excerpt for every section; other hits get one only
+ * for their first section.
  */
 static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit, bool is_best)
 {
@@ -385,7 +386,10 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
     enum di_err err = open_rfc(a, LOOKUP_NOTES);
     if (hit->is_unchecked)
         a->doc.info.is_unchecked = true;
-    /* If the notes have not arrived from a slow peer, use the hit's list of current RFCs. */
+    /*
+     * A slow peer may not have sent the notes yet. In that case, take the RFC's current
+     * replacements from the hit.
+     */
     if (a->doc.notes.current_replacements.count == 0) {
         a->doc.notes.current_replacements.count = hit->current_count;
         memcpy(a->doc.notes.current_replacements.rfcs, hit->current_rfcs, sizeof hit->current_rfcs);

@@ -11,9 +11,9 @@
 #define MCP_MESSAGE_MAX ((size_t)1 << 20)
 
 struct mcp_session {
-    struct buf out;          /* complete lines for the client; the caller sends and clears them */
-    struct buf partial_line; /* the partially received message */
-    struct json_t *queue;    /* the queue of requests, as a JSON array */
+    struct buf out; /* complete lines for the client; the caller sends and clears them */
+    struct buf partial_line;
+    struct json_t *queue; /* the queue of requests, as a JSON array */
     struct json_t
         *current_call;    /* the current call; NULL if there is none or the client cancelled it */
     struct buf warnings;  /* warnings about ignored arguments of the current call */
@@ -31,7 +31,7 @@ bool mcp_session_is_full(const struct mcp_session *s);
 /* Starts the next call that has valid arguments. Returns false if none is queued. */
 bool mcp_session_next_call(struct mcp_session *s, struct mcp_call *out);
 /*
- * Reports how many texts the current call has indexed, if the client requested progress. Sends at
+ * Reports how many RFCs the current call has indexed, if the client requested progress. Sends at
  * most 100 notifications per call.
  */
 void mcp_session_report_progress(struct mcp_session *s, size_t done, size_t total);
