@@ -51,7 +51,7 @@ static bool find_quoted(struct slice s, struct slice *out, struct slice *trailin
 }
 
 /* NUL-terminates a part of the line, and returns it as a string. */
-static char *terminate_part(char *line, struct slice part)
+static char *nul_terminate_slice(char *line, struct slice part)
 {
     char *start = line + (part.p - line);
 
@@ -66,17 +66,17 @@ static enum config_line_kind parse_value(char *text, char **value)
     struct slice quoted = trimmed, trailing = {0};
 
     if (!starts_with_any(trimmed, "\"'")) {
-        *value = terminate_part(text, strip_comment(slice_of(text)));
+        *value = nul_terminate_slice(text, strip_comment(slice_of(text)));
         return CONFIG_SETTING;
     }
     const bool is_valid = find_quoted(trimmed, &quoted, &trailing);
 
-    *value = terminate_part(text, quoted);
+    *value = nul_terminate_slice(text, quoted);
     if (is_valid)
         return CONFIG_SETTING;
     if (trailing.n == 0)
         return CONFIG_BAD;
-    memmove(*value + quoted.n, terminate_part(text, trailing), trailing.n + 1);
+    memmove(*value + quoted.n, nul_terminate_slice(text, trailing), trailing.n + 1);
     return CONFIG_HALF_QUOTED;
 }
 
@@ -88,11 +88,11 @@ enum config_line_kind config_line_next(char **text, char **key, char **value)
     *value = NULL;
     if (all.n == 0 || starts_with_any(all, "#;"))
         return CONFIG_EMPTY;
-    *key = terminate_part(line, all);
+    *key = nul_terminate_slice(line, all);
     char *equals = strchr(*key, '=');
     if (equals == NULL || equals == *key)
         return CONFIG_BAD;
-    terminate_part(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
+    nul_terminate_slice(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
     return parse_value(equals + 1, value);
 }
 

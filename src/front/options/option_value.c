@@ -16,8 +16,8 @@
 /* ---- normalising ----------------------------------------------------------------------------- */
 
 /*
- * Expands a leading "~", "~USER" or "$HOME" in a path. The shell does not do this in a file, within
- * quotes, or after "--share=".
+ * Expands a leading "~", "~USER" or "$HOME" in a path. The shell does not expand these in a
+ * configuration file, within quotes, or after "--share=".
  */
 static enum di_err expand_home(const char *path, char **out)
 {
@@ -142,7 +142,7 @@ bool options_parse_typed_flag(struct slice word, bool *out)
 }
 
 /* The allowed words for each enumerated kind. Each list ends with NULL. */
-static const char *const choices[][5] = {
+static const char *const choice_words[][5] = {
     [KIND_COMPRESS] = {[PEER_COMPRESS_AUTO] = "auto",
                        [PEER_COMPRESS_ALWAYS] = "always",
                        [PEER_COMPRESS_NEVER] = "never"},
@@ -157,7 +157,7 @@ unsigned options_choice_index(enum option_kind kind, const char *text)
 {
     size_t at = 0;
 
-    (void)find_word(text, choices[kind], &at);
+    (void)find_word(text, choice_words[kind], &at);
     return (unsigned)at;
 }
 
@@ -182,7 +182,8 @@ static bool is_number_in_range(const char *text, uint64_t min, uint64_t max)
 }
 
 /*
- * Rejects limits below 1,000 bytes per second: a peer that receives less considers the sender dead.
+ * Rejects limits below 1,000 bytes per second, since a receiving peer would consider such a slow
+ * sender dead.
  */
 bool options_parse_rate(struct slice text, uint64_t *out)
 {
@@ -294,7 +295,7 @@ bool option_value_is_valid(enum option_kind kind, const char *text, const char *
     case KIND_COMPRESS:
     case KIND_WEB:
     case KIND_FORMAT:
-        return find_word(text, choices[kind], &(size_t){0});
+        return find_word(text, choice_words[kind], &(size_t){0});
     default:
         return kind == KIND_SCRIPT || *text != '\0';
     }

@@ -9,14 +9,13 @@
 enum config_line_kind { CONFIG_EMPTY, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTED };
 
 /*
- * Parses the line at *text, and advances *text to the next line, or to NULL after the last. The
- * text is modified in place, so that key and value are strings within it. A comment starts at the
- * beginning of a line or after a space. A value in double or single quotes may contain anything but
- * a newline.
+ * Parses the line at *text, and advances *text to the next line, or to NULL after the last.
+ * Modifies the text in place; *key and *value point into it. A comment starts at the beginning of a
+ * line or after a space. A value in double or single quotes may contain anything but a newline.
  *
- * CONFIG_BAD: the closing quote is missing, or there is no "=" (key is then the line, and value
- * NULL). CONFIG_HALF_QUOTED: text follows the closing quote; value is both parts without the
- * quotes.
+ * Returns CONFIG_BAD if the closing quote or the "=" is missing; without "=", *key is the whole
+ * line and *value is NULL. Returns CONFIG_HALF_QUOTED if text follows the closing quote; *value
+ * then holds the quoted and the trailing text, without the quotes.
  */
 enum config_line_kind config_line_next(char **text, char **key, char **value);
 /* Appends a value for a configuration file, in quotes if it would otherwise be misread. */
