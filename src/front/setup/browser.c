@@ -102,8 +102,8 @@ static bool is_env_set(const char *variable)
 }
 
 /*
- * Runs a browser and waits for it. A graphical browser gets its own session, to survive our Ctrl-C.
- * A text browser stays in ours, because it needs the terminal.
+ * Runs a browser and waits for it. A graphical browser gets its own session, so that it survives
+ * Ctrl-C. A text browser stays in our session, because it needs the terminal.
  */
 static bool run_browser(const char *const argv[])
 {
@@ -152,7 +152,10 @@ static bool try_commands(const char *commands, const char *address)
     }
 }
 
-/* wslview and rundll32.exe are for WSL, where explorer.exe cannot open a URL with a query. */
+/*
+ * wslview and rundll32.exe are fallbacks for WSL, where explorer.exe cannot open a URL with a query
+ * string.
+ */
 bool browser_open(const char *address)
 {
     return try_commands(getenv("BROWSER"), address) ||

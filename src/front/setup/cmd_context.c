@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-/* A command without a row has no library and starts no peer. Documented in docs/LIBRARY.md. */
+/* A command without an entry has no library and starts no peer. See docs/LIBRARY.md. */
 static const struct cmd_needs needs_table[COMMAND_COUNT] = {
     [COMMAND_SEARCH] = {.library = LIBRARY_READ, .sends_search_terms = true},
     [COMMAND_READ] = {.library = LIBRARY_READ},
     [COMMAND_INFO] = {.library = LIBRARY_READ},
-    [COMMAND_LS] = {.library = LIBRARY_READ, .skips_texts = true},
+    [COMMAND_LS] = {.library = LIBRARY_READ, .needs_only_rfc_index = true},
     [COMMAND_CHECK] = {.library = LIBRARY_READ, .needs_complete_data = true},
     [COMMAND_DIFF] = {.library = LIBRARY_READ},
     [COMMAND_MCP] = {.library = LIBRARY_READ}, /* cmd_mcp sets sends_search_terms per tool call */
@@ -31,7 +31,7 @@ static const struct cmd_needs needs_table[COMMAND_COUNT] = {
     [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN},
     [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered_library = true},
     [COMMAND_GET] = {.library = LIBRARY_FILLED,
-                     .skips_texts = true,
+                     .needs_only_rfc_index = true,
                      .peer = {.retries_servers = true}},
     [COMMAND_PEER] = {.library = LIBRARY_FILLED,
                       .sends_search_terms = true,

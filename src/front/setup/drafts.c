@@ -16,7 +16,7 @@
 
 #define DRAFT_BYTES_MAX ((size_t)16 << 20)
 
-/* The arguments whose files are named like an RFC, but differ from that RFC's text. */
+/* Arguments naming a file that has an RFC's name but different contents. */
 static const char *differing_args[DRAFTS_MAX];
 
 static bool looks_like_file(struct slice path)
@@ -86,8 +86,8 @@ static const char *read_error_text(enum di_err err)
 }
 
 /*
- * Adds the file to `differing_args` if its text differs from the RFC in its name. A directory, or
- * another format such as rfc9110.html, is taken to mean the RFC.
+ * Adds the file to `differing_args` if it differs from the RFC that it is named after. A directory,
+ * or a file in another format such as rfc9110.html, is treated as a reference to the RFC itself.
  */
 static enum di_err compare_file(struct lookup_session *session, void *argument)
 {

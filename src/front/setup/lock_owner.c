@@ -1,4 +1,7 @@
-/* Identifies the process that has locked a directory, and suggests how to reach it. Main thread. */
+/*
+ * Identifies the process that has locked a directory, and suggests how to inspect or stop it. Main
+ * thread.
+ */
 #include "p2pdi/front/setup/lock_owner.h"
 
 #include "p2pdi/common/base/text_file.h"

@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 #define REDRAW_INTERVAL_US (100 * CLOCK_US_PER_MS)
-#define PROGRESS_MIN_TEXTS 300 /* indexing fewer takes under about a second */
-#define ABSENT_CHECKS_MAX 8    /* limit for lookup_session_report_absent */
+#define PROGRESS_MIN_TEXTS 300 /* indexing fewer RFCs takes less than about a second */
+#define ABSENT_CHECKS_MAX 8    /* RFC numbers checked by lookup_session_report_absent */
 
 static bool is_interrupted(void)
 {
@@ -45,7 +45,7 @@ static bool is_cancelled(void *arg)
     if (!q->is_wait_cancelled && q->is_waiting)
         q->is_wait_cancelled = q->view->should_cancel_wait();
     return q->is_wait_cancelled || is_interrupted() ||
-           (q->is_cancelled != NULL && q->is_cancelled(q->cancelled_arg));
+           (q->is_cancelled != NULL && q->is_cancelled(q->callback_arg));
 }
 
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
@@ -53,7 +53,7 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     struct lookup_session *q = arg;
     const int64_t now_us = clock_mono_us();
     if (q->on_index_progress != NULL)
-        q->on_index_progress(q->cancelled_arg, done, total);
+        q->on_index_progress(q->callback_arg, done, total);
     if (total < PROGRESS_MIN_TEXTS || q->is_cancelled != NULL)
         return;
     if (q->index_start_us == 0) {
@@ -89,15 +89,15 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
         return;
     q->has_fetched_peers = true;
     /*
-     * Skip server discovery if there are local texts, unless --discover asks for it: it would delay
-     * every lookup in a standalone library.
+     * Skip server discovery if the library has RFCs, unless --discover is given: it would delay
+     * every lookup on a standalone machine.
      */
     if (!q->has_local_texts || options_flag(o, OPT_DISCOVER))
         nearby_server_discover(q->context, q->events);
     const struct peers_request question = {
         .purpose = need == LOOKUP_PEERS_REQUIRED ? PEERS_FOR_LOOKUP : PEERS_FOR_EXTRAS,
         .is_cancelled = q->is_cancelled,
-        .cancelled_arg = q->cancelled_arg,
+        .cancelled_arg = q->callback_arg,
         .lookup = q->lookup,
     };
     const enum peers_source source =
@@ -137,7 +137,7 @@ static enum di_err create_lookup(struct lookup_session *q)
         .state_dir = options_text(o, OPT_STATE),
         .arg = q,
         .may_index = options_flag(o, OPT_SEARCH),
-        .skips_library_scan = w->needs->skips_texts,
+        .skips_library_scan = w->needs->needs_only_rfc_index,
         .walk_peers = walk_peers,
         .walk_search_peers = w->may_send_search_terms ? walk_peers : NULL,
         .urgency = w->needs->needs_complete_data ? URGENCY_CORRECTNESS : URGENCY_RESULT,
@@ -148,7 +148,7 @@ static enum di_err create_lookup(struct lookup_session *q)
         .is_cancelled = is_cancelled,
         .on_waiting = on_waiting,
         .progress = on_progress};
-    if (!w->needs->skips_texts && w->library_must_exist && access(cfg.library, F_OK) != 0)
+    if (!w->needs->needs_only_rfc_index && w->library_must_exist && access(cfg.library, F_OK) != 0)
         return di_err_from_errno(errno);
     return lookup_new(&cfg, &q->lookup);
 }
@@ -261,7 +261,7 @@ void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps 
         memcpy(q->old_index_date, gaps->old_index_date, sizeof q->old_index_date);
     for (size_t i = 0; i < gaps->warning_count; i++) {
         if (gaps->old_index_date[0] != '\0' && i == gaps->old_index_warning_at)
-            continue; /* lookup_session_report_gaps words this warning more briefly */
+            continue; /* lookup_session_report_gaps prints a shorter version */
         const char *same = next_pending_warning(q, NULL);
         while (same != NULL && strcmp(same, gaps->warnings[i]) != 0)
             same = next_pending_warning(q, same);
@@ -276,7 +276,7 @@ void lookup_session_close_rfc(struct lookup_session *q, struct lookup_rfc *doc)
     lookup_close(doc);
 }
 
-/* Prints a caveat as a remark, which -q suppresses. `check` and MCP clients get it even with -q. */
+/* Prints a caveat. -q suppresses it, except for `check` and MCP clients. */
 static void print_caveat(struct lookup_session *q, const char *caveat)
 {
     if (q->is_cancelled != NULL ||
@@ -323,7 +323,7 @@ void lookup_session_report_updated_rfcs(struct events *e, struct number_set *rfc
     number_set_fini(rfcs);
 }
 
-/* Are there no local texts, and no responsive server either? */
+/* Does the library have no RFCs, and did the server query fail as well? */
 static bool has_no_texts_or_server(const struct lookup_session *q, const struct lookup_gaps *gaps)
 {
     return q->server_problem.what[0] != '\0' && !gaps->has_texts;
@@ -381,7 +381,7 @@ enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
     return lookup_session_fail_not_found(q, &doc->gaps, what);
 }
 
-/* Reports why no text of the RFC was found while --trust is in effect. */
+/* Reports why the RFC was not found, when --trust is in effect. */
 static enum cli_exit fail_no_trusted_text(struct events *e, uint32_t rfc,
                                           enum lookup_list_status listing)
 {

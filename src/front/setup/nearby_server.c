@@ -71,7 +71,10 @@ static void list_other_servers(struct events *e, const struct discovered_servers
     buf_fini(&text);
 }
 
-/* Is a server listening at the default address of --rs? That is loopback, so the check is quick. */
+/*
+ * Is a server listening at the default --rs address? It is a loopback address, so the check is
+ * quick.
+ */
 static bool is_local_server_running(const struct cmd_context *w)
 {
     struct addr local;

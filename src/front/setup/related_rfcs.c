@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SUCCESSOR_RANGES_MAX 32 /* larger requests skip the successor lookup */
+#define SUCCESSOR_RANGES_MAX 32 /* requests with more ranges skip the successor lookup */
 #define QUERIED_PEERS_MAX 8     /* maximum number of peers asked for successors */
 
 /* ---- series ---------------------------------------------------------------------------------- */
@@ -288,7 +288,7 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);
-        /* failing to print this hint does not fail the download */
+        /* Ignore output errors: this is only a hint, and must not fail the download. */
         (void)!events_print_table(e, &out, true);
     } else {
         for (size_t i = 0; i < current->count; i++)

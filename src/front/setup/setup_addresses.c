@@ -53,7 +53,7 @@ size_t setup_resolve_server(const struct cmd_context *w, struct slice word, stru
     size_t found = 0;
 
     if (!addr_split(word, &host, &port))
-        return 0; /* cannot happen: options_load has checked it */
+        return 0; /* unreachable: options_load has validated --rs */
     if (resolve_host(host, port, out, max, &found) == DI_OK && found > 0) {
         filter_by_address_family(w, out, &found);
         return found;
@@ -61,7 +61,7 @@ size_t setup_resolve_server(const struct cmd_context *w, struct slice word, stru
     bool has_zone = memchr(host.p, '%', host.n) != NULL;
     problem_set(p, "", has_zone ? "no such network interface" : "cannot resolve the host name",
                 "registration server %.*s is unreachable", (int)word.n, word.p);
-    char name[SHELL_WORD_SIZE + 1]; /* anything longer is too long for shell_word anyway */
+    char name[SHELL_WORD_SIZE + 1]; /* shell_word rejects anything longer anyway */
     (void)snprintf(name, sizeof(name), "%.*s", (int)host.n, host.p);
     if (has_zone)
         problem_set_hint(p, "ip link");
@@ -70,8 +70,8 @@ size_t setup_resolve_server(const struct cmd_context *w, struct slice word, stru
     return 0;
 }
 
-size_t setup_resolve_unprobed(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
-                              struct problem *p)
+size_t setup_resolve_servers_unprobed(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
+                                      struct problem *p)
 {
     struct slice rest = slice_of(w->servers);
     size_t count = 0;
@@ -85,7 +85,7 @@ size_t setup_resolve_unprobed(const struct cmd_context *w, struct addr out[PEER_
 enum cli_exit setup_resolve_servers(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
                                     size_t *count, struct problem *p)
 {
-    *count = setup_resolve_unprobed(w, out, p);
+    *count = setup_resolve_servers_unprobed(w, out, p);
     if (*count == 0)
         return CLI_EXIT_RS;
     /*
@@ -140,7 +140,7 @@ enum cli_exit setup_resolve_listen(const struct cmd_context *w, struct addr *out
     size_t count = 0;
 
     if (!addr_split(slice_of(text), &host, &port))
-        return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
+        return CLI_EXIT_USAGE; /* unreachable: options_load has validated --listen */
     *out = (struct addr){.port = port};
     if (host.n == 0)
         return CLI_EXIT_OK;

@@ -35,7 +35,7 @@ static void load_list(const char *library)
 void signed_list_refresh(const struct cmd_context *w)
 {
     load_list(w->second_library);
-    load_list(w->library); /* NULL for `top`, which learns its library later */
+    load_list(w->library); /* NULL for `top`, which finds its library later */
 }
 
 enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)

@@ -25,7 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* This state file holds the remembered library's path while it has only selected RFCs. */
+/* State file that holds the remembered library's path while that library has only selected RFCs. */
 #define PARTIAL_STATE_FILE "home-partial"
 
 /* ---- finding libraries ----------------------------------------------------------------------- */
@@ -52,7 +52,7 @@ static enum di_err check_for_rfcs(const char *library)
         has_rfc = is_standard_rfc_name(e->d_name);
     if (dir != NULL)
         (void)closedir(dir);
-    /* The quick check above usually saves a full listing, which takes as long as ten searches. */
+    /* The quick check above usually avoids this full scan, which takes as long as ten searches. */
     return has_rfc ? DI_OK : library_find_text_below(library, EXPERIMENT_RFC_FIRST);
 }
 
@@ -83,7 +83,10 @@ bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE])
 bool user_library_is_partial(const char *state)
 {
     char home[STATE_PATH_SIZE], partial[STATE_PATH_SIZE];
-    /* An older release may have remembered another library since the file was written. */
+    /*
+     * Compare the paths: an older release may have changed the remembered library without updating
+     * this file.
+     */
     return state_file_load(state, PARTIAL_STATE_FILE, partial, sizeof partial) &&
            state_load_home_library(state, home) && strcmp(home, partial) == 0;
 }

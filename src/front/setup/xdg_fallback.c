@@ -1,7 +1,7 @@
 /*
  * Maintains the file "moved" in the default state directory. Its first two lines hold
- * XDG_STATE_HOME and XDG_CONFIG_HOME. The third records whether that configuration has a key or
- * `trust`; it is used only if the configuration is gone. Main thread.
+ * XDG_STATE_HOME and XDG_CONFIG_HOME. The third records whether that configuration has a network
+ * key or `trust` setting, and is used only if the configuration has disappeared. Main thread.
  */
 #include "p2pdi/front/setup/xdg_fallback.h"
 
@@ -24,7 +24,7 @@
 
 enum xdg_dir { XDG_DIR_STATE, XDG_DIR_CONFIG, XDG_DIR_COUNT };
 
-#define PROTECTION_LINE XDG_DIR_COUNT /* index of the line that records the key and `trust` */
+#define SECURITY_LINE_INDEX XDG_DIR_COUNT /* index of the line that records the key and `trust` */
 
 static const struct {
     const char *variable, *default_subdir;
@@ -44,8 +44,8 @@ struct xdg_record {
 static bool was_set_at_start[XDG_DIR_COUNT];
 
 /*
- * sudo and su may keep the calling user's HOME. This user should neither read the files there nor
- * create new ones. A home that belongs to root, as in containers, is accepted for any user.
+ * sudo and su may preserve the invoking user's HOME, where we should neither read nor create files.
+ * A home directory owned by root, as in containers, is accepted for any user.
  */
 void xdg_fallback_fix_home(void)
 {
@@ -72,7 +72,10 @@ static bool join_path(char out[STATE_PATH_SIZE], const char *dir, const char *na
            snprintf(out, STATE_PATH_SIZE, "%s/%s", dir, name) < STATE_PATH_SIZE;
 }
 
-/* Relative paths must be ignored (XDG Base Directory Specification). */
+/*
+ * Returns the XDG variable's value, or NULL if it is unset or relative: the XDG Base Directory
+ * Specification requires ignoring relative paths.
+ */
 static const char *xdg_value(enum xdg_dir p)
 {
     const char *value = getenv(xdg_dirs[p].variable);
@@ -116,7 +119,7 @@ static void load_record(struct xdg_record *n)
 struct security_settings {
     bool has_key, has_trust;
     bool is_trust_per_command; /* this command's `trust` may differ from that of other commands */
-    bool is_config_unreadable; /* if so, assume that it has a key and `trust` */
+    bool is_config_unreadable; /* if set, a key and `trust` are assumed */
 };
 
 static struct security_settings security_from_options(const struct options *o)
@@ -133,8 +136,8 @@ static struct security_settings security_from_options(const struct options *o)
 }
 
 /*
- * Determines whether the configuration under dir gives the command a key or `trust`. If it is
- * unreadable, p describes why.
+ * Determines whether the configuration under `dir` sets a key or `trust` for the command. If the
+ * configuration is unreadable, p describes why.
  */
 static struct security_settings read_security_settings(const char *dir, enum command c,
                                                        struct problem *p)
@@ -152,7 +155,7 @@ static struct security_settings read_security_settings(const char *dir, enum com
     return found;
 }
 
-/* Does the default state directory hold real state, besides the file "moved" and the lock files? */
+/* Does the default state directory contain anything other than "moved" and lock files? */
 static bool has_default_state(void)
 {
     char path[STATE_PATH_SIZE];
@@ -170,8 +173,8 @@ static bool has_default_state(void)
 }
 
 /*
- * Should the command use the directory recorded by an earlier command? Not if the default directory
- * is in use.
+ * Should the command use the directory recorded by an earlier command? Never if the default
+ * directory is in use.
  */
 static bool should_use_recorded_dir(enum command c, enum xdg_dir p, const char *recorded)
 {
@@ -200,7 +203,10 @@ const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE])
     return join_path(out, getenv("HOME"), ".config/p2pdi/config") ? out : NULL;
 }
 
-/* Does the command accept this option, but neither the command line nor the environment sets it? */
+/*
+ * Is this an option that the command accepts, but that is set neither on the command line nor in
+ * the environment?
+ */
 static bool is_unspecified(const struct options *o, enum option_id id)
 {
     return option_applies(id, o->command) && o->settings[id].source != SOURCE_COMMAND_LINE &&
@@ -260,8 +266,8 @@ const char *xdg_fallback_missing_variable(const struct options *o)
     load_record(&note);
 
     const struct security_settings recorded = {
-        .has_key = strstr(note.lines[PROTECTION_LINE], KEY_MARK) != NULL,
-        .has_trust = strstr(note.lines[PROTECTION_LINE], TRUST_MARK) != NULL};
+        .has_key = strstr(note.lines[SECURITY_LINE_INDEX], KEY_MARK) != NULL,
+        .has_trust = strstr(note.lines[SECURITY_LINE_INDEX], TRUST_MARK) != NULL};
 
     if (was_set_at_start[XDG_DIR_CONFIG] ||
         is_dir_in_use(XDG_DIR_CONFIG, note.lines[XDG_DIR_CONFIG]))
@@ -314,7 +320,7 @@ void xdg_fallback_record_locations(enum command c)
     }
 
     snprintf(text, sizeof(text), "%s\n%s\n%s", now[XDG_DIR_STATE], now[XDG_DIR_CONFIG],
-             format_security_line(c, now[XDG_DIR_CONFIG], before.lines[PROTECTION_LINE]));
+             format_security_line(c, now[XDG_DIR_CONFIG], before.lines[SECURITY_LINE_INDEX]));
     if (!find_record_directory(dir))
         return;
     if (access(dir, F_OK) != 0 && !is_dir_in_use(XDG_DIR_STATE, now[XDG_DIR_STATE]) &&

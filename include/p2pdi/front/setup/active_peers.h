@@ -11,14 +11,14 @@
 struct lookup;
 
 /*
- * Why the caller needs peers. This determines the server timeout, and whether peers remembered from
- * an earlier run are acceptable.
+ * Why the caller needs peers. This determines the server timeout, and whether a peer list cached by
+ * an earlier run may be used.
  */
 enum peers_purpose {
-    PEERS_FOR_LIST,     /* to list the peers; remembered ones are not acceptable */
+    PEERS_FOR_LIST,     /* to list the peers; a cached list is not acceptable */
     PEERS_FOR_EXTRAS,   /* to supplement a result from the local library */
     PEERS_FOR_LOOKUP,   /* to look up what the local library does not have */
-    PEERS_FOR_DOWNLOAD, /* to download; the peer started next queries the servers again */
+    PEERS_FOR_DOWNLOAD, /* to download; the new peer then queries the servers again */
 };
 
 /* The addresses of the servers that responded. */
@@ -38,16 +38,16 @@ struct peers_request {
 };
 
 enum peers_source {
-    PEERS_FROM_SERVER, /* merged from the servers that responded; the others are reported */
-    PEERS_REMEMBERED,  /* no server responds, but a remembered peer does; it may be a stranger */
+    PEERS_FROM_SERVER, /* merged from the servers that responded; the rest get a warning */
+    PEERS_REMEMBERED,  /* no server responded, but a cached peer did; it may be a stranger */
     PEERS_STANDALONE,  /* no peers: no server is configured, and none responds */
     PEERS_UNKNOWN      /* no peers: the server does not respond, or a signal arrived */
 };
 
 /*
- * Fills the empty table `out` with the active peers. If no server listed them, p describes why.
- * Notifies the user if it falls back on remembered peers. A signal interrupts the wait. Clears the
- * signals_set_exit_callback callback.
+ * Fills the empty table `out` with the active peers. If no server returned a list, p describes why.
+ * Notifies the user when falling back on cached peers. A signal interrupts the wait. Clears any
+ * callback set with signals_set_exit_callback.
  */
 enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
                                      const struct peers_request *q, struct peer_table *out,

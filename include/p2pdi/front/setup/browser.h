@@ -7,8 +7,8 @@
 #define BROWSER_BASE_URL_SIZE (ADDR_TEXT_SIZE + 16)
 
 /*
- * Writes "http://HOST:PORT" for a server in this process. If `for_team` is set, the address should
- * work from other machines, if --web allows that. Returns false if --web blocks all browsers.
+ * Writes "http://HOST:PORT" for a server in this process. If `for_team` is set and --web allows it,
+ * prefers an address that other machines can reach. Returns false if --web blocks all browsers.
  */
 bool browser_base_url(const struct addr *listen_addr, bool for_team,
                       char out[BROWSER_BASE_URL_SIZE]);

@@ -15,7 +15,7 @@ enum library_use {
     LIBRARY_UNUSED,
     LIBRARY_READ,    /* the command performs lookups, in all of the user's libraries */
     LIBRARY_CHECKED, /* the command diagnoses a directory, so even an empty ./rfcs is used */
-    LIBRARY_WRITTEN, /* the command writes, so it defaults to ./rfcs: scripts rely on that */
+    LIBRARY_WRITTEN, /* the command writes; defaults to ./rfcs, which scripts rely on */
     LIBRARY_FILLED
 };
 
@@ -24,7 +24,7 @@ struct peer_role {
     bool is_long_lived; /* runs until stopped; keeps its port and a search index */
     bool is_main_peer;  /* the library's main peer; it registers, and other commands can find it */
     bool is_private;    /* listens on loopback and offers nothing */
-    bool has_separate_state; /* so that it does not lock out another peer */
+    bool has_separate_state; /* avoids locking another peer's state directory */
     bool allows_read_only;   /* a read-only library is accepted */
     /* If its servers were unreachable at start-up, the peer retries them before it exits. */
     bool retries_servers;
@@ -35,10 +35,9 @@ struct peer_role {
 /* What a command needs: its library, its servers and its peer. */
 struct cmd_needs {
     enum library_use library;
-    bool
-        offers_remembered_library; /* on a terminal, ask the user before creating a second library */
-    bool reports_missing_library;  /* the command itself reports a missing library */
-    bool skips_texts;         /* only rfc-index.txt is needed, and the library need not exist */
+    bool offers_remembered_library; /* on a terminal, ask before creating a second library */
+    bool reports_missing_library;   /* the command itself reports a missing library */
+    bool needs_only_rfc_index;      /* needs only rfc-index.txt; the library need not exist */
     bool needs_complete_data; /* the result is pass or fail, so data from peers is essential */
     bool sends_search_terms;
     bool needs_server; /* if false, a missing server is reported only when a lookup fails */
@@ -59,13 +58,13 @@ struct host_state {
     bool has_key;
     bool can_prompt; /* a user is at the terminal */
     /*
-     * The name of an unset environment variable that is needed to find the user's key or `trust`
-     * setting (xdg_fallback.h), or NULL.
+     * Name of the environment variable that is needed to find the user's key or `trust` setting but
+     * is unset (xdg_fallback.h), or NULL.
      */
     const char *missing_variable;
 
     struct candidate_library share_library,
-        running_peer_library; /* the libraries of --share and of the running peer */
+        running_peer_library; /* the --share directory, and the running peer's library */
     struct state_running_peer
         running_peer; /* the user's peer; its `library` is "" if none is running */
     char remembered_library
@@ -93,7 +92,7 @@ enum cmd_context_remark {
     CMD_CONTEXT_REMEMBERED_IS_GONE,
     CMD_CONTEXT_CHECKS_REMEMBERED,
     CMD_CONTEXT_CREATES_SECOND_LIBRARY,
-    /* ask the user, record the answer in host_state, and resolve again */
+    /* the caller must ask the user, record the answer in host_state, and resolve again */
     CMD_CONTEXT_OFFER_REMEMBERED
 };
 
@@ -116,8 +115,7 @@ struct cmd_context {
     /* Values for the corresponding fields of struct peer_config. */
     bool may_tunnel, wants_tunnels;
     bool may_send_search_terms;
-    bool
-        may_use_remembered_peers; /* may ask peers remembered from an earlier run, which may be strangers */
+    bool may_use_remembered_peers; /* may query cached peers, which could be strangers */
 };
 
 struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct options *o,

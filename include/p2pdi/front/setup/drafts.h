@@ -13,7 +13,9 @@
 size_t drafts_path_length(const char *argument);
 /* Compares each file that is named like an RFC with that RFC, and reports those that differ. */
 void drafts_compare_with_rfcs(struct cmd_context *w, struct events *e);
-/* Does the argument name a file that is not just a copy of an RFC? Call drafts_compare_with_rfcs first. */
+/*
+ * Does the argument name a file, other than a copy of an RFC? Call drafts_compare_with_rfcs first.
+ */
 bool drafts_is_file(const char *argument);
 /* Reads the named file as a draft (rfc/cite/draft.h), or reports the error. */
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)

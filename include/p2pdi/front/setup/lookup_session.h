@@ -11,7 +11,7 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/lookup.h"
 
-/* Callbacks with which a full-screen view announces a long wait and lets the user cancel it. */
+/* Callbacks that let a full-screen view announce a long wait, and let the user cancel it. */
 struct lookup_session_view {
     void (*announce_wait)(const char *sentence);
     bool (*should_cancel_wait)(void);
@@ -28,9 +28,9 @@ struct lookup_session {
      */
     bool (*is_cancelled)(void *arg);
     void (*on_index_progress)(void *arg, size_t done, size_t total); /* may be NULL */
-    void *cancelled_arg; /* the argument of both callbacks */
+    void *callback_arg; /* the argument of both callbacks */
     /*
-     * `peers` is valid, so do not ask the server. A command may set this flag and `peers` itself.
+     * If set, `peers` is valid and the server is not queried. A command may set both fields itself.
      */
     bool has_fetched_peers;
     struct peer_table peers;
@@ -38,14 +38,14 @@ struct lookup_session {
     struct problem server_problem; /* why no server listed peers; .what is "" if none was queried */
 
     /* The fields below are private to lookup_session.c. */
-    bool has_failed_server;      /* the server refused or did not respond */
+    bool has_failed_server;      /* the server refused the request or did not respond */
     bool is_standalone;          /* no server is configured or running locally */
     bool has_local_texts;        /* a local library contains RFC texts */
-    struct buf pending_warnings; /* pending warnings, each NUL-terminated */
+    struct buf pending_warnings; /* queued messages, each NUL-terminated */
     /* date of an outdated rfc-index.txt to warn about, or "" */
     char old_index_date[RFC_INDEX_DATE_SIZE];
     bool is_status_unknown;             /* warn that an RFC's status is unknown */
-    bool is_waiting, is_wait_cancelled; /* the view shows a wait; the user has cancelled it */
+    bool is_waiting, is_wait_cancelled; /* a wait message is shown; the user cancelled the wait */
     int64_t next_draw_us;
     int64_t index_start_us; /* when indexing began; 0 until it has been announced */
 };
@@ -78,8 +78,8 @@ void lookup_session_close_rfc(struct lookup_session *q, struct lookup_rfc *doc);
 /* Prints the warnings queued by lookup_session_add_gaps, without duplicates. */
 void lookup_session_report_gaps(struct lookup_session *q);
 /*
- * Reports on standard error which RFCs in a piped list were updated by later ones, since the list
- * itself does not show that. Takes ownership of the set.
+ * Reports on standard error which of the listed RFCs were updated by later ones, since piped output
+ * does not show that. Takes ownership of the set.
  */
 void lookup_session_report_updated_rfcs(struct events *e, struct number_set *rfcs);
 
@@ -96,15 +96,15 @@ enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
 enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
                                                 const struct lookup_rfc *doc, const char *what)
     DI_MUST_CHECK;
-/* Reports that the RFC has no text anywhere, for example because it was never issued. */
+/* Reports that no text of the RFC exists, for example because it was never issued. */
 enum cli_exit lookup_session_fail_absent(struct lookup_session *q, uint32_t rfc,
                                          enum rfc_absence absence) DI_MUST_CHECK;
 /* Reports why the document's text could not be read (doc->text_err). */
 enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct lookup_rfc *doc)
     DI_MUST_CHECK;
 /*
- * Reports which of the first few numbers are RFCs that have no text anywhere. Returns true if that
- * covered all the numbers.
+ * Checks the first few RFC numbers in `numbers`, and reports those for which no text exists.
+ * Returns true if every number in `numbers` was reported.
  */
 bool lookup_session_report_absent(struct lookup_session *q, struct slice numbers);
 

@@ -6,9 +6,9 @@
 #include "p2pdi/front/setup/cmd_context.h"
 
 /*
- * Searches the local network for a server, at most once, if w allows it and none runs on this
- * machine. Asks whether documents or search terms may be sent there, unless the user has agreed in
- * advance. Then updates w.
+ * Searches the local network for a server, at most once, if w allows it and no server runs on this
+ * machine. Asks the user whether documents or search terms may be sent to that server, unless
+ * already approved. Then updates w.
  */
 void nearby_server_discover(struct cmd_context *w, struct events *e);
 /* Is there no server at all: none configured, none discovered, and none running on this machine? */

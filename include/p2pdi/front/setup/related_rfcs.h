@@ -1,5 +1,5 @@
 /*
- * Finds related RFCs for `get`: the parts of a series, the references of a text, and the successors
+ * Finds related RFCs for `get`: the parts of a series, the references of an RFC, and the successors
  * of an obsolete RFC. Main thread.
  */
 #ifndef P2PDI_SETUP_RELATED_RFCS_H
@@ -19,14 +19,15 @@ enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, str
                                     struct buf *out) DI_MUST_CHECK;
 
 /*
- * Reports which of the first few RFC numbers have no text anywhere, so that retrying is pointless.
+ * Checks the first few RFC numbers, and reports those for which no text exists, since retrying
+ * cannot help.
  */
 void related_report_absent(struct cmd_context *w, struct peer *peer, struct events *e,
                            struct slice numbers);
 
 /*
- * Collects into the empty command `out` the RFCs that the requested ones cite. Only requested RFCs
- * that are in the library are read. Prints how many were found. `out` has no ranges if there is
+ * Fills the empty command `out` with the RFCs cited by the requested RFCs, and prints how many
+ * there are. Reads only requested RFCs that are in the library. `out` has no ranges if there is
  * nothing to download.
  */
 enum di_err related_collect_references(const struct cmd_context *w, struct peer *peer,
@@ -34,9 +35,7 @@ enum di_err related_collect_references(const struct cmd_context *w, struct peer 
                                        const struct batch_command *requested,
                                        struct batch_command *out) DI_MUST_CHECK;
 
-/*
- * Determines which RFCs are obsolete while they are being downloaded, on the "successors" thread.
- */
+/* State of the "successors" thread, which checks whether RFCs are obsolete while they download. */
 struct successor_lookup {
     const char *state_dir, *library;
     struct peer *peer;

@@ -24,8 +24,8 @@
 size_t setup_resolve_server(const struct cmd_context *w, struct slice word, struct addr *out,
                             size_t max, struct problem *p);
 /* Like setup_resolve_server, but for all servers of --rs, in order. */
-size_t setup_resolve_unprobed(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
-                              struct problem *p);
+size_t setup_resolve_servers_unprobed(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
+                                      struct problem *p);
 /* Resolves the servers of --rs, and moves one that accepts a connection to the front. */
 enum cli_exit setup_resolve_servers(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
                                     size_t *count, struct problem *p) DI_MUST_CHECK;
@@ -60,9 +60,8 @@ enum cli_exit setup_describe_failure(const struct cmd_context *w, enum di_err er
 struct setup_peer {
     struct state_dir state;
     struct peer *peer;
-    int running_marker_fd; /* lets other commands find this peer; or -1 */
-    bool
-        is_state_temporary; /* the state directory is temporary, as the usual one is not writable */
+    int running_marker_fd;       /* marker that lets other commands find this peer, or -1 */
+    bool is_state_temporary;     /* set if the usual state directory is not writable */
     const char *created_library; /* the library's path if it was created for this peer, or NULL */
 };
 /*
@@ -76,13 +75,11 @@ enum cli_exit setup_peer_open(const struct cmd_context *w, peer_event_fn *on_eve
 enum cli_exit setup_peer_open_private(const struct cmd_context *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct events *e) DI_MUST_CHECK;
-/*
- * Like setup_peer_open, but the caller calls peer_emit_listening itself after further preparation.
- */
+/* Like setup_peer_open, but leaves it to the caller to call peer_emit_listening when ready. */
 enum cli_exit setup_peer_open_unannounced(const struct cmd_context *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                           struct events *e) DI_MUST_CHECK;
-/* Leaves the server, stops the peer and unlocks the state. */
+/* Unregisters from the server, stops the peer and unlocks the state directory. */
 void setup_peer_close(struct setup_peer *s);
 /*
  * Closes a peer as the last step of a command, and returns the command's status. If background work

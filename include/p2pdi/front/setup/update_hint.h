@@ -14,23 +14,24 @@ struct update_hint {
 };
 
 /*
- * Records in the state directory that this process is filling w->library, which must exist.
- * Commands in other directories can then find the update before its library is remembered.
+ * Records in the state directory that this process is updating w->library, which must exist. This
+ * lets commands run from other directories find the update before the library's path has been
+ * saved.
  */
 void update_hint_mark_running(const struct cmd_context *w);
 /* Removes the marker set by update_hint_mark_running. */
 void update_hint_clear_running(const struct cmd_context *w);
 /*
- * Is an update filling a library that the command uses, or will use afterwards? If so, writes its
- * path.
+ * Is an update running on a library that the command uses, or will use once the update ends? If so,
+ * copies its path to `library`.
  */
 bool update_hint_find_running(const struct cmd_context *w, char library[STATE_PATH_SIZE]);
 
-/* Returns `hint`, or the advice to wait if such an update is running. */
+/* Returns `hint`, or advice to wait if update_hint_find_running finds an update. */
 struct update_hint update_hint_unless_running(const struct cmd_context *w, const char *hint);
 /*
- * Like update_hint_unless_running, with a hint on how to get the RFC into w->library. `otherwise`
- * ends the hint, and explains what a team member should do instead.
+ * Like update_hint_unless_running, with a hint on how to download the RFC into w->library.
+ * `otherwise` is appended to the hint, and explains what to do instead if the user has a team.
  */
 struct update_hint update_hint_for_rfc(const struct cmd_context *w, uint32_t rfc,
                                        const char *otherwise);

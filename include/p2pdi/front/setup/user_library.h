@@ -18,15 +18,13 @@
 struct cmd_context user_library_choose(const struct cmd_needs *n, const struct options *o,
                                        const char *user_file, struct host_state *f,
                                        struct events *e);
-/*
- * Does the directory contain RFC texts, other than generated samples? Returns quickly if it does.
- */
+/* Does the directory contain RFCs other than generated samples? Returns quickly if it does. */
 bool user_library_has_rfcs(const char *library);
-/* Do both paths lead to the same directory? */
+/* Do both paths refer to the same directory? */
 bool user_library_is_same(const char *one, const char *other);
 /*
  * Gets the real path of the remembered library, which may no longer exist. If the library is inside
- * the user's home directory, that is recorded, so that the library is still found after the home
+ * the user's home directory, also records that fact, so that the library is still found if the home
  * directory is renamed. Returns false if no library is remembered. Any thread.
  */
 bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE]);

@@ -25,7 +25,7 @@ const char *xdg_fallback_begin(enum command c, char out[STATE_PATH_SIZE]);
 bool xdg_fallback_check_key_and_trust(const struct options *o, struct problem *p);
 /*
  * Returns "XDG_CONFIG_HOME" if the configuration previously found through that variable is gone,
- * and o does not have its key or `trust` setting. Otherwise returns NULL.
+ * and `o` does not supply the key or `trust` setting that it had. Otherwise returns NULL.
  */
 const char *xdg_fallback_missing_variable(const struct options *o);
 /* Records the locations that the XDG variables point to. Failures are not reported. */

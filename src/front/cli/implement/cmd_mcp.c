@@ -85,7 +85,7 @@ static enum di_err execute_call(struct lookup_session *lookup, void *arg)
     struct mcp_server *s = arg;
     lookup->is_cancelled = is_cancelled;
     lookup->on_index_progress = on_progress;
-    lookup->cancelled_arg = s;
+    lookup->callback_arg = s;
     return mcp_run_tool(lookup, &s->call, &s->response, &s->exit_code);
 }
 
