@@ -55,8 +55,8 @@ static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
 }
 
 /*
- * Parses a greeting. Returns false if the line is not one. If it is from another version, only the
- * version is read.
+ * Parses a greeting line, and returns false if it is malformed. For an incompatible daemon, only
+ * the version is parsed.
  */
 static bool parse_greeting(const char *line, struct daemon *out)
 {
@@ -81,7 +81,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
 
 /* ---- discovery ------------------------------------------------------------------------------- */
 
-/* Adds the daemon of that directory, if there is one. */
+/* Adds the daemon that is listening in `dir`, if any. */
 static enum di_err probe_state_dir(struct daemons *s, const char *dir)
 {
     char line[VIEWERS_GREETING_MAX];
@@ -137,7 +137,8 @@ static enum di_err find_in_host_dir(struct daemons *s, const char *slot)
 }
 
 /*
- * Searches each host's subdirectory (host_slots.h). The sockets of other hosts refuse connections.
+ * Searches `root` and its per-host subdirectories (host_slots.h). Sockets that belong to other
+ * hosts refuse the connection, and are skipped.
  */
 static enum di_err find_under_root(struct daemons *s, const char *root)
 {
@@ -159,7 +160,10 @@ static bool is_under_directory(const char *dir, const char *root)
     return strncmp(dir, root, strlen(root)) == 0 && dir[strlen(root)] == '/';
 }
 
-/* Returns the directory in a line of /proc/net/unix if p2pdi is listening there, or else NULL. */
+/*
+ * Parses a line of /proc/net/unix. Returns the socket's directory if it is a p2pdi listener, or
+ * NULL.
+ */
 static char *listening_directory(char *line)
 {
     static const char listen_flags[] = " 00010000 "; /* __SO_ACCEPTCON in the column "Flags" */

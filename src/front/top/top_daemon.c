@@ -30,7 +30,7 @@ struct top_daemon {
     struct thread thread;
     struct buf in;                /* received bytes; "top-local" thread only */
     uint32_t last_request_serial; /* number of the last request; main thread only */
-    /* Guarded by the screen's lock. */
+    /* The fields below are guarded by screen.lock. */
     enum di_err close_reason;       /* why the connection ended; DI_OK while it is open */
     struct viewer_message response; /* header of the last response */
     char *response_body;            /* body of the last response, or NULL */
@@ -53,7 +53,7 @@ static enum di_err store_response_locked(struct top_daemon *d, const struct view
     return DI_OK;
 }
 
-/* Processes all complete messages. */
+/* Processes all complete messages in the receive buffer. */
 static enum di_err process_messages(struct top_daemon *d)
 {
     struct viewer_message head;
@@ -109,7 +109,7 @@ static void receiver_main(void *arg)
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* Sends a request. If the socket is full, waits for the daemon up to WAIT_DAEMON. */
+/* Sends a request. If the socket buffer is full, waits for up to WAIT_DAEMON. */
 static enum di_err send_request(struct top_daemon *d, enum viewer_request type, uint32_t number,
                                 const void *bytes, size_t len)
 {
@@ -220,7 +220,7 @@ static struct tui_cancel_result on_cancel(void *ctx, const struct rfc_range *ran
     return c;
 }
 
-static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_document(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     return round_trip(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
 }
@@ -249,7 +249,8 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *ou
 /* ---- setup and teardown ---------------------------------------------------------------------- */
 
 /* Reports why the dashboard closed, if the user did not close it. */
-static enum cli_exit report_exit(struct events *e, const struct daemon *daemon, enum di_err end)
+static enum cli_exit report_disconnect(struct events *e, const struct daemon *daemon,
+                                       enum di_err end)
 {
     const char *name = daemon->is_rs ? "registration server" : "peer";
 
@@ -268,13 +269,13 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
                              .submit_command = on_command,
                              .cancel_downloads = on_cancel,
                              .select_peer = on_select_peer,
-                             .read_document = on_read_rfc,
+                             .read_document = on_read_document,
                              .start_fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (d == NULL)
-        return report_exit(e, daemon, DI_NOMEM);
+        return report_disconnect(e, daemon, DI_NOMEM);
     d->fd = daemon->fd;
     buf_init(&d->in, MESSAGE_MAX);
     enum di_err err = top_screen_init(&d->screen);
@@ -298,7 +299,7 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
     net_local_hang_up(d->fd);
     thread_join(&d->thread);
     if (err != DI_OK && code == CLI_EXIT_OK)
-        code = report_exit(e, daemon, err);
+        code = report_disconnect(e, daemon, err);
     top_screen_fini(&d->screen);
     buf_fini(&d->in);
     free(d->response_body);

@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LONG_POLL_S 10 /* the duration of a long poll */
+#define LONG_POLL_S 10 /* how long the remote end may hold a long poll */
 /* The full peer list is fetched at this interval, since a renewed TTL does not end a long poll. */
 #define FULL_LIST_INTERVAL_US (15 * CLOCK_US_PER_S)
 #define FULL_INDEX_INTERVAL_US (60 * CLOCK_US_PER_S)
@@ -33,9 +33,9 @@ struct remote_document {
     uint32_t rfc; /* 0: none. Only the main thread changes rfc, is_cancelled and thread. */
     atomic_bool is_cancelled;
     struct thread thread;
-    /* Guarded by the screen's lock. */
+    /* The fields below are guarded by screen.lock. */
     bool is_done;
-    bool has_signed_list; /* a signed list is in use, and may have excluded the text */
+    bool has_signed_list; /* a signed list is in use, and may rule out the peer's copy */
     enum di_err err;
     char *bytes;
     size_t len;
@@ -54,7 +54,7 @@ struct top_remote {
     struct oneshot_poll_state poll_state;
     int64_t last_full_list_us;          /* when the full list was last requested */
     struct snap_builder incoming_board; /* collects the list that is being received */
-    bool is_out_of_memory;              /* out of memory: rows are missing */
+    bool is_out_of_memory;              /* some rows could not be added */
 };
 
 /* ---- received lists -------------------------------------------------------------------------- */
@@ -169,7 +169,7 @@ static void publish_list(struct top_remote *f)
     lock_release(&f->screen.lock);
 }
 
-/* Requests the list, and shows it if it has changed. */
+/* Polls the remote peer list or index, and publishes it if it has changed. */
 static enum di_err poll_remote(struct top_remote *f)
 {
     int64_t now_us = clock_mono_us();
@@ -228,9 +228,7 @@ static bool sleep_unless_stopped(struct top_remote *f, int64_t us)
     return should_continue;
 }
 
-/*
- * Logs that responses have stopped or resumed, and shows the cause for as long as they are stopped.
- */
+/* Logs the loss or recovery of the connection, and displays the error until it recovers. */
 static void report_connection_state(struct top_remote *f, enum di_err err)
 {
     struct snap_peer_status *s = &f->screen.board.content.peer;
@@ -293,7 +291,7 @@ static void finish_download_locked(struct top_remote *f, enum di_err err)
     top_screen_notify_locked(&f->screen);
 }
 
-static bool walk_peer(void *arg, const struct lookup_peer_walk *walk)
+static bool walk_single_peer(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct top_remote *f = arg;
 
@@ -310,7 +308,7 @@ static void download_main(void *arg)
 {
     struct top_remote *f = arg;
     const struct lookup_config cfg = {.arg = f,
-                                      .walk_peers = walk_peer,
+                                      .walk_peers = walk_single_peer,
                                       .may_fetch_text = true,
                                       .trace = f->trace_events != NULL ? events_trace : NULL,
                                       .trace_arg = f->trace_events,
@@ -396,7 +394,7 @@ static void on_fetch_status(void *ctx, uint32_t rfc, struct tui_fetch_status *ou
 }
 
 /* Transfers ownership of the document to the caller, if it has arrived. */
-static enum di_err on_read_rfc(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+static enum di_err on_read_document(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     struct top_remote *f = ctx;
 
@@ -483,7 +481,7 @@ enum cli_exit top_remote_show(const struct options *o, struct events *e, struct 
     struct tui_config cfg = {.submit_command = on_command,
                              .cancel_downloads = on_cancel,
                              .select_peer = on_select_peer,
-                             .read_document = on_read_rfc,
+                             .read_document = on_read_document,
                              .start_fetch = on_fetch,
                              .fetch_status = on_fetch_status};
     enum cli_exit code = CLI_EXIT_OK;

@@ -30,8 +30,9 @@ struct daemons {
 };
 
 /*
- * Finds the daemons in the state directory. Also looks for daemons with any other directory, if the
- * state directory is the default or the command has an argument. DI_NOMEM: some may be missing.
+ * Finds the daemons in the state directory. If that is the default directory, or the command has an
+ * argument, also finds daemons that use other directories. After DI_NOMEM, the list may be
+ * incomplete.
  */
 enum di_err daemons_find(const struct options *o, struct daemons *out) DI_MUST_CHECK;
 /* Closes all connections. */

@@ -6,8 +6,8 @@
 #include "p2pdi/front/top/daemons.h"
 
 /*
- * Shows a local peer or RS until the user quits or it exits. Shuts down daemon->fd. `state` is the
- * state directory, used for the metadata and errata in the reader; it may be NULL.
+ * Shows a local peer or RS until the user quits or the daemon exits. Shuts down daemon->fd. `state`
+ * is the state directory, used for the metadata and errata in the reader; it may be NULL.
  */
 enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, const char *state)
     DI_MUST_CHECK;
