@@ -19,7 +19,7 @@
 
 #define HEAD "# p2pdi library list 1\n# serial "
 #define EDITIONS "# editions "
-#define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999 */
+#define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999, in Unix time */
 #define NEXT_FILE SUMS_FILE ".next"      /* holds the new list until its signature is written */
 #define NEXT_PATH HIDDEN_DIR "/" NEXT_FILE
 #define HEX_DIGITS (SHA256_HEX_SIZE - 1)
@@ -77,7 +77,7 @@ static bool parse_file_name(struct slice name, uint32_t *file)
            name.p[3] != '0' && slice_equal(suffix, SLICE("txt"));
 }
 
-static int compare_by_file(const void *a, const void *b)
+static int compare_file_numbers(const void *a, const void *b)
 {
     const struct sums_entry *x = a, *y = b;
     if (x->file_number == y->file_number)
@@ -109,7 +109,7 @@ const char *sums_parse(struct slice text, struct sums *out)
     }
     if (out->count == 0)
         return "it lists no files";
-    qsort(out->entries, out->count, sizeof *out->entries, compare_by_file);
+    qsort(out->entries, out->count, sizeof *out->entries, compare_file_numbers);
     for (size_t i = 1; i < out->count; i++)
         if (out->entries[i].file_number == out->entries[i - 1].file_number)
             return "it lists a file twice";
@@ -120,7 +120,7 @@ const struct sha256 *sums_find(const struct sums *s, uint32_t file)
 {
     const struct sums_entry key = {.file_number = file};
     const struct sums_entry *e =
-        s->count > 0 ? bsearch(&key, s->entries, s->count, sizeof key, compare_by_file) : NULL;
+        s->count > 0 ? bsearch(&key, s->entries, s->count, sizeof key, compare_file_numbers) : NULL;
     return e != NULL ? &e->sha256 : NULL;
 }
 
@@ -192,8 +192,8 @@ bool sums_is_file_name(const char *name)
 }
 
 /*
- * Undoes changes that Windows and editors make to a text's encoding and to white space around
- * lines.
+ * Appends `bytes`, undoing any changes that Windows or an editor made to the encoding or to the
+ * white space around lines.
  */
 static void append_normalised(struct slice bytes, struct buf *out)
 {
@@ -332,7 +332,10 @@ static enum di_err commit_staged_list(int hidden_fd, int dir_fd)
     return disk_sync(dir_fd, fsync, NULL);
 }
 
-/* If a writer was killed, the text in NEXT_FILE may be the only one that matches the signature. */
+/*
+ * Completes the update of a killed writer, whose NEXT_FILE may be the only list that matches the
+ * signature.
+ */
 static enum di_err finish_interrupted_write(int hidden_fd, int dir_fd)
 {
     struct sums *last = NULL;

@@ -24,7 +24,7 @@ static struct {
     /* SHA256SUMS and its signature as of the last trust_refresh. Guarded by update_lock. */
     struct file_id last_file_ids[2];
     struct lock lock;         /* taken after all other locks */
-    struct sums *list;        /* changed with both locks, read with either */
+    struct sums *list;        /* writing requires both locks, reading either one */
     _Atomic(uint64_t) serial; /* list->serial, or 0; read without a lock */
 } trust = {.saved_dir_fd = -1, .update_lock = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
 
@@ -132,7 +132,7 @@ void trust_init(const struct trust_config *cfg)
     trust.cfg = *cfg;
     if (cfg->signers.count == 0 || cfg->state_dir == NULL)
         return;
-    /* Only create the directory, and do not hold on to it: all processes share it. */
+    /* Create the directory, but release it immediately, since all processes share it. */
     const enum di_err err = state_dir_open(cfg->state_dir, "trust", &saved_dir, why);
     if (err != DI_LIMIT) /* lists can still be read from a read-only directory */
         trust.saved_dir_fd = open(saved_dir.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

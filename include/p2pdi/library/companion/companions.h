@@ -19,7 +19,7 @@ struct companion_file {
     bool is_received;
     const char
         *unusable_reason; /* why the file is unusable, for the user; NULL if usable or missing */
-    bool has_read_failed; /* the next companions_refresh tries again */
+    bool has_read_failed; /* a transient read error; companions_refresh will retry */
     struct companion_edition edition; /* all 0 unless the file is usable */
     struct sha256 sha256;
     struct file_id id;

@@ -16,7 +16,7 @@
 #define SUMS_NAMESPACE "p2pdi-library"
 #define SUMS_MAX ((size_t)16 << 20) /* signature and list together */
 
-/* The id of a companion in a signed list. The id of a text is its RFC number. */
+/* A companion's file number in a signed list. An RFC's file number is its RFC number. */
 #define SUMS_COMPANION(c) (UINT32_MAX - COMPANION_COUNT + 1 + (uint32_t)(c))
 #define SUMS_NAME_SIZE 24
 void sums_format_name(uint32_t file, char out[SUMS_NAME_SIZE]); /* "rfc791.txt" */
@@ -30,13 +30,13 @@ struct sums {
     uint64_t serial;            /* the time of signing in seconds since 1970, or slightly later */
     struct sums_entry *entries; /* sorted by file_number */
     size_t count;
-    /* Dates and counts of the listed companions. */
+    /* The date and entry count of each listed companion. */
     struct companion_edition editions[COMPANION_COUNT];
     struct sha256 signer;
     struct slice body; /* the signature, then the text; lists are sent and cached in this form */
     struct slice text;
     struct sha256 sha256; /* digest of body */
-    /* How the files were altered, if sums_read had to undo that: "as UTF-16". Else NULL. */
+    /* The alteration that sums_read had to undo, such as "as UTF-16"; NULL if there was none. */
     const char *alteration;
 
     /* Private. */
