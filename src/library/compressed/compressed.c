@@ -23,8 +23,8 @@
 #define IDLE_EXPIRY_US (30 * CLOCK_US_PER_S)
 #define SWEEP_US (10 * CLOCK_US_PER_S)
 /*
- * Callers do not wait while another thread compresses a larger document, since each megabyte takes
- * milliseconds.
+ * Callers do not wait for another thread to compress a document larger than this, since each
+ * megabyte takes milliseconds.
  */
 #define WAIT_BYTES_MAX ((uint64_t)2 << 20)
 /* Compression must save at least a sixteenth to be worth the cost of decoding. */
@@ -45,7 +45,7 @@ struct compressed {
     UT_hash_handle hh;
     bool is_pending; /* a placeholder on the stack of the thread that compresses the document */
     bool has_used_spare_time;
-    size_t len;                   /* 0: compressing was tried, and saves too little */
+    size_t len;                   /* 0 if the document is not worth compressing */
     _Atomic(size_t) filled_bytes; /* bytes of a relayed body that have arrived */
     char bytes[];
 };
@@ -60,8 +60,8 @@ struct compressed_cache {
     struct cond
         wake_sweeper; /* signalled when the cache gets its first entry, or should_stop is set */
     /* guarded by lock */
-    struct compressed *table; /* by key */
-    struct compressed *lru;   /* all but pending ones, the most recently used first */
+    struct compressed *table; /* hash table of all entries */
+    struct compressed *lru;   /* completed entries, most recently used first */
     size_t used_bytes;        /* memory used by the entries in `lru` */
     struct compressed *dictionary[DICTIONARY_SOURCES];
     bool should_stop;
@@ -277,7 +277,7 @@ struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictio
 
 /* ---- compressing ----------------------------------------------------------------------------- */
 
-/* Compresses the document. *out has the length 0 if that saves too little. */
+/* Compresses the document. Sets *out to an empty entry if compression saves too little. */
 static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
                             struct library_file *file, int level,
                             const struct cpu_budget_turn *turn, struct compressed **out)

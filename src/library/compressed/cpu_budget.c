@@ -5,21 +5,21 @@
 #include "p2pdi/common/base/minmax.h"
 
 /*
- * The share of time that compression may use. The thread also has to read and send, and must keep
+ * The maximum share of time spent compressing. The thread must also read and send enough to keep
  * the connection busy.
  */
 #define SHARE_PERCENT 50
 #define WAIT_COST_FACTOR 2 /* waiting for the processor costs this many times as much as running */
 /*
- * Caps the cost at this multiple of the CPU time, so that slow clients benefit even on a busy
- * machine.
+ * The maximum cost of a compression, as a multiple of its CPU time. This lets slow clients benefit
+ * even on a busy machine.
  */
 #define COST_FACTOR_MAX 6
 #define STRONG_LEVEL 9       /* the zstd level if there is spare time, but no dictionary */
 #define STRONG_COST_FACTOR 4 /* multiplies the cost of STRONG_LEVEL, which saves only a tenth */
 #define STEP_US (30 * CLOCK_US_PER_MS)
 #define FULL_US ((CPU_BUDGET_STEPS + 1) * STEP_US)
-/* A pause of this length means a new download, and resets the allowance. */
+/* A request after an idle period this long starts a new download, and resets the allowance. */
 #define PAUSE_US (2 * CLOCK_US_PER_S)
 
 static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_MEDIUM,

@@ -12,7 +12,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/library/compressed/compressed.h"
 
-#define CPU_BUDGET_STEPS 3 /* compression strengths with a dictionary; step 0 uses no dictionary */
+#define CPU_BUDGET_STEPS 3 /* compression strengths with a dictionary; step 0 uses none */
 
 /* A token bucket of compression time. Zero-initialise it. Its functions are pure. */
 struct time_allowance {
@@ -23,7 +23,7 @@ unsigned allowance_step(struct time_allowance *a, int64_t now_us);
 /* Charges the allowance for one compression. */
 void allowance_spend(struct time_allowance *a, int64_t elapsed_us, int64_t cpu_us);
 
-/* The allowance of time, and an encoder for each strength. Any thread. */
+/* The time allowance, and one encoder per compression strength. Any thread. */
 struct cpu_budget {
     struct lock lock;       /* guards what follows */
     struct cond turn_ended; /* signalled by cpu_budget_end */
@@ -42,9 +42,10 @@ void cpu_budget_trim(struct cpu_budget *e);
 /* The state for compressing one document, from cpu_budget_begin to cpu_budget_end. */
 struct cpu_budget_turn {
     struct cpu_budget *budget;
-    struct cpu_budget_step *step;           /* NULL: there is no time for the dictionary */
+    /* the reserved encoder; NULL if there is no dictionary or no time for it */
+    struct cpu_budget_step *step;
     bool has_spare_time;                    /* the allowance permits the strongest compression */
-    const struct sha256 *dictionary_digest; /* the dictionary's digest; NULL: the client has none */
+    const struct sha256 *dictionary_digest; /* NULL if the client has no dictionary */
     struct slice dictionary;
 };
 /*

@@ -46,8 +46,8 @@ static enum di_err append_samples(struct library *lib, const struct library_doc 
     return err;
 }
 
-enum di_err dictionary_make(struct library *lib, const struct dictionary_recipe *r,
-                            const _Atomic(bool) *stop, struct buf *out)
+enum di_err dictionary_build(struct library *lib, const struct dictionary_recipe *r,
+                             const _Atomic(bool) *stop, struct buf *out)
 {
     uint64_t stride = r->text_bytes / (COMPRESSED_DICTIONARY_MAX / SAMPLE_BYTES - 1) + 1;
     if (stride < SIZE_DIVISOR * SAMPLE_BYTES)
@@ -62,7 +62,8 @@ enum di_err dictionary_make(struct library *lib, const struct dictionary_recipe 
             return DI_CANCELLED;
         if (offset < size) {
             const enum di_err err = append_samples(lib, r->docs[i], offset, stride, out);
-            if (err == DI_NOMEM || err == DI_LIMIT) /* not specific to this text */
+            /* these errors would affect the other texts too */
+            if (err == DI_NOMEM || err == DI_LIMIT)
                 return err;
             if (err == DI_OK) {
                 read++;
@@ -75,6 +76,6 @@ enum di_err dictionary_make(struct library *lib, const struct dictionary_recipe 
             offset += stride;
         offset -= size;
     }
-    /* The dictionary is long-lived, so a failing disk must not leave a poor one behind. */
+    /* Fail if most texts were unreadable, because a poor dictionary would be long-lived. */
     return skipped > read ? failure : buf_status(out);
 }

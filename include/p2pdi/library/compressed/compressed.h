@@ -58,7 +58,7 @@ enum di_err compressed_get_or_create_with_dict(struct compressed_cache *c,
                                                struct compressed **out) DI_MUST_CHECK;
 /* Returns the coding of a document that was compressed locally or found in the cache. */
 enum coding compressed_coding(const struct compressed *d);
-/* Was d compressed harder than usual, since there was time to spare? */
+/* Was d compressed at a higher level than usual, because spare CPU time was available? */
 bool compressed_used_spare_time(const struct compressed *d);
 
 /*

@@ -18,12 +18,12 @@
 
 struct precompress;
 
-/* Everything that the members point to must outlive the struct precompress. */
+/* The strings and the state directory must outlive the struct precompress. */
 struct precompress_config {
     const char *state_root;             /* the directory of --state */
     const char *library;                /* the library's directory */
     const struct state_dir *peer_state; /* the peer's own state directory */
-    bool is_read_only;                  /* compress nothing, but serve what is precompressed */
+    bool is_read_only;                  /* serve existing precompressed data, but add none */
 };
 
 /* Copies cfg. The cache receives the dictionary, and must outlive p. Fails with DI_NOMEM. */
@@ -36,7 +36,7 @@ void precompress_on_change(struct precompress *p);
 /* Stops the thread, and prevents it from being started again. */
 void precompress_stop(struct precompress *p);
 /* Like precompress_stop, but waits only until until_us. Returns whether the work has stopped. */
-bool precompress_stop_by(struct precompress *p, int64_t until_us);
+bool precompress_stop_with_deadline(struct precompress *p, int64_t until_us);
 void precompress_free(struct precompress *p);
 
 /*
