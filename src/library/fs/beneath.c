@@ -32,7 +32,7 @@ bool file_id_equal(const struct file_id *a, const struct file_id *b)
            a->ctime_ns == b->ctime_ns;
 }
 
-static int64_t to_ns(const struct timespec *t)
+static int64_t timespec_to_ns(const struct timespec *t)
 {
     return (int64_t)t->tv_sec * NS_PER_S + t->tv_nsec;
 }
@@ -41,8 +41,8 @@ void file_id_from_stat(const struct stat *st, struct file_id *out)
 {
     out->inode = st->st_ino;
     out->size_bytes = (uint64_t)st->st_size;
-    out->mtime_ns = to_ns(&st->st_mtim);
-    out->ctime_ns = to_ns(&st->st_ctim);
+    out->mtime_ns = timespec_to_ns(&st->st_mtim);
+    out->ctime_ns = timespec_to_ns(&st->st_ctim);
 }
 
 bool file_is_same(int fd, const struct file_id *opened, const struct file_id *now)
@@ -137,9 +137,7 @@ static int open_by_components(int dir_fd, const char *path, int flags, mode_t mo
     return fd;
 }
 
-/*
- * Could errno mean that the system call itself is unsupported or forbidden, regardless of the file?
- */
+/* Could errno mean that the system call is unsupported or blocked, regardless of the file? */
 static bool is_syscall_unavailable(void)
 {
     return errno == ENOSYS || errno == EPERM || errno == EACCES || errno == EINVAL ||
@@ -282,7 +280,7 @@ enum di_err beneath_delete_unless_locked(int dir_fd, const char *name)
     }
     if (may_delete)
         err = unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    close_if_open(fd); /* releases the lock, which kept others from resuming the download */
+    close_if_open(fd); /* unlock only now, so that nobody resumes the download meanwhile */
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
 
@@ -392,8 +390,8 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
 }
 
 /*
- * The lock on the temporary file excludes other processes. If this process is killed, the next one
- * reuses that file.
+ * The lock on the temporary file excludes other writers. If this process is killed, the next writer
+ * reuses the leftover file.
  */
 enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, struct slice bytes,
                                  struct file_id *id)

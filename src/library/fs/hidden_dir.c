@@ -189,7 +189,7 @@ static enum di_err replace_file(int dir_fd, const char *from, const char *name, 
     const bool exists = fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
     if (!exists && errno != ENOENT)
         return di_err_from_errno(errno);
-    /* Two users may download the same document at the same time. */
+    /* Another user may have just downloaded the same document; then no backup is needed. */
     const bool is_same = exists && are_files_identical(dir_fd, from, name);
     if (exists && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
         struct file_id old;

@@ -25,7 +25,7 @@ struct file_id {
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b);
 void file_id_from_stat(const struct stat *st, struct file_id *out);
-/* Do `fd` and `now` refer to the same file? `opened` is the state of `fd` when it was opened. */
+/* Is `fd` still the file described by `now`? `opened` is the id that `fd` had when opened. */
 bool file_is_same(int fd, const struct file_id *opened, const struct file_id *now);
 /*
  * Waits until any further write would change the file's timestamps. Call it between getting the id
@@ -34,9 +34,9 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
  */
 void file_id_wait_stable(const struct file_id *id);
 /*
- * Ensures that peers hash a file again: if it still has the size and timestamps of `old`, adds
- * FILE_MARK_NS to its mtime. That happens on FAT and sshfs, where the ctime always equals the
- * mtime. Returns false if the file cannot be marked.
+ * Ensures that peers rehash a changed file: if its size and timestamps still equal `old`, adds
+ * FILE_MARK_NS to its mtime. This is needed on FAT and sshfs, where the ctime always equals the
+ * mtime. Returns false if the mtime cannot be set.
  */
 #define FILE_MARK_NS INT64_C(2000000000) /* timestamp granularity on FAT */
 bool file_mark_changed(int dir_fd, const char *path, const struct file_id *old);
@@ -101,8 +101,8 @@ enum di_err beneath_delete_unless_locked(int dir_fd, const char *name);
  *
  * A library may consist of links to documents stored elsewhere. But a link can point to anything,
  * and unpacking an archive may create links that the user never saw. So a link is only followed to
- * a regular file whose own heading identifies it as that RFC. listing.c checks the heading. The
- * file is then served only while it is the one that was checked (doc_table.c).
+ * a regular file whose heading identifies it as the expected RFC (checked in listing.c). The file
+ * is served only as long as it has not been replaced since that check (doc_table.c).
  */
 enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link)
     DI_MUST_CHECK;

@@ -11,7 +11,7 @@
 
 #define HIDDEN_DIR ".p2pdi"
 #define HIDDEN_REPLACED HIDDEN_DIR "/replaced"
-#define HIDDEN_INCOMING HIDDEN_DIR "/incoming" /* files that an update has not checked yet */
+#define HIDDEN_INCOMING HIDDEN_DIR "/incoming" /* files not yet verified by an update */
 #define HIDDEN_PATH_SIZE 80
 
 /*
@@ -41,8 +41,8 @@ bool hidden_dir_was_compared(int dir_fd, const char *name);
 enum di_err hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,
                                            char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
 /*
- * Like hidden_dir_replace_with_backup, for a file that often gets new editions. Deletes all of its backups except
- * the first and the last three.
+ * Like hidden_dir_replace_with_backup, for frequently updated files. Keeps only the first backup
+ * and the last three.
  */
 enum di_err hidden_dir_replace_edition(int dir_fd, const char *from, const char *name,
                                        char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
