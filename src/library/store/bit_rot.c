@@ -70,7 +70,7 @@ static int compare_name(const void *name, const void *row)
     return strcmp(name, ((const struct hash_row *)row)->name);
 }
 
-/* Returns the row of that file, unless the file has been written to or touched since. */
+/* Returns the file's cache row, or NULL if there is none or the file has changed since. */
 static struct hash_row *find_row(const struct rot_check *r, const struct peer_cache *c,
                                  const char *path)
 {

@@ -24,12 +24,12 @@ struct doc {
     bool
         has_hidden_name; /* the document is being published, and still has its part's hidden name */
 
-    /* used only by the library's thread */
+    /* The next two fields are used only by the library's thread. */
     uint32_t last_scan_number; /* the number of the last scan that found the file */
     /* We published the file, and the inotify event for our own close is still pending. */
     bool expects_close_event;
 
-    /* guarded by the table's lock */
+    /* The next two fields are guarded by the table's lock. */
     bool is_listed;            /* the document is in the table */
     struct library_file *file; /* the cached open file; NULL unless listed */
     UT_hash_handle hh;

@@ -22,7 +22,7 @@ static struct doc *find_locked(struct doc_table *t, uint32_t key)
     return d;
 }
 
-/* Takes d out of the table. Returns its cached file or NULL; release that after unlocking. */
+/* Removes d from the table. Returns its cached file, to be released after unlocking, or NULL. */
 static struct library_file *unlist_locked(struct doc_table *t, struct doc *d)
 {
     lock_assert_held(&t->lock);
@@ -284,7 +284,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         *out = f;
         return DI_OK;
     }
-    library_file_release(f); /* opening the file again shows what has happened to it */
+    library_file_release(f); /* the cached file is stale; reopen it to find out why */
     /* A document that was being published may be listed under its final name by now. */
     if (!listed && !d->has_hidden_name)
         return DI_NOT_FOUND;
@@ -314,7 +314,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         library_file_release(f);
         return DI_IN_USE;
     }
-    /* Keep only local files open: remote ones use up descriptors of another program or machine. */
+    /* Cache only local files: an open remote file also uses a descriptor on its file server. */
     const bool is_local = disk_kind(fd, NULL) < DISK_FOREIGN;
     struct library_file *gone = NULL;
     lock_acquire(&t->lock);

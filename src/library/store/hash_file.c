@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #define BLOCK_BYTES ((size_t)64 << 10) /* most documents are shorter */
-/* How long a file must be unchanged if the system does not show its writers. */
+/* How long a file must be unchanged to count as complete, if writers cannot be detected. */
 #define QUIET_S 10
 /* QUIET_S for systems without inotify. With a scan every 5 s, a file is listed within 10 s. */
 #define QUIET_UNWATCHED_S 4

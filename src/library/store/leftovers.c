@@ -72,7 +72,7 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
 {
     struct leftover *o = calloc(1, sizeof *o);
     if (o == NULL)
-        return; /* the scan at the next start finds the part */
+        return; /* the part is rediscovered at the next startup */
     *o = (struct leftover){.rfc = rfc, .size_bytes = bytes};
     (void)snprintf(o->name, sizeof o->name, "%s", name);
     lock_acquire(&l->lock);

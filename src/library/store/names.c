@@ -78,8 +78,8 @@ static bool strip_suffix(struct slice *s, enum library_format *format)
     return known;
 }
 
-/* Is it " (1)" or ".1", which browsers and aria2 add when they save a file again? */
-static bool is_copy_mark(struct slice s)
+/* Is s a suffix such as " (1)" or ".1", which browsers and aria2 add to a repeated download? */
+static bool is_copy_suffix(struct slice s)
 {
     s = slice_trim(s);
     if (s.n > 1 && s.p[0] == '.')
@@ -90,9 +90,9 @@ static bool is_copy_mark(struct slice s)
 
 /*
  * Strips additions from the end of a file name: a query such as "?raw=1", which wget leaves, and
- * the copy marks ".1", "(1)" and, on CDs, ";1". Returns whether there was a copy mark.
+ * the copy suffixes ".1", "(1)" and, on CDs, ";1". Returns whether there was a copy suffix.
  */
-static bool strip_copy_mark(struct slice *s)
+static bool strip_copy_suffix(struct slice *s)
 {
     struct slice query, whole = *s, before = slice_split(*s, '?', &query), stem = before;
     enum library_format format = LIBRARY_TXT;
@@ -105,7 +105,7 @@ static bool strip_copy_mark(struct slice *s)
     if (at < 2)
         return false;
     const struct slice mark = slice_after(*s, at - 1);
-    if (!is_copy_mark(mark) &&
+    if (!is_copy_suffix(mark) &&
         (mark.p[0] != ';' || count_digits(slice_after(mark, 1)) != mark.n - 1))
         return false;
     *s = slice_trim((struct slice){s->p, at - 1});
@@ -196,7 +196,7 @@ static bool parse_variant(const char *path, struct doc_name *out, struct slice *
     struct slice stem = base_name(path);
     enum library_format inner = LIBRARY_TXT;
     bool first = false;
-    bool again = strip_copy_mark(&stem);
+    bool again = strip_copy_suffix(&stem);
     bool has_suffix = strip_suffix(&stem, &out->format);
     while (has_suffix && strip_suffix(&stem, &inner)) /* "rfc8609.txt.pdf" is a PDF */
         continue;
@@ -218,7 +218,7 @@ static bool parse_variant(const char *path, struct doc_name *out, struct slice *
         out->rank = NAME_DOUBTFUL;
         return first && rest.n == 0;
     }
-    if (!first || is_dotted || (rest.n > 0 && !is_copy_mark(rest)))
+    if (!first || is_dotted || (rest.n > 0 && !is_copy_suffix(rest)))
         out->rank = NAME_DOUBTFUL;
     else
         out->rank = again || rest.n > 0 ? NAME_COPY : NAME_VARIANT;

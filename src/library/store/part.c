@@ -75,7 +75,7 @@ static void account_stored_bytes(struct library_part *p, const char *bytes, size
 
 enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
 {
-    if (p->stored_bytes >= end) /* the usual case */
+    if (p->stored_bytes >= end) /* usually there is nothing to add */
         return DI_OK;
     char *block = malloc(BLOCK_BYTES);
     enum di_err err = block == NULL ? DI_NOMEM : DI_OK;

@@ -31,9 +31,8 @@ struct library_part {
 
     /* set once the part is handed to library_publish */
     struct library_part *prev, *next;
-    bool is_replacement; /* the library listed a text of this RFC before */
-    char backup_path
-        [HIDDEN_PATH_SIZE]; /* where the replaced file was saved; "": none was replaced */
+    bool is_replacement;                /* the library listed a text of this RFC before */
+    char backup_path[HIDDEN_PATH_SIZE]; /* backup of the replaced file; "" if there was none */
     library_done_fn *done;
     void *arg;
     enum di_err err;

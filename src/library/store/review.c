@@ -30,7 +30,9 @@ enum di_err listing_read_path(const char *dir, const struct listing_events *even
     *l = (struct listing){0};
     if (dir_fd < 0)
         return di_err_from_errno(errno);
-    /* Like a peer, continue without rfc-index.txt; fewer doubtful names are then confirmed. */
+    /*
+     * As a peer does, continue without rfc-index.txt, although fewer file names can be confirmed.
+     */
     enum di_err err = listing_read_titles(dir_fd, INDEX_FILE_NAME, &titles, why);
     const bool is_unread = err != DI_OK && err != DI_NOT_FOUND;
     if (events->left_out != NULL && is_unread)

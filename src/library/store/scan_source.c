@@ -62,7 +62,7 @@ static void report_linked_texts(const struct source_visitor *s, const char *link
     listing_free(&l);
 }
 
-/* Reports compressed texts and linked directories. The other callbacks handle the other causes. */
+/* Reports compressed texts and linked directories; other callbacks report the remaining files. */
 static void on_left_out(void *arg, const char *path, const char *why)
 {
     const struct source_visitor *s = arg;

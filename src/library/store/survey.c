@@ -16,8 +16,8 @@ struct survey {
 };
 
 /*
- * Returns how Windows has changed a text, judging by its first line, or NULL. A UTF-8 byte order
- * mark proves nothing: many real RFCs have one.
+ * Describes any conversion by a Windows editor, judging by the first line; NULL if there is none. A
+ * UTF-8 byte order mark proves nothing: many real RFCs have one.
  */
 static const char *detect_windows_conversion(struct slice head)
 {

@@ -14,7 +14,7 @@
 
 void library_mark_updating(int incoming_fd)
 {
-    if (!HOST_FLOCK_IS_FCNTL) /* otherwise the caller's flock is the mark */
+    if (!HOST_FLOCK_IS_FCNTL) /* otherwise the caller's flock is already visible to fcntl */
         (void)fcntl(incoming_fd, F_OFD_SETLK, &(struct flock){.l_type = F_RDLCK});
 }
 

@@ -181,7 +181,7 @@ static void restart_watching(struct library *lib)
 }
 
 /* Does the library's path still resolve to dir_fd? Also true if an error prevents the check. */
-static bool is_at_its_path(const struct library *lib)
+static bool path_matches_dir_fd(const struct library *lib)
 {
     struct stat there, ours;
     if (stat(lib->path, &there) != 0)
@@ -191,7 +191,7 @@ static bool is_at_its_path(const struct library *lib)
     return there.st_dev == ours.st_dev && there.st_ino == ours.st_ino;
 }
 
-/* Switches to the directory at the library's path, unless that is its disk's empty mount point. */
+/* Reopens the library's path if it leads to another directory, other than an empty mount point. */
 static void reopen_if_replaced(struct library *lib)
 {
     struct absent_mount disk;
@@ -199,7 +199,7 @@ static void reopen_if_replaced(struct library *lib)
     lib->last_path_check_us = clock_mono_us();
     if (lib->last_path_check_us >= lib->next_path_check_us)
         lib->next_path_check_us = INT64_MAX;
-    const bool is_same = is_at_its_path(lib);
+    const bool is_same = path_matches_dir_fd(lib);
     if (is_same && !lib->is_dir_missing && !is_first)
         return;
     const bool was_absent = lib->is_disk_absent;
@@ -279,7 +279,8 @@ static void on_entry_event(struct library *lib, const char *dir, const struct fi
     char path[PATH_MAX];
     int n = snprintf(path, sizeof path, "%s%s%s", dir, dir[0] == '\0' ? "" : "/", ev->name);
     /*
-     * Deleting a directory raises no event while we have it open, but its files are deleted first.
+     * Deleting the library's directory raises no event while it is open. Its files are deleted
+     * first, so check the path after any removal.
      */
     if (ev->kind == FILE_REMOVED)
         lib->next_path_check_us = clock_mono_us() + CHECK_US;
@@ -287,7 +288,7 @@ static void on_entry_event(struct library *lib, const char *dir, const struct fi
         return;
     const bool is_top = dir[0] == '\0', is_hidden = strcmp(dir, HIDDEN_DIR) == 0;
     if (strcmp(path, HIDDEN_DIR) == 0)
-        watch_directory(lib, path); /* may free dir */
+        watch_directory(lib, path); /* this call may invalidate `dir` */
     enum companion companion;
     if (strcmp(path, HIDDEN_DIR) == 0 || sums_is_file_name(path) ||
         ((is_hidden || is_top) && companion_find(slice_of(ev->name), &companion))) {
@@ -345,7 +346,7 @@ void watch_read(struct library *lib)
 {
     if (lib->watch_fd < 0)
         return;
-    if (lib->is_dir_missing) { /* a directory that was moved still causes events */
+    if (lib->is_dir_missing) { /* stop watching: a moved directory still raises events */
         watch_stop(lib);
         return;
     }

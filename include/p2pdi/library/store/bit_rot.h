@@ -22,9 +22,9 @@ struct bit_rot {
  */
 enum di_err bit_rot_check_open(const char *state_root, const char *servers, const char *library,
                                struct rot_check **out) DI_MUST_CHECK;
-/* Has the text that library_survey just reported suffered bit rot? If so, fills *out. */
+/* Checks a file reported by library_survey for bit rot. Fills *out if it returns true. */
 bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, struct bit_rot *out);
-/* Records that the surveyed bytes are correct and the cached hash is wrong. */
+/* Accepts the file's current content as correct, and marks its cached hashes for correction. */
 void bit_rot_check_accept(struct rot_check *r, const struct survey_entry *text);
 /* Corrects the wrong hashes, and frees r. Call it after this process has closed the library. */
 void bit_rot_check_close(struct rot_check *r);

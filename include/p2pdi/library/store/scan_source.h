@@ -8,9 +8,9 @@
 #include <stdint.h>
 
 struct source_entry {
-    uint32_t rfc;       /* 0: path is a directory that is not read */
+    uint32_t rfc;       /* 0 if path is a directory that was not scanned */
     const char *path;   /* relative to the directory; valid during the call */
-    const char *why;    /* why a peer would not offer the file: "it is empty"; NULL: it would */
+    const char *why;    /* why the file is unusable, such as "it is empty"; NULL if usable */
     bool is_unreadable; /* the file is not offered because it cannot be read */
     /*
      * The file may be the RFC, but is compressed, has an unconfirmed name, or is in a linked
