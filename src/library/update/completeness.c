@@ -25,7 +25,8 @@
 /* ---- the source's list ----------------------------------------------------------------------- */
 
 /*
- * An older list from a trusted signer is not a failure: the library is just ahead of that source.
+ * Tries to adopt the source's signed list. An older list from a trusted signer is not an error: the
+ * library is just ahead of that source.
  */
 static void adopt_signed_list(struct update *u)
 {
@@ -61,8 +62,8 @@ static void copy_list_to_library(const struct update *u)
 }
 
 /*
- * Is the source's SHA256SUMS meant to be a signed list? One written by another program has neither
- * our first line nor a signature.
+ * Does the source's SHA256SUMS appear to be a p2pdi signed list? One written by another program has
+ * neither p2pdi's header line nor a signature file.
  */
 static bool appears_to_have_list(int dir_fd, bool expects_list)
 {
@@ -79,9 +80,10 @@ static bool is_trusted(const struct sums *list)
 }
 
 /*
- * Reads the signed list in a subdirectory of the source. It replaces u->signed_list if it is the
- * newest from a trusted signer, or if there is no list yet and this directory has most of the
- * texts. Returns why the list in such a main directory is invalid, or NULL.
+ * Reads the signed list in a subdirectory of the source. Stores it in u->signed_list if it is the
+ * newest from a trusted signer, or if there is no list yet and this is the main directory (the one
+ * with most of the RFCs). Returns the reason if the main directory's list is invalid, otherwise
+ * NULL.
  */
 static const char *read_nested_list(struct update *u, const struct text_dir *dir)
 {
@@ -101,8 +103,8 @@ static const char *read_nested_list(struct update *u, const struct text_dir *dir
 }
 
 /*
- * Reads the list at the top of the source into u->signed_list, or else the best one in text_dirs.
- * If none is read, returns why a list is invalid, or NULL if the source has none.
+ * Reads the source's top-level signed list into u->signed_list, or else the best one in text_dirs.
+ * If no valid list is found, returns why one was rejected, or NULL if the source has none.
  */
 static const char *read_source_signed_list(struct update *u)
 {
@@ -156,9 +158,9 @@ static bool is_item_missing(const struct update_item *item)
 {
     if (item->is_individually_requested && !item_is_valid(item))
         return true;
-    if (trust_is_on() && trust_check(item->file, NULL) == TRUST_OK)
+    if (trust_is_on() && trust_check(item->file_number, NULL) == TRUST_OK)
         return !item_is_valid(item);
-    return item->is_offered_by_source && trust_allows(item->file, NULL) &&
+    return item->is_offered_by_source && trust_allows(item->file_number, NULL) &&
            (!item->is_intact || item->may_source_be_better);
 }
 
@@ -168,7 +170,10 @@ static void add_signed_list_items(struct update *u, const struct sums *list)
         (void)items_get(u, list->entries[i].file_number);
 }
 
-/* Adds the individually requested RFCs. The library must have them, even if the source does not. */
+/*
+ * Adds the individually requested RFCs, so that they count as missing even if the source does not
+ * have them.
+ */
 static void add_requested_items(struct update *u)
 {
     for (size_t i = 0; i < u->cfg->range_count; i++) {
@@ -184,7 +189,7 @@ static void add_requested_items(struct update *u)
 static void warn_of_mismatch(const struct update *u, const struct update_item *item)
 {
     const struct sha256 *listed =
-        u->signed_list != NULL ? sums_find(u->signed_list, item->file) : NULL;
+        u->signed_list != NULL ? sums_find(u->signed_list, item->file_number) : NULL;
     if (trust_is_on() || listed == NULL || sha256_equal(listed, &item->sha256))
         return;
     u->cfg->on_warning(u->cfg->arg, item->name,
@@ -193,7 +198,7 @@ static void warn_of_mismatch(const struct update *u, const struct update_item *i
                            : "is in the source's signed list, but is missing from the source");
 }
 
-static bool replaced_old_file(const struct update_item *item)
+static bool has_replaced_old_file(const struct update_item *item)
 {
     return item->backup_path[0] != '\0' ||
            (item->library_path != NULL && strcmp(item->library_path, item->name) != 0);
@@ -211,7 +216,7 @@ static void count_item(const struct update *u, const struct update_item *item)
     if (item_is_text(item))
         u->result->uncompared_count++;
     else
-        u->result->is_companion_uncompared[item->file - SUMS_COMPANION(0)] = true;
+        u->result->is_companion_uncompared[item->file_number - SUMS_COMPANION(0)] = true;
 }
 
 enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
@@ -223,7 +228,7 @@ enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
     char why[64];
     for (const struct update_item *item = u->items; item < u->items + u->item_count; item++)
         if (item->is_installed)
-            item_report_change(u, item, replaced_old_file(item) ? UPDATE_REPLACED : UPDATE_NEW,
+            item_report_change(u, item, has_replaced_old_file(item) ? UPDATE_REPLACED : UPDATE_NEW,
                                false);
     add_signed_list_items(u, trusted != NULL ? trusted : u->signed_list);
     sums_unref(trusted);
@@ -234,7 +239,7 @@ enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
         if (item->is_refused)
             item_report_change(u, item, UPDATE_REFUSED, is_missing);
         else if (earlier_err == DI_OK &&
-                 is_missing) /* after a failure the source's contents are unknown */
+                 is_missing) /* after a failure, we do not know what the source has */
             item_report_change(u, item, UPDATE_ABSENT, true);
         else if (earlier_err == DI_OK)
             warn_of_mismatch(u, item);

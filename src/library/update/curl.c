@@ -3,10 +3,10 @@
  * thread.
  *
  * A worker is one curl process, which fetches a batch of files in turn over one connection and
- * stops at its first failure. A round requests each wanted file once. Files with a retryable
- * failure stay wanted for the next round, which starts after a pause. curl's own --retry would
- * pause only one worker, and would do so silently. If a failure ended a round, the next one starts
- * after that file and retries it last.
+ * stops at its first failure. A round requests each pending file once. Files with a retryable
+ * failure stay pending for the next round, which starts after a pause. (curl's own --retry would
+ * pause only one worker, and silently.) If a failed file ended a round, the next round starts with
+ * the following file and retries the failed one last.
  */
 #include "subprocess.h"
 
@@ -23,10 +23,10 @@
 #include <unistd.h>
 
 #define BATCH_MAX 200
-/* If this many files fail in a row, the site or the network is the cause, and the round ends. */
+/* After this many consecutive failures, assume a site or network problem and end the round. */
 #define FAILURES_MAX 8
 #define NOT_FOUND_MAX 100 /* abort after this many consecutive "not found" responses */
-#define RETRIES 3         /* consecutive rounds without progress; the pauses are 1, 2 and 4 s */
+#define RETRIES 3         /* maximum consecutive retries without progress (after 1, 2 and 4 s) */
 #define PAUSE_MAX_S 600
 #define PARTIAL_NAME_SIZE 40
 
@@ -40,16 +40,16 @@ struct curl_worker {
 
 struct site_download {
     struct update *update;
-    struct slice address; /* without a trailing slash */
+    struct slice address; /* the site's URL, without a trailing slash */
     const char *errata_dir;
     bool has_responded;
     bool was_busy; /* the site asked for a pause, so send one request at a time */
     struct subprocess processes[SUBPROCESSES_MAX];
     struct curl_worker workers[SUBPROCESSES_MAX];
-    size_t next_round_start; /* an index into update->items */
+    size_t next_round_start; /* index into update->items */
 
     struct request_round {
-        size_t next_item; /* the first item not yet seen by a worker; indices wrap around */
+        size_t next_item; /* next item to assign to a worker, modulo the item count */
         size_t end_item;
         unsigned failure_count, not_found_count;
         bool has_progress;
@@ -62,8 +62,8 @@ struct site_download {
 /* ---- one file -------------------------------------------------------------------------------- */
 
 /*
- * Returns the name of the item's download in "incoming". It contains the pid, since the curl of a
- * killed update may still write there.
+ * Returns the item's temporary file name in "incoming". The name includes our pid, because a curl
+ * left over from a killed update may still be writing to that directory.
  */
 static const char *partial_name(const struct update_item *item, char out[PARTIAL_NAME_SIZE])
 {
@@ -75,7 +75,7 @@ static const char *item_url(const struct site_download *s, const struct update_i
                             char out[PATH_MAX])
 {
     const char *dir = item_is_text(item) ? "rfc/" : "";
-    if (item->file == SUMS_COMPANION(COMPANION_ERRATA))
+    if (item->file_number == SUMS_COMPANION(COMPANION_ERRATA))
         dir = s->errata_dir;
     (void)snprintf(out, PATH_MAX, "%.*s/%s%s", (int)s->address.n, s->address.p, dir, item->name);
     return out;
@@ -91,8 +91,8 @@ static struct reply_outcome evaluate_reply(struct site_download *s, struct updat
     if (exists)
         s->update->progress.bytes += (uint64_t)st.st_size;
     /*
-     * A body without an end marker counts as complete once it has arrived twice with the same
-     * length.
+     * A body that ends only by connection close may be truncated, so accept it only after receiving
+     * the same length twice.
      */
     if (v.kind == REPLY_UNDELIMITED) {
         if (st.st_size > 0 && item->undelimited_bytes == st.st_size)
@@ -128,7 +128,7 @@ static void finish_item(struct site_download *s, struct update_item *item)
 static bool count_failure(struct request_round *round, const struct update_item *item,
                           enum reply_kind kind)
 {
-    if (kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX))
+    if (kind == REPLY_BUSY || item->file_number == SUMS_COMPANION(COMPANION_INDEX))
         return true;
     if (kind == REPLY_UNDELIMITED)
         return false;
@@ -150,7 +150,7 @@ static void fail_item(struct site_download *s, struct update_item *item,
         round->is_aborted = true;
         round->err = is_final ? DI_REMOTE : DI_OK;
         s->next_round_start = (size_t)(item - u->items) + 1;
-        if (is_final || item->file == SUMS_COMPANION(COMPANION_INDEX))
+        if (is_final || item->file_number == SUMS_COMPANION(COMPANION_INDEX))
             return;
     }
     if (is_final)
@@ -161,7 +161,7 @@ static void fail_item(struct site_download *s, struct update_item *item,
     if (is_gone && item_is_text(item) && item_is_valid(item)) {
         update_mark_compared(u, &item->sha256);
     } else if (!is_gone || item_is_text(item) ||
-               u->is_rfc_editor) { /* other sites may omit errata */
+               u->is_rfc_editor) { /* other sites need not have errata.json */
         item_refuse(u, item, v->why, v->hint);
         item->may_source_be_better = true;
     }
@@ -242,7 +242,7 @@ static enum di_err start_curl(struct site_download *s, size_t index)
 }
 
 /* Refills the batch of a worker whose curl is not running, and starts a new curl. */
-static enum di_err continue_worker(struct site_download *s, size_t index)
+static enum di_err restart_worker(struct site_download *s, size_t index)
 {
     const struct update *u = s->update;
     struct curl_worker *worker = &s->workers[index];
@@ -257,7 +257,10 @@ static enum di_err continue_worker(struct site_download *s, size_t index)
             worker->batch_count * sizeof *worker->batch);
     worker->finished_count = 0;
     worker->reply = (struct curl_reply){0};
-    /* With --fail, an old curl hides Retry-After, so send a busy site a single request first. */
+    /*
+     * With --fail, old versions of curl hide Retry-After. Single requests do not use --fail, so
+     * start with one if the site was busy.
+     */
     const size_t max = s->was_busy && !s->round.has_progress ? 1 : BATCH_MAX;
     while (s->round.next_item < s->round.end_item && worker->batch_count < max &&
            worker->batch_count * SUBPROCESSES_MAX < u->progress.total) {
@@ -285,7 +288,7 @@ static enum di_err run_round(struct site_download *s, bool should_import)
     do {
         for (size_t i = 0; i < worker_count && err == DI_OK; i++)
             if (s->processes[i].pid == 0)
-                err = continue_worker(s, i);
+                err = restart_worker(s, i);
         if (err == DI_OK && should_import)
             err = update_import_arrived_files(s->update);
         if (err != DI_OK || !subprocess_read(s->update, s->processes, worker_count))
@@ -324,8 +327,7 @@ static bool has_unexplained_failure(const struct update *u)
     return false;
 }
 
-/* Downloads the wanted items. */
-static enum di_err download(struct site_download *s, bool should_import)
+static enum di_err download_pending_items(struct site_download *s, bool should_import)
 {
     struct update *u = s->update;
     enum di_err err = DI_OK;
@@ -362,13 +364,13 @@ static void request_companion(struct update *u, enum companion c)
 }
 
 /*
- * Does the library's text look truncated, although neither the signed list nor an earlier
- * comparison with this site has confirmed it?
+ * Should the library's copy be downloaded again? It should if it looks truncated, and neither the
+ * signed list nor an earlier comparison with this site has confirmed it.
  */
 static bool needs_recheck(const struct update *u, const struct update_item *item)
 {
-    return item->seems_truncated && trust_allows(item->file, NULL) &&
-           !(trust_is_on() && trust_check(item->file, &item->sha256) == TRUST_OK) &&
+    return item->seems_truncated && trust_allows(item->file_number, NULL) &&
+           !(trust_is_on() && trust_check(item->file_number, &item->sha256) == TRUST_OK) &&
            !update_was_compared(u, &item->sha256);
 }
 
@@ -418,16 +420,16 @@ enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts
     while (s.address.p[s.address.n - 1] == '/')
         s.address.n--;
     request_companion(u, COMPANION_INDEX);
-    enum di_err err = download(&s, false);
+    enum di_err err = download_pending_items(&s, false);
     if (err == DI_OK && with_texts)
         err = request_texts(u, site);
     if (err != DI_OK)
         return err;
     request_companion(u, COMPANION_ERRATA);
-    err = download(&s, true);
+    err = download_pending_items(&s, true);
     if (err != DI_OK || u->is_rfc_editor)
         return err;
     s.errata_dir = ""; /* a version 1.1.0 peer serves errata.json only at the top level */
     request_companion(u, COMPANION_ERRATA);
-    return download(&s, true);
+    return download_pending_items(&s, true);
 }

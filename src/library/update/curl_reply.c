@@ -61,7 +61,7 @@ static const struct failure_cause http_status_causes[] = {
     {0, STATUS_MAX, REPLY_REFUSED, "did not send the whole file", HINT_CURLRC},
 };
 
-/* curl(1), "EXIT CODES". */
+/* The error codes are listed in curl(1), "EXIT CODES". */
 static const struct failure_cause curl_error_causes[] = {
     {1, 1, REPLY_REFUSED, "the site redirects to a non-HTTPS address",
      HINT_BROWSER "; otherwise, run " HINT_OTHER_SOURCE},

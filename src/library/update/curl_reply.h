@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/base/text.h"
 
-/* The --write-out format. It follows the output of --dump-header and --show-error. */
+/* The --write-out format. curl prints this after the output of --dump-header and --show-error. */
 #define REPLY_WRITE_OUT "\n=%{http_code} %{http_connect}\n"
 
 #define HINT_SERVER "p2pdi get all --rs HOST (to download from peers)"
@@ -32,7 +32,7 @@ struct curl_reply {
 
 struct reply_outcome {
     enum reply_kind {
-        REPLY_COMPLETE,    /* the body is complete; gzip may still fail to unpack */
+        REPLY_COMPLETE,    /* the body is complete, but may still be invalid gzip */
         REPLY_UNDELIMITED, /* ended by connection close, so possibly truncated */
         REPLY_NOT_FOUND,
         REPLY_BUSY,         /* the site asks for a pause */

@@ -57,10 +57,7 @@ static enum di_err load_file(int dir_fd, const char *path, struct loaded_file *o
 
 /* ---- validating ------------------------------------------------------------------------------ */
 
-/*
- * Describes how Windows or an editor has altered a text, or returns NULL if there is no sign of
- * that.
- */
+/* Describes how Windows or an editor appears to have altered a file, or returns NULL. */
 static const char *describe_windows_conversion(struct slice bytes)
 {
     if (content_check_is_utf16(bytes))
@@ -71,8 +68,8 @@ static const char *describe_windows_conversion(struct slice bytes)
 }
 
 /*
- * Does the text match the signed list once its byte order mark is removed? Many RFCs have one of
- * their own.
+ * Would the file match the signed list without its byte order mark? A BOM alone proves nothing,
+ * since many published RFCs have one.
  */
 static bool has_added_bom(const struct update_item *item, struct slice bytes)
 {
@@ -80,7 +77,7 @@ static bool has_added_bom(const struct update_item *item, struct slice bytes)
     if (!slice_starts_with(bytes, TEXT_BOM))
         return false;
     sha256_of(bytes.p + TEXT_BOM.n, bytes.n - TEXT_BOM.n, &digest);
-    return trust_check(item->file, &digest) == TRUST_OK;
+    return trust_check(item->file_number, &digest) == TRUST_OK;
 }
 
 static void refuse_hash_mismatch(struct update *u, struct update_item *item, struct slice theirs)
@@ -116,10 +113,13 @@ static bool has_later_date(enum companion c, struct slice bytes, struct companio
            later.date_s > edition.date_s;
 }
 
-/* The RFC Editor's own edition always wins, whatever its date, since errata can be withdrawn. */
+/*
+ * Validates the source's copy of a companion. The RFC Editor's edition is accepted even if it
+ * appears older than ours, since errata can be withdrawn.
+ */
 static void validate_companion(struct update *u, struct update_item *item, struct slice theirs)
 {
-    const enum companion c = item->file - SUMS_COMPANION(0);
+    const enum companion c = item->file_number - SUMS_COMPANION(0);
     struct companion_edition edition;
     const char *why = companion_parse_edition(c, theirs, clock_wall_s(), &edition);
     const bool looks_older = why == NULL && companion_is_newer(item->edition, edition);
@@ -151,14 +151,14 @@ static void validate_companion(struct update *u, struct update_item *item, struc
 }
 
 /*
- * Returns why the source's copy is worse than ours, or NULL. The source is trusted unless the two
- * texts, or its own signed list, prove that its copy is damaged.
+ * Returns why the source's copy is worse than ours, or NULL. The source is trusted unless comparing
+ * the two copies, or checking its own signed list, proves that its copy is damaged.
  */
 static const char *why_source_copy_is_worse(const struct update *u, const struct update_item *item,
                                             struct slice theirs, struct slice ours)
 {
     const struct sha256 *listed =
-        u->signed_list != NULL ? sums_find(u->signed_list, item->file) : NULL;
+        u->signed_list != NULL ? sums_find(u->signed_list, item->file_number) : NULL;
     struct edition_candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
                                         {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
@@ -177,7 +177,7 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
 
 /*
  * Returns why the source's copy is clearly not an RFC, or NULL. Some web sites send a line such as
- * "Server busy" with status 200. The shortest published RFCs have four lines.
+ * "Server busy" with status 200, whereas even the shortest RFCs have four lines.
  */
 static const char *why_not_an_rfc(const struct update_item *item, struct slice theirs)
 {
@@ -212,18 +212,18 @@ static void validate_text(struct update *u, struct update_item *item, struct sli
 }
 
 /*
- * Rejects the item if it is invalid. With --trust, the signed list decides for the files that it
- * lists.
+ * Rejects the item if the source's copy is invalid. With --trust, a file on the signed list is
+ * checked only against its listed hash.
  */
 static void validate_item(struct update *u, struct update_item *item, struct slice theirs,
                           const struct sha256 *digest)
 {
-    const enum trust_result verdict = trust_check(item->file, digest);
+    const enum trust_result verdict = trust_check(item->file_number, digest);
     if (trust_is_on() && verdict == TRUST_OK)
         return;
     if (verdict == TRUST_DIFFERS)
         refuse_hash_mismatch(u, item, theirs);
-    else if (!trust_allows(item->file, digest))
+    else if (!trust_allows(item->file_number, digest))
         item_refuse(u, item, "it is not in the signed list", "");
     else if (item_is_text(item))
         validate_text(u, item, theirs);
@@ -242,9 +242,9 @@ static void set_mtime(int dir_fd, const char *name, const struct file_id *source
 }
 
 /*
- * Gives the library's identical copy the source's modification time, so that rsync skips it next
- * time. A time set by file_mark_changed is kept; otherwise the hash of the replaced file would
- * appear valid again.
+ * Sets the mtime of the library's identical copy to the source's, so that rsync skips the file next
+ * time. An mtime set by file_mark_changed is preserved; otherwise the replaced file's cached hash
+ * would appear valid again.
  */
 static void adopt_source_mtime(const struct update *u, const struct update_item *item,
                                const struct file_id *theirs)
@@ -285,8 +285,8 @@ enum di_err update_gunzip_incoming(const struct update *u, const char *name)
 }
 
 /*
- * Builds the name of the marker file for a text that was compared with the source. The name depends
- * on the source, since another site may have a better copy.
+ * Builds the name of the marker file that records that an RFC was compared with the source. The
+ * name depends on the source, since another site may have a better copy.
  */
 static const char *marker_name(const struct update *u, const struct sha256 *text,
                                char out[SHA256_HEX_SIZE])
@@ -323,7 +323,8 @@ static bool is_directory(int dir_fd, const char *name)
  * Refuses the item, which could not be stored because of err. Returns err if no other file could be
  * stored either: the disk is full, or the library is missing or not writable.
  */
-static enum di_err refuse_unstored(struct update *u, struct update_item *item, enum di_err err)
+static enum di_err refuse_after_store_error(struct update *u, struct update_item *item,
+                                            enum di_err err)
 {
     char why[DI_WHY_SIZE];
     item->is_staged = item->is_intact = false;
@@ -347,10 +348,10 @@ static enum di_err stage_item(struct update *u, struct update_item *item,
     char title[RFC_TITLE_SIZE];
     const enum di_err err =
         u->source_kind == FROM_DIRECTORY ? write_to_incoming(u, item->name, theirs) : DI_OK;
-    if (err == DI_IO) /* a new file cannot be damaged already, so the disk is failing */
+    if (err == DI_IO) /* an I/O error on a new file means that the disk is failing */
         return err;
     if (err != DI_OK)
-        return refuse_unstored(u, item, err);
+        return refuse_after_store_error(u, item, err);
     item->is_staged = item->is_intact = true;
     item->sha256 = *digest;
     item->seems_truncated = bytes.n > 0 && library_seems_truncated(bytes.n, bytes.p[bytes.n - 1]);
@@ -360,7 +361,8 @@ static enum di_err stage_item(struct update *u, struct update_item *item,
 }
 
 /*
- * Validates one file, and stages it if it differs. An error means that nothing more can be stored.
+ * Validates one file, and stages it if it differs from the library's copy. Returns an error only if
+ * no more files can be stored.
  */
 static enum di_err process_item(struct update *u, struct update_item *item)
 {
@@ -377,7 +379,7 @@ static enum di_err process_item(struct update *u, struct update_item *item)
         u->progress.bytes += theirs.bytes.n;
     sha256_of(theirs.bytes.p, theirs.bytes.n, &digest);
     const bool is_identical = sha256_equal(&digest, &item->sha256);
-    if (!is_identical || (!item_is_valid(item) && trust_allows(item->file, NULL)))
+    if (!is_identical || (!item_is_valid(item) && trust_allows(item->file_number, NULL)))
         validate_item(u, item, theirs.bytes, &digest);
     if (!item->is_refused && is_identical) {
         item->is_intact = true;
@@ -455,7 +457,7 @@ static enum di_err install_staged(struct update *u)
         if (err != DI_OK)
             item->is_staged = false;
         if (item->is_staged && (err = install_item(u, item)) != DI_OK)
-            err = refuse_unstored(u, item, err);
+            err = refuse_after_store_error(u, item, err);
     }
     const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
     for (struct update_item *item = u->items; item < u->items + u->item_count; item++) {

@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#define SUBPROCESSES_MAX 4 /* programs that run at the same time */
+#define SUBPROCESSES_MAX 4 /* maximum number of concurrent programs */
 
 /* Zero-initialise this, then set on_line and arg. */
 struct subprocess {

@@ -24,16 +24,16 @@
 #define SERVER_PORT ":65423"  /* the port of a registration server */
 #define SOURCE_LINK ".source" /* a symlink in "incoming" that records rsync's source */
 
-static bool begins_with(const char *text, const char *start)
+static bool has_prefix_nocase(const char *text, const char *start)
 {
     return strncasecmp(text, start, strlen(start)) == 0;
 }
 
 static bool is_rfc_editor_address(const char *address)
 {
-    return begins_with(address, "rsync.rfc-editor.org::") ||
-           begins_with(address, "rsync://rsync.rfc-editor.org/") ||
-           begins_with(address, UPDATE_RFC_EDITOR_SITE "/") ||
+    return has_prefix_nocase(address, "rsync.rfc-editor.org::") ||
+           has_prefix_nocase(address, "rsync://rsync.rfc-editor.org/") ||
+           has_prefix_nocase(address, UPDATE_RFC_EDITOR_SITE "/") ||
            strcasecmp(address, UPDATE_RFC_EDITOR_SITE) == 0;
 }
 
@@ -57,7 +57,7 @@ static enum di_err classify_source(struct update *u)
     if (from[strcspn(from, ":/")] != ':')
         return update_fail(u, DI_NOT_FOUND, "cannot read", from, strerror(errnum),
                            HINT_OTHER_SOURCE);
-    u->source_kind = begins_with(from, "https://") ? FROM_SITE : FROM_RSYNC;
+    u->source_kind = has_prefix_nocase(from, "https://") ? FROM_SITE : FROM_RSYNC;
     u->is_rfc_editor = is_rfc_editor_address(from);
     if (u->source_kind == FROM_RSYNC && strstr(from, "://") != NULL &&
         strncmp(from, "rsync://", 8) != 0)
@@ -76,12 +76,12 @@ static void empty_directory(int parent_fd, const char *name, bool keeps_texts)
         return;
     }
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        if (!keeps_texts || !begins_with(e->d_name, "rfc") || !text_is_digit(e->d_name[3]))
+        if (!keeps_texts || !has_prefix_nocase(e->d_name, "rfc") || !text_is_digit(e->d_name[3]))
             (void)unlinkat(fd, e->d_name, 0);
     (void)closedir(dir);
 }
 
-/* Deletes the files in "incoming": refused ones, or the remains of a killed update. */
+/* Deletes the files in "incoming": rejected files, and leftovers from a killed update. */
 static void clear_incoming(const struct update *u, bool keeps_texts)
 {
     /* rsync has copied the source's hidden directory here. */
@@ -91,8 +91,8 @@ static void clear_incoming(const struct update *u, bool keeps_texts)
 }
 
 /*
- * May the texts that a killed update fetched be reused? Yes if they came from the same source,
- * since rsync gives a file its final name only once it is complete. They were not synced, though,
+ * May the RFCs fetched by a killed update be reused? They may if they came from the same source,
+ * since rsync gives a file its final name only when it is complete. They were not synced, however,
  * so they are discarded after a reboot.
  */
 static bool may_resume(const struct update *u)
@@ -114,7 +114,7 @@ static void prepare_incoming(const struct update *u)
     clear_incoming(u, may_resume(u));
     const int rc =
         u->source_kind == FROM_RSYNC ? symlinkat(u->source, u->incoming_fd, SOURCE_LINK) : 0;
-    (void)rc; /* without symlinks, the files of a killed update are fetched again */
+    (void)rc; /* on failure, a killed update just cannot be resumed */
 }
 
 static enum di_err open_directories(struct update *u)
@@ -150,8 +150,8 @@ static bool has_offered_files(const struct update *u)
 }
 
 /*
- * The RFC Editor offers errata.json only on its web site. If rsync fails, the texts are fetched
- * there too.
+ * Fetches the RFCs with rsync, and errata.json from the RFC Editor's web site, the only place that
+ * offers it. If rsync fails, the RFCs are fetched from the web site too.
  */
 static enum di_err fetch_from_rfc_editor(struct update *u)
 {
@@ -181,10 +181,11 @@ static enum di_err fetch_from_source(struct update *u)
 
 static enum di_err fill_library(struct update *u)
 {
-    /* Scan the texts first, because a directory's signed list may be next to them. */
+    /* Scan the RFCs first, because the source's signed list may be in the same subdirectory. */
     enum di_err err = u->source_kind == FROM_DIRECTORY ? items_read_source_texts(u) : DI_OK;
     /*
-     * An rsync server's list arrives with the download. The RFC Editor and web sites have no list.
+     * An rsync source's list is imported later, during the download. The RFC Editor and web sites
+     * have no list.
      */
     if (err == DI_OK && (u->source_kind != FROM_RSYNC || u->is_rfc_editor))
         err = update_import_signed_list(u);
@@ -213,7 +214,7 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
         err = open_directories(&u);
     if (err == DI_OK) {
         cfg->on_start(cfg->arg);
-        /* A partial update keeps the other texts that a killed update had fetched. */
+        /* A partial update keeps any unrequested RFCs that a killed update left in "incoming". */
         const bool keeps_others = cfg->range_count > 0 && may_resume(&u);
         prepare_incoming(&u);
         err = fill_library(&u);

@@ -30,11 +30,11 @@
 #define HINT_UNREADABLE "make the paths listed above readable, then run the same command again"
 
 struct update_item {
-    uint32_t file; /* the RFC's number, or SUMS_COMPANION */
+    uint32_t file_number; /* the RFC's number, or SUMS_COMPANION */
     char name[SUMS_NAME_SIZE];
-    bool is_individually_requested; /* the user asked for this RFC individually */
+    bool is_individually_requested; /* requested by number, not as part of a range */
 
-    /* The library's copy, which a peer would offer. import.c keeps these fields up to date. */
+    /* The library's copy (the one a peer would serve). import.c keeps these fields up to date. */
     char *library_path;   /* path within the library; NULL if there is no readable copy */
     struct sha256 sha256; /* all zero if the library has no copy */
     bool is_intact;       /* the library's copy has no obvious defect */
@@ -46,11 +46,11 @@ struct update_item {
     bool is_skipped_by_rsync;    /* size and date match the library's copy */
     bool is_requested_from_site; /* this update requests the file from a web site */
     bool is_request_pending;     /* the request has yet to be made or retried */
-    int64_t undelimited_bytes;   /* length of the last reply without an end marker, or 0 */
+    int64_t undelimited_bytes;   /* size of the last body ended by connection close, or 0 */
     char *source_path;           /* relative to source_fd; NULL until the file has arrived */
-    char *excluded_path;         /* path of the only copy if a peer would exclude it, or NULL */
+    char *excluded_path;         /* path of the source's only copy, if it is unshareable; or NULL */
 
-    /* What the update does with the source's copy. */
+    /* The outcome for the source's copy. */
     bool is_processed;
     bool is_refused;
     char *refusal_reason;      /* NULL if out of memory */
@@ -63,7 +63,7 @@ struct update_item {
     char backup_path[HIDDEN_PATH_SIZE];
 };
 
-/* A subdirectory of the source that contains texts at any depth. */
+/* A subdirectory of the source that contains RFCs, directly or in its own subdirectories. */
 struct text_dir {
     char *path; /* ends with a slash */
     size_t text_count;
@@ -78,13 +78,15 @@ struct update {
     char library[PATH_MAX];       /* absolute, so that rsync cannot mistake it for an address */
     char incoming[PATH_MAX + 32]; /* absolute path of the "incoming" directory */
     int library_fd, incoming_fd;
-    int source_fd; /* `source` if that is a directory, otherwise "incoming" */
+    int source_fd; /* the source directory, or "incoming" for a remote source */
 
     struct update_item *items; /* sorted by file */
     size_t item_count, item_cap;
     bool is_out_of_memory;       /* `items` is incomplete */
     size_t unreadable_dir_count; /* source directories that are unreadable or beyond a scan limit */
-    /* The companions and the signed list may be in one of these, or at the top of the source. */
+    /*
+     * Subdirectories to search for companions and the signed list, besides the source's top level.
+     */
     struct text_dir *text_dirs;
     size_t text_dir_count, text_dir_cap;
     size_t source_text_count;
@@ -128,10 +130,10 @@ static inline enum di_err update_fail(const struct update *u, enum di_err err, c
 
 static inline bool item_is_text(const struct update_item *item)
 {
-    return item->file < SUMS_COMPANION(0);
+    return item->file_number < SUMS_COMPANION(0);
 }
 
-/* Does the directory have most of the source's texts? If not, its other files may be unrelated. */
+/* Does the directory hold most of the source's RFCs? If not, its other files may be unrelated. */
 static inline bool text_dir_is_main(const struct update *u, const struct text_dir *dir)
 {
     return dir->text_count > u->source_text_count / 2;
@@ -149,7 +151,7 @@ void items_free(struct update *u);
 bool items_are_all_individual(const struct update *u);
 /* Records the files in the library. */
 enum di_err items_read_library(struct update *u) DI_MUST_CHECK;
-/* Records the texts in source_fd, and fills text_dirs. */
+/* Records the RFC files in source_fd, and fills text_dirs. */
 enum di_err items_read_source_texts(struct update *u) DI_MUST_CHECK;
 /* Records the best edition of each companion at the top of source_fd or in one of text_dirs. */
 enum di_err items_read_source_companions(struct update *u) DI_MUST_CHECK;
@@ -167,21 +169,18 @@ void item_report_change(const struct update *u, const struct update_item *item,
 
 /* ---- the steps ------------------------------------------------------------------------------- */
 
-/*
- * Fetches the files that differ from the library's into "incoming", and imports the source's signed
- * list.
- */
+/* Downloads new and changed files into "incoming", and imports the source's signed list. */
 enum di_err update_fetch_rsync(struct update *u) DI_MUST_CHECK;
 /*
- * Fetches the companions that the source has not offered yet. If `with_texts` is set, also fetches
- * the missing texts.
+ * Fetches the companions that the source has not yet provided. If `with_texts` is set, also fetches
+ * the missing RFCs.
  */
 enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts) DI_MUST_CHECK;
 /* Validates the files that have arrived since the last call, and moves them into the library. */
 enum di_err update_import_arrived_files(struct update *u) DI_MUST_CHECK;
 /* Decompresses a gzip file in "incoming" in place. Returns DI_PROTOCOL if it is incomplete. */
 enum di_err update_gunzip_incoming(const struct update *u, const char *name) DI_MUST_CHECK;
-/* Records, for later updates, that the source has no better copy of this library text. */
+/* Records, for later updates, that the source has no better copy of the file with this hash. */
 void update_mark_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);
 
