@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Adds the section of `later` that lists its changes from `old`, if one reaches min_grade. */
+/* Adds the section of `later` that lists its changes from `old`, if it rates at least min_grade. */
 static void add_change_section(const struct rfc_info *later, uint32_t old,
                                enum rfc_change_list_match min_grade, struct info_changes *to)
 {

@@ -21,7 +21,7 @@
 
 #define SILENT_NAMED_MAX 8
 #define PROGRESS_ROWS 1000 /* reading this many rows takes about a millisecond */
-/* How many peers with the same library are asked for years and statuses, since some may fail. */
+/* Maximum number of peers with identical libraries to ask for metadata, allowing for failures. */
 #define ALIKE_QUERIED_MAX 4
 
 struct survey_peer {
@@ -33,9 +33,9 @@ struct survey_peer {
     size_t row_count;   /* rows read so far, including those that do not match */
     const struct offer_group *index; /* the peer's whole index; NULL until it has arrived */
     struct sha256 companions_digest; /* of the Companions field sent with the index */
-    bool is_spare;                   /* ALIKE_QUERIED_MAX peers with the same library were faster */
+    bool is_spare;                   /* not needed: ALIKE_QUERIED_MAX identical peers were faster */
     bool is_finished, has_responded;
-    bool has_nothing_new; /* according to a server, while the peer is still being queried */
+    bool has_nothing_new; /* a server reports that this pending peer has no further RFCs */
     enum di_err err;
 };
 
@@ -197,7 +197,7 @@ static void on_index(void *arg, const struct sha256 *digest, struct slice compan
         sha256_of(companions.p != NULL ? companions.p : "", companions.n, &p->companions_digest);
         p->is_spare = count_same_library_locked(s, p) > ALIKE_QUERIED_MAX;
     }
-    s->last_index_us = clock_mono_us();
+    s->last_index_at_us = clock_mono_us();
     lock_release(&s->lock);
     offer_group_clear(&p->partial_offers);
 }
@@ -324,12 +324,12 @@ static void watch_slow_peers(struct survey *s)
     int64_t asked_us = 0;
     lock_acquire(&s->lock);
     while (s->finished_peer_count < s->lookup->peer_count && !s->has_abandoned_slow) {
-        const bool is_due = s->last_index_us > asked_us &&
-                            clock_mono_us() >= s->last_index_us + timeout_scaled(WAIT_VERDICT);
+        const bool is_due = s->last_index_at_us > asked_us &&
+                            clock_mono_us() >= s->last_index_at_us + timeout_scaled(WAIT_VERDICT);
         if (is_due) {
-            asked_us = s->last_index_us;
+            asked_us = s->last_index_at_us;
             lock_release(&s->lock);
-            /* on failure, keep waiting for the peers */
+            /* Errors are ignored: the survey then simply keeps waiting for the peers. */
             for (size_t i = 0; i < h->server_count; i++)
                 (void)!oneshot_get_holds(s->round.client, &h->servers[i],
                                          clock_mono_us() + timeout_scaled(WAIT_VERDICT), on_holds,
@@ -371,7 +371,7 @@ static size_t list_probe_rfcs(struct slice pattern, uint32_t out[SURVEY_PROBES_M
     return part == RFC_SET_END ? count : 0;
 }
 
-/* Saves the rows read before the index failed, and the probe results that no row duplicates. */
+/* Keeps the rows of a partly read index, and any probe results that the index does not include. */
 static void collect_remaining_offers(struct survey *s, struct survey_peer *p)
 {
     for (struct offer *o = p->probed_offers.items;
@@ -457,7 +457,7 @@ void survey_report_silent(const struct survey *s, struct lookup_holders *h)
             lookup_warn(&h->gaps, "cannot fetch the list of RFCs from %s: %s%s", name,
                         di_err_text(err),
                         why.needs_tunnel && !has_accepted ? "; " DI_TUNNEL_HINT : "");
-        if (err == DI_CANCELLED && unoffered != 0) { /* only its index lists other formats */
+        if (err == DI_CANCELLED && unoffered != 0) { /* probes do not find other formats */
             lookup_warn(&h->gaps,
                         "%s is slow to respond but may have RFC %u in another format; to check, "
                         "query just that RFC",

@@ -47,7 +47,7 @@ struct survey {
     struct number_set probe_hits;   /* the probe_rfcs for which a probe returned an offer */
     size_t probed_peer_count;       /* peers whose probes have completed or failed */
     size_t finished_peer_count;     /* peers with no request outstanding */
-    int64_t last_index_us;          /* when the last index arrived; 0: none yet */
+    int64_t last_index_at_us;       /* when the last index arrived; 0: none yet */
     bool has_abandoned_slow;        /* the slow peers were dropped, as they have nothing new */
     bool is_out_of_memory;
 };

@@ -77,7 +77,7 @@ enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
     if (l->context.state_dir == NULL)
         return DI_INVALID;
     enum di_err err = state_library_directory(l->context.state_dir, cfg.dir, state);
-    /* If the directory could not be created, the library warns and runs without a cache. */
+    /* If the state directory could not be created, library_open warns and runs without a cache. */
     if (state[0] != '\0')
         err = library_open(&cfg, &events, &s, &lib, why);
     if (err == DI_OK && !await_scan(c, &l->context, &s))

@@ -99,7 +99,7 @@ enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsign
     l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
     l->open_parts = err == DI_OK ? parts : 0;
     c->has_texts |= err == DI_OK && cards_has_texts(l->sources.cards);
-    return err == DI_NOT_FOUND ? DI_OK : err; /* there is no library */
+    return err == DI_NOT_FOUND ? DI_OK : err; /* a missing library is not an error */
 }
 
 enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *query, void *arg)

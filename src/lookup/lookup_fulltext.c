@@ -13,7 +13,7 @@
 
 #define FEW_TEXTS 300 /* indexing this many takes about a second */
 
-/* A query continues without the index if that cannot be stored, for example on a full disk. */
+/* Closes an index that cannot be stored, as on a full disk, so that the query runs without it. */
 static enum di_err continue_without_index(struct lookup_library *l, enum di_err err)
 {
     if (err == DI_OK || err == DI_CORRUPT || err == DI_CANCELLED || err == DI_NOMEM)
@@ -28,7 +28,7 @@ static enum di_err continue_without_index(struct lookup_library *l, enum di_err 
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct lookup *c = arg;
-    /* The wait for another writer is over. With many texts, cfg.progress informs the user. */
+    /* Indexing has begun, so replace the waiting message. Large jobs are shown by cfg.progress. */
     if (done == 0)
         lookup_begin_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
     if (c->cfg.progress != NULL)

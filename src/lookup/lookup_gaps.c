@@ -32,7 +32,7 @@ void lookup_record_standing(struct lookup *c, enum rfc_standing standing, bool h
     c->gap_flags->is_standing_unknown |= !has_index && standing != RFC_STANDING_OBSOLETE;
 }
 
-/* Drops the sentence if the list is full. Callers add the most important sentences first. */
+/* The warning is dropped if the list is full, so callers add the most important ones first. */
 void lookup_warn(struct lookup_gaps *g, const char *fmt, ...)
 {
     va_list values;
@@ -203,7 +203,7 @@ static bool is_index_stuck(const struct lookup *c)
     return false;
 }
 
-/* Returns the date of the newest local rfc-index.txt, or else of the peers' newest; 0: not known. */
+/* Returns the date of the newest local rfc-index.txt, else of the newest on a peer; 0: unknown. */
 static int64_t index_date_s(const struct lookup *c, const struct lookup_gap_flags *flags)
 {
     int64_t local_s = 0, peer_s = flags->peer_index_date_s;

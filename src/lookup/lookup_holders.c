@@ -39,7 +39,7 @@ static void check_unoffered(void *arg, uint32_t rfc, const char *name)
     q->has_unoffered |= is_asked && !number_set_has(&s->offered_rfcs, rfc);
 }
 
-/* Adds a library's documents. If there are peers, skips a library whose texts they all offer. */
+/* Adds a library's documents, unless the peers already offer all of its texts. */
 static enum di_err add_library(struct local_offers *local, const struct lookup_library *l)
 {
     const struct survey *s = local->survey;
@@ -92,7 +92,7 @@ static bool visit_offers(struct survey *s, const struct offer_group *o, struct l
     return has_unchecked_title;
 }
 
-/* --since needs the years before the offers are visited. */
+/* Looks up the publication years, which --since needs in order to filter the offers. */
 static enum di_err find_years(struct survey *s, struct lookup_holders *h)
 {
     struct number_set rfcs = {0};
@@ -136,9 +136,9 @@ enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h)
     c->cfg.skips_library_scan = skips_listing;
     for (struct offer_group *o = s.groups; o != NULL && err == DI_OK; o = o->next) {
         has_unchecked_title |= visit_offers(&s, o, h, &author_rfcs, &rfcs);
-        offer_group_clear(o); /* the caller has copies */
+        offer_group_clear(o); /* the visitor has copied the entries */
     }
-    if (rfcs.count > 0 && h->since_year == 0) /* a failure only leaves out years and statuses */
+    if (rfcs.count > 0 && h->since_year == 0) /* on failure, years and statuses are omitted */
         (void)!lookup_find_briefs(c, &(struct briefs_query){.rfcs = &rfcs}, &h->briefs);
     lookup_find_standings(c, &rfcs, &h->briefs);
     err = lookup_end_gaps(c, &h->gaps, s.is_out_of_memory ? DI_NOMEM : err);

@@ -11,7 +11,7 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/lookup.h"
 
-#define INFO_TEXT_MAX ((size_t)16 << 20) /* bytes parsed for sections and references */
+#define INFO_TEXT_MAX ((size_t)16 << 20) /* maximum bytes parsed for sections and references */
 
 /*
  * LOOKUP_SIGNED has no texts: it is the directory for the signed files that may_cache_signed_metadata
@@ -28,7 +28,7 @@ struct lookup_library {
     struct indexer *indexer;
     struct search_sources sources;    /* the library's open cards and full-text index */
     unsigned open_parts;              /* enum cards_part bits of the cards that are up to date */
-    enum di_err cards_err, index_err; /* why cards.db and search.db cannot be stored */
+    enum di_err cards_err, index_err; /* why cards.db or search.db cannot be stored */
     bool has_tried_fulltext;
     struct number_set unindexed_rfcs; /* texts that are not indexed yet */
 };
@@ -40,11 +40,10 @@ struct lookup {
     bool has_texts;                         /* one of the opened libraries has texts */
     bool is_trusting;
     char signed_dir[STATE_PATH_SIZE];
-    unsigned
-        requested_signed_parts; /* the parts of the cards whose signed files were requested from peers */
+    unsigned requested_signed_parts; /* enum cards_part bits already requested from peers */
 
     bool is_cancelled;
-    /* The message to show if the current step takes long; NULL once it is shown. */
+    /* The message to show if the current step is slow; NULL once it has been shown. */
     const char *step_message;
     int64_t step_start_us; /* when the current step began */
 
@@ -55,7 +54,7 @@ struct lookup {
     struct remote_peers *remote;
 
     struct lookup_gap_flags *gap_flags;        /* collects the gaps of the current result */
-    struct lookup_gap_flags ignored_gap_flags; /* used while the caller wants no gaps */
+    struct lookup_gap_flags ignored_gap_flags; /* used when the caller does not collect gaps */
 };
 
 /* ---- lookup.c ------------------------------------------------------------------------------- */
@@ -91,8 +90,8 @@ enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r) DI_MUST_C
 /* ---- lookup_gaps.c --------------------------------------------------------------------------- */
 
 /*
- * Starts collecting the gaps of a result. `gaps` is zeroed, or comes from earlier parts of the same
- * result.
+ * Starts collecting the gaps of a result. `gaps` must be zeroed, or hold the gaps from earlier
+ * parts of the same result.
  */
 void lookup_begin_gaps(struct lookup *c, struct lookup_gaps *gaps);
 /*
@@ -114,13 +113,13 @@ void lookup_warn(struct lookup_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
 bool lookup_has_rfc_index(const struct lookup_library *l);
 /*
- * Makes the first library that has an rfc-index.txt current, or else LOOKUP_FIRST. `parts` selects
- * the parts of the cards that are needed.
+ * Sets c->current_library to the first library that has an rfc-index.txt, or else to LOOKUP_FIRST.
+ * `parts` selects the parts of the cards that are needed.
  */
 void lookup_select_for_rfc_index(struct lookup *c, unsigned parts);
 /*
- * Makes the library with the best metadata for an RFC current. Returns the library that has its
- * text, or else the current one.
+ * Sets c->current_library to the library with the best metadata for an RFC. Returns the library
+ * that has the RFC's text, or else the current one.
  */
 struct lookup_library *lookup_select_for_rfc(struct lookup *c, uint32_t rfc);
 
@@ -173,7 +172,7 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
 /* Frees *out and refills it. DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
 enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
     DI_MUST_CHECK;
-/* Returns why an RFC has no text, as far as the libraries or the peers know. */
+/* Returns the reason why an RFC number has no text, if the libraries or the peers know one. */
 enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
 /*
  * Fetches an RFC's status, successors and errata. should_wait_longer allows for peers that are
@@ -184,8 +183,8 @@ enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_l
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
     DI_MUST_CHECK;
 /*
- * Determines which of the RFCs are obsolete or updated. Without an rfc-index.txt it reads first
- * pages, even with skips_listing.
+ * Determines which of the RFCs are obsolete or updated. Without an rfc-index.txt it reads their
+ * first pages, even if skips_library_scan is set.
  */
 void lookup_find_standings(struct lookup *c, const struct number_set *rfcs, struct briefs *to);
 /* Asks the peers for briefs, and adds them to `to`. o may be NULL. */
@@ -216,11 +215,11 @@ enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info) DI_MUST_
 enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
 /* Returns how much a query of the index depends on other peers. */
 enum lookup_need lookup_need_for_peers(const struct lookup_library *l);
-/* Does the library have texts that neither its index nor the peers just queried have searched? */
+/* Are any of the library's texts covered neither by its index nor by the peers just queried? */
 bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_peers *asked);
 /*
- * May the caller's thread build the library's index? If has_result is set, it may not wait for
- * another writer to do so.
+ * May the caller's thread build the library's index? If has_result is set, returns false rather
+ * than wait for another writer.
  */
 bool lookup_may_build_index(const struct lookup *c, const struct lookup_library *l,
                             bool has_result);

@@ -6,7 +6,7 @@
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
-/* ---- choosing -------------------------------------------------------------------------------- */
+/* ---- choosing a library ---------------------------------------------------------------------- */
 
 bool lookup_has_rfc_index(const struct lookup_library *l)
 {
@@ -62,7 +62,7 @@ struct cards_query {
     const struct number_set *rfcs;
     lookup_card_fn *visit;
     void *arg;
-    uint32_t next_rfc; /* where to resume if damaged cards restart the query */
+    uint32_t next_rfc; /* where to resume if corruption restarts the query */
     bool has_card, is_done;
 };
 

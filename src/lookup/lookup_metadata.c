@@ -1,6 +1,6 @@
 /*
- * Queries that are served from the cards: info, titles, briefs and notes. Other peers supply what
- * is missing from the cards, but nothing that a signed file determines. Runs on the calling thread.
+ * Queries that are served from the cards: info, titles, briefs and notes. Other peers fill in what
+ * is missing from the cards, but never override a signed file. Runs on the calling thread.
  */
 #include "lookup_impl.h"
 
@@ -24,7 +24,7 @@ struct info_query {
     struct lookup_library *text_library;
 };
 
-/* Reads the local text only so that the gaps record why it cannot be used. */
+/* Tries to read the local text, solely to record in the gaps why it is unusable. */
 static void record_text_failure(struct lookup *c, uint32_t rfc)
 {
     struct buf text;
@@ -42,7 +42,7 @@ static enum di_err query_info(struct lookup *c, void *arg)
         return err;
     struct search_sources from = l->sources;
     struct rfc_card card;
-    /* Do not merge peers' data into a signed card: that would only make it unchecked. */
+    /* Do not merge peers' data into a signed card: the card would no longer count as verified. */
     const bool is_complete = l == &c->libraries[LOOKUP_SIGNED] && !q->reads_text &&
                              l->sources.cards != NULL && cards_get(l->sources.cards, q->rfc, &card);
     from.peers = is_complete ? NULL : lookup_get_peers(c, lookup_need_for_peers(l));
@@ -177,8 +177,8 @@ struct briefs_request {
 };
 
 /*
- * Is any brief not covered by the signed list? Without the signed index, each card's text must be
- * hashed. That is too slow for a long list, which therefore counts as unchecked.
+ * Is any brief not covered by the signed list? Without the signed index, this requires hashing each
+ * RFC's text. That is too slow for a long list, which is therefore assumed to be unverified.
  */
 static bool has_unchecked_brief(struct lookup *c, const struct briefs *b)
 {
@@ -249,7 +249,9 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struc
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
 {
     lookup_select_for_rfc_index(c, CARDS_INDEX);
-    /* A text does not name its successors, so without an index, ask the peers about every RFC. */
+    /*
+     * An RFC does not name its successors, so without rfc-index.txt, ask the peers about every RFC.
+     */
     const bool is_for_peers =
         !lookup_has_rfc_index(c->current_library) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
     struct briefs_request b = {.query = q};
@@ -389,8 +391,8 @@ enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_l
             !search_json_read_notes(buf_slice(&p->response), rfc, &received))
             p->state = REMOTE_SILENT;
         /*
-         * Version 1.0.0 does not report whether it has rfc-index.txt. The status "Standards Track"
-         * shows that it has only read a first page.
+         * Version 1.0.0 does not report whether it has rfc-index.txt, so infer that: the status
+         * "Standards Track" can only come from an RFC's first page.
          */
         if (p->state == REMOTE_RESPONDED && p->has_errata) {
             received.has_errata = true;

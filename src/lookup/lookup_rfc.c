@@ -20,7 +20,7 @@ static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
     doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
     if (doc->text_err == DI_OK && c->cfg.may_cache_signed_metadata &&
         !cards_is_in_signed_list(doc->rfc)) {
-        /* This may download a signed list, so the text is read and checked again. */
+        /* Selecting the library may download a signed list, so read and verify the text again. */
         (void)lookup_select_for_rfc(c, doc->rfc);
         doc->text_err = lookup_read_local_text(c, first, parts, doc->rfc, &doc->bytes);
     }
@@ -148,16 +148,16 @@ static enum di_err add_erratum_places(struct lookup *c, struct lookup_rfc *doc)
 
 struct later_texts {
     struct lookup *lookup;
-    struct rfc_relatives missing_updaters; /* not in any library; they only provide hints */
+    struct rfc_relatives missing_updaters; /* updating RFCs that are not held locally; optional */
     /* The downloaded texts of missing_updaters; empty after a failure. */
     struct buf texts[RFC_RELATIVES_MAX];
 };
 
 /*
- * Downloads the missing updaters in parallel. From distant peers, sequential downloads would take
- * minutes.
+ * Downloads the updating RFCs that are not held locally. This is done in parallel, since sequential
+ * downloads from distant peers would take minutes.
  */
-static enum di_err download_updaters(struct later_texts *f, const struct rfc_notes *notes)
+static enum di_err download_updating_rfcs(struct later_texts *f, const struct rfc_notes *notes)
 {
     for (size_t i = 0; i < notes->updated_by.count; i++) {
         const uint32_t rfc = notes->updated_by.rfcs[i];
@@ -204,7 +204,7 @@ static enum di_err read_later_text(void *arg, uint32_t rfc, struct buf *out)
     return err;
 }
 
-/* The findings are sorted by section, so all requested kinds are computed together. */
+/* Computes all requested kinds of findings in one pass, since they are sorted together. */
 static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
 {
     struct later_texts f = {.lookup = c};
@@ -216,7 +216,7 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
     doc->notes.finding_count = 0;
     if (doc->shown_text == NULL || doc->shown_text->section_count == 0)
         return DI_OK;
-    enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updaters(&f, &doc->notes) : DI_OK;
+    enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updating_rfcs(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
         err = rfc_findings_add(&doc->notes, doc->shown_text, kinds, read_later_text, &f);
     for (size_t i = 0; i < f.missing_updaters.count; i++)
@@ -254,7 +254,7 @@ static enum di_err find_direct_successors(struct lookup *c, uint32_t rfc, struct
     return err;
 }
 
-/* Adds to the diff whether its later RFC is itself obsolete or updated. */
+/* Adds a note to the diff if `rfc`, the later RFC, is itself obsolete or updated. */
 static enum di_err add_diff_standing(struct lookup *c, uint32_t rfc, struct rfc_diff *diff)
 {
     struct rfc_notes notes = {0};
@@ -345,7 +345,7 @@ typedef enum di_err step_fn(struct lookup *c, struct lookup_rfc *doc);
 /* The steps of lookup_open, in order. A step depends only on earlier steps. */
 static const struct part_step {
     unsigned parts, required_parts;
-    step_fn *add, *add_for_draft; /* NULL: a draft has no such part */
+    step_fn *add, *add_for_draft; /* add_for_draft is NULL if drafts have no such part */
 } steps[] = {
     {LOOKUP_BYTES, 0, add_bytes, add_draft_bytes},
     {LOOKUP_TEXT, LOOKUP_BYTES, add_text, add_text},

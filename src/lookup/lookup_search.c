@@ -26,8 +26,8 @@ static struct cards *cards_for_rfc(const struct search_sources *from, uint32_t r
 }
 
 /*
- * Drops the hits whose local text differs from the signed list, and marks the hits that the list
- * does not vouch for.
+ * Drops the hits whose local text differs from the signed list, and marks those that it cannot
+ * verify.
  */
 static void apply_signed_list(struct lookup *c, const struct search_sources *from,
                               struct search_results *r)
@@ -57,7 +57,7 @@ struct search_job {
     struct search_sources sources;             /* the sources that the last search used */
 };
 
-/* The larger library comes first: a few texts are a poor measure of how rare a word is. */
+/* Opens the libraries, and puts the larger one first, since it better shows how rare a word is. */
 static enum di_err open_libraries(struct lookup *c, struct search_job *s)
 {
     enum di_err err = DI_OK;
@@ -181,7 +181,7 @@ static enum di_err search_all(struct lookup *c, const struct search_request *req
     return lookup_run_query(c, SEARCH_PARTS, query_search, &s);
 }
 
-/* Adds the hit for that section, unless its RFC is already a hit. */
+/* Appends a hit for the section `place`, unless the previous hit is in the same RFC. */
 static enum di_err add_section_hit(struct lookup *c, struct search_request request,
                                    const struct rfc_finding *place, struct search_results *out)
 {
@@ -203,8 +203,8 @@ static enum di_err add_section_hit(struct lookup *c, struct search_request reque
 }
 
 /*
- * Handles a "what changed" query by returning the sections that list the changes. `later` is 0 if
- * the query does not name it.
+ * Handles a "what changed" query by returning the sections that list the changes. `later` is the
+ * newer RFC, or 0 if the query names only the old one.
  */
 static enum di_err search_changes(struct lookup *c, const struct search_request *request,
                                   uint32_t old, uint32_t later, struct search_results *out)

@@ -19,9 +19,7 @@ struct text_request {
     struct lookup *lookup;
     const uint32_t *rfcs;
     size_t rfc_count;
-    /*
-     * The result does not need these texts: timeouts start immediately, and busy peers are skipped.
-     */
+    /* The texts are optional, so timeouts start immediately and busy peers are skipped. */
     bool is_optional;
     int64_t retry_until_us;
     /* The offers, indexed by [RFC index * peer_count + peer index]. A row with rfc 0 is empty. */
@@ -83,13 +81,13 @@ static void request_offers(void *arg, size_t i)
         l->peer_errs[i] = oneshot_probe(l->round.client, peer, &probe,
                                         clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
     while (wait_to_retry(l, l->peer_errs[i]));
-    if (l->peer_errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
+    if (l->peer_errs[i] == DI_PROTOCOL) /* the peer may not support Range; use its index */
         l->peer_errs[i] =
             oneshot_get_index(l->round.client, peer, clock_mono_us() + timeout_scaled(WAIT_LOOK_UP),
                               on_index_row, &o);
     /*
-     * Start the other peers' timeout only after an offer: the real holder may still be scanning its
-     * library.
+     * Start the timeout for the other peers only after an offer, since the only holder may still be
+     * scanning its library.
      */
     if (l->offers[i].rfc != 0 && lookup_allows_after_refresh(l->round.client, &l->offers[i]))
         fanout_mark_enough(&l->round.fanout);
@@ -154,8 +152,8 @@ static bool are_all_offers_too_large(const struct text_request *l)
 }
 
 /*
- * Downloads a text from the holders that list_offers names. A holder's failure becomes
- * DI_NOT_FOUND, since a web page gives no details.
+ * Downloads a text from the holders returned by list_offers. Download errors are mapped to
+ * DI_NOT_FOUND, since a web page shows no details.
  */
 static enum di_err fetch_offered(struct text_request *l)
 {
@@ -177,7 +175,7 @@ static enum di_err fetch_from_peers(struct text_request *l)
         return DI_NOT_FOUND;
     if (are_all_offers_too_large(l))
         return DI_LIMIT;
-    /* No holder of the text has sent a signed list. Another peer may have one. */
+    /* None of the holders sent a signed list, so try the other peers. */
     if (lookup_signed_status(l->rfcs[0]) == LOOKUP_NO_LIST)
         lookup_fetch_signed_list(l->lookup, LOOKUP_PEERS_REQUIRED);
     lookup_begin_step(l->lookup, "waiting for a peer to send the RFC");
@@ -200,7 +198,7 @@ enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out)
     return err;
 }
 
-static void download_every_nth(void *arg, size_t first)
+static void download_text_stripe(void *arg, size_t first)
 {
     struct text_request *l = arg;
     fanout_mark_enough(&l->round.fanout);
@@ -224,7 +222,7 @@ enum di_err lookup_fetch_texts(struct lookup *c, const struct rfc_relatives *rfc
         return DI_OK;
     enum di_err err = find_offers(&l);
     l.round.fanout = (struct fanout){
-        .count = PARALLEL_TEXTS, .query = download_every_nth, .urgency = URGENCY_CORRECTNESS};
+        .count = PARALLEL_TEXTS, .query = download_text_stripe, .urgency = URGENCY_CORRECTNESS};
     if (err == DI_OK)
         err = lookup_run_round(c, &l.round);
     for (size_t i = 0; i < l.rfc_count; i++)

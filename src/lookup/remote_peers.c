@@ -106,7 +106,7 @@ static enum di_err fetch_page(const struct request_round *r, struct remote_peer 
 
 static bool is_peer_needed_locked(const struct request_round *r, const struct remote_peer *peer)
 {
-    /* The peer's cards may know RFCs that it has not indexed yet. */
+    /* A peer that is still indexing may have metadata for RFCs beyond its holdings. */
     if (peer->holdings.is_indexing && !r->has_local_result)
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
@@ -172,7 +172,7 @@ static bool buf_contains(const struct buf *b, const char *words)
     return memmem(buf_bytes(b), b->len, words, strlen(words)) != NULL;
 }
 
-/* The notes of version 1.0.0 do not show whether the peer has errata.json, but its info does. */
+/* Finds out from /info whether a version 1.0.0 peer has errata.json, which its notes omit. */
 static void probe_errata(const struct request_round *r, struct remote_peer *p)
 {
     char path[64];
@@ -258,7 +258,7 @@ static void prepare_requests(struct remote_peers *o, struct slice path)
         p->was_indexing |= p->holdings.is_indexing;
         if (p->state == REMOTE_SILENT || p->state == REMOTE_NO_TUNNEL ||
             p->state == REMOTE_INCAPABLE)
-            continue; /* the peer has failed in an earlier round */
+            continue; /* skip peers that failed in an earlier round */
         p->state = REMOTE_PENDING;
         if (!p->is_spare)
             buf_append(&p->request_path, path.p, path.n);
@@ -279,8 +279,8 @@ void remote_peers_send_requests(struct remote_peers *o)
 }
 
 /*
- * Prepares the request only for the spare peers of the groups that have not responded. Returns
- * whether there are any.
+ * Redirects the request to the spare peers of each group in which no peer has responded. Returns
+ * false if there are no such spares.
  */
 static bool switch_to_spares(struct remote_peers *o, struct slice path)
 {

@@ -27,7 +27,7 @@ struct remote_peer {
         REMOTE_INCAPABLE
     } state;
     bool needs_tunnel;           /* the peer is silent, and running it with --tunnel would help */
-    bool was_busy, was_indexing; /* in an earlier round */
+    bool was_busy, was_indexing; /* the peer was busy or indexing in an earlier round */
     bool has_missed_listing;     /* the peer did not respond when `ls` requested its documents */
     bool is_spare; /* `ls` found faster peers with the same library, which are queried instead */
     size_t group_index; /* after `ls`: index of the first peer with the same library */
@@ -48,7 +48,7 @@ struct remote_peers {
     const struct wire_peer_row *peer_rows;
     size_t count;
     const struct lookup_config *cfg;
-    const struct search_context *context; /* its is_cancelled ends a round */
+    const struct search_context *context; /* context->is_cancelled can abort a round */
     struct lock lock;                     /* guards the states during a round */
 };
 
@@ -78,8 +78,8 @@ void remote_peers_record_result(const struct remote_peers *o, struct remote_peer
 
 /*
  * Requests the path from the peers that have RFCs outside `held`. Afterwards each peer in the state
- * REMOTE_RESPONDED has holdings and a response. has_local_result: this library has a result without
- * the peers.
+ * REMOTE_RESPONDED has holdings and a response. Set has_local_result if the local library already
+ * has a result.
  */
 void remote_peers_query_needed(struct remote_peers *o, const struct number_set *held,
                                bool has_local_result, struct slice path);
@@ -95,9 +95,7 @@ void remote_peers_send_requests(struct remote_peers *o);
  */
 void remote_peers_query_all(struct remote_peers *o, bool has_local_result, struct slice path,
                             enum urgency urgency);
-/*
- * Have the peers that responded to the last request indexed all these RFCs, and finished indexing?
- */
+/* Are all these RFCs covered by peers that responded to the last request and are fully indexed? */
 bool remote_peers_cover_rfcs(const struct remote_peers *o, const struct number_set *rfcs);
 
 #endif

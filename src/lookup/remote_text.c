@@ -33,7 +33,7 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
     return editions;
 }
 
-/* Each holder but the last gets half of the remaining time, so a silent one cannot use it all. */
+/* Tries each holder in turn. All but the last get half the remaining time, in case they stall. */
 static enum di_err try_holders(struct oneshot *client, uint32_t rfc,
                                const struct edition_candidate *c, int64_t deadline_us,
                                struct downloaded_text *out)

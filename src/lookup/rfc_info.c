@@ -144,7 +144,7 @@ static void merge_info(const struct search_sources *s, struct rfc_info *info,
     }
 }
 
-/* Returns a count that increases whenever merge_info adds something. */
+/* Counts the items in `info`, so that the caller can detect whether merge_info added any. */
 static size_t count_known_items(const struct rfc_info *info)
 {
     size_t count = 0;
@@ -237,7 +237,7 @@ enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
     }
     /*
      * Other RFCs may cite a number that was never issued, and a team may use such a number for a
-     * text of its own. Such a text has a title, unlike a mirror's "never issued" note.
+     * private document. That document has a title, unlike a mirror's "never issued" placeholder.
      */
     if (out->absence == RFC_NOT_ISSUED ? out->card.title[0] != '\0' : out->has_text)
         out->absence = RFC_NOT_ABSENT;

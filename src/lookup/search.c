@@ -1,7 +1,7 @@
 /*
- * A search in two rounds: every library reports its scores, and then the matching sections of the
- * top RFCs that it holds. If the libraries agree on another spelling, the first round is repeated
- * with it. Runs on the calling thread.
+ * Runs a search in two rounds. First every library reports its scores; then the holders of the top
+ * RFCs report the matching sections. If the libraries agree on a corrected spelling, the first
+ * round is repeated with it. Runs on the calling thread.
  */
 #include "remote_peers_impl.h"
 
@@ -37,8 +37,8 @@ static void append_path(struct buf *out, const char *page, const struct search_q
 }
 
 /*
- * Drops the scores of an unfinished index if finished peers cover its texts, since its weights and
- * citation counts are skewed.
+ * Drops the scores from an incomplete index, whose weights and citation counts are skewed, if fully
+ * indexed peers cover the same texts.
  */
 static void drop_partial_index_scores(struct search_state *s, const struct remote_peers *o)
 {
@@ -87,7 +87,7 @@ static void request_scores(struct search_state *s, struct remote_peers *o)
     drop_partial_index_scores(s, o);
 }
 
-/* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
+/* Builds the request for the hits that this peer holds; the path is empty if it holds none. */
 static void write_hits_request(const struct search_state *s, size_t library, struct remote_peer *p)
 {
     struct number_set rfcs = {0};
@@ -136,10 +136,10 @@ static void request_hits(const struct search_state *s, struct remote_peers *o,
 }
 
 /*
- * Uses the local card's updaters for the hit if that card lists more, or comes from the signed
- * index.
+ * Takes the hit's list of updating RFCs from the local card, if that list is longer or comes from
+ * the signed index.
  */
-static void add_updaters(const struct search_sources *own, struct search_hit *hit)
+static void add_updating_rfcs(const struct search_sources *own, struct search_hit *hit)
 {
     struct rfc_card card;
     if (own != NULL && own->cards != NULL && cards_get(own->cards, hit->rfc, &card) &&
@@ -156,7 +156,7 @@ static bool copy_brief(void *arg, const struct card_brief *brief)
     return false;
 }
 
-/* Local metadata takes precedence over a peer's. */
+/* Adds local metadata to the hit, overriding any that a peer has sent. */
 static void add_card(const struct search_sources *s, const struct lineage *lineage,
                      struct search_hit *hit)
 {
@@ -170,7 +170,7 @@ static void add_card(const struct search_sources *s, const struct lineage *linea
             cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
             hit->has_rfc_index |= cards_index_date_s(own->cards) != 0;
         }
-        add_updaters(own, hit);
+        add_updating_rfcs(own, hit);
     }
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
     hit->standing = rfc_standing_of(hit->is_obsolete, hit->updaters.count > 0,
@@ -245,8 +245,7 @@ static enum respell_result score_and_respell(struct search_state *s)
         return respelt;
     gather_scores(s, SCORES_RFCS);
     for (size_t i = 0; i < s->library_count; i++)
-        s->library_scores[i].has_all_words =
-            false; /* the flag refers to the words as they were typed */
+        s->library_scores[i].has_all_words = false; /* the flag is about the original spelling */
     return respelt;
 }
 
@@ -332,8 +331,8 @@ enum di_err search_find(const struct search_sources *from, const struct search_r
         !has_signed_index(from))
         lineage_add_all(&s.lineage, cards_lineage(from->second_library->cards));
     /*
-     * query_parse must not do these rewrites: peers running older releases must derive the same
-     * terms from the same query.
+     * These rewrites cannot go in query_parse, which must derive the same terms from a query as
+     * older releases on other peers do.
      */
     (void)query_drop_word_ok(s.query);
     out->is_corrected = query_split_log_terms(s.query);
@@ -381,8 +380,8 @@ enum di_err search_scores(const struct search_sources *s, const struct search_qu
                                                    .library_scores = out,
                                                    .library_count = 1});
     /*
-     * An older peer, which accepts no proposals, does not parse "9111#4.2" as a section. It shows
-     * only RFCs with a score.
+     * An older peer (one that accepts no proposals) does not parse "9111#4.2" as a section, and
+     * shows only RFCs that have a score. So give the named RFCs the top score.
      */
     for (size_t i = 0; i < q->rfc_count && q->term_count == 0; i++)
         if (number_set_has(&out->searched_rfcs, q->rfcs[i]))
@@ -404,7 +403,7 @@ enum di_err search_describe_hits(const struct search_sources *s, const struct se
         hits[out->count]->rfc = rfcs->numbers[out->count];
         add_card(s, cards_lineage(s->cards), hits[out->count]);
     }
-    /* The candidates' citations show whether the query is the usual name of an RFC. */
+    /* Fetch the candidates' citations, which show whether the query is an RFC's common name. */
     fulltext_scores(s->fulltext, q, query_may_be_subject(q) ? SCORES_CANDIDATES : 0, &known);
     fulltext_locate_sections(s->fulltext, q, &known, hits, count);
     fulltext_find_updates(s->fulltext, hits, count);

@@ -44,7 +44,7 @@ struct lookup_peer_walk {
     lookup_peer_fn *visit;
     void *arg;
 };
-/* Returns false if it omits peers because no server currently vouches for them. */
+/* Lists the peers. Returns false if some were omitted because no server vouches for them. */
 typedef bool lookup_walk_fn(void *arg, const struct lookup_peer_walk *walk);
 
 /* A field that is left zero disables its feature. The caller retains ownership of the strings. */
@@ -103,22 +103,22 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
 
-/* The parts of an RFC that a caller can request. Each implies the parts that it depends on. */
+/* The parts of an RFC that a caller can request. Dependencies are loaded automatically. */
 enum lookup_part {
     LOOKUP_BYTES = 1 << 0, /* from a local library, or else from a peer */
     LOOKUP_TEXT = 1 << 1,  /* the parsed text */
     LOOKUP_INFO = 1 << 2,
     /* Adds sections and references to the info; needs no LOOKUP_BYTES. */
     LOOKUP_CONTENTS = 1 << 3,
-    LOOKUP_CITERS = 1 << 4,  /* all of INFO_CITED_BY, even if the index must be built for that */
+    LOOKUP_CITERS = 1 << 4,  /* complete INFO_CITED_BY; builds the index if necessary */
     LOOKUP_ABSENCE = 1 << 5, /* only info.absence */
     LOOKUP_NOTES = 1 << 6,
     /*
-     * The next four parts are left out if there is no text. All but LOOKUP_PLACES add findings to
-     * the notes.
+     * The next four parts are skipped if the RFC's text is unavailable. All but LOOKUP_PLACES add
+     * findings to the notes.
      */
     LOOKUP_PLACES = 1 << 7,
-    /* Like LOOKUP_UPDATES, reads the later RFCs, locally or from peers. */
+    /* Reads the later RFCs, locally or from peers. So does LOOKUP_UPDATES. */
     LOOKUP_SUCCESSORS = 1 << 8,
     LOOKUP_UPDATES = 1 << 9,
     LOOKUP_CACHED_FINDINGS = 1 << 10, /* the findings that this peer has stored; reads no text */
@@ -128,7 +128,7 @@ enum lookup_part {
     LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES
 };
 
-/* The status in the signed list of an RFC whose text could not be fetched. */
+/* Whether the signed list allows an RFC; set when its text could not be fetched. */
 enum lookup_list_status { LOOKUP_NOT_TRUSTING, LOOKUP_NO_LIST, LOOKUP_ALLOWED, LOOKUP_NOT_ALLOWED };
 
 /* The caller sets `rfc`, optionally shown_text, diff_request or `grammar`, and zeroes the rest. */
@@ -137,7 +137,7 @@ struct lookup_rfc {
     /* The caller's own text, if any; else lookup_open sets it to `text`. */
     const struct rfc_text *shown_text;
     struct rfc_diff_request diff_request;
-    struct rfc_grammar grammar; /* the caller selects the rules; stays empty without a text */
+    struct rfc_grammar grammar; /* the caller selects the rules; empty if there is no text */
 
     /*
      * Why there are no bytes. DI_NOT_FOUND: no library or responding peer has a text that the
@@ -186,8 +186,8 @@ enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct
                           struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 /*
- * Adds the RFCs by an author (rfc/cite/pattern.h). Preserves what `gaps` contains from an earlier
- * query, such as lookup_briefs.
+ * Adds the author's RFCs to `out` (see rfc/cite/pattern.h for matching). Preserves what `gaps`
+ * contains from an earlier query, such as lookup_briefs.
  */
 enum di_err lookup_by_author(struct lookup *c, const char *name, struct number_set *out,
                              struct lookup_gaps *gaps) DI_MUST_CHECK;
@@ -197,13 +197,13 @@ struct lookup_holders {
     struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
     unsigned since_year;  /* the earliest year; 0: any */
-    /* The servers that listed the peers. They are asked what slow peers hold. */
+    /* The servers that listed the peers; queried for the holdings of slow peers. */
     const struct addr *servers;
     size_t server_count;
     /*
-     * `begin` starts a group with the peers that hold it, in ascending order. `visit` then receives
-     * each entry of the group, which names the first of these peers. A local library's group has no
-     * holders. Both callbacks return false if out of memory.
+     * `begin` is called at the start of each group with its holders, in ascending order. `visit` is
+     * then called for each entry of the group; the entry names the first holder. A local library's
+     * group has no holders. Both callbacks return false if out of memory.
      */
     bool (*begin)(void *arg, const struct addr *holders, size_t count);
     bool (*visit)(void *arg, const struct rfc_entry *e);
@@ -235,8 +235,8 @@ enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup
 /* ---- for other peers: only from the first library (PROTOCOL.md, "Searching") ----------------- */
 
 /*
- * Fills *out, which must be empty. Free it even on failure, like the results of lookup_scores and
- * lookup_describe_hits.
+ * Lists what the library holds in *out, which must be empty. Free it even on failure, like the
+ * results of lookup_scores and lookup_describe_hits.
  */
 enum di_err lookup_holdings(struct lookup *c, struct holdings *out) DI_MUST_CHECK;
 /*

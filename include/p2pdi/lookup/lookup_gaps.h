@@ -21,7 +21,7 @@ struct lookup_rfc_sample {
 /* Private to lookup: the gaps found during a query. lookup_end_gaps turns them into warnings. */
 struct lookup_gap_flags {
     bool is_index_incomplete; /* some texts were searched neither locally nor by a peer */
-    bool has_searched_index;  /* the result depends on the words in the index */
+    bool has_searched_index;  /* the result depends on the full-text index */
     bool has_skipped_peers;  /* the result depends on peers, and there were too many to query all */
     bool has_withheld_query; /* the query was withheld from peers that no server vouches for */
     bool has_unsigned_metadata; /* the result has metadata that the signed list does not cover */
@@ -43,18 +43,18 @@ struct lookup_gaps {
     char warnings[LOOKUP_GAPS_MAX][LOOKUP_SENTENCE_SIZE];
     size_t warning_count;
 
-    bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
-    bool has_uncompared_rfcs;                 /* some later RFC was not available for comparison */
+    bool is_unchecked;        /* with --trust: the briefs, notes or text are not verified */
+    bool has_uncompared_rfcs; /* some later RFC was not available for comparison */
     char old_index_date[RFC_INDEX_DATE_SIZE]; /* date of the index used if it is old, else "" */
     size_t
-        old_index_warning_at; /* position in `warnings` of the one about old_index_date, if it fitted */
+        old_index_warning_at; /* index in `warnings` of the old-index warning, if there was room */
     /*
      * No rfc-index.txt is available to show what is obsolete. The caller prints
      * RFC_UNKNOWN_SENTENCE, which is not in `warnings`.
      */
     bool is_standing_unknown;
 
-    /* These help to explain an empty result. */
+    /* The following flags help the caller to explain an empty result. */
     bool has_texts;          /* a local library has at least one text */
     bool has_fulltext_index; /* a full-text index was used */
     bool is_indexing;        /* the full-text index is not complete */
