@@ -163,7 +163,7 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
         cards_each(cards, q->first_rfc, q->last_rfc, add_card, b);
         cards_list_updated(cards, q->first_rfc, q->last_rfc, &b->updated_rfcs);
     } else if (rfcs->count > 0) {
-        cards_each_of(cards, rfcs, add_card, b);
+        cards_each_in_set(cards, rfcs, add_card, b);
         cards_list_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1],
                            &b->updated_rfcs);
     }

@@ -67,8 +67,8 @@ static enum di_err open_libraries(struct lookup *c, struct search_job *s)
             err = lookup_open_index(c, s->local_libraries[i]);
     }
     if (s->local_libraries[1] != NULL &&
-        cards_text_count(s->local_libraries[1]->sources.cards) >
-            cards_text_count(s->local_libraries[0]->sources.cards)) {
+        cards_count_local_rfcs(s->local_libraries[1]->sources.cards) >
+            cards_count_local_rfcs(s->local_libraries[0]->sources.cards)) {
         struct lookup_library *larger = s->local_libraries[1];
         s->local_libraries[1] = s->local_libraries[0];
         s->local_libraries[0] = larger;

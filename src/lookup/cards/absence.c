@@ -17,8 +17,8 @@ static void add_absent(void *arg, uint32_t rfc, enum rfc_absence why)
 }
 
 /*
- * Reads the numbers without a text from the rfc-index.txt that the cards were made from. They are
- * rarely needed, so cards.db does not store them.
+ * Reads the RFC numbers that have no text from the rfc-index.txt that the cards were built from.
+ * They are rarely needed, so cards.db does not store them.
  */
 static void read_absent(struct cards *c)
 {
@@ -50,7 +50,7 @@ static bool check_title(void *has_title, const struct card_brief *brief)
 
 enum rfc_absence cards_absence(struct cards *c, uint32_t rfc)
 {
-    /* Old mirrors have a short note without a title for each number that was never issued. */
+    /* Old mirrors have an untitled placeholder file for each number that was never issued. */
     const bool has_text = cards_has_text(c, rfc);
     bool has_title = false;
     if (has_text)

@@ -55,7 +55,7 @@ void db_request_priority(struct db *db)
     (void)set_lock(db, DB_LOCK_PRIORITY, F_RDLCK);
 }
 
-static bool is_held_by_another(const struct db *db, enum db_lock lock)
+static bool is_locked_by_other(const struct db *db, enum db_lock lock)
 {
     struct flock range = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = lock, .l_len = 1};
     return fcntl(db->lock_fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
@@ -63,12 +63,12 @@ static bool is_held_by_another(const struct db *db, enum db_lock lock)
 
 bool db_should_yield(const struct db *db)
 {
-    return is_held_by_another(db, DB_LOCK_PRIORITY);
+    return is_locked_by_other(db, DB_LOCK_PRIORITY);
 }
 
 bool db_has_writer(const struct db *db)
 {
-    return is_held_by_another(db, DB_LOCK_WRITE);
+    return is_locked_by_other(db, DB_LOCK_WRITE);
 }
 
 bool db_wait_for_writer(struct db *db, int64_t wait_us)
@@ -131,7 +131,7 @@ static enum di_err open_locks(struct db *db, const char *name)
         err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
     }
     db->why_unwritable = err == DI_ACCESS || err == DI_READ_ONLY ? err : DI_OK;
-    if (db->why_unwritable != DI_OK) /* the lock file still shows whether other processes write */
+    if (db->why_unwritable != DI_OK) /* open it read-only, to detect other writers */
         db->lock_fd = open(locks, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     return err;
 }
@@ -160,8 +160,8 @@ static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *sche
 }
 
 /*
- * Without a usable write-ahead log, SQLite cannot isolate a reader from writers. Our lock then
- * makes writers wait.
+ * Opens the database read-only. Without a usable write-ahead log, SQLite cannot isolate a reader
+ * from writers, so take a shared lock that makes them wait.
  */
 static enum di_err open_read_only(struct db *db, const struct sqlite_schema *schema)
 {
@@ -201,7 +201,7 @@ void db_open(struct db *db, const struct search_context *context, const char *na
     /* With NORMAL, a power cut may lose recent transactions but cannot corrupt the file. */
     db_run_script(db, "PRAGMA synchronous = NORMAL");
     db_run_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
-    /* Keep the cache small: most pages are read once, and fresh memory costs more than a reread. */
+    /* Keep the cache small: most pages are read once, and allocating costs more than rereading. */
     db_run_script(db, "PRAGMA cache_size = 24");
     if (db->err == DI_OK)
         sqlite3_progress_handler(db->sqlite, STEPS_BETWEEN_CHECKS, is_cancelled, &db->context);

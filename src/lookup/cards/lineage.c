@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define STEPS_MAX 20000 /* the published RFCs need about 1,500 steps */
-#define FAMILY_MAX 200  /* the most RFCs that lineage_list_transitive visits */
+#define FAMILY_MAX 200  /* maximum number of RFCs that lineage_list_transitive visits */
 
 void lineage_fini(struct lineage *l)
 {
@@ -28,7 +28,8 @@ static size_t lower_bound(const struct lineage *l, enum lineage_direction way, u
     const struct lineage_step *steps = l->steps[way];
     uint64_t key = step_key((struct lineage_step){from, to});
     size_t at = 0;
-    if (l->count == 0 || step_key(steps[l->count - 1]) < key) /* most are added in order */
+    /* fast path: most steps are appended */
+    if (l->count == 0 || step_key(steps[l->count - 1]) < key)
         return l->count;
     for (size_t left = l->count; left > 1; left -= left / 2)
         at += step_key(steps[at + left / 2 - 1]) < key ? left / 2 : 0;

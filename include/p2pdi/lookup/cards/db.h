@@ -39,7 +39,7 @@ void db_make_writable(struct db *db);
 void db_close(struct db *db);
 /* Records a failure, unless one is already recorded. DI_OK is ignored. */
 void db_fail(struct db *db, enum di_err err);
-/* Returns false after a failure, or once context.is_cancelled returns true. */
+/* Returns false after a failure or cancellation (context.is_cancelled). */
 bool db_can_continue(struct db *db);
 
 /*
@@ -51,7 +51,7 @@ bool db_can_continue(struct db *db);
 sqlite3_stmt *db_query(struct db *db, const char *sql, const char *types, ...);
 /* Steps to the next row. A caller that stops before the last row must call sqlite3_reset. */
 bool db_next_row(struct db *db, sqlite3_stmt *rows);
-/* Runs a statement, and returns the number in its first row; 0 if there is none. */
+/* Runs a statement, and returns the integer in its first row and column; 0 if there is no row. */
 int64_t db_run(struct db *db, const char *sql, const char *types, ...);
 /* Runs several statements without parameters. */
 void db_run_script(struct db *db, const char *sql);
