@@ -34,13 +34,15 @@ static const struct word_window citation_window = {4, 2}, section_window = {8, 3
 
 struct text_rows {
     const struct rfc_text *text;
-    /* The links being indexed: at first those within the text, later those to other RFCs. */
+    /*
+     * The links being indexed: internal ones in the first pass, links to other RFCs in the second.
+     */
     const struct rfc_link **links;
     size_t link_count, next_link;
-    size_t link_words_budget;    /* the remaining budget for the words around links */
+    size_t link_words_budget;    /* bytes of link context that may still be indexed */
     struct slice remaining_text; /* starts at the next passage */
     size_t passage_count;
-    uint32_t aside_level; /* level of the enclosing side section; 0: none */
+    uint32_t side_section_level; /* level of the enclosing is_side_section heading; 0: none */
     struct buf columns[TEXT_COLUMNS], passages, headings;
     struct buf scratch; /* collects consecutive lines of one column */
 };
@@ -102,8 +104,8 @@ static bool links_to_own_section(const struct rfc_text *t, const struct rfc_link
 }
 
 /*
- * Does the link cite another RFC? The head and boilerplate do not count: all boilerplates cite the
- * same few RFCs.
+ * Does the link cite another RFC? Links in the header and boilerplate are ignored, since every
+ * boilerplate cites the same few RFCs.
  */
 static bool links_to_other_rfc(const struct rfc_text *t, const struct rfc_link *link)
 {
@@ -148,7 +150,7 @@ static void add_citations(struct db *db, struct text_rows *a, int64_t row)
     buf_clear(&a->scratch);
     for (size_t i = 0; i < a->link_count && db_can_continue(db); i++) {
         const struct rfc_link *link = a->links[i];
-        /* In the list of references, the words before the number are the end of a title. */
+        /* Skip the context of a link in the reference list, where it is just the end of a title. */
         if (link->kind == RFC_LINK_SECTION)
             add_cite(db, row, link->rfc, passage_section_key(link->section));
         else if (a->text->lines[link->line].part != RFC_PART_REFERENCES)
@@ -179,7 +181,7 @@ static enum text_column line_column(const struct rfc_line *line)
     }
 }
 
-/* FTS5 folds ASCII as we do, so most text needs only to have its words counted. */
+/* Appends and counts words. ASCII is copied unfolded, since FTS5 folds it just as we do. */
 static void append_words(struct buf *out, struct slice text, uint32_t *words)
 {
     if (words_count_ascii(text, words))
@@ -197,7 +199,10 @@ static uint32_t skip_lines(struct slice *text, uint32_t count)
     return (uint32_t)(before - text->n);
 }
 
-/* If text_at is not 0, the first line has a heading up to that byte, followed by body text. */
+/*
+ * Adds lines `first` to `end` - 1 as a passage. A non-zero text_at is the offset in the first line
+ * at which the heading ends and body text begins.
+ */
 static void add_passage(struct text_rows *a, struct passage p, size_t first, size_t end,
                         size_t text_at)
 {
@@ -281,11 +286,11 @@ static bool add_section(struct text_rows *a, size_t number)
         p.level = (uint32_t)s->depth + 1;
         p.section_key = passage_section_key(s->number);
         folded[words_fold(slice_of(s->title), folded, &p.word_counts[TEXT_TITLE])] = '\0';
-        if (a->aside_level >= p.level)
-            a->aside_level = 0;
-        if (a->aside_level == 0 && is_side_section(s, folded))
-            a->aside_level = p.level;
-        p.is_side_section = a->aside_level != 0;
+        if (a->side_section_level >= p.level)
+            a->side_section_level = 0;
+        if (a->side_section_level == 0 && is_side_section(s, folded))
+            a->side_section_level = p.level;
+        p.is_side_section = a->side_section_level != 0;
         if (a->headings.len + sizeof *s < HEADINGS_MAX)
             buf_printf(&a->headings, "%s\t%s\n", s->number, s->title);
     }
@@ -302,7 +307,7 @@ static bool add_section(struct text_rows *a, size_t number)
 static enum di_err fill_columns(struct text_rows *a, const char *title)
 {
     uint32_t words = 0;
-    /* Reserve the largest column at once, so that it is not copied whenever it grows. */
+    /* Preallocate the largest column, to avoid copying it as it grows. */
     (void)buf_reserve(&a->columns[TEXT_BODY], a->remaining_text.n);
     append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
     passages_begin(&a->passages, a->remaining_text.n);

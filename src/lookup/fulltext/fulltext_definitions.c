@@ -18,19 +18,19 @@
 #define META_DEFINES "defines" /* 1 if the tables `mined` and `defined` exist */
 #define UNMINED                                                                                    \
     "SELECT rfc FROM doc LEFT JOIN mined USING (rfc) WHERE mined.digest IS NOT doc.digest"
-#define DEFINITIONS_MAX 20000 /* the most definitions stored for one text */
+#define DEFINITIONS_MAX 20000 /* maximum number of definitions stored per text */
 #define PARTS_MAX 24
 /*
- * The most other words that a query may have besides a number, as in "404 not found". A query for a
- * name may have only one.
+ * Maximum number of other words in a query for a number, as in "404 not found". A query for a name
+ * may have only one.
  */
 #define NUMBER_OTHERS_MAX 5
-#define REPEATS_MAX 5  /* each repeated definition in a text adds 1 to the strength, up to this */
+#define REPEATS_MAX 5  /* maximum strength gained from repeats, at 1 per repeat */
 #define TITLE_BONUS 15 /* added to the strength if the title has the other words of the query */
 #define STANDARD_BONUS 5
 /*
- * A word counts as a surname if this share of the texts that contain it have it only outside their
- * body.
+ * A word counts as a surname if it appears only outside the body in at least this fraction of the
+ * texts that contain it.
  */
 #define SURNAME_SHARE 0.5
 #define FULL_NAME_SHARE 0.2 /* replaces SURNAME_SHARE if the query has a first name, too */
@@ -112,7 +112,7 @@ void definitions_store(struct fulltext *f, const struct pending_text *n)
 struct query_part {
     struct slice typed;
     char folded_words[RFC_NAME_SIZE]; /* folded, with a space after each word */
-    /* Index of the query's term; QUERY_TERMS_MAX for a filler word, as in "From header". */
+    /* Index of the query's term; QUERY_TERMS_MAX for a stop word, as in "From header". */
     size_t term_index;
 };
 
@@ -132,8 +132,8 @@ static bool add_standard_bonus(void *strength, const struct card_brief *brief)
 }
 
 /*
- * Adds the definitions of a name. `others` are the terms that a text must have in its title,
- * abstract or headings.
+ * Adds the definitions of a name to the scores. A defining text must also have the terms in
+ * `others` in its title, abstract or headings.
  */
 static void add_definitions(struct definition_query *a, const struct query_part *name,
                             unsigned kind, unsigned others, bool is_sure)
@@ -154,8 +154,8 @@ static void add_definitions(struct definition_query *a, const struct query_part 
         if (others != 0 && (others & ~(unsigned)in[TEXT_TITLE]) == 0)
             d.strength += TITLE_BONUS;
         /*
-         * A weak definition may be a mere entry in a list. The ordinary search then finds a better
-         * section.
+         * A weak definition may be just a list entry, so let the ordinary search choose the section
+         * to show.
          */
         if (is_word && mark < RFC_SCORE_CLEAR && kind != RFC_KIND_RULE)
             d.offset = DEFINED_ANYWHERE;
@@ -164,13 +164,13 @@ static void add_definitions(struct definition_query *a, const struct query_part 
         cards_each(a->index->cards, d.rfc, d.rfc, add_standard_bonus, &d.strength);
         scores_add_definition(a->scores, d);
         a->scores->has_all_words |= d.is_certain;
-        if (name->term_index < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
+        if (name->term_index < QUERY_TERMS_MAX) /* do not spell-correct a defined name */
             a->scores->spellings[name->term_index] = (struct spelling){.text_count = 1};
     }
 }
 
-/* Returns a bit mask with the part's term, or 0 for a filler word. */
-static unsigned part_term_set(const struct query_part *p)
+/* Returns a bit mask with the part's term, or 0 for a stop word. */
+static unsigned part_term_mask(const struct query_part *p)
 {
     return p->term_index < QUERY_TERMS_MAX ? 1U << p->term_index : 0;
 }
@@ -200,7 +200,7 @@ static void find_definitions_of_kind(struct definition_query *a, const struct qu
     for (const struct query_part *p = a->parts; p < a->parts + a->part_count; p++) {
         const bool is_typed = rfc_kind_match_phrase(row->query_words, p->folded_words) > 0;
         const bool is_beside = rfc_kind_match_phrase(row->optional_words, p->folded_words) > 0;
-        /* In "type 3 code 4", the 4 only refines the 3. */
+        /* In "type 3 code 4", the 4 qualifies the 3 and is not a separate search term. */
         const bool is_detail =
             p > name + 1 && is_number && strcmp(p[-1].folded_words, "code ") == 0;
         if (p == name) {
@@ -209,7 +209,7 @@ static void find_definitions_of_kind(struct definition_query *a, const struct qu
         } else if (is_typed) {
             has_word = true;
         } else if (!is_beside && !is_detail) {
-            others |= part_term_set(p);
+            others |= part_term_mask(p);
         }
     }
     if (__builtin_popcount(others) > other_terms_max(name, is_number))
@@ -219,7 +219,7 @@ static void find_definitions_of_kind(struct definition_query *a, const struct qu
 
     const bool is_alone = a->part_count == 1;
     const bool is_distinctive = !row->needs_query_word && (is_joined || kind == RFC_KIND_STATUS);
-    /* Ordinary words such as "Case" and "Page" are surnames, too, so their use in the texts decides. */
+    /* Ordinary words such as "Case" and "Page" are also surnames, so check where they occur. */
     const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone &&
                             name->term_index < QUERY_TERMS_MAX &&
                             a->locations->outside_body_share[name->term_index] >= SURNAME_SHARE;
@@ -270,7 +270,7 @@ static void try_full_name(struct definition_query *a)
                    *a->parts[0].folded_words, a->parts[a->part_count - 1].folded_words);
     if (name.term_index < QUERY_TERMS_MAX &&
         a->locations->outside_body_share[name.term_index] >= FULL_NAME_SHARE)
-        add_definitions(a, &name, RFC_KIND_AUTHOR, part_term_set(&a->parts[0]), true);
+        add_definitions(a, &name, RFC_KIND_AUTHOR, part_term_mask(&a->parts[0]), true);
 }
 
 void definitions_find(struct fulltext *f, const struct search_query *q,
@@ -290,7 +290,7 @@ void definitions_find(struct fulltext *f, const struct search_query *q,
         if (p->typed.n + 1 >= sizeof p->folded_words ||
             words_fold(p->typed, p->folded_words, &words) == 0)
             continue;
-        /* A filler may be a name if it comes first or has a capital, as in "the From header". */
+        /* Keep a stop word only if it comes first or is capitalised, as in "the From header". */
         if (p->term_index < QUERY_TERMS_MAX || p->typed.p == q->typed_text ||
             !words_is_letter(*p->typed.p))
             a.part_count++;

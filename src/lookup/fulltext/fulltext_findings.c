@@ -18,11 +18,11 @@
  */
 #define RULES_VERSION 2
 #define RANK_SHIFT 8      /* the column `kind` stores kind | rank << RANK_SHIFT */
-#define TEXTS_READ_MAX 16 /* the most updating RFCs that are examined for one hit */
+#define TEXTS_READ_MAX 16 /* maximum number of updating RFCs examined per hit */
 
 /* The inputs from which an RFC's findings are computed. */
 struct finding_inputs {
-    struct rfc_notes notes; /* names the successors and updaters */
+    struct rfc_notes notes; /* lists the RFCs that obsolete or update this one */
     int64_t stamp;    /* changes with the RFC's text, the later RFCs' texts and the signed list */
     bool is_complete; /* the library has the texts of the RFC and all its current successors */
 };
@@ -45,7 +45,7 @@ static bool mix_text_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
     return text != 0 && cards_is_in_signed_list(rfc);
 }
 
-/* Returns false if the RFC is neither obsolete nor updated. */
+/* Collects the inputs for an RFC. Returns false if it is neither obsolete nor updated. */
 static bool find_inputs(struct cards *cards, uint32_t rfc, struct finding_inputs *out)
 {
     struct rfc_card card;
@@ -57,7 +57,7 @@ static bool find_inputs(struct cards *cards, uint32_t rfc, struct finding_inputs
     for (size_t i = 0; i < out->notes.current_replacements.count; i++)
         out->is_complete &=
             mix_text_stamp(cards, out->notes.current_replacements.rfcs[i], &out->stamp);
-    /* The stamp must change if an updater becomes a successor. */
+    /* Mix in the count, so that the stamp changes if an updating RFC becomes a replacement. */
     out->stamp ^= (int64_t)out->notes.current_replacements.count;
     for (size_t i = 0; i < out->notes.updated_by.count; i++)
         (void)mix_text_stamp(cards, out->notes.updated_by.rfcs[i], &out->stamp);
@@ -69,7 +69,7 @@ struct text_reader {
     bool has_failed; /* some text exists, but could not be read */
 };
 
-/* Web pages cannot mark findings as unchecked, so use only signed texts. */
+/* Reads a text only if the signed list allows it: web pages cannot flag unverified findings. */
 static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 {
     struct text_reader *r = arg;
@@ -79,7 +79,7 @@ static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 }
 
 /*
- * Returns the stamp for findings computed without an unreadable text. A page shows them as
+ * Returns the stamp for findings computed while some text was unreadable. A web page shows them as
  * incomplete, and they are recomputed after the library's next change.
  */
 static int64_t partial_stamp(const struct finding_inputs *s)
@@ -104,7 +104,7 @@ static void store_findings(struct db *db, const struct rfc_text *t, const struct
     db_end(db);
 }
 
-/* A text that cannot be read is tried again after the library's next change. */
+/* Computes and stores an RFC's findings. Unreadable texts are retried after the next change. */
 static void compute_findings(struct fulltext *f, uint32_t rfc, struct finding_inputs *s)
 {
     const struct rfc_cancel cancel = {f->db.context.is_cancelled, f->db.context.arg};
@@ -172,12 +172,12 @@ bool fulltext_load_findings(struct fulltext *f, const struct rfc_text *t, struct
     return is_stored && s.is_complete;
 }
 
-/* ---- the updates of hits --------------------------------------------------------------------- */
+/* ---- RFCs that update search hits ------------------------------------------------------------ */
 
 /* Adds the RFCs that cite a section of the hit, or a parent of such a section. */
 static void find_citers(struct fulltext *f, const struct search_hit *hit, struct number_set *out)
 {
-    /* An updater may name the section in a heading, which the table `cite` does not record. */
+    /* An updating RFC may name the section in a heading, which the table `cite` does not record. */
     for (size_t k = 0; k < hit->updaters.count; k++) {
         struct hit_update named[HIT_SECTIONS_MAX] = {0};
         (void)mentions_find(f, hit->updaters.rfcs[k], hit, named);

@@ -52,7 +52,7 @@ struct pending_text {
     int64_t stamp, digest;
     struct buf file;
     enum di_err read_err;
-    bool is_already_indexed; /* the text is indexed already */
+    bool is_already_indexed;
     struct rfc_cancel cancel;
     struct thread thread; /* the parser; while it runs, no other thread touches the fields below */
 
@@ -60,7 +60,7 @@ struct pending_text {
     struct rfc_text *parsed;
     struct slice plain_text; /* the text as decoded by rfc_decode_text */
     struct buf decoded, definitions, mentions;
-    struct text_rows *rows; /* what fulltext_add_text writes */
+    struct text_rows *rows; /* the rows for fulltext_add_text to insert */
 };
 
 static inline struct slice pending_text_bytes(const struct pending_text *n)
@@ -75,7 +75,7 @@ static inline struct slice pending_text_bytes(const struct pending_text *n)
 void pending_text_parse(void *new_text);
 /* Joins the text's parser thread, and frees the text. */
 void pending_text_fini(struct pending_text *n);
-/* Indexes a parsed text as that row, with its passages and citations. */
+/* Indexes a parsed text under the row ID `row`, with its passages and citations. */
 void fulltext_add_text(struct fulltext *f, int64_t row, const struct pending_text *n);
 
 /* ---- fulltext_definitions.c ------------------------------------------------------------------ */
@@ -92,7 +92,7 @@ struct term_locations {
     /* Returns a bit mask of the terms in each of an RFC's columns, except TEXT_LINKS. */
     const uint16_t *(*terms_by_column)(void *arg, uint32_t rfc);
     void *arg;
-    /* For each term: the share of its texts that have it only in the column TEXT_REST. */
+    /* Per term: of the texts that contain it, the fraction that have it only in TEXT_REST. */
     double outside_body_share[QUERY_TERMS_MAX];
 };
 
@@ -102,12 +102,12 @@ void definitions_find(struct fulltext *f, const struct search_query *q,
 
 /* ---- fulltext_mentions.c; a struct hit_update with rfc 0 means "not found" ---- */
 
-/* Returns where a later text names or changes that section. */
+/* Finds where the text `later` mentions or changes `section` of RFC `cited`. */
 struct hit_update mentions_scan_text(const struct rfc_text *later, uint32_t cited,
                                      const char *section);
 /*
- * Like mentions_scan_text for each section of a hit, but reads the index. `out` must be zeroed. Returns
- * false if the index has no mentions of the hit by `later`.
+ * Like mentions_scan_text, but uses the index, and covers every section of the hit. `out` must be
+ * zeroed. Returns false if the index has no mentions of the hit's RFC by `later`.
  */
 bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
                    struct hit_update out[HIT_SECTIONS_MAX]);
@@ -138,8 +138,8 @@ bool match_is_expensive(const struct search_query *q);
 /* Terminates the expression, and returns it. */
 const char *match_finish(struct fulltext *f, struct buf *match);
 /*
- * Registers an auxiliary function with FTS5. match_arg returns arg to it, until the next
- * match_register_function.
+ * Registers an auxiliary function with FTS5. The function can retrieve arg with match_arg, until
+ * the next registration.
  */
 void match_register_function(struct fulltext *f, const char *name, fts5_extension_function function,
                              void *arg);
@@ -158,12 +158,12 @@ static inline double sum_weights(const double weights[QUERY_TERMS_MAX], unsigned
     return sum;
 }
 
-/* Returns the terms that are the number of that RFC, as in "8259 numbers". */
+/* Returns a mask of the terms that equal the RFC's number, such as "8259" in "8259 numbers". */
 unsigned terms_matching_rfc(const struct search_query *q, uint32_t rfc);
 void fulltext_load_passages(struct fulltext *f, uint32_t rfc, struct passages *out);
 /*
- * Sets text_score and `passages` in these scores, unless their text has none of the terms. Only the
- * selected forms are matched.
+ * Sets text_score and `passages` in each score whose text contains any term. Only the forms
+ * selected by `forms` are matched.
  */
 void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count);
@@ -171,7 +171,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
 /* How the texts of a library use a term. */
 struct term_use {
     uint32_t text_count;       /* how many texts contain the term */
-    uint32_t occurrence_count; /* occurrences in all texts; at most COUNTED_MAX count in one text */
+    uint32_t occurrence_count; /* total over all texts, capped at COUNTED_MAX per text */
 };
 
 /* Proposes another spelling for a term, or records that it needs none (spelling.c). */

@@ -22,7 +22,7 @@ struct section_locator {
     uint32_t rfc;
     struct passages passages;
     struct buf headings;
-    int fd;                        /* the text's file; -1: single passages cannot be read from it */
+    int fd;                        /* the text's file; -1 if it must be read whole */
     size_t text_offset;            /* the text's offset in the file, after a byte order mark */
     struct buf file, decoded_file; /* the whole file, raw and decoded; read only when needed */
     struct slice text;
@@ -61,7 +61,9 @@ static struct slice read_whole_text(struct section_locator *l)
     return l->text;
 }
 
-/* Reads the whole file only if it is a link, has changed, or must be decoded. */
+/*
+ * Reads one passage; falls back to the whole file if it is a link, has changed or needs decoding.
+ */
 static struct slice read_passage(struct section_locator *l, const struct passage *p,
                                  struct buf *room)
 {
@@ -146,10 +148,7 @@ static const struct passage *passage_at(const struct section_locator *l, uint32_
     return NULL;
 }
 
-/*
- * Adds passage_score to the hit's last section, and moves the section up by its score, at most to
- * index `top`.
- */
+/* Adds passage_score to the hit's last section, and re-sorts it, no higher than index `top`. */
 static void rank_last_section(struct search_hit *hit, double passage_score, size_t top)
 {
     size_t at = hit->section_count - 1;
@@ -198,7 +197,7 @@ static bool is_boilerplate(const struct section_locator *l, const struct passage
 }
 
 /* Should the hit show the start of the RFC? Not if a section clearly defines the queried name. */
-static bool opens_at_start(const struct score *score, const struct defined *defined)
+static bool should_show_opening(const struct score *score, const struct defined *defined)
 {
     return score->is_subject &&
            (defined == NULL || (!defined->is_certain && defined->strength < RFC_SCORE_HEADING));
@@ -215,7 +214,7 @@ static void fill_sections(struct section_locator *l, const struct score *score,
         l->fd = -1;
     const struct passage *first = find_opening_passage(&l->passages),
                          *named = find_named_passage(l);
-    const bool is_subject = named == NULL && first != NULL && opens_at_start(score, defined);
+    const bool is_subject = named == NULL && first != NULL && should_show_opening(score, defined);
     if (is_subject)
         named = first;
     if (named != NULL) {
@@ -235,7 +234,7 @@ static void fill_sections(struct section_locator *l, const struct score *score,
         if (l->query->is_question)
             rank_last_section(hit, score->passage_scores[i], named != NULL ? 1 : 0);
     }
-    /* If no word matches, show the beginning. */
+    /* If no section matched, show the start of the RFC. */
     if (hit->section_count == 0 && first != NULL)
         add_section(l, first, 0, hit);
     if (l->fd >= 0)
@@ -270,8 +269,8 @@ static void find_passages(struct fulltext *f, const struct search_query *q, cons
 }
 
 /*
- * Copies the RFC's score from `known`. Returns whether its passages have yet to be scored. The RFC
- * may be missing from `known` if it owes its rank to citations in other libraries.
+ * Copies the RFC's score from `known`. Returns whether its passages still need scoring. The RFC may
+ * be missing from `known` if it ranked only through citations in other libraries.
  */
 static bool copy_known_score(const struct search_query *q, const struct scores *known, uint32_t rfc,
                              struct score *out)
@@ -304,8 +303,8 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
         needs_passages[i] = copy_known_score(q, known, hits[i]->rfc, &scores[i]);
     find_passages(f, q, known->weights, scores, needs_passages, count);
     /*
-     * Other texts may cite an RFC as "audio/ogg" although these words are never adjacent in its
-     * text.
+     * Retry unmatched hits with multi-word terms split: an RFC may be cited as "audio/ogg" although
+     * these words are never adjacent in its own text.
      */
     const bool is_loosened = !match_is_expensive(q) && query_split_multiword_terms(&loose);
     for (size_t i = 0; i < count; i++)

@@ -15,7 +15,8 @@
 #include <strings.h>
 
 #define META_MENTIONS "mentions" /* 1 if the table `mention` exists */
-#define ROWS_MAX 512 /* each row costs a pass over the links; a text with more rows stores none */
+/* Maximum rows per text, since each costs a pass over the links. A text with more stores none. */
+#define ROWS_MAX 512
 
 struct mention_row {
     uint32_t cited_rfc;

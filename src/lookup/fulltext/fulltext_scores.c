@@ -14,12 +14,12 @@
 
 #define COUNTED_MAX 16 /* the quick pass counts at most this many matches of a form in one text */
 #define SCORED_MAX 50  /* texts whose sections are scored */
-/* How many RFCs are reported for their rough score, and how many for their citations. */
+/* Maximum number of RFCs selected by rough score, and again by citations. */
 #define LISTED_MAX 120
 
 /*
- * The weights of the rough score. Each multiplies the weighted share of the terms that are found in
- * that part of a text.
+ * Weights for the rough score. Each multiplies the weighted fraction of the terms found in the
+ * corresponding part of a text.
  */
 #define ROUGH_ANYWHERE 5.0
 #define ROUGH_OFTEN 5.0
@@ -67,7 +67,7 @@ static struct candidate *find_candidate(const struct scoring_pass *s, uint32_t r
     return place != 0 && s->candidates[place - 1].rfc == rfc ? &s->candidates[place - 1] : NULL;
 }
 
-/* May invalidate pointers to other candidates. Returns NULL if out of memory. */
+/* Returns NULL if out of memory. Adding a candidate may invalidate pointers to the others. */
 static struct candidate *find_or_add_candidate(struct scoring_pass *s, uint32_t rfc)
 {
     struct candidate *found = find_candidate(s, rfc);
@@ -221,9 +221,9 @@ static void find_definitions(struct scoring_pass *s)
     definitions_find(s->index, s->query, &places, s->scores);
 }
 
-/* ---- the words with which other texts cite an RFC -------------------------------------------- */
+/* ---- words next to citations ----------------------------------------------------------------- */
 
-/* Counts the texts that cite an RFC with these terms, in any order. */
+/* For each RFC, counts the texts that have these terms, in any order, next to a citation of it. */
 static void count_citations(struct scoring_pass *s, unsigned terms)
 {
     const bool is_all = terms == (1U << s->query->term_count) - 1,
@@ -250,10 +250,7 @@ static void count_citations(struct scoring_pass *s, unsigned terms)
     buf_fini(&match);
 }
 
-/*
- * Adds up the citations with words of the query, for the candidate and all RFCs that it has
- * replaced.
- */
+/* Sums the matching citations of the candidate and of all RFCs that it has replaced. */
 static struct citation_counts inherited_citations(const struct scoring_pass *s,
                                                   const struct candidate *c)
 {
@@ -375,7 +372,7 @@ static void select_best(struct scoring_pass *s, unsigned parts)
     const struct defined *defined = s->scores->defined,
                          *end = defined + s->scores->definition_count;
     for (const struct defined *d = defined; d < end; d++)
-        /* A defining text may contain no term: RFC 3463 has "X.7.1" for "550 5.7.1". */
+        /* Add it even without a matching term: RFC 3463 has "X.7.1" for "550 5.7.1". */
         (void)find_or_add_candidate(s, d->rfc);
     for (const struct defined *d = defined; d < end && db_can_continue(&s->index->db); d++) {
         const struct candidate *c = find_candidate(s, d->rfc);
@@ -394,7 +391,7 @@ static void select_best(struct scoring_pass *s, unsigned parts)
     const size_t scored = DI_MIN(s->scores->count, (size_t)SCORED_MAX);
     add_scores(s, &by_citations, &reported);
     uint32_t cited[3 * LISTED_MAX] = {0};
-    /* In ascending order, each database page is read once. */
+    /* Query in ascending RFC order, so that each database page is read only once. */
     for (size_t i = 0; i < reported.count; i++)
         cited[i] = count_citing_texts(s->index, reported.numbers[i]);
     for (size_t i = 0; i < s->scores->count; i++) {
@@ -430,7 +427,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     fulltext_indexed_rfcs(f, &out->searched_rfcs);
     s.candidate_slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.candidate_slots);
     db_fail(&f->db, s.candidate_slots == NULL ? DI_NOMEM : DI_OK);
-    /* Allocate the maximum up front: a growing array would touch twice the memory. */
+    /* Preallocate for every searched RFC: growing the array would touch twice as much memory. */
     s.candidates = malloc((out->searched_rfcs.count + 1) * sizeof *s.candidates);
     s.candidate_cap = s.candidates == NULL ? 0 : out->searched_rfcs.count + 1;
     out->has_all_words = q->term_count == 0;

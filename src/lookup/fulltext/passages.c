@@ -44,7 +44,8 @@ void passages_append(struct buf *out, const struct passage *p)
 static inline uint32_t read_varint(struct slice *rest)
 {
     uint32_t n = 0, byte = VARINT_MORE;
-    if (rest->n > 0 && (uint8_t)*rest->p < VARINT_MORE) { /* most have one byte */
+    /* fast path: most values fit in one byte */
+    if (rest->n > 0 && (uint8_t)*rest->p < VARINT_MORE) {
         rest->n--;
         return (uint8_t)*rest->p++;
     }

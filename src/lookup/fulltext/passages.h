@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
 
-#define PASSAGES_MAX 20000 /* per text; the last passage gets the remainder */
+#define PASSAGES_MAX 20000 /* per text; any excess goes into the last passage */
 
 /* The columns of the table `texts`. */
 enum text_column {

@@ -14,7 +14,7 @@
 #define WINDOW_WORDS 10
 #define LEVELS_MAX 16          /* deeper sections are clamped to this level */
 #define CITED_SECTIONS_MAX 512 /* maximum number of cited sections per RFC */
-/* With more texts, one scan of all matches is faster than looking up each text. */
+/* Above this many texts, scanning all matches is faster than looking up each text. */
 #define LOOKED_UP_MAX 12
 
 #define SCORE_SQL "SELECT 1 FROM texts WHERE texts MATCH ? AND judge(texts)"
@@ -85,7 +85,7 @@ struct match_cursor {
 struct recent_matches {
     unsigned terms;
     int end_positions[QUERY_TERMS_MAX]; /* the position of the word after the term's last match */
-    /* For each term: the total weight of the run of terms, in typed order, that ends with it. */
+    /* For each term: the total weight of the partial query phrase that ends at its last match. */
     double phrase_weight[QUERY_TERMS_MAX];
     int matched_end; /* the position of the word after all matches so far */
 };
@@ -136,8 +136,8 @@ void fulltext_load_passages(struct fulltext *f, uint32_t rfc, struct passages *o
 /* ---- term positions -------------------------------------------------------------------------- */
 
 /*
- * Records a match in t. Returns the total weight of the run of terms, in typed order, that ends at
- * this match.
+ * Records a match in t. Returns the total weight of the consecutive query terms, in query order,
+ * that end at this match.
  */
 static double extend_phrase(const struct passage_scorer *ps, struct recent_matches *t,
                             const struct match_cursor *c)
@@ -214,8 +214,8 @@ static struct match_cursor *first_cursor(struct match_cursor *cursors, size_t co
 }
 
 /*
- * Is the match only a heading's section number? The number precedes the title, which ends at word
- * `end`.
+ * Is the match just the section number in a heading? The number precedes the heading's title, which
+ * ends at word `end`.
  */
 static bool is_own_section_number(const struct passage_scorer *ps, const struct match_cursor *c,
                                   const struct passage *p, int64_t end)
@@ -235,7 +235,7 @@ static void read_matches(struct passage_scorer *ps, const Fts5ExtensionApi *api,
     struct recent_matches trail = {0};
     size_t count = 0, next = 0;
     int column = TEXT_TITLE;
-    int64_t end = INT64_MAX; /* the word at which passage next - 1 ends in `column` */
+    int64_t end = INT64_MAX; /* where the current passage (next - 1) ends in `column` */
     for (size_t i = 0; i < ps->form_count; i++) {
         struct match_cursor *c = &cursors[count];
         c->form = ps->forms[i];
@@ -392,7 +392,7 @@ static void top_insert(struct top_passages *best, const struct passages *passage
  * Does the heading of passage i's section consist of the query and nothing else? The heading may
  * omit the terms in `implied`, but must have at least one other.
  */
-static bool is_headed_by_query(const struct passage_scorer *ps, size_t i, unsigned implied)
+static bool heading_matches_query(const struct passage_scorer *ps, size_t i, unsigned implied)
 {
     while (i > 0 && ps->passages.items[i].level == 0)
         i--;
@@ -411,7 +411,7 @@ static void promote_topic_section(const struct passage_scorer *ps, struct score 
 {
     size_t i = 0;
     while (i < out->passage_count &&
-           !is_headed_by_query(ps, out->passages[i], ps->title_matches.in_heading))
+           !heading_matches_query(ps, out->passages[i], ps->title_matches.in_heading))
         i++;
     for (; i > 0 && i < out->passage_count; i--) {
         const uint16_t topic = out->passages[i];
@@ -440,7 +440,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
                 above[deeper] = above[level - 1] | found->in_heading;
         }
         const unsigned terms = found->in_text | found->in_heading;
-        /* The passage that has a quoted term must be shown, however well others match. */
+        /* If the query has quoted terms, only passages that contain one are eligible. */
         if ((terms & wanted) != 0) {
             set_passage_signals(ps, i, heading, above[level - 1], signals);
             top_insert(&best, &ps->passages, i, weighted_score(signals));
@@ -451,7 +451,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
     const double text = best.count > 0 ? best.items[0].weighted_score : text_score;
     const bool is_in_title = signals[SIGNAL_TITLE] > FULL_SHARE;
     const unsigned implied = is_in_title ? 0 : ps->title_matches.in_heading;
-    if (best.count > 0 && is_headed_by_query(ps, best.items[0].passage, implied))
+    if (best.count > 0 && heading_matches_query(ps, best.items[0].passage, implied))
         out->is_subject = false;
     else if (is_in_title)
         out->is_subject = true;
@@ -518,7 +518,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
             ps.forms[ps.form_count++] = &q->forms[i];
-            /* FTS5 would expand a prefix again for each lookup. */
+            /* Scan for a prefix, since FTS5 would expand it again for each lookup. */
             scans_all |= q->forms[i].is_prefix;
         }
     if (count == 0 || ps.form_count == 0)

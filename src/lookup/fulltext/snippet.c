@@ -17,14 +17,14 @@
 #define PASSAGE_BYTES_MAX 65536 /* the rest of a longer passage is ignored */
 #define LEAD_BYTES 160          /* a longer lead-in before the first term is trimmed */
 #define TITLE_TERM_WEIGHT 0.4   /* factor for a term that is also in the title or heading */
-/* Factor for a term that occurs only in the next sentence, if that is shown. */
+/* Factor for a term that occurs only in the following sentence, if the snippet includes it. */
 #define NEXT_WEIGHT 0.5
 #define MID_SENTENCE_WEIGHT                                                                        \
     0.9 /* the factor for a snippet that begins in the middle of a sentence */
 /* The bonus for a sentence with a term and an amount, if the query asks for an amount. */
 #define AMOUNT_BONUS 0.3
 #define BREAK '\f' /* marks where a snippet must end; no line contains this character */
-/* The bonus for the first sentence under a heading with all terms, which is often a definition. */
+/* Bonus for the first sentence, often a definition, under a heading that contains all terms. */
 #define FIRST_SENTENCE_BONUS 0.15
 
 /* The next weights apply only if the query is a question. */
@@ -57,8 +57,8 @@ static bool is_diagram_line(const char *line)
            (bar != NULL && (*line == '|' || strstr(line, "  |") != NULL));
 }
 
-/* Is line i the tens row of a packet diagram's bit ruler (only digits, just above a drawing)? */
-static bool is_ruler_top(const struct rfc_text *t, size_t i)
+/* Is line i the tens row of a packet diagram's bit numbers (only digits, just above a drawing)? */
+static bool is_bit_numbering_line(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *line = &t->lines[i];
     return strspn(line->text, " 0123456789") == line->len && i + 1 < t->count && line[1].len > 0 &&
@@ -99,7 +99,8 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
         const bool was_shape = is_rule || is_figure;
         is_rule = line->len > 0 && (is_rule || begins_rule);
         is_figure = line->len > 0 && !is_rule &&
-                    (is_figure || is_diagram_line(line->text + line->indent) || is_ruler_top(t, i));
+                    (is_figure || is_diagram_line(line->text + line->indent) ||
+                     is_bit_numbering_line(t, i));
         if (begins_rule || was_shape != (is_rule || is_figure))
             buf_append_char(out, BREAK);
         const char *comment = is_rule ? strstr(line->text, " ;") : NULL;
@@ -135,7 +136,7 @@ struct snippet_start {
     const char *pos;
     bool is_mid_sentence;
     unsigned terms;
-    size_t sentence_len; /* 0 if the sentence is empty, or cannot be quoted in full */
+    size_t sentence_len; /* 0 unless the whole sentence can be quoted for a question */
     double score;
     bool
         needs_next_sentence; /* the next sentence has further terms, or this one ends with a colon */

@@ -9,7 +9,7 @@ struct snippet_request {
     const double *weights; /* one for each term of the query */
     unsigned
         title_terms; /* the terms in the title and the heading, which a sentence need not repeat */
-    struct slice heading; /* the title of the heading that begins the passage; p NULL: none */
+    struct slice heading; /* the heading that begins the passage; p is NULL if none */
 };
 
 /*

@@ -1,6 +1,6 @@
 /*
- * Finds the word that was probably meant. The index is the dictionary: each word that is one letter
- * away is looked up there. Run by the thread that opened the index.
+ * Proposes spelling corrections. The index serves as the dictionary: every word at an edit distance
+ * of one is looked up in it. Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -12,14 +12,14 @@
 
 #define LETTERS_MIN 4  /* shorter words are not corrected: too many differ by only one letter */
 #define LETTERS_MAX 24 /* each letter costs 52 lookups */
-/* A correction must be this many times as common as the typed word, counted in texts. */
+/* A correction must occur in at least this many times as many texts as the typed word. */
 #define FREQUENCY_RATIO_MIN 20
 #define TYPO_RARITY 1000 /* a typo occurs in at most 1 + (all texts / TYPO_RARITY) texts */
 #define WORD_RARITY 2000 /* a correction must occur in more than (all texts / WORD_RARITY) texts */
 
 struct speller {
     struct fulltext *index;
-    size_t text_count; /* in the library */
+    size_t text_count; /* number of texts in the library */
 };
 
 static uint32_t count_texts(struct fulltext *f, const char *word)
@@ -29,8 +29,8 @@ static uint32_t count_texts(struct fulltext *f, const char *word)
 }
 
 /*
- * Replaces the `cut` letters at offset `at` by `middle`, and keeps the result in *best if more
- * texts have it.
+ * Replaces the `cut` letters at offset `at` with `middle`, and stores the result in *best if it
+ * occurs in more texts.
  */
 static void try_edit(struct fulltext *f, struct slice word, size_t at, size_t cut,
                      const char *middle, struct spelling *best)
@@ -100,8 +100,8 @@ static bool find_american_spelling(struct fulltext *f, const char *word, struct 
 }
 
 /*
- * Handles a multi-word term whose words are adjacent in no text. Corrects one word, or else
- * proposes each word as a separate term.
+ * Handles a multi-word term that matches no text as a phrase. Corrects one of its words, or else
+ * proposes splitting it into separate terms.
  */
 static void check_multiword_term(const struct speller *s, const char *words, struct spelling *out)
 {
