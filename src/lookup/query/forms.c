@@ -12,7 +12,7 @@
 #define WORD_MAX 40 /* bytes; a longer term has no other forms */
 #define FORM_SIZE (2 * WORD_MAX + 16)
 #define STEM_MIN 4
-#define PART_MIN 3 /* letters on each side of a split, and before a British ending */
+#define PART_MIN 3 /* minimum letters on each side of a split, or before a suffix */
 
 void query_add_form(struct search_query *q, const char *words, unsigned terms, bool is_prefix)
 {
@@ -29,7 +29,7 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
     q->pool_bytes += size;
 }
 
-/* Adds a form made from `words`: the `cut` bytes at offset `at` are replaced by `middle`. */
+/* Adds a copy of `words` as a form, with the `cut` bytes at offset `at` replaced by `middle`. */
 static void add_edited_form(struct search_query *q, unsigned terms, const char *words, size_t at,
                             size_t cut, const char *middle)
 {
@@ -64,8 +64,8 @@ static void add_joined_form(struct search_query *q, unsigned terms, const char *
 }
 
 /*
- * Adds forms with the number set apart: "HTTP/3" for "http3", "TLS 1.3" for "TLSv1.3" and "tls13",
- * "UUID version 7" for "UUIDv7".
+ * Adds forms that separate the number from the name: "HTTP/3" for "http3", "TLS 1.3" for "TLSv1.3"
+ * and "tls13", "UUID version 7" for "UUIDv7".
  */
 static void add_split_number_forms(struct search_query *q, unsigned terms, const char *words)
 {
@@ -187,7 +187,7 @@ void query_add_variants(struct search_query *q)
     for (size_t i = 0; i < q->term_count; i++)
         if (may_have_variants(q, i))
             add_likely_variants(q, i);
-    /* A word has many splits, so they come last and get the room that is left. */
+    /* Add the splits last: there are many, and they must not crowd out the likelier forms. */
     for (size_t i = 0; i < q->term_count; i++)
         if (may_have_variants(q, i))
             add_split_forms(q, i);

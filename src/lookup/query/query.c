@@ -12,7 +12,7 @@
 #define PREFIX_MIN 2 /* letters; a shorter prefix would match most words of the library */
 
 /* Stop words, which carry no information about a query's subject. */
-static const char fillers[] =
+static const char stop_words[] =
     "|a|about|after|am|an|and|any|anyone|are|aren t|as|at|be|been|being|between|but|by|can|can t"
     "|could|did|difference|do|does|doesn t|don t|exactly|explain|for|from|had|happen|happens|has"
     "|have|how|i|i m|if|in|into|is|isn t|it|its|me|mean|means|my|of|on|or|our|please|really|rfc"
@@ -65,10 +65,10 @@ static struct slice without_possessive(struct slice text)
 }
 
 /*
- * Is the word in capitals, and therefore not a filler? Examples are "AS", "SHOULD", and the "A" in
- * "an A record".
+ * Is the word in capitals, and therefore not a stop word? Examples are "AS", "SHOULD", and the "A"
+ * in "an A record".
  */
-static bool is_capitals(struct slice text, bool is_first)
+static bool is_all_capitals(struct slice text, bool is_first)
 {
     for (size_t i = 0; i < text.n; i++)
         if (words_is_letter(text.p[i]))
@@ -76,10 +76,10 @@ static bool is_capitals(struct slice text, bool is_first)
     return text.n > 1 || (*text.p == 'A' && !is_first);
 }
 
-static bool is_filler(const char *words, struct slice text, bool is_first)
+static bool is_stop_word(const char *words, struct slice text, bool is_first)
 {
-    return is_in_word_list(fillers, words) &&
-           (!is_capitals(text, is_first) || strcmp(words, "rfc") == 0);
+    return is_in_word_list(stop_words, words) &&
+           (!is_all_capitals(text, is_first) || strcmp(words, "rfc") == 0);
 }
 
 static bool is_prefix(struct slice text, const char *words)
@@ -114,12 +114,12 @@ static void parse_terms(struct search_query *q, const struct query_piece *pieces
         if (is_how_much || is_in_word_list(amounts, words))
             q->asks_amount = true;
         if (is_first && count >= QUESTION_WORDS_MIN && !p->is_quoted)
-            q->is_question = is_in_word_list(question_words, words) && !is_capitals(text, true);
+            q->is_question = is_in_word_list(question_words, words) && !is_all_capitals(text, true);
         else if (q->is_question && asks_amount_in_question(words, follows_how))
             q->asks_amount = true;
 
         const bool may_skip = !with_fillers && !p->is_quoted && !has_star;
-        if (may_skip && (is_how_much || is_filler(words, text, is_first))) {
+        if (may_skip && (is_how_much || is_stop_word(words, text, is_first))) {
             gap += length;
             continue;
         }
@@ -231,7 +231,7 @@ bool query_drop_word_ok(struct search_query *q)
             !is_in_word_list("|ok|okay|", query_form_words(q, i)))
             continue;
         word = (struct query_span){(uint16_t)(word.offset - 1), (uint16_t)(word.len + 1)};
-        /* In "200 ok" and "an OK" the word names a reply, so it stays. */
+        /* Keep the word in "200 ok" and "an OK", where it is the name of a response. */
         if (!text_is_digit(ok[-2]) && (ok[1] == 'k' || strncmp(ok - 3, "it ", 3) == 0))
             return replace_spans(q, &word, (const char *[]){""}, 1);
     }

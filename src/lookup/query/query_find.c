@@ -26,7 +26,7 @@ static bool match_words(const char *words, bool is_prefix, struct slice *text)
 }
 
 /* Do the first two letters of `words` match the folded word? This quick test rejects most words. */
-static inline bool may_begin(const char *words, const char *folded, size_t len)
+static inline bool first_letters_match(const char *words, const char *folded, size_t len)
 {
     return words[0] == folded[0] && (len == 1 || words[1] == folded[1]);
 }
@@ -41,7 +41,7 @@ static unsigned match_terms(const struct search_query *q, const char *folded, si
         const struct query_form *form = &q->forms[i];
         const char *words = query_form_words(q, i);
         struct slice rest = from;
-        if (may_begin(words, folded, len) && match_words(words, form->is_prefix, &rest)) {
+        if (first_letters_match(words, folded, len) && match_words(words, form->is_prefix, &rest)) {
             terms |= form->terms;
             if (rest.p > text->p)
                 *text = rest;

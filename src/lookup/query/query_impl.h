@@ -11,7 +11,7 @@ struct query_piece {
     bool is_reference; /* the piece names an RFC or a section, so it is not a search term */
 };
 
-/* Finds the RFCs, the section and the series that the pieces name (query_references.c). */
+/* Parses the RFCs, section and series named in the pieces (query_references.c). */
 void query_parse_references(struct search_query *q, struct query_piece *pieces, size_t count);
 
 #endif

@@ -8,7 +8,7 @@
 #define DIGITS "0123456789"
 
 /* Does the text begin with a word that names a kind of number, such as "udp" or "status"? */
-static bool begins_with_kind(const char *text)
+static bool begins_with_number_kind(const char *text)
 {
     for (unsigned k = 0; k < RFC_KINDS; k++)
         if ((rfc_kinds[k].max_number > 0 || k == RFC_KIND_MAIL) &&
@@ -30,9 +30,10 @@ static bool is_joining_char(const char *term, size_t at)
 {
     const char *after = term + at + 1;
     if (strspn(term, DIGITS) == at)
-        return begins_with_mail_status(after) || (term[at] == '/' && begins_with_kind(after));
+        return begins_with_mail_status(after) ||
+               (term[at] == '/' && begins_with_number_kind(after));
     /* A number with a leading zero is part of a name, as in "dns-01". */
-    return text_is_digit(*after) && *after != '0' && begins_with_kind(term);
+    return text_is_digit(*after) && *after != '0' && begins_with_number_kind(term);
 }
 
 bool query_split_log_terms(struct search_query *q)

@@ -14,7 +14,7 @@ bool query_names_rfc(const struct search_query *q, uint32_t rfc)
     return false;
 }
 
-/* Returns the text of `count` pieces. */
+/* Returns the query text spanned by `count` consecutive pieces. */
 static struct slice pieces_text(const struct query_piece *first, size_t count)
 {
     const struct slice last = first[count - 1].text;
@@ -83,8 +83,8 @@ static bool parse_rfc_list(struct search_query *q)
 }
 
 /*
- * Reads "rfc5280", "RFC 5280", "9111#4.2" or a link at that piece. Returns the number of pieces
- * used.
+ * Parses "rfc5280", "RFC 5280", "9111#4.2" or a URL starting at piece p. Returns the number of
+ * pieces consumed.
  */
 static size_t parse_rfc_name(struct search_query *q, const struct query_piece *p, size_t left)
 {
@@ -133,7 +133,7 @@ static void read_section_of_rfc(struct search_query *q, struct query_piece *piec
 {
     for (size_t i = 0; i < count && q->anchor[0] == '\0'; i++) {
         const bool is_bare =
-            i > 0 && i + 1 == count && pieces[i - 1].is_reference; /* "rfc 9110 8.3" */
+            i > 0 && i + 1 == count && pieces[i - 1].is_reference; /* as in "rfc 9110 8.3" */
         mark_references(pieces + i, parse_section_name(pieces + i, count - i, is_bare, q->anchor));
     }
 }
@@ -168,7 +168,8 @@ void query_parse_references(struct search_query *q, struct query_piece *pieces, 
         add_location(q, &location);
         q->is_within_rfcs = location.anchor[0] != '\0';
         mark_references(pieces,
-                        q->is_within_rfcs ? count : 0); /* "3478" stays a term: it is a port, too */
+                        /* keep a bare "3478" as a term: it may be a port */
+                        q->is_within_rfcs ? count : 0);
         return;
     }
     if (parse_rfc_list(q))

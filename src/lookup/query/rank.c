@@ -13,16 +13,16 @@
 #define CITED_WITH_ALL_WEIGHT 1.8
 #define CITED_WEIGHT 0.33
 /*
- * A lower text score is raised towards this value. The more texts cite the RFC with all terms, the
- * closer it gets.
+ * A text score below this value is raised towards it; the more texts cite the RFC with all the
+ * terms, the closer it gets.
  */
 #define CITED_TEXT_SCORE 15.0
-/* The query is an RFC's usual name if this share and this number of the citing texts use it. */
+/* The query is an RFC's common name if at least this fraction and number of citing texts use it. */
 #define NAME_SHARE 0.1
 #define NAME_TEXTS_MIN 2
 /*
- * If the usual name is a single word, the text score is raised towards NAME_TEXT_SCORE, which is about the
- * highest score that one word can reach. NAME_TEXTS_HALF citing texts raise it halfway.
+ * If the common name is a single word, the text score is raised towards NAME_TEXT_SCORE, which is
+ * about the highest score that one word can reach. NAME_TEXTS_HALF citing texts raise it halfway.
  */
 #define NAME_TEXT_SCORE 22.0
 #define NAME_TEXTS_HALF 5
@@ -35,7 +35,7 @@
 #define DEFINED_STRENGTH_WEIGHT 0.3
 #define DEFINED_CITED_WEIGHT 0.6
 #define DEFINED_SEARCH_WEIGHT 0.2
-#define PLAIN_WORD_WEIGHT 0.1 /* the weight of a definition that is unsure, or in an obsolete RFC */
+#define PLAIN_WORD_WEIGHT 0.1 /* for a definition that is uncertain or in an obsolete RFC */
 
 /* A successor ranks above an obsolete RFC if it has more than this share of that RFC's text score. */
 #define SUCCESSOR_SHARE 0.8
@@ -111,7 +111,7 @@ enum respell_result rank_respell(const struct scores *libraries, size_t count,
     return respelt != RESPELL_NONE && query_replace_terms(q, texts) ? respelt : RESPELL_NONE;
 }
 
-/* ---- adding up ------------------------------------------------------------------------------- */
+/* ---- combining scores ------------------------------------------------------------------------ */
 
 static uint16_t add_saturating(uint16_t a, uint16_t b)
 {
@@ -160,7 +160,7 @@ struct score_totals {
  * Returns the index of the first library that holds the RFC. Searches the indexes below `before`,
  * and returns `before` if none holds it.
  */
-static size_t first_holder(const struct scores *libraries, size_t before, uint32_t rfc)
+static size_t first_library_with_rfc(const struct scores *libraries, size_t before, uint32_t rfc)
 {
     size_t i = 0;
     while (i < before && !number_set_has(&libraries[i].searched_rfcs, rfc))
@@ -168,7 +168,7 @@ static size_t first_holder(const struct scores *libraries, size_t before, uint32
     return i;
 }
 
-/* Counts the texts of a library that no earlier one holds. */
+/* Counts the texts in library i that are not in any earlier library. */
 static size_t count_new_texts(const struct scores *libraries, size_t i)
 {
     size_t count = 0, holder = i;
@@ -176,7 +176,7 @@ static size_t count_new_texts(const struct scores *libraries, size_t i)
         const uint32_t rfc = libraries[i].searched_rfcs.numbers[k];
         /* Try the previous text's holder first, to avoid searching up to a thousand peers. */
         if (holder == i || !number_set_has(&libraries[holder].searched_rfcs, rfc))
-            holder = first_holder(libraries, i, rfc);
+            holder = first_library_with_rfc(libraries, i, rfc);
         if (holder == i)
             count++;
     }
@@ -201,8 +201,9 @@ static void add_citations(struct score_totals *t, const struct lineage *lineage,
 }
 
 /*
- * A text that several libraries hold must count only once, so a library's citations are scaled by
- * the share of its texts that are new. The term weights are the mean over those texts.
+ * Sums the scores of all libraries. A text that several libraries hold must count only once, so
+ * each library's citations are scaled by the fraction of its texts that no earlier library holds.
+ * The term weights are averaged over those texts.
  */
 static void sum_library_scores(struct score_totals *t, const struct ranking *r)
 {
@@ -219,7 +220,7 @@ static void sum_library_scores(struct score_totals *t, const struct ranking *r)
         }
         for (const struct score *s = l->items; s != NULL && s < l->items + l->count; s++) {
             struct score_parts *sum = &t->sums[number_set_lower_bound(&t->rfcs, s->rfc)];
-            if (first_holder(t->libraries, i, s->rfc) == i)
+            if (first_library_with_rfc(t->libraries, i, s->rfc) == i)
                 sum->text_score = s->text_score / 1000.0;
             if (sum->defined.rfc == 0 && scores_find_definition(l, s->rfc) != NULL)
                 sum->defined = *scores_find_definition(l, s->rfc);
@@ -246,14 +247,14 @@ static bool is_match(const struct search_query *q, uint32_t rfc, const struct sc
     if (query_names_rfc(q, rfc))
         return sum->text_score > 0 || query_is_location(q) || q->anchor[0] != '\0';
     /*
-     * RFC 791 does not contain "IPv4", but other texts cite it with that word. A quoted term must
-     * be in the text itself.
+     * Citations alone can make a match: RFC 791 does not contain "IPv4", but is cited with that
+     * word. A quoted term must be in the text itself.
      */
     return !q->is_within_rfcs && (sum->text_score > 0 || sum->defined.is_certain ||
                                   (sum->citations.with_all_terms > 0 && q->quoted_terms == 0));
 }
 
-/* Returns how much the text score is raised because other texts cite the RFC with the query. */
+/* Returns the text score bonus for citations of the RFC that appear next to all query terms. */
 static double citation_bonus(const struct search_query *q, const struct score_parts *sum)
 {
     const double by_all = sum->citations.with_all_terms;
@@ -304,7 +305,7 @@ static void rank_matches(const struct score_totals *t, struct ranking *r)
     for (size_t i = 0; i < t->rfcs.count; i++) {
         uint32_t rfc = t->rfcs.numbers[i];
         const struct score_parts *sum = &t->sums[i];
-        size_t holder = first_holder(t->libraries, t->library_count, rfc);
+        size_t holder = first_library_with_rfc(t->libraries, t->library_count, rfc);
         if (holder < t->library_count && is_match(r->query, rfc, sum) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
             r->ranked[r->count++] = (struct ranked_rfc){

@@ -9,8 +9,8 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
 /* Adds the other ways to write the terms. */
 void query_add_variants(struct search_query *q);
 /*
- * Turns each long word into a prefix, so that "escape" matches "escaped". Only query_find_next_term may use
- * the result.
+ * Turns each long word into a prefix, so that "escape" matches "escaped". The resulting query is
+ * valid only for query_find_next_term.
  */
 void query_stem(struct search_query *q);
 /*

@@ -33,7 +33,7 @@ struct query_term {
 
 struct query_form {
     uint16_t pool_offset; /* where the form's words start in word_pool */
-    uint16_t terms; /* the set of terms that the form matches: "keepalive" has "keep" and "alive" */
+    uint16_t terms;       /* mask of matched terms; "keepalive" matches "keep" and "alive" */
     uint8_t word_count;
     bool is_prefix; /* the last word also matches longer words */
 };
@@ -80,8 +80,8 @@ bool query_names_rfc(const struct search_query *q, uint32_t rfc);
 /* Does the query name RFCs or a section, and no words to look for in them? */
 bool query_is_location(const struct search_query *q);
 /*
- * Could the query name the subject of an RFC? A question, a quotation, a search within an RFC, a
- * number and an identifier such as "use_srtp" cannot.
+ * Could the query be the subject of a whole RFC? False for questions, quoted phrases, searches
+ * within an RFC, numbers, and identifiers such as "use_srtp".
  */
 bool query_may_be_subject(const struct search_query *q);
 /*
@@ -104,7 +104,7 @@ bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_T
  * Drops the parameters after "text/html;". Returns false if the query has no such term.
  */
 bool query_split_log_terms(struct search_query *q);
-/* Drops the "ok" from a question such as "is it ok to". Also returns false if there is none. */
+/* Drops the "ok" from a question such as "is it ok to". Returns false if there is no such word. */
 bool query_drop_word_ok(struct search_query *q);
 /*
  * Makes each word a separate term, so that "audio/ogg" also finds "ogg audio". Returns false if no

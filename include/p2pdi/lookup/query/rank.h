@@ -9,7 +9,7 @@
 #include "p2pdi/lookup/cards/lineage.h"
 #include "p2pdi/lookup/query/query.h"
 
-#define SCORES_MAX 2000 /* the most scores that one library reports */
+#define SCORES_MAX 2000 /* maximum number of scores from one library */
 #define SCORE_TEXT_MAX 100000
 #define HIT_SECTIONS_MAX 3
 #define SPELLING_SIZE 64
@@ -25,7 +25,7 @@ struct score {
     uint32_t text_score;  /* how well the RFC's best section matches, in thousandths; 0: no match */
     uint32_t cited_count; /* how many texts cite this RFC, or an RFC that it replaced */
     struct citation_counts citations;
-    /* The best passages, each from another section. They are not sent to other peers. */
+    /* The best passages, each from a different section. Not sent to other peers. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
     /*
@@ -54,7 +54,7 @@ struct defined {
     uint32_t rfc;
     uint32_t strength; /* how clearly the text marks the definition (rfc/extract/definitions.h) */
     uint32_t offset; /* the byte offset in the text, or DEFINED_ANYWHERE; not sent to other peers */
-    bool is_certain; /* false: the query is a plain word, and may ask for more than a definition */
+    bool is_certain; /* false if the query is a plain word, which may have other meanings */
 };
 
 /* One library's scores for a query. A zeroed struct is an empty result. */
@@ -96,12 +96,12 @@ enum respell_result { RESPELL_NONE, RESPELL_SPACING, RESPELL_LETTERS };
 enum respell_result rank_respell(const struct scores *libraries, size_t count,
                                  struct search_query *q);
 
-/* Returns the part of a score that comes from the words with which other texts cite the RFC. */
+/* Returns the part of the score that comes from query terms found next to citations of the RFC. */
 double rank_citation_score(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
                            const struct citation_counts *called);
 /*
- * Is the query the RFC's usual name? True if enough of the `cited` texts that cite the RFC have the
- * whole query next to the citation.
+ * Is the query the RFC's common name? `cited` is the number of texts that cite the RFC; enough of
+ * them must have the whole query next to the citation.
  */
 bool rank_is_usual_name(const struct citation_counts *called, double cited);
 void rank_add_citations(struct citation_counts *to, const struct citation_counts *more);
@@ -121,8 +121,8 @@ struct ranking {
     const struct lineage *lineage;
     bool only_current;
     /*
-     * The query is the number of a standard or BCP, which ranks above a status code with that
-     * number.
+     * The query is the number of a standards-track or BCP RFC, so that RFC ranks above a status
+     * code with the same number.
      */
     bool names_standard;
 
