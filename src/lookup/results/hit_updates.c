@@ -8,15 +8,15 @@
 
 #include <stdio.h>
 
-#define RULE_TERMS_MIN 3 /* shorter queries ("CDS record") ask for a thing, not a rule */
-/* Query terms needed in an updater's title; a single one may be just the protocol's name. */
+#define RULE_TERMS_MIN 3 /* shorter queries, such as "CDS record", are not about a rule */
+/* Minimum query terms in an updating RFC's title; a single one may be just the protocol's name. */
 #define TITLE_TERMS_MIN 2
-#define NEAR_SHARE 0.8 /* an updater is listed if it has this share of the hit's text score */
-/* An updater that changes the hit's section moves up if its text score leads by at least this. */
+#define NEAR_SHARE 0.8 /* list an updating RFC that reaches this fraction of the hit's text score */
+/* Minimum lead in text score for promoting an RFC that changes the hit's section. */
 #define CHANGE_LEAD (-1.0)
-#define TITLE_LEAD 0.5 /* the lead that an updater needs if only its title fits the query better */
+#define TITLE_LEAD 0.5 /* minimum lead if the updating RFC only has a better title */
 
-/* Returns s->update_count if the RFC is not in the list. */
+/* Returns the RFC's index in s->updates, or s->update_count if it is not there. */
 static size_t find_update(const struct hit_section *s, uint32_t rfc)
 {
     size_t at = 0;
@@ -44,11 +44,11 @@ static void move_update_up(struct hit_section *s, uint32_t rfc, size_t at)
 }
 
 /*
- * Adds the updaters that match the query to a hit. The best match comes first; the others follow
- * the updates that change the section.
+ * Adds the updating RFCs that match the query to a hit. The best match comes first; the others go
+ * after the updates that change the section.
  */
-static void add_matching_updaters(struct search_results *r, const struct ranking *ranking,
-                                  size_t hit_index)
+static void add_matching_updates(struct search_results *r, const struct ranking *ranking,
+                                 size_t hit_index)
 {
     struct hit_section *s = &r->hits[hit_index].sections[0];
     const struct ranked_rfc *best = NULL;
@@ -96,10 +96,10 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
 }
 
 /*
- * Moves an RFC that changes a hit's rule above that hit. It gets the hit's score plus its own lead
- * in text score.
+ * Moves each RFC that changes a hit's rule above that hit. Its score becomes the hit's score plus
+ * its own lead in text score.
  */
-static void promote_updaters(struct search_results *r, const struct ranked_rfc *ranked)
+static void promote_updating_rfcs(struct search_results *r, const struct ranked_rfc *ranked)
 {
     const size_t count = DI_MIN(r->count, (size_t)HIT_UPDATES_WINDOW);
     double scores[HIT_UPDATES_WINDOW];
@@ -130,10 +130,10 @@ void hit_updates_apply(struct search_results *r, const struct ranking *ranking)
     if (r->count == 0 || query_is_location(&r->query))
         return;
     for (size_t i = 0; i < r->count; i++)
-        add_matching_updaters(r, ranking, i);
+        add_matching_updates(r, ranking, i);
     const bool is_name = ranking->ranked[0].is_definition || ranking->ranked[0].is_usual_name;
     if (r->query.term_count >= RULE_TERMS_MIN && !is_name)
-        promote_updaters(r, ranking->ranked);
+        promote_updating_rfcs(r, ranking->ranked);
 }
 
 bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])

@@ -13,20 +13,21 @@ static inline json_t *load_json_slice(struct slice json)
 }
 
 /* Returns the value if it is an integer from 1 to max; else 0. */
-static inline uint32_t number_of(const json_t *value, uint32_t max)
+static inline uint32_t read_positive_number(const json_t *value, uint32_t max)
 {
     json_int_t n = json_integer_value(value);
     return n > 0 && n <= max ? (uint32_t)n : 0;
 }
 
-static inline struct slice text_at(const json_t *object, const char *key)
+static inline struct slice read_string_member(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
     return slice_of(text == NULL ? "" : text);
 }
 
-#define READ_TEXT(object, key, out) (void)text_sanitise(out, sizeof(out), text_at(object, key))
-#define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
+#define READ_TEXT(object, key, out)                                                                \
+    (void)text_sanitise(out, sizeof(out), read_string_member(object, key))
+#define READ_NUMBER(object, key, max) read_positive_number(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
 /* Replaces *to if the parsed list is longer, since a longer list is more complete. */
@@ -34,7 +35,7 @@ static inline void read_relatives(const json_t *list, struct rfc_relatives *to)
 {
     struct rfc_relatives r = {0};
     for (size_t i = 0; i < json_array_size(list) && r.count < RFC_RELATIVES_MAX; i++) {
-        const uint32_t rfc = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+        const uint32_t rfc = read_positive_number(json_array_get(list, i), RFC_NUMBER_MAX);
         if (rfc != 0)
             r.rfcs[r.count++] = rfc;
     }
@@ -54,7 +55,7 @@ static inline void write_index_date(struct buf *out, int64_t date_s)
 static inline void read_index_date(const json_t *root, int64_t *date_s)
 {
     int64_t parsed_s = 0;
-    if (text_parse_rfc3339(text_at(root, "index_date"), &parsed_s) && parsed_s > *date_s)
+    if (text_parse_rfc3339(read_string_member(root, "index_date"), &parsed_s) && parsed_s > *date_s)
         *date_s = parsed_s;
 }
 
@@ -71,8 +72,10 @@ static inline void write_successors(struct buf *out, const struct lineage *linea
 static inline void read_successors(const json_t *steps, struct lineage *lineage)
 {
     for (size_t i = 0; i < json_array_size(steps) && !lineage->has_failed; i++) {
-        uint32_t from = number_of(json_array_get(json_array_get(steps, i), 0), RFC_NUMBER_MAX);
-        uint32_t to = number_of(json_array_get(json_array_get(steps, i), 1), RFC_NUMBER_MAX);
+        uint32_t from =
+            read_positive_number(json_array_get(json_array_get(steps, i), 0), RFC_NUMBER_MAX);
+        uint32_t to =
+            read_positive_number(json_array_get(json_array_get(steps, i), 1), RFC_NUMBER_MAX);
         if (from != 0 && to != 0)
             lineage_add(lineage, from, to);
     }

@@ -38,8 +38,8 @@ static void read_card(const json_t *root, struct rfc_card *card)
     card->year = READ_NUMBER(root, "year", 9999);
     card->month = READ_NUMBER(root, "month", 12);
     card->day = READ_NUMBER(root, "day", 31);
-    card->status = rfc_status_parse(text_at(root, "status"));
-    card->series = rfc_series_parse(text_at(root, "also"), &card->series_number);
+    card->status = rfc_status_parse(read_string_member(root, "status"));
+    card->series = rfc_series_parse(read_string_member(root, "also"), &card->series_number);
 }
 
 void search_json_write_info(struct buf *out, const struct rfc_info *info)
@@ -95,7 +95,8 @@ static void read_sections(const json_t *list, struct rfc_info *info)
 static enum rfc_erratum_state read_erratum_state(const json_t *erratum)
 {
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
-        if (slice_equal(text_at(erratum, "state"), slice_of(rfc_erratum_state_word(state))))
+        if (slice_equal(read_string_member(erratum, "state"),
+                        slice_of(rfc_erratum_state_word(state))))
             return state;
     return RFC_ERRATUM_REPORTED;
 }
@@ -108,7 +109,7 @@ static void read_errata(const json_t *list, struct rfc_info *info)
         const json_t *from = json_array_get(list, i);
         struct info_erratum *e = &info->errata[info->erratum_count++];
         e->id = READ_NUMBER(from, "id", UINT32_MAX);
-        e->is_technical = slice_equal(text_at(from, "type"), SLICE("technical"));
+        e->is_technical = slice_equal(read_string_member(from, "type"), SLICE("technical"));
         e->state = read_erratum_state(from);
         READ_TEXT(from, "section", e->section);
     }
@@ -122,7 +123,7 @@ bool search_json_read_info(struct slice json, struct rfc_info *out)
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         const json_t *list = json_object_get(root, list_keys[l]);
         for (size_t i = 0, last = 0; i < json_array_size(list); i++) {
-            uint32_t rfc = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+            uint32_t rfc = read_positive_number(json_array_get(list, i), RFC_NUMBER_MAX);
             if (rfc > last && number_set_add(&out->related_rfcs[l], rfc))
                 last = rfc;
         }
@@ -175,8 +176,8 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
     for (size_t i = 0, last = 0; i < json_array_size(cards); i++) {
         const json_t *row = json_array_get(cards, i);
         const char *status = json_string_value(json_array_get(row, 2));
-        struct brief b = {.rfc = number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
-                          .year = number_of(json_array_get(row, 1), 9999)};
+        struct brief b = {.rfc = read_positive_number(json_array_get(row, 0), RFC_NUMBER_MAX),
+                          .year = read_positive_number(json_array_get(row, 1), 9999)};
         for (enum rfc_status s = 0; s < RFC_STATUS_COUNT && status != NULL; s++)
             if (strcmp(status, rfc_status_abbreviation(s)) == 0)
                 b.status = s;
@@ -187,7 +188,7 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
     }
     read_successors(json_object_get(root, "successors"), &to->lineage);
     struct number_set updated = {0};
-    if (number_set_parse(&updated, text_at(root, "updated")))
+    if (number_set_parse(&updated, read_string_member(root, "updated")))
         read_index_date(root, &to->index_date_s);
     number_set_add_all(&to->updated_rfcs, &updated);
     number_set_fini(&updated);
@@ -227,7 +228,8 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     bool is_good = json_is_array(errata), accepts_errata = to->errata_count == 0 || !to->has_errata;
     if (to->year == 0)
         to->year = READ_NUMBER(root, "year", 9999);
-    to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
+    to->status =
+        briefs_better_status(to->status, rfc_status_parse(read_string_member(root, "status")));
     to->has_index |= READ_FLAG(root, "index_known");
     read_index_date(root, &to->index_date_s);
     to->has_errata |= READ_FLAG(root, "errata_known");
@@ -235,17 +237,17 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
     for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && accepts_errata; i++) {
         const json_t *from = json_array_get(errata, i);
-        const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
-                                      .rfc = rfc,
-                                      .state = read_erratum_state(from),
-                                      .is_technical =
-                                          slice_equal(text_at(from, "type"), SLICE("technical")),
-                                      .section = text_at(from, "section").p,
-                                      .original_text = text_at(from, "original").p,
-                                      .corrected_text = text_at(from, "corrected").p,
-                                      .notes = text_at(from, "notes").p,
-                                      .submit_date = text_at(from, "submitted").p,
-                                      .submitter = text_at(from, "submitter").p};
+        const struct rfc_erratum e = {
+            .id = READ_NUMBER(from, "id", UINT32_MAX),
+            .rfc = rfc,
+            .state = read_erratum_state(from),
+            .is_technical = slice_equal(read_string_member(from, "type"), SLICE("technical")),
+            .section = read_string_member(from, "section").p,
+            .original_text = read_string_member(from, "original").p,
+            .corrected_text = read_string_member(from, "corrected").p,
+            .notes = read_string_member(from, "notes").p,
+            .submit_date = read_string_member(from, "submitted").p,
+            .submitter = read_string_member(from, "submitter").p};
         accepts_errata = rfc_notes_add_erratum(to, &e);
     }
     json_decref(root);

@@ -42,7 +42,8 @@ void search_json_write_holdings(struct buf *out, const struct holdings *h)
 bool search_json_read_holdings(struct slice json, struct holdings *out)
 {
     json_t *root = load_json_slice(json), *steps = json_object_get(root, "successors");
-    bool is_good = json_is_array(steps) && number_set_parse(&out->rfcs, text_at(root, "rfcs"));
+    bool is_good =
+        json_is_array(steps) && number_set_parse(&out->rfcs, read_string_member(root, "rfcs"));
     out->is_indexing = READ_FLAG(root, "indexing");
     read_index_date(root, &out->index_date_s);
     read_successors(steps, &out->lineage);
@@ -91,19 +92,20 @@ void search_json_write_scores(struct buf *out, const struct scores *s)
 
 static struct score read_score(const json_t *row, bool has_all_words)
 {
-    struct score s = {.rfc = number_of(json_array_get(row, SCORE_RFC), RFC_NUMBER_MAX),
-                      .text_score = number_of(json_array_get(row, SCORE_TEXT), SCORE_TEXT_MAX),
-                      .cited_count = number_of(json_array_get(row, SCORE_CITED), NUMBER_SET_MAX),
-                      .citations.with_all_terms =
-                          (uint16_t)number_of(json_array_get(row, SCORE_CALLED), UINT16_MAX)};
+    struct score s = {
+        .rfc = read_positive_number(json_array_get(row, SCORE_RFC), RFC_NUMBER_MAX),
+        .text_score = read_positive_number(json_array_get(row, SCORE_TEXT), SCORE_TEXT_MAX),
+        .cited_count = read_positive_number(json_array_get(row, SCORE_CITED), NUMBER_SET_MAX),
+        .citations.with_all_terms =
+            (uint16_t)read_positive_number(json_array_get(row, SCORE_CALLED), UINT16_MAX)};
     const bool is_old = json_array_size(row) <= SCORE_TEXT;
     if (is_old)
-        s.text_score = number_of(json_array_get(row, SCORE_OLD_TEXT), OLD_TEXT_MAX) *
+        s.text_score = read_positive_number(json_array_get(row, SCORE_OLD_TEXT), OLD_TEXT_MAX) *
                        (has_all_words ? OLD_TEXT_STEP : OLD_TEXT_STEP / 2);
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
-        s.citations.with_term[i] =
-            is_old ? s.citations.with_all_terms
-                   : (uint16_t)number_of(json_array_get(row, SCORE_BY_TERM + i), UINT16_MAX);
+        s.citations.with_term[i] = is_old ? s.citations.with_all_terms
+                                          : (uint16_t)read_positive_number(
+                                                json_array_get(row, SCORE_BY_TERM + i), UINT16_MAX);
     return s;
 }
 
@@ -121,9 +123,10 @@ static void read_definitions(const json_t *rows, struct scores *out)
 {
     for (size_t i = 0; i < json_array_size(rows) && i < DEFINED_MAX; i++) {
         const json_t *row = json_array_get(rows, i);
-        const struct defined d = {number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
-                                  number_of(json_array_get(row, 1), DEFINED_STRENGTH_MAX),
-                                  DEFINED_ANYWHERE, number_of(json_array_get(row, 2), 1) == 1};
+        const struct defined d = {
+            read_positive_number(json_array_get(row, 0), RFC_NUMBER_MAX),
+            read_positive_number(json_array_get(row, 1), DEFINED_STRENGTH_MAX), DEFINED_ANYWHERE,
+            read_positive_number(json_array_get(row, 2), 1) == 1};
         if (d.rfc != 0 && d.strength != 0)
             scores_add_definition(out, d);
     }
@@ -137,7 +140,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
     out->has_all_words = READ_FLAG(root, "all_words");
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
         read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
-        /* An older peer sends no terms. If it found all words, none of them is corrected. */
+        /* An older peer omits "terms". If it found all words, treat each as correctly spelt. */
         if (terms == NULL)
             out->spellings[i].text_count = out->has_all_words ? 1 : 0;
     }
@@ -212,8 +215,8 @@ void search_json_write_hit(struct buf *out, const struct search_hit *hit)
     }
     json_array_end(out);
     /*
-     * These members follow the list, so that a script that takes the line's last "section" gets the
-     * best one.
+     * Write these members after the list, so that a script that extracts the last "section" on the
+     * line gets the best one.
      */
     json_text(out, "section", hit->sections[0].number);
     json_text(out, "section_title", hit->sections[0].title);
@@ -254,19 +257,16 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         read_updates(json_object_get(member, "updated_by"), s);
         const json_t *best = json_object_get(member, "best");
         const uint32_t bytes = (uint32_t)strlen(s->snippet),
-                       at = number_of(json_array_get(best, 0), bytes);
+                       at = read_positive_number(json_array_get(best, 0), bytes);
         /* Require a word boundary, since another offset may split a UTF-8 character. */
         if (at == 0 || s->snippet[at - 1] == ' ')
             s->best_sentence = (struct query_span){
-                (uint16_t)at, (uint16_t)number_of(json_array_get(best, 1), bytes - at)};
-        s->score = number_of(json_array_get(best, 2), SCORE_TEXT_MAX) / 1000.0;
+                (uint16_t)at, (uint16_t)read_positive_number(json_array_get(best, 1), bytes - at)};
+        s->score = read_positive_number(json_array_get(best, 2), SCORE_TEXT_MAX) / 1000.0;
     }
 }
 
-/*
- * Ignores the member "obsolete": the caller derives that from the successors that all libraries
- * know.
- */
+/* Ignores the member "obsolete": the caller derives it from the merged lineage of all libraries. */
 bool search_json_read_results(struct slice json, struct search_results *out)
 {
     json_t *root = load_json_slice(json), *hits = json_object_get(root, "hits");
@@ -278,7 +278,7 @@ bool search_json_read_results(struct slice json, struct search_results *out)
         const json_t *from = json_array_get(hits, out->count);
         struct search_hit *hit = &out->hits[out->count];
         hit->rfc = READ_NUMBER(from, "rfc", RFC_NUMBER_MAX);
-        hit->status = rfc_status_parse(text_at(from, "status"));
+        hit->status = rfc_status_parse(read_string_member(from, "status"));
         hit->year = READ_NUMBER(from, "year", 9999);
         READ_TEXT(from, "title", hit->title);
         read_hit_sections(from, hit);

@@ -20,8 +20,8 @@ struct briefs {
     size_t count, cap;
     struct lineage lineage;
     struct number_set updated_rfcs;
-    int64_t index_date_s; /* of the rfc-index.txt behind the two fields above; 0: none */
-    bool is_unchecked;    /* with --trust: the signed list does not vouch for all briefs */
+    int64_t index_date_s; /* date of the rfc-index.txt used for the two fields above; 0: none */
+    bool is_unchecked;    /* with --trust: some briefs are not verified by the signed list */
     bool distrusts_peers; /* --trust is on, so titles from peers' indexes are marked as unchecked */
 };
 
@@ -32,7 +32,7 @@ struct briefs {
 struct briefs_query {
     enum rfc_series series;
     uint32_t series_number;
-    /* Not empty; for a large set, peers are asked for its whole range. */
+    /* Must not be empty. For a large set, peers are asked for the whole range that it spans. */
     const struct number_set *rfcs;
     uint32_t first_rfc, last_rfc;
 };
@@ -42,11 +42,12 @@ void briefs_fini(struct briefs *b);
 struct brief briefs_get(const struct briefs *b, uint32_t rfc);
 enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc);
 /*
- * Returns `own`, unless `other` is more precise: a first page gives less detail than rfc-index.txt.
+ * Returns the more precise status, preferring `own`. A first page gives less detail than
+ * rfc-index.txt.
  */
 enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other);
 
-/* These functions fill in what is missing from b. */
+/* These functions merge new data into b, filling in only what is missing. */
 void briefs_add(struct briefs *b, struct brief brief);
 void briefs_add_standings(struct briefs *b, const struct briefs *more);
 void briefs_add_all(struct briefs *b, const struct briefs *more);

@@ -11,9 +11,9 @@
 #define HIT_UPDATES_WINDOW SEARCH_LIMIT_DEFAULT
 
 /*
- * Adds to each hit the RFCs that update it and that match the query, too. If such an RFC changes
- * the rule that the query asks for, it moves above the hit. r->hits must be the top of the ranking,
- * in order.
+ * Adds to each hit the updating RFCs that also match the query. If such an RFC changes the rule
+ * that the query asks about, it moves above the hit. r->hits must be the top of the ranking, in
+ * order.
  */
 void hit_updates_apply(struct search_results *r, const struct ranking *ranking);
 

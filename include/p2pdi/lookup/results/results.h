@@ -19,7 +19,7 @@ struct search_results {
     bool is_corrected;                 /* `query` is spelt differently from what the user typed */
     bool has_all_words;                /* some text contains all terms */
     char remark[QUERY_BYTES_MAX + 32]; /* how the query was interpreted, for the user; may be "" */
-    uint32_t unsearched_rfc;  /* the one RFC that was named, if no library has its text; else 0 */
+    uint32_t unsearched_rfc;  /* the single RFC named in the query, if no library has it; else 0 */
     enum rfc_absence absence; /* why unsearched_rfc has no text; also stated in the remark */
     bool has_searched;        /* false: no library had any text */
 };
@@ -54,20 +54,20 @@ enum info_list {
 
 #define INFO_CHANGES_MAX 12
 
-/* The sections "Changes from ...": first those of the RFCs that replace this one, then its own. */
+/* The "Changes from ..." sections: first those of this RFC's successors, then its own. */
 struct info_changes {
     struct rfc_finding items[INFO_CHANGES_MAX]; /* only rfc, section and title are set */
     size_t count;
 };
 
-/* All strings are clean (text_sanitise). */
+/* Everything known about one RFC. All strings have been cleaned by text_sanitise. */
 struct rfc_info {
     struct rfc_card card; /* its relatives may be incomplete; use related_rfcs */
     struct number_set related_rfcs[INFO_LIST_COUNT];
     bool has_text;     /* false: sections and references are not known */
     bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
     bool is_truncated; /* the text is too long: later sections and references are missing */
-    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
+    bool is_unchecked; /* with --trust: not fully verified by the signed list */
     enum rfc_absence absence;
     struct info_changes changes;
     bool has_rfc_index; /* the related RFCs come from a complete rfc-index.txt */

@@ -31,11 +31,11 @@ void search_json_write_briefs(struct buf *out, const struct briefs *b);
 void search_json_write_notes(struct buf *out, const struct rfc_notes *n);
 
 bool search_json_read_holdings(struct slice json, struct holdings *out);
-/* leaves searched_rfcs unset */
+/* Does not set out->searched_rfcs. */
 bool search_json_read_scores(struct slice json, struct scores *out);
 bool search_json_read_results(struct slice json, struct search_results *out);
 bool search_json_read_info(struct slice json, struct rfc_info *out);
-/* These two fill in what is missing from *to. */
+/* These two merge into *to, filling in only what is missing. */
 bool search_json_read_briefs(struct slice json, struct briefs *to);
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to);
 
