@@ -51,8 +51,8 @@ struct peer {
     struct compressed_cache *compressed;
     struct serve *serve;
     struct relay_context relay;
-    struct precompress *precompress; /* NULL: the peer compresses no texts in advance */
-    struct indexer *indexer;         /* NULL: the peer keeps no full-text index */
+    struct precompress *precompress; /* NULL if precompression is disabled */
+    struct indexer *indexer;         /* NULL if full-text indexing is disabled */
     struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;
@@ -67,8 +67,7 @@ struct peer {
 
     _Atomic(peer_queue_fn *) on_queue;
     bool is_finished;
-    _Atomic(bool)
-        has_warned_unregistered; /* peer_wait_peers has warned that others cannot see this peer */
+    _Atomic(bool) has_warned_unregistered; /* peer_wait_peers has logged its one-time warning */
     /* Counts the two steps that PEER_EV_LIBRARY waits for: scanning and listening. */
     _Atomic(unsigned) startup_steps_done;
     /*

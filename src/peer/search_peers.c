@@ -1,6 +1,6 @@
 /*
- * Decides which peers may receive the user's search queries. A running peer decides this only here;
- * front/setup/cmd_context.c does so for commands. Any thread.
+ * Decides which peers may receive the user's search queries. This is the only such check in a
+ * running peer; commands use the one in front/setup/cmd_context.c. Any thread.
  *
  * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
  * network key keeps strangers out. Without a key, only a server can confirm which peer has an

@@ -56,7 +56,7 @@ void peer_set_rate_limit(struct peer *p, bool is_upload, uint64_t rate)
     }
 }
 
-struct server_upload_counts peer_uploads(struct peer *p)
+struct server_upload_counts peer_upload_counts(struct peer *p)
 {
     return serve_count_uploads(p->serve);
 }
@@ -87,7 +87,7 @@ enum di_err peer_sync(struct peer *p)
     if (err == DI_OK)
         err = get_begin_registration(&p->get_context, true, &joining);
     if (err != DI_CANCELLED) {
-        err = DI_OK; /* without a server, the seeker thread keeps asking for one */
+        err = DI_OK; /* not fatal: the seeker thread keeps retrying the servers */
         begin_sync(p);
     }
     if (joining)

@@ -16,23 +16,20 @@ struct mirror_status {
     bool has_unqueried_peers;
     size_t silent_peer_count; /* peers that were queried, but have never sent their indexes */
     /*
-     * The mirror is scanning or downloading. Of the fields below, only missing_companions is then
-     * set.
+     * The mirror is scanning or downloading. If so, the fields below are unset, except
+     * missing_companions.
      */
     bool is_busy;
 
     bool needs_tunnel;         /* --tunnel would help one of the silent peers */
-    size_t skipped_demo_count; /* generated demo documents on offer, which a mirror ignores */
+    size_t skipped_demo_count; /* offered demo documents, which a mirror ignores */
     size_t missing_count;      /* RFCs that are offered or in the trusted list, but not held */
     struct rfc_range missing_ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of missing RFCs */
     size_t range_count;          /* total number of missing ranges; may exceed MIRROR_RANGES_MAX */
     unsigned missing_companions; /* bit 1 << c is set for each missing companion c */
 };
 
-/*
- * Fills in the status without asking other machines. Unless the peer is busy, it reads the whole
- * index.
- */
+/* Fills in the status without network access. Walks the entire index unless the peer is busy. */
 void peer_mirror_status(struct peer *p, struct mirror_status *out);
 
 #endif

@@ -21,7 +21,7 @@ static bool should_linger(const struct batch_session *s)
      * Linger after `wait peers` even without uploads: on a fast network, this peer can finish
      * before the others have sent their first request.
      */
-    return s->waited_for_peers || peer_uploads(s->peer).started_count > 0;
+    return s->waited_for_peers || peer_upload_counts(s->peer).started_count > 0;
 }
 
 /* Stops downloads started by `sync`, which must not outlive the script. */
@@ -44,11 +44,11 @@ static bool wait_until_idle(struct peer *peer)
 {
     const int64_t start_us = clock_mono_us();
     int64_t busy_us = start_us;
-    struct server_upload_counts before = peer_uploads(peer);
+    struct server_upload_counts before = peer_upload_counts(peer);
 
     while (input_sleep(POLL_INTERVAL_US) != INPUT_SIGNAL && peer_is_registered(peer)) {
         const int64_t now_us = clock_mono_us();
-        const struct server_upload_counts uploads = peer_uploads(peer);
+        const struct server_upload_counts uploads = peer_upload_counts(peer);
 
         /*
          * Idle connections from this peer keep other scripts lingering. Close them on every
