@@ -27,7 +27,7 @@ struct catalog {
     _Atomic(bool) has_warned_full;
 
     struct lock lock;
-    struct cond owned_changed;
+    struct cond held_changed;
     /* `lock` guards the fields below. */
     struct rfc_index *index;
     /* The lowest count of local documents that any thread is waiting for, or SIZE_MAX if none. */
@@ -51,7 +51,7 @@ enum di_err catalog_new(struct peer_env *env, const struct catalog_events *event
     c->env = env;
     c->events = *events;
     lock_init(&c->lock);
-    cond_init(&c->owned_changed);
+    cond_init(&c->held_changed);
     *out = c;
     return DI_OK;
 }
@@ -61,7 +61,7 @@ void catalog_free(struct catalog *c)
     if (c == NULL)
         return;
     rfc_index_free(c->index);
-    cond_fini(&c->owned_changed);
+    cond_fini(&c->held_changed);
     lock_fini(&c->lock);
     free(c);
 }
@@ -100,7 +100,7 @@ bool catalog_is_held(struct catalog *c, uint32_t rfc)
     return has;
 }
 
-static void own_changed_locked(struct catalog *c)
+static void on_held_count_changed_locked(struct catalog *c)
 {
     lock_assert_held(&c->lock);
     size_t owned = rfc_index_own_count(c->index);
@@ -109,14 +109,14 @@ static void own_changed_locked(struct catalog *c)
     if (owned < c->awaited_count)
         return;
     c->awaited_count = SIZE_MAX;
-    cond_broadcast(&c->owned_changed);
+    cond_broadcast(&c->held_changed);
 }
 
 void catalog_put_own(struct catalog *c, const struct rfc_entry *e)
 {
     (void)lock_and_expire(c);
     enum di_err err = rfc_index_put_own(c->index, e);
-    own_changed_locked(c);
+    on_held_count_changed_locked(c);
     lock_release(&c->lock);
     if (err != DI_OK) {
         char what[40];
@@ -130,7 +130,7 @@ void catalog_drop_own(struct catalog *c, uint32_t rfc)
 {
     lock_acquire(&c->lock);
     rfc_index_drop_own(c->index, rfc);
-    own_changed_locked(c);
+    on_held_count_changed_locked(c);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
 }
@@ -143,7 +143,7 @@ enum di_err catalog_wait_held_count(struct catalog *c, size_t n, int64_t deadlin
         c->awaited_count = DI_MIN(c->awaited_count, n);
         if (stop_is_requested(&c->env->stop))
             err = DI_CANCELLED;
-        else if (!cond_wait_until(&c->owned_changed, &c->lock, deadline_us) &&
+        else if (!cond_wait_until(&c->held_changed, &c->lock, deadline_us) &&
                  rfc_index_own_count(c->index) < n)
             err = DI_TIMEOUT;
     }
@@ -167,7 +167,7 @@ enum di_err catalog_wait_scanned(struct catalog *c)
 {
     lock_acquire(&c->lock);
     while (!c->is_scanned && !stop_is_requested(&c->env->stop))
-        cond_wait(&c->owned_changed, &c->lock);
+        cond_wait(&c->held_changed, &c->lock);
     lock_release(&c->lock);
     return stop_is_requested(&c->env->stop) ? DI_CANCELLED : DI_OK;
 }
@@ -175,11 +175,11 @@ enum di_err catalog_wait_scanned(struct catalog *c)
 void catalog_wake(struct catalog *c)
 {
     lock_acquire(&c->lock);
-    cond_broadcast(&c->owned_changed);
+    cond_broadcast(&c->held_changed);
     lock_release(&c->lock);
 }
 
-/* ---- what other peers hold ------------------------------------------------------------------- */
+/* ---- other peers' rows ----------------------------------------------------------------------- */
 
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full)
 {

@@ -103,13 +103,12 @@ struct range_walk {
     struct rfc_numbers *numbers; /* the result; NULL if the walk only counts */
     uint32_t first, last;
     const struct addr *only_holder; /* count only what this holder offers; NULL: any holder */
-    uint32_t
-        last_own_rfc; /* the last visited RFC that we hold; our row precedes those of other holders */
+    uint32_t last_own_rfc;  /* the last local RFC visited; our row precedes other holders' rows */
     uint32_t last_seen_rfc; /* the RFC of the last accepted row, so that each RFC counts once */
     uint32_t known_count;   /* number of RFCs in the range that we hold, or that are offered */
 };
 
-static bool select_row(void *arg, const struct rfc_entry *e)
+static bool collect_missing_row(void *arg, const struct rfc_entry *e)
 {
     struct range_walk *s = arg;
     if (e->rfc > s->last)
@@ -135,14 +134,14 @@ enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t l
                                    const struct addr *from, struct rfc_numbers *out)
 {
     struct range_walk s = {.numbers = out, .first = first, .last = last, .only_holder = from};
-    catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_missing_row, &s);
     return out->err;
 }
 
 bool select_is_available(struct catalog *c, uint32_t rfc)
 {
     struct range_walk s = {.first = rfc, .last = rfc};
-    catalog_walk_rfc(c, rfc, select_row, &s);
+    catalog_walk_rfc(c, rfc, collect_missing_row, &s);
     return s.known_count > 0;
 }
 
@@ -182,7 +181,7 @@ bool select_is_rfc_set_final(struct catalog *c, const struct get_request *reques
                                .only_holder = request->has_from ? &request->from : NULL};
         if (s.first == s.last)
             continue;
-        catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);
+        catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_missing_row, &s);
         if (s.known_count != s.last - s.first + 1)
             return false;
     }
@@ -254,7 +253,9 @@ struct title_search {
 static bool copy_title(void *arg, const struct rfc_entry *e)
 {
     const struct title_search *s = arg;
-    /* A row without a size is from another program, whose titles may be arbitrary. */
+    /*
+     * Skip rows without a size: they come from other implementations, whose titles are unreliable.
+     */
     if (e->size_bytes == 0 || !sha256_equal(&e->sha256, s->edition))
         return true;
     return text_sanitise(s->title, RFC_TITLE_SIZE, slice_of(e->title)) == 0;

@@ -28,7 +28,7 @@ void catalog_count(struct catalog *c, struct catalog_counts *out);
 /* Are there so many entries that a full walk is slow? Lock-free. */
 bool catalog_is_large(const struct catalog *c);
 bool catalog_is_held(struct catalog *c, uint32_t rfc);
-/* Records that this peer holds the document of `e`; e->own must be set. */
+/* Records that this peer holds the document in `e`; e->is_own must be set. */
 void catalog_put_own(struct catalog *c, const struct rfc_entry *e);
 /* Records that this peer no longer holds the document. */
 void catalog_drop_own(struct catalog *c, uint32_t rfc);

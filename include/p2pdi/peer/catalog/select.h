@@ -24,7 +24,7 @@ struct holding holding_from_entry(const struct rfc_entry *e);
 
 struct get_snapshot;
 
-/* What started a job. This determines how long the job waits for a holder that has disappeared. */
+/* The origin of a job, which determines how long it waits for a holder that has disappeared. */
 enum get_origin {
     GET_REPAIR,    /* `verify --repair`, which does not wait for a lost holder */
     GET_SCRIPT,    /* a script or `p2pdi get`, which gives a lost holder time to restart */
@@ -75,11 +75,12 @@ void numbers_remove(struct rfc_numbers *s, const struct rfc_numbers *excluded);
 bool numbers_contains(const struct rfc_numbers *sorted, uint32_t n);
 /* Sorts the numbers, and removes duplicates. Returns s->err. */
 enum di_err numbers_sort(struct rfc_numbers *s);
-/* Copies s to `out`, which must be empty, sorted and without duplicates. Fails with DI_NOMEM. */
-enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out) DI_MUST_CHECK;
 /*
- * Joins ascending numbers into ranges. Writes up to `max` ranges, and returns their total number.
+ * Copies s to `out`, then sorts it and removes duplicates. `out` must be empty. Fails with
+ * DI_NOMEM.
  */
+enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out) DI_MUST_CHECK;
+/* Merges sorted numbers into ranges. Writes up to `max` ranges, and returns the total count. */
 size_t numbers_ranges(const struct rfc_numbers *sorted, struct rfc_range *out, size_t max);
 /*
  * Adds the documents from first to last that other peers offer and that are not in the library. If
@@ -91,7 +92,7 @@ enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t l
 bool select_is_available(struct catalog *c, uint32_t rfc);
 /* Does the request include this document? */
 bool select_request_includes(const struct get_request *request, uint32_t rfc);
-/* Adds the documents that the request names and this peer holds. */
+/* Adds the requested documents that are already in the library. */
 void select_held(struct catalog *c, const struct get_request *request, struct rfc_numbers *out);
 /*
  * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? This is true of
