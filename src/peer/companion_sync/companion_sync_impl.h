@@ -25,15 +25,15 @@ struct download_lane {
     struct companion_sync *sync;
     struct download_lane *other_lane;
     struct thread thread;
-    bool is_active; /* a download is in progress, and its edition has not arrived */
+    bool is_active; /* still downloading an edition that has not arrived yet */
     bool is_hedge;  /* a hedged request, which must outrun the other thread's download */
     enum companion companion;
     struct companion_edition edition;
     struct addr holder;
     struct addr sender; /* the holder, or the peer that relays its file */
     uint64_t size_bytes, received_bytes;
-    uint64_t total_bytes; /* over all downloads of this thread */
-    int64_t begun_us, measure_from_us;
+    uint64_t total_bytes; /* bytes received over all of this thread's downloads */
+    int64_t started_at_us, measure_start_us;
 };
 
 struct companion_sync {
@@ -48,8 +48,8 @@ struct companion_sync {
     struct companion_offer offers[COMPANION_COUNT][OFFERS_MAX];
     struct companion_edition newest_offered[COMPANION_COUNT]; /* the newest of all offers so far */
     bool is_auto_download_on;
-    size_t waiting_jobs;           /* blocked calls of companion_sync_download */
-    size_t seeking_jobs;           /* waiting calls that are looking for faster holders */
+    size_t waiting_job_count;      /* number of callers blocked in companion_sync_download */
+    size_t seeking_job_count;      /* number of those that are searching for faster holders */
     unsigned list_download_count;  /* downloads of signed lists in progress */
     int64_t next_list_download_us; /* when a further download of the signed list may begin */
     bool has_future_offer[COMPANION_COUNT];
@@ -57,7 +57,7 @@ struct companion_sync {
     struct addr last_holder;
     struct sha256 logged_causes[LOGGED_CAUSES_MAX];
     size_t logged_count;
-    uint64_t logged_serial; /* serial of the signed list under which logged_causes was filled */
+    uint64_t logged_serial; /* the signed list's serial when logged_causes was filled */
 };
 
 /* Is a download in progress or due? */

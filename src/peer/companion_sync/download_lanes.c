@@ -16,16 +16,19 @@
 
 /* The delay before a failed holder is retried. It doubles with each failure. */
 #define RETRY_US (15 * CLOCK_US_PER_S)
-/* Time allowed for TCP slow start after the response head, in addition to the head's own delay. */
+/* Time allowed for TCP slow start after the response head, on top of the head's latency. */
 #define WARM_UP_US (100 * CLOCK_US_PER_MS)
-/* How long a download is measured before it may be hedged. At least twice that must remain. */
+/*
+ * How long a download's rate is measured before it may be hedged. A hedge also requires the
+ * estimated remaining time to be at least twice as long.
+ */
 #define MEASURE_US CLOCK_US_PER_S
 #define HEDGE_SPEEDUP 3 /* a hedge must be on course to finish this many times faster */
-/* The pause after a lost hedge, as a multiple of its duration. It limits the wasted bytes. */
+/* The pause after a losing hedge, as a multiple of its duration. Limits the wasted bandwidth. */
 #define HEDGE_BACKOFF_FACTOR 12
 /*
- * No hedging for this long after joining a relay chain or serving the next peer in it. Leaving the
- * chain would send all later peers to the holder.
+ * Hedging is disabled for this long after we join a relay chain or serve the next peer in it, since
+ * leaving the chain would redirect all later peers to the holder.
  */
 #define CHAINED_US (5 * CLOCK_US_PER_S)
 
@@ -38,7 +41,7 @@
 static struct companion_offer *find_due_offer_locked(struct companion_sync *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
-    const bool is_wanted = t->is_auto_download_on || t->waiting_jobs > 0;
+    const bool is_wanted = t->is_auto_download_on || t->waiting_job_count > 0;
     if (!is_wanted || stop_is_requested(&t->env->stop) || library_is_away(t->env->library))
         return NULL;
     for (*c = 0; *c < COMPANION_COUNT; ++*c) {
@@ -68,12 +71,12 @@ static double fraction_done(const struct download_lane *l)
 static double remaining_us(const struct download_lane *l, int64_t now_us)
 {
     const double share = fraction_done(l);
-    return share > 0 ? (double)(now_us - l->measure_from_us) * (1 - share) / share : HUGE_VAL;
+    return share > 0 ? (double)(now_us - l->measure_start_us) * (1 - share) / share : HUGE_VAL;
 }
 
 static bool is_rate_measured(const struct download_lane *l, int64_t now_us)
 {
-    return now_us >= l->measure_from_us + MEASURE_US;
+    return now_us >= l->measure_start_us + MEASURE_US;
 }
 
 /* Returns the offer with which to hedge the download `first`, or NULL if no hedge is due. */
@@ -105,9 +108,9 @@ static void on_head(void *arg, const struct wire_response *head)
     const int64_t now_us = clock_mono_us();
     const bool joins_chain = head->relayed_len > 0 && head->location.p != NULL;
     lock_acquire(&t->lock);
-    l->measure_from_us = now_us + WARM_UP_US + (now_us - l->begun_us);
+    l->measure_start_us = now_us + WARM_UP_US + (now_us - l->started_at_us);
     if (l->size_bytes > 0) { /* a second head: the download has restarted */
-        l->measure_from_us = now_us + WARM_UP_US;
+        l->measure_start_us = now_us + WARM_UP_US;
         l->received_bytes = 0;
     }
     l->size_bytes = head->content_length + head->relayed_len;
@@ -120,7 +123,7 @@ static void on_head(void *arg, const struct wire_response *head)
 
 static bool has_hedge_lost_locked(const struct download_lane *l, int64_t now_us)
 {
-    return l->is_hedge && l->size_bytes > 0 && now_us > l->measure_from_us &&
+    return l->is_hedge && l->size_bytes > 0 && now_us > l->measure_start_us &&
            is_rate_measured(l->other_lane, now_us) &&
            HEDGE_SPEEDUP * remaining_us(l, now_us) > remaining_us(l->other_lane, now_us);
 }
@@ -189,9 +192,9 @@ static void download_offer_locked(struct download_lane *l, struct companion_offe
     l->edition = taken.edition;
     l->holder = l->sender = taken.holder;
     l->size_bytes = l->received_bytes = 0;
-    l->begun_us = clock_mono_us();
-    /* provisional, until the response head arrives */
-    l->measure_from_us = l->begun_us + MEASURE_US;
+    l->started_at_us = clock_mono_us();
+    /* A provisional value; on_head replaces it when the response head arrives. */
+    l->measure_start_us = l->started_at_us + MEASURE_US;
     if (!is_hedge)
         t->next_hedge_us = 0;
     cond_broadcast(&t->changed);
@@ -207,16 +210,19 @@ static void download_offer_locked(struct download_lane *l, struct companion_offe
         o->retry_at_us = o->next_hedge_us = 0;
         o->failure_count = o->lost_hedge_count = 0;
     } else if (is_hedge && (err == DI_CANCELLED || err == DI_TIMEOUT)) {
-        /* The holder was only slow, and may still be needed. Its pause quadruples with each loss. */
+        /* The holder was merely slow, so restore its offer. Quadruple its delay with each loss. */
         *o = taken;
         o->next_hedge_us = now_us + (MEASURE_US << 2 * taken.lost_hedge_count);
         o->lost_hedge_count = DI_MIN(taken.lost_hedge_count + 1, DOUBLINGS_MAX);
         if (err == DI_CANCELLED)
-            t->next_hedge_us = now_us + HEDGE_BACKOFF_FACTOR * (now_us - l->begun_us);
+            t->next_hedge_us = now_us + HEDGE_BACKOFF_FACTOR * (now_us - l->started_at_us);
     } else {
         o->retry_at_us = now_us + (RETRY_US << taken.failure_count);
-        /* The quick retries of companion_sync_retry_failed_holders must not add up to a pause of hours. */
-        if (!is_refusal(err) || l->begun_us >= taken.retry_at_us)
+        /*
+         * Do not count a refused early retry (companion_sync_retry_failed_holders), or the backoff
+         * would quickly grow to hours.
+         */
+        if (!is_refusal(err) || l->started_at_us >= taken.retry_at_us)
             o->failure_count = DI_MIN(taken.failure_count + 1, DOUBLINGS_MAX);
     }
     if (err == DI_OK)
