@@ -15,8 +15,8 @@
 /* ---- the candidates -------------------------------------------------------------------------- */
 
 /*
- * A peer on another machine may have same_library_port and our edition, too. Mistaking that peer for the
- * process that shares our library does no harm: one vote for our edition is left out either way.
+ * A peer on another machine may happen to have the same port and edition. Mistaking it for the
+ * process that shares our library is harmless: either way, one vote for our edition is omitted.
  */
 bool edition_choice_is_same_library(const struct peer_env *env, const struct holding *h,
                                     const struct sha256 *own, bool *seen)

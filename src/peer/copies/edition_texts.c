@@ -108,7 +108,7 @@ enum di_err texts_fetch(struct peer_env *env, const struct copies_deps *parts, u
     buf_init(&out->body, VERDICT_TEXT_MAX);
     for (size_t i = 0; i < c->holder_count && i < CANDIDATE_ADDRS_MAX && err != DI_OK; i++) {
         out->from = c->holder_addrs[i];
-        /* A holder may leave while we ask the earlier holders, or while we connect to it. */
+        /* Check each holder again: it may have left while we tried the earlier ones. */
         if (stop_is_requested(&env->stop))
             err = DI_CANCELLED;
         else if (neighbours_may_ask(parts->neighbours, &out->from))

@@ -9,7 +9,7 @@
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/rfc/metadata/verdict.h"
 
-/* A text that a holder has sent. */
+/* An edition's text, and the holder that it was downloaded from. */
 struct fetched_text {
     bool has_arrived;
     struct buf body;
