@@ -28,9 +28,9 @@ struct index_merge {
 };
 
 /*
- * Converts a received row to a catalog entry. Returns false if the row is to be ignored, such as
- * one that names this peer as the holder. For the sender's own documents, the holder is the address
- * that we asked. The row has the sender's local address, which may differ.
+ * Converts a received row to a catalog entry. Returns false if the row should be ignored, for
+ * example because it names this peer as the holder. For the sender's own documents, uses the
+ * address that we connected to, since the sender's local address in the row may differ.
  */
 static bool row_to_entry(const struct index_merge *m, struct wire_index_row *row,
                          struct rfc_entry *e)
@@ -84,13 +84,13 @@ static void offer_batch(const struct index_merge *m, const struct rfc_entry *ent
     while (held < offered && catalog_is_held(m->queries->catalog, offers[held].rfc))
         held++;
     if (held < offered)
-        neighbours_notify(m->queries->neighbours);
+        neighbours_signal_event(m->queries->neighbours);
     downloads_on_offers(m->queries->downloads, offers, offered);
 }
 
 /*
- * Returns DI_LIMIT if the catalog dropped rows of a peer's own index, which a job would rely on.
- * The rows are still offered to the downloads.
+ * Merges a batch of rows, and offers them to the downloads. Returns DI_LIMIT if the catalog dropped
+ * rows of a peer's own index, since jobs rely on those; the rows are still offered.
  */
 static enum di_err merge_batch(const struct index_merge *m, const struct rfc_entry *entries,
                                size_t count)
@@ -103,8 +103,8 @@ static enum di_err merge_batch(const struct index_merge *m, const struct rfc_ent
     return err == DI_LIMIT && !m->is_own_scope ? DI_OK : err;
 }
 
-/* Checks that all rows can be read, and that there are no more than one holder may have. */
-static enum di_err check_table(const struct index_merge *m, struct slice body)
+/* Checks that all rows parse, and that their number is within the per-holder limit. */
+static enum di_err validate_table(const struct index_merge *m, struct slice body)
 {
     struct wire_index_row row;
     struct wire_rows_cursor cursor = {0};
@@ -124,7 +124,7 @@ static enum di_err merge_rows(const struct index_merge *m, struct slice body)
     struct rfc_entry entries[BATCH_ROWS];
     struct wire_rows_cursor cursor = {0};
     size_t count = 0;
-    bool checked = false; /* the whole table is validated before its first part is merged */
+    bool checked = false; /* the entire table is validated before the first batch is merged */
     enum di_err err = DI_OK;
 
     if (rows == NULL)
@@ -134,7 +134,7 @@ static enum di_err merge_rows(const struct index_merge *m, struct slice body)
             count++;
         if (count == BATCH_ROWS) {
             if (!checked)
-                err = check_table(m, body);
+                err = validate_table(m, body);
             checked = true;
             if (err == DI_OK)
                 err = merge_batch(m, entries, count);
@@ -292,7 +292,9 @@ static enum di_err merge_table(const struct index_merge *m, const struct reply *
     enum di_err err = DI_NOT_FOUND;
     if (full && m->is_own_scope)
         err = merge_as_pack(m, body);
-    /* If there is no room for packs, there may still be room for single entries. */
+    /*
+     * Fall back to individual rows if the table cannot be packed, or if there is no room for packs.
+     */
     if (err != DI_NOT_FOUND && err != DI_LIMIT)
         return err;
     catalog_merge_begin(c, m->from, full);
@@ -338,7 +340,7 @@ enum di_err merge_response(struct query_context *q, const struct addr *from, boo
         err = merge_table(&m, reply);
     }
     if (err == DI_OK && reply->head.has_retry_after)
-        err = DI_BUSY; /* the sender is still reading its library, and will have more rows */
+        err = DI_BUSY; /* the sender is still scanning its library; more rows will follow */
     buf_fini(&reply->body);
     if (is_long) {
         heap_trim(); /* otherwise each thread's malloc arena would keep the table's memory */

@@ -19,13 +19,13 @@ enum di_err merge_response(struct query_context *q, const struct addr *from, boo
                            struct reply *reply, size_t *rows) DI_MUST_CHECK;
 
 /*
- * Records that the peer has the same index as another one, and sets *rows to its number of texts.
- * Errors: DI_NOT_FOUND if the catalog has no rows with this digest, DI_NOMEM.
+ * Records that the peer's index equals a known index with this digest, and sets *rows to its row
+ * count. Errors: DI_NOT_FOUND if the catalog has no index with this digest, DI_NOMEM.
  */
 enum di_err merge_digest(struct query_context *q, const struct addr *from,
                          const struct sha256 *digest, size_t *rows) DI_MUST_CHECK;
 
-/* Merges one row, which row->holder has just sent about a document of its own. */
+/* Merges a single row that row->holder has just sent about one of its own documents. */
 void merge_document(struct query_context *q, struct wire_index_row *row);
 
 #endif

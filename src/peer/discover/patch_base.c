@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* A running peer saves its base again once its library has grown by 1/GROWTH_DIVISOR. */
+/* A running peer saves its patch base again once its library has grown by 1/GROWTH_DIVISOR. */
 #define GROWTH_DIVISOR 16
 
 static bool write_row(void *table, const struct rfc_entry *e)

@@ -15,11 +15,11 @@ struct purpose_params {
      */
     enum timeout_kind first_byte_timeout;
     bool has_first_byte_timeout;
-    bool is_quick_try, hurries_firewalled; /* as in struct call_limits */
+    bool is_quick_try, has_short_firewall_timeout; /* as in struct call_limits */
     enum urgency urgency; /* how long to wait for more servers after the first response */
     enum peer_selector_kind selector_kind;
     enum turn_policy turn;
-    size_t max_others; /* the limit on neighbours beyond the long-polled ones */
+    size_t max_others; /* maximum neighbours to query besides the long-polled ones */
     size_t rows_max;
 };
 
@@ -29,7 +29,7 @@ struct purpose_params {
 
 /* clang-format off */
 static const struct purpose_params params_by_purpose[] = {
-    /* A job knows no peers yet. */
+    /* Used while a job knows no peers yet. */
     [LIST_TO_JOIN]          = {WHOLE(CALL), FIRST(PROMPT)},
     [LIST_IN_OUTAGE]        = {WHOLE(CALL), FIRST(CALL)},
     /* Every index response announces the signed list, so one row is enough. */
@@ -48,8 +48,8 @@ static const struct purpose_params params_by_purpose[] = {
     [LIST_FOR_NAMED]        = {WHOLE(CALL), FIRST(PROMPT)},
 
     /*
-     * Waits for a late server, whose peers may have more RFCs, or a complete copy of a truncated
-     * text.
+     * These wait for slow servers, whose peers may have more RFCs, or a complete copy of a
+     * truncated text.
      */
     [LIST_FOR_MORE]         = {WHOLE(CALL), .urgency = URGENCY_EXTRA_RESULTS},
     [LIST_FOR_VERDICT]      = {WHOLE(CALL), .urgency = URGENCY_CORRECTNESS},
@@ -57,13 +57,13 @@ static const struct purpose_params params_by_purpose[] = {
      * A job compares our copies with other editions. If none looks truncated, the wait is short,
      * since a missed response costs only a warning.
      */
-    [ASK_EDITIONS]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true},
-    [ASK_EDITIONS_OF_INTACT] = {WHOLE(CALL), FIRST(SILENCE), WHOM(ALL, MANY), .hurries_firewalled = true},
-    [ASK_EDITIONS_OF_QUEUE] = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true,
+    [ASK_EDITIONS]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .has_short_firewall_timeout = true},
+    [ASK_EDITIONS_OF_INTACT] = {WHOLE(CALL), FIRST(SILENCE), WHOM(ALL, MANY), .has_short_firewall_timeout = true},
+    [ASK_EDITIONS_OF_QUEUE] = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .has_short_firewall_timeout = true,
                                .turn = TURN_IF_NEW},
     [ASK_ABOUT_TRUNCATED]         = {WHOLE(VERDICT), FIRST(VERDICT), WHOM(UNHEARD_OR_FAILED, MANY)},
 
-    /* The retries at the end of a job. A machine that has timed out before gets a short timeout. */
+    /* Retries at the end of a job. A machine that has timed out before gets a short timeout. */
     [LIST_LAST]             = {WHOLE(VERDICT), .urgency = URGENCY_CORRECTNESS, .is_quick_try = true},
     [LIST_LAST_QUICK]      = {WHOLE(QUICK), .urgency = URGENCY_CORRECTNESS, .is_quick_try = true},
     [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
@@ -71,7 +71,7 @@ static const struct purpose_params params_by_purpose[] = {
     [ASK_LATECOMER]         = {WHOLE(CALL), FIRST(QUICK), WHOM(ALL, 1), .turn = TURN_IF_MISSED,
                                .is_quick_try = true},
 
-    /* The regular rounds of the thread "seeker". */
+    /* The periodic rounds of the "seeker" thread. */
     [LIST_FOR_UPDATES]         = {WHOLE(CALL)},
     [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT), .urgency = URGENCY_EXTRA_RESULTS},
     [ASK_UPDATES]              = {WHOLE(CALL), WHOM(NOT_POLLED, SOME)},
@@ -96,7 +96,7 @@ struct query purpose_make_query(enum query_purpose purpose, int64_t now_us)
                           .limits = {.deadline_us = now_us + timeout_scaled(row->total_timeout),
                                      .rows_max = row->rows_max,
                                      .is_quick_try = row->is_quick_try,
-                                     .has_short_firewall_timeout = row->hurries_firewalled,
+                                     .has_short_firewall_timeout = row->has_short_firewall_timeout,
                                      .urgency = row->urgency}};
 
     if (row->has_first_byte_timeout)

@@ -14,17 +14,17 @@
 #include "index_merge.h"
 
 /*
- * With at least this many wanted documents, first request the peer's index, provided that it is
- * short. That is less work than individual requests, but wastes a round trip if the index is long.
+ * With at least this many wanted documents, try the peer's index first. A short index is cheaper
+ * than individual requests, but a long one is refused, which wastes a round trip.
  */
 #define PREFER_INDEX_MIN 16
 
-/* Returns the response timeout. A peer that was unreachable last time gets longer. */
+/* Returns the response timeout, which is longer for a peer that was unreachable last time. */
 static int64_t response_timeout_us(const struct call_limits *limits,
                                    const struct neighbour_request *claim)
 {
     if (limits->first_byte_deadline_us != 0)
-        return limits->first_byte_deadline_us - claim->asked_us;
+        return limits->first_byte_deadline_us - claim->sent_at_us;
     return timeout_scaled(claim->was_unreachable ? WAIT_CALL : WAIT_PROMPT);
 }
 
@@ -65,7 +65,7 @@ static enum di_err probe_documents(struct query_context *q, const struct addr *p
         }
         /* Connecting may take seconds, during which the neighbour may have left. */
         if (c != NULL) {
-            claim->has_accepted = true;
+            claim->has_connected = true;
             if (neighbours_may_ask(q->neighbours, peer))
                 err = client_probe_documents(c, &rest, deadline_us, &responses);
             else
@@ -104,7 +104,8 @@ void query_documents(struct query_context *q, const struct addr *peer, const str
     const struct rfc_numbers *rfcs = query->probe_rfcs;
     const struct call_limits *limits = &query->limits;
     enum di_err err = DI_PROTOCOL;
-    struct neighbour_request claim = {.hurries_firewalled = limits->has_short_firewall_timeout,
+    struct neighbour_request claim = {.has_short_firewall_timeout =
+                                          limits->has_short_firewall_timeout,
                                       .job_start_us = query->job_start_us};
     if (!originals_uses_line_form(q->env->client_env.originals, peer)) {
         if (neighbours_probe_begin(q->neighbours, peer, &claim) != DI_OK)
@@ -117,10 +118,10 @@ void query_documents(struct query_context *q, const struct addr *peer, const str
         neighbours_probe_end(q->neighbours, peer, err, &claim);
     }
     /*
-     * The peer does not support per-document queries, or disconnects when it cannot read a
-     * document.
+     * Fall back to requesting the index if the peer does not support per-document queries, or
+     * disconnects when it cannot read a document.
      */
-    if (err == DI_PROTOCOL || (err == DI_CLOSED && claim.has_accepted)) {
+    if (err == DI_PROTOCOL || (err == DI_CLOSED && claim.has_connected)) {
         const struct query for_index = {.scope = RFC_SCOPE_OWN,
                                         .limits = purpose_limits(q->env, ASK_NAMED)};
         (void)query_one_in_turn(q, peer, &for_index);

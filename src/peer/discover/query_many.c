@@ -64,7 +64,7 @@ static void query_peer(void *arg, size_t i)
             query_index(a, &a->peers[i], &query);
     }
     if (++a->ended_count == a->count && a->query->while_waiting != NULL)
-        neighbours_notify(a->queries->neighbours);
+        neighbours_signal_event(a->queries->neighbours);
 }
 
 static void wait_for_responses(void *arg)

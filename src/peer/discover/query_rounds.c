@@ -27,7 +27,10 @@
 #define POLLED_LIST_MAX 256
 #define LARGE_SWARM_LIST_US (60 * CLOCK_US_PER_S)
 #define LARGE_SWARM_TTLS_US (300 * CLOCK_US_PER_S)
-/* How often the peers' TTLs are fetched for the dashboard. A silent peer may add WAIT_CALL. */
+/*
+ * How often the peers' TTLs are fetched for the dashboard. A silent peer may delay this by
+ * WAIT_CALL.
+ */
 #define TTLS_EVERY_US (18 * CLOCK_US_PER_S)
 /*
  * The longest pause between rounds while documents wait for an absent holder, if no long poll would
@@ -114,11 +117,11 @@ void rounds_schedule_ttl_refresh(struct rounds *r)
 bool rounds_renew_ttls(struct rounds *r)
 {
     rounds_schedule_ttl_refresh(r);
-    neighbours_want_ttls(r->queries->neighbours);
+    neighbours_request_ttl_refresh(r->queries->neighbours);
     return query_servers(r, LIST_FOR_UPDATES);
 }
 
-/* Keeps the long polls going during a round, so that they need not wait for its slowest peer. */
+/* Maintains the long polls during a round, so that they need not wait for its slowest peer. */
 static void poll_while_waiting(void *arg, uint64_t seen)
 {
     struct rounds *r = arg;
@@ -166,11 +169,11 @@ static bool is_responsive(void *neighbours, const struct addr *holder)
 }
 
 /*
- * The scheduler stores only as many offers per document as a classroom swarm has peers, and an
- * unchanged index does not repeat them. Once all of those holders have failed, more must be taken
- * from the catalog.
+ * Resubmits offers from the catalog for documents that have run out of holders. The scheduler
+ * stores only a classroom-sized number of offers per document, and an unchanged index does not
+ * repeat the others.
  */
-static void offer_further_holders(struct query_context *q)
+static void resubmit_offers_for_unavailable(struct query_context *q)
 {
     uint32_t none;
     if (!neighbours_exceed_classroom_size(q->neighbours))
@@ -188,9 +191,9 @@ static void offer_further_holders(struct query_context *q)
 }
 
 /*
- * Searches for holders of the documents that have none. Defers pauses and further neighbours to the
- * next round, which will know what is wanted by then. Returns whether the next round is due
- * immediately.
+ * Searches for holders of the documents that have none. Leaves any pause, and any further
+ * neighbours, to the next round, which starts from the documents wanted at that time. Returns
+ * whether the next round is due immediately.
  */
 static bool find_holders(struct rounds *r)
 {
@@ -198,8 +201,7 @@ static bool find_holders(struct rounds *r)
     uint32_t rfcs[DOC_PROBE_MAX];
     size_t count = downloads_list_unavailable(d, rfcs, DOC_PROBE_MAX);
     /*
-     * The downloads tried a document's last holder for about SCHED_OUTAGE_US before they dropped
-     * it.
+     * Backdate the wait: the downloads already retried the last holder for about SCHED_OUTAGE_US.
      */
     int64_t tried_us = r->unavailable_since_us - SCHED_OUTAGE_US;
     struct holder_search s = {.queries = r->queries,
@@ -207,7 +209,7 @@ static bool find_holders(struct rounds *r)
                               .needed_since_us = DI_MAX(downloads_last_enqueue_us(d), tried_us)};
     if (count > 0 && count <= DOC_PROBE_MAX && !downloads_is_sync_on(d))
         s.state.probe_rfcs = (struct rfc_numbers){.items = rfcs, .count = count};
-    else /* giving up needs a fresh response from every peer, even the long-polled ones */
+    else /* before giving up, we need a fresh response from every peer, even long-polled ones */
         polls_end(r->polls);
     for (;;) {
         switch (holder_search_step(&s)) {
@@ -224,8 +226,8 @@ static bool find_holders(struct rounds *r)
             return true;
         case POLICY_GIVE_UP:
             if (s.state.probe_rfcs.count ==
-                0) /* a per-document query would have repeated the offers */
-                offer_further_holders(r->queries);
+                0) /* unlike an index delta, a probe has already repeated the offers */
+                resubmit_offers_for_unavailable(r->queries);
             return !downloads_give_up_unavailable(d);
         default:
             return false;

@@ -8,7 +8,7 @@
 
 #include "search_policy.h"
 
-#define POLL_MIN_S 2 /* the shortest wait that a long poll asks for */
+#define POLL_MIN_S 2 /* the minimum wait that a long poll requests */
 
 struct polls;
 
@@ -21,10 +21,11 @@ struct rounds {
     char catalog_version[CHANGES_VERSION_SIZE]; /* the catalog's version after the last round */
     int64_t last_list_query_us; /* when a round last asked the server for its list of peers */
     int64_t ttls_due_us;        /* when a dashboard needs the next full peer list */
-    bool is_list_current; /* long polls have kept the list of peers current since the last round */
+    bool is_list_current; /* long polls have kept the peer list current since the last round */
     bool is_rs_silent;    /* the server did not respond, and this has been reported */
-    int64_t unavailable_since_us; /* when some document was first left without a holder, or 0 */
-    int64_t search_since_us; /* responses older than this do not cover all unavailable documents */
+    int64_t unavailable_since_us; /* when a document first had no holder; 0 if all have one */
+    /* start of the search; older responses may miss some unavailable documents */
+    int64_t search_since_us;
     struct sync_backoff sync_backoff;
 };
 
@@ -35,7 +36,7 @@ bool rounds_run(struct rounds *r);
  * documents, since full indexes would compete with the downloads on a slow network.
  */
 void rounds_find_more_holders(struct rounds *r);
-/* Are there too many peers for a long poll to their server? */
+/* Is the swarm too large for its peers to long-poll the server? */
 bool rounds_is_large_swarm(const struct rounds *r);
 /* Sets r->ttls_due_us, as if a full peer list had just arrived. */
 void rounds_schedule_ttl_refresh(struct rounds *r);

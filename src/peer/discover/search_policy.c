@@ -10,7 +10,7 @@
 
 /* ---- one search ------------------------------------------------------------------------------ */
 
-/* A neighbour that has answered a per-document query is not queried again within this time. */
+/* A neighbour that has responded to a per-document query is not queried again for this long. */
 #define REQUERY_US (5 * CLOCK_US_PER_S)
 
 static bool has_more_to_ask(const struct policy_search *s, const struct policy_input *f)
@@ -34,12 +34,12 @@ static enum policy_step final_step(const struct policy_search *s, const struct p
     if (s->can_give_up)
         return POLICY_GIVE_UP;
     /*
-     * After queries for single documents, an outstanding index would add nothing, so do not
-     * wait.
+     * Wait for a pending index, unless we queried individual documents, in which case it would add
+     * nothing.
      */
     if (s->probe_rfcs.count == 0 && f->neighbours.any_index_pending)
         return POLICY_AWAIT;
-    return s->hurries_firewalled ? POLICY_UNHURRY : POLICY_END;
+    return s->has_short_firewall_timeout ? POLICY_UNHURRY : POLICY_END;
 }
 
 /* Should the unresponsive neighbours be retried immediately? */
@@ -48,8 +48,8 @@ static bool should_retry(const struct policy_search *s, const struct policy_inpu
     if (s->has_retried)
         return false;
     /*
-     * In a search for a few RFCs, do not retry failed peers: the user should learn soon that nobody
-     * has an RFC. But do ask a new peer that another thread is still asking for its index.
+     * In a search for a few RFCs, do not retry failed peers, so that the user learns quickly if no
+     * peer has an RFC. Do query a new peer whose index another thread is still waiting for.
      */
     if (s->can_give_up && s->probe_rfcs.count > 0)
         return f->neighbours.any_index_pending && !f->neighbours.any_failed;
@@ -76,11 +76,11 @@ static enum policy_step choose_step(const struct policy_search *s, const struct 
             return POLICY_MORE;
         if (should_retry(s, f))
             return POLICY_RETRY;
-        if (f->may_respond)
+        if (f->may_failed_peer_respond)
             return POLICY_PAUSE;
         break;
     case POLICY_UNHURRY:
-        return f->needs_firewalled ? POLICY_ASK : POLICY_END;
+        return f->needs_firewalled_peer ? POLICY_ASK : POLICY_END;
     case POLICY_PAUSE:
         return POLICY_RETRY;
     /* The request that we waited for may have been cancelled, or got no response. */
@@ -106,7 +106,7 @@ enum policy_step policy_next_step(struct policy_search *s, const struct policy_i
     if (s->last_step == POLICY_LIST)
         s->has_queried_servers = true;
     if (s->last_step == POLICY_UNHURRY)
-        s->hurries_firewalled = s->has_queried_servers = false;
+        s->has_short_firewall_timeout = s->has_queried_servers = false;
     return s->last_step;
 }
 
@@ -123,7 +123,7 @@ struct query policy_make_query(const struct policy_search *s, int64_t now_us)
 {
     struct query q = purpose_make_query(search_purpose(s), now_us);
     q.selector.only_peer = s->only_peer;
-    q.limits.has_short_firewall_timeout = s->hurries_firewalled;
+    q.limits.has_short_firewall_timeout = s->has_short_firewall_timeout;
     if (s->probe_rfcs.count > 0) {
         q.probe_rfcs = &s->probe_rfcs;
         q.selector.since_us = DI_MAX(s->since_us, now_us - REQUERY_US);
@@ -132,9 +132,8 @@ struct query policy_make_query(const struct policy_search *s, int64_t now_us)
 }
 
 /*
- * A peer that downloads asks each new neighbour at once. The newcomer may be the seed that has the
- * documents. If the newcomer downloads too, its index is still short, and later deltas are
- * cheap.
+ * A downloading peer queries each new neighbour immediately. The newcomer may be the seed that has
+ * the documents; if it is downloading too, its index is still short, and later deltas are cheap.
  */
 struct query policy_make_update_query(size_t idle, bool downloads, int64_t now_us)
 {
@@ -157,8 +156,8 @@ struct query policy_make_update_query(size_t idle, bool downloads, int64_t now_u
  */
 #define PARTNERS_MAX (SCHED_LARGE_SWARM_MIN - 1)
 /*
- * How many neighbours a peer long-polls in a swarm of classroom size (up to CLASS_MAX). With more,
- * more connections share each link, the link's queue grows, and some peers fall behind.
+ * How many neighbours a peer long-polls in a classroom-sized swarm (up to CLASS_MAX). More partners
+ * would mean more connections per link, longer queues, and peers that fall behind.
  */
 #define PARTNERS_IN_CLASS 3
 /*
@@ -168,8 +167,8 @@ struct query policy_make_update_query(size_t idle, bool downloads, int64_t now_u
  */
 #define PARTNERS_NEXT 3
 /*
- * No neighbour counts as lagging until this peer has this many documents. Before that, differences
- * are mostly chance.
+ * No neighbour counts as lagging until this peer has this many documents. Below that, differences
+ * are mostly random.
  */
 #define LAGGING_MIN_DOCUMENTS 48
 
@@ -275,7 +274,7 @@ void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progr
 #define ABSENCE_US (10 * CLOCK_US_PER_S)
 /* How long to wait for a busy neighbour, such as one that is still reading its library. */
 #define BUSY_US (60 * CLOCK_US_PER_S)
-/* The first request for a document is sent within this time of its holder's first response. */
+/* The assumed maximum delay between a holder's first response and our first request to it. */
 #define FIRST_REQUEST_US (100 * CLOCK_US_PER_MS)
 #define VOTE_WAIT_MIN_US (50 * CLOCK_US_PER_MS)
 

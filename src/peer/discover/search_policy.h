@@ -23,7 +23,7 @@ enum policy_step {
     POLICY_LIST,    /* ask the server which peers have joined or left */
     POLICY_RETRY,   /* retry the failed neighbours with a longer timeout */
     POLICY_PAUSE,   /* a failed neighbour may respond soon: wait for ROUND_EVERY_US */
-    POLICY_AWAIT,   /* wait for an index that another thread has asked for */
+    POLICY_AWAIT,   /* wait for an index that another thread has requested */
     POLICY_UNHURRY, /* search again with full timeouts if a firewalled peer is needed */
     POLICY_GIVE_UP, /* no responsive peer has the missing documents */
     POLICY_END,
@@ -35,7 +35,7 @@ struct policy_search {
      * false, it discovers which documents exist, for a job that requests a range or everything.
      */
     bool can_give_up;
-    bool hurries_firewalled; /* use a short connect timeout for firewalled peers */
+    bool has_short_firewall_timeout; /* use a short connect timeout for firewalled peers */
     struct rfc_numbers
         probe_rfcs; /* the documents to query individually; if empty, request indexes */
     const struct addr *only_peer; /* the only peer to ask, or NULL */
@@ -48,9 +48,10 @@ struct policy_search {
 struct policy_input {
     bool has_missing_rfcs; /* if false, the other fields are not read */
     struct neighbours_survey neighbours;
-    bool may_respond; /* a failed neighbour may respond soon; read only after POLICY_LIST */
+    bool
+        may_failed_peer_respond; /* a failed neighbour may respond soon; read only after POLICY_LIST */
     /* An unresponsive firewalled peer may hold more. Read only after POLICY_UNHURRY. */
-    bool needs_firewalled;
+    bool needs_firewalled_peer;
 };
 
 /* Decides the next step, and records it in s. */
@@ -70,8 +71,8 @@ struct query policy_make_update_query(size_t idle, bool downloads, int64_t now_u
 /* ---- partners: the neighbours that this peer long-polls -------------------------------------- */
 
 /*
- * The value of the parameter `progress` while this peer downloads nothing. During a download,
- * `progress` is the number of documents that this peer holds.
+ * The value of `progress` when this peer is not downloading. Otherwise `progress` is the number of
+ * documents that this peer holds.
  */
 #define NO_DOWNLOAD SIZE_MAX
 
@@ -82,8 +83,8 @@ struct query policy_make_update_query(size_t idle, bool downloads, int64_t now_u
 void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progress);
 
 /*
- * Does a neighbour with `rows` documents lag far behind this peer, which has `progress`? Such a
- * neighbour is slow or does not download, and has little to pass on.
+ * Does a neighbour with `rows` documents lag far behind this peer, which has `progress` documents?
+ * Such a neighbour is slow or is not downloading, and has little to offer.
  */
 bool policy_is_lagging(size_t rows, size_t progress);
 
@@ -122,10 +123,11 @@ int64_t policy_vote_deadline_us(int64_t asked_us, int64_t heard_us, int64_t star
 int64_t policy_round_pause_us(int64_t last_pause_us, bool is_quiet, bool only_watches);
 
 /*
- * The exponential backoff with which sync retries missing documents. If zeroed, it tries at once.
+ * Exponential backoff for sync's retries of missing documents. When zeroed, a retry is due
+ * immediately.
  */
 struct sync_backoff {
-    int64_t stored_count; /* how many downloads had been stored at the last call */
+    int64_t stored_count; /* number of stored downloads at the last check */
     int64_t retry_at_us, pause_us;
 };
 /*

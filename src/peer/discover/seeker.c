@@ -23,8 +23,8 @@
 #include <stdlib.h>
 
 /*
- * New peers on the server's list trigger a round of queries. This many such rounds may run back to
- * back; after that, one per second.
+ * New peers on the server's list trigger a round of queries. Up to this many such rounds may run
+ * back to back, after which they are limited to one per second.
  */
 #define ROUNDS_BURST 16
 /*
@@ -43,21 +43,20 @@ struct seeker {
 
     /* Only the seeker's thread uses these. */
     struct rounds rounds;
-    int64_t round_began_us;   /* when the last round began */
-    int64_t bucket_empty_us;  /* when the leaky bucket of start_rate_limited_round runs empty */
-    int64_t holder_search_us; /* when the last search for further holders began */
+    int64_t round_started_at_us;
+    int64_t bucket_empty_at_us;    /* when start_rate_limited_round's leaky bucket will be empty */
+    int64_t last_holder_search_us; /* when the last search for further holders began */
 
-    struct lock lock; /* guards all below */
+    struct lock lock; /* guards the fields below */
     struct cond changed;
     /* The seeker is active while one of the next three fields is set, or while sync is on. */
-    size_t waiting_callers; /* calls that wait for documents */
-    bool
-        should_finish_wanted; /* finish the wanted documents even without a caller, as after sync */
-    bool is_watched;          /* a dashboard is open */
+    size_t waiting_caller_count; /* number of callers waiting for documents */
+    bool should_finish_wanted;   /* keep searching without a waiting caller, as after sync ends */
+    bool is_watched;             /* a dashboard is open */
     /* The state of the seeker's thread. */
     bool is_round_due;
     bool is_in_round;
-    bool has_polled;         /* long polls have started since the last round or new neighbour */
+    bool has_polled;         /* polls were started since the last round or new neighbour */
     bool is_polling;         /* a long poll to the server is open; poll_waker cancels it */
     size_t poll_pause_count; /* callers that have paused the long polls (seeker_pause_polls) */
     bool should_stop;
@@ -152,7 +151,7 @@ void seeker_pause_polls(struct seeker *s, bool on)
     lock_release(&s->lock);
 }
 
-void seeker_on_stuck(struct seeker *s)
+void seeker_on_downloads_stuck(struct seeker *s)
 {
     lock_acquire(&s->lock);
     /* A running round may still find a holder. The thread checks again when that round ends. */
@@ -166,12 +165,12 @@ void seeker_on_stuck(struct seeker *s)
 void seeker_set_needed(struct seeker *s, bool on)
 {
     lock_acquire(&s->lock);
-    const bool was_needed = s->waiting_callers > 0;
+    const bool was_needed = s->waiting_caller_count > 0;
     if (on)
-        s->waiting_callers++;
+        s->waiting_caller_count++;
     else
-        s->waiting_callers--;
-    if (!was_needed || s->waiting_callers == 0)
+        s->waiting_caller_count--;
+    if (!was_needed || s->waiting_caller_count == 0)
         wake_locked(s);
     lock_release(&s->lock);
 }
@@ -211,7 +210,7 @@ static bool is_idle_locked(const struct seeker *s)
     struct downloads *d = s->queries->downloads;
     const bool is_finishing = s->should_finish_wanted && downloads_pending_count(d) > 0;
     const bool has_work =
-        s->waiting_callers > 0 || downloads_is_sync_on(d) || is_finishing || s->is_watched;
+        s->waiting_caller_count > 0 || downloads_is_sync_on(d) || is_finishing || s->is_watched;
 
     return !has_work || stop_is_requested(&s->queries->env->stop);
 }
@@ -236,9 +235,9 @@ static void start_rate_limited_round(struct seeker *s)
 {
     const int64_t now_us = clock_mono_us();
 
-    s->bucket_empty_us = DI_MAX(s->bucket_empty_us, now_us) + ROUND_EVERY_US;
+    s->bucket_empty_at_us = DI_MAX(s->bucket_empty_at_us, now_us) + ROUND_EVERY_US;
 
-    const int64_t allowed_us = s->bucket_empty_us - ROUNDS_BURST * ROUND_EVERY_US;
+    const int64_t allowed_us = s->bucket_empty_at_us - ROUNDS_BURST * ROUND_EVERY_US;
 
     if (now_us < allowed_us)
         sleep_until(s, allowed_us);
@@ -292,7 +291,9 @@ static void start_long_polls(struct seeker *s, int64_t ttls_due_us)
     const int64_t now_us = clock_mono_us();
 
     if (now_us >= ttls_due_us) {
-        /* so that polling resumes right after the full list is fetched */
+        /*
+         * Mark the list as current, so that polling resumes right after the full list is fetched.
+         */
         r->is_list_current = true;
         return;
     }
@@ -338,12 +339,12 @@ static void await_few_downloads_locked(struct seeker *s)
     const int64_t planned_us = downloads_last_enqueue_us(s->queries->downloads);
 
     lock_assert_held(&s->lock);
-    s->holder_search_us = DI_MAX(s->holder_search_us, planned_us);
-    if (now_us < s->holder_search_us + HOLDER_SEARCH_INTERVAL_US) {
+    s->last_holder_search_us = DI_MAX(s->last_holder_search_us, planned_us);
+    if (now_us < s->last_holder_search_us + HOLDER_SEARCH_INTERVAL_US) {
         (void)cond_wait_until(&s->changed, &s->lock, now_us + ROUND_EVERY_US);
         return;
     }
-    s->holder_search_us = now_us;
+    s->last_holder_search_us = now_us;
     lock_release(&s->lock);
     rounds_find_more_holders(&s->rounds);
     lock_acquire(&s->lock);
@@ -359,8 +360,8 @@ static void await_work_locked(struct seeker *s)
     lock_acquire(&s->lock);
     while (!s->should_stop && is_idle_locked(s))
         cond_wait(&s->changed, &s->lock);
-    /* No round is due: the caller that woke us has just asked all peers. */
-    s->round_began_us = clock_mono_us();
+    /* Do not start a round yet: the caller that woke us has just queried all peers. */
+    s->round_started_at_us = clock_mono_us();
     s->has_polled = false;
     s->rounds.is_list_current = false;
 }
@@ -377,7 +378,7 @@ static void renew_ttls_locked(struct seeker *s)
 
 static void run_round_locked(struct seeker *s)
 {
-    s->round_began_us = clock_mono_us();
+    s->round_started_at_us = clock_mono_us();
     s->is_round_due = false;
     s->is_in_round = true;
     s->has_polled = false;
@@ -389,7 +390,7 @@ static void run_round_locked(struct seeker *s)
         s->is_round_due = again || downloads_are_stuck(s->queries->downloads);
 }
 
-/* Ends the long polls and waits, at most until until_us. */
+/* Ends the long polls, and waits for a state change or until until_us. */
 static void pause_polls_locked(struct seeker *s, int64_t until_us)
 {
     lock_release(&s->lock);
@@ -400,7 +401,7 @@ static void pause_polls_locked(struct seeker *s, int64_t until_us)
     s->has_polled = false;
 }
 
-/* Runs the long polls so that other threads can interrupt them. */
+/* Runs the long polls with is_polling set, so that other threads can interrupt them. */
 static void run_long_polls_locked(struct seeker *s, int64_t ttls_due_us)
 {
     net_waker_reset(s->poll_waker);
@@ -422,15 +423,15 @@ static int64_t next_round_us_locked(const struct seeker *s)
     struct downloads *d = s->queries->downloads;
     const size_t parked = downloads_parked_count(d);
     const bool is_urgent =
-        s->waiting_callers > 0 && (parked == 0 || parked < downloads_pending_count(d));
+        s->waiting_caller_count > 0 && (parked == 0 || parked < downloads_pending_count(d));
 
-    return s->round_began_us + (is_urgent ? ROUND_EVERY_US : s->rounds.pause_us);
+    return s->round_started_at_us + (is_urgent ? ROUND_EVERY_US : s->rounds.pause_us);
 }
 
 /* Should the long polls stay closed, because a caller has paused them? */
 static bool should_pause_polls_locked(const struct seeker *s)
 {
-    /* A dashboard needs the polls: it must learn which peers begin to allow tunnels. */
+    /* Never pause them for a dashboard, which must learn when a peer enables tunnels. */
     return !is_small_job_missing_holder_locked(s) && s->poll_pause_count > 0 && !s->is_watched;
 }
 

@@ -10,19 +10,19 @@
 
 struct query_candidate {
     struct addr addr;
-    bool is_always_asked; /* exempt from the selector's max_others limit */
-    int64_t asked_us;
+    bool is_always_queried; /* exempt from the selector's max_others limit */
+    int64_t last_queried_at_us;
 };
 
 /* Orders the always-queried neighbours first, and then the least recently queried. */
 static int compare_by_last_query(const void *a, const void *b)
 {
     const struct query_candidate *x = a, *y = b;
-    if (x->is_always_asked != y->is_always_asked)
-        return x->is_always_asked ? -1 : 1;
-    if (x->is_always_asked || x->asked_us == y->asked_us)
+    if (x->is_always_queried != y->is_always_queried)
+        return x->is_always_queried ? -1 : 1;
+    if (x->is_always_queried || x->last_queried_at_us == y->last_queried_at_us)
         return 0;
-    return x->asked_us < y->asked_us ? -1 : 1;
+    return x->last_queried_at_us < y->last_queried_at_us ? -1 : 1;
 }
 
 static bool matches_selector(const struct neighbour *e, const struct peer_selector *selector)
@@ -50,18 +50,18 @@ static bool matches_selector(const struct neighbour *e, const struct peer_select
 size_t neighbours_own_download_progress(struct neighbours *n)
 {
     struct catalog_counts counts;
-    if (downloads_pending_count(n->parts.downloads) == 0)
+    if (downloads_pending_count(n->deps.downloads) == 0)
         return NO_DOWNLOAD;
-    catalog_count(n->parts.catalog, &counts);
+    catalog_count(n->deps.catalog, &counts);
     return counts.held_count;
 }
 
-static bool is_always_asked_locked(const struct neighbours *n, const struct neighbour *e,
-                                   const struct peer_selector *selector)
+static bool is_always_queried_locked(const struct neighbours *n, const struct neighbour *e,
+                                     const struct peer_selector *selector)
 {
     if (e->is_partner || e->is_user_named || e->has_untried_tunnel)
         return true;
-    const bool is_newcomer = e->last_asked_us == 0 || e->had_short_timeout;
+    const bool is_newcomer = e->last_queried_at_us == 0 || e->had_short_timeout;
     return selector->includes_newcomers && is_newcomer && HASH_COUNT(n->table) <= CLASS_MAX;
 }
 
@@ -79,10 +79,10 @@ static struct query_candidate *collect_candidates_locked(struct neighbours *n,
     policy_choose_partners(n->table, n->self_id, progress);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
         if (neighbour_is_usable(e) && matches_selector(e, selector))
-            all[(*count)++] =
-                (struct query_candidate){.addr = e->addr,
-                                         .is_always_asked = is_always_asked_locked(n, e, selector),
-                                         .asked_us = e->last_asked_us};
+            all[(*count)++] = (struct query_candidate){.addr = e->addr,
+                                                       .is_always_queried =
+                                                           is_always_queried_locked(n, e, selector),
+                                                       .last_queried_at_us = e->last_queried_at_us};
     return all;
 }
 
@@ -105,7 +105,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct peer_selector *se
     }
     qsort(all, found, sizeof(*all), compare_by_last_query);
     size_t always = 0;
-    while (always < found && all[always].is_always_asked)
+    while (always < found && all[always].is_always_queried)
         always++;
     *count = always + DI_MIN(found - always, selector->max_others);
     for (size_t i = 0; i < *count; i++)
@@ -122,8 +122,8 @@ bool neighbours_exceed_classroom_size(struct neighbours *n)
 static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e, int64_t since_us,
                           int64_t get_us)
 {
-    const bool is_being_asked = neighbour_is_being_asked(e);
-    if (e->last_asked_us < since_us && e->last_alive_us < since_us && !is_being_asked)
+    const bool is_being_asked = neighbour_is_being_queried(e);
+    if (e->last_queried_at_us < since_us && e->last_alive_us < since_us && !is_being_asked)
         s->any_unqueried = true;
     const bool is_due = !neighbour_has_current_index(e, get_us) && !neighbour_has_failed(e);
     if (is_due && is_being_asked)

@@ -25,20 +25,25 @@ static void begin_request_locked(struct neighbour *e, struct neighbour_request *
     out->was_unreachable = neighbour_was_unreachable(e) && !e->has_untried_tunnel;
     e->has_untried_tunnel = false;
     if (!neighbour_is_firewalled(e))
-        out->hurries_firewalled = false;
-    if (!out->hurries_firewalled)
+        out->has_short_firewall_timeout = false;
+    if (!out->has_short_firewall_timeout)
         out->connect_timeout_us = policy_connect_timeout_us(e);
-    else if (e->had_short_timeout) /* a retry with too short a timeout would only load the server */
+    /* another attempt with a short timeout would only load the server */
+    else if (e->had_short_timeout)
         out->connect_timeout_us = 0;
     else if (e->is_tunnelled)
         out->connect_timeout_us = timeout_scaled(WAIT_QUICK);
     else
         out->connect_timeout_us = timeout_for_urgency(NULL, URGENCY_NONE);
     out->accepts_have_field = e->is_listed && wire_can_send_have(e->row.version);
-    out->previous_asked_us = e->last_asked_us;
-    e->last_asked_us = out->asked_us = clock_mono_us();
-    /* A delta cannot restore rows that have expired, or that expire before it arrives. */
-    if (e->last_asked_us - e->responded_us >= (RFC_TTL_S - EXPIRY_MARGIN_S) * CLOCK_US_PER_S)
+    out->previous_sent_at_us = e->last_queried_at_us;
+    e->last_queried_at_us = out->sent_at_us = clock_mono_us();
+    /*
+     * Request a full index if the neighbour's rows in our catalog have expired or soon will, since
+     * a delta cannot restore them.
+     */
+    if (e->last_queried_at_us - e->responded_at_us >=
+        (RFC_TTL_S - EXPIRY_MARGIN_S) * CLOCK_US_PER_S)
         e->index_version[0] = '\0';
     memcpy(out->since_version, e->index_version, sizeof(out->since_version));
 }
@@ -53,24 +58,25 @@ static void end_request_locked(struct neighbours *n, struct neighbour *e, enum d
         e->last_alive_us = now_us;
     } else if (claim->has_responded && e->last_outcome == DI_OK) {
         /*
-         * The response stalled one timeout ago. Do not count this as a sign of life twice in a row,
-         * or a neighbour could keep a job waiting for ever.
+         * The response began, but stalled one timeout ago. Count that as a sign of life, though not
+         * twice in a row, or a neighbour could keep a job waiting for ever.
          */
         e->last_alive_us = now_us - timeout_scaled(WAIT_CALL);
     }
     if (outcome == DI_OK) {
-        if (neighbour_has_failed(e) || e->first_response_us == 0 || e->index_state == INDEX_ASKING)
+        if (neighbour_has_failed(e) || e->first_response_at_us == 0 ||
+            e->index_state == INDEX_ASKING)
             e->became_responsive_us = now_us;
-        if (e->first_response_us == 0)
-            e->first_response_us = now_us;
-        n->last_response_us = now_us;
+        if (e->first_response_at_us == 0)
+            e->first_response_at_us = now_us;
+        n->last_response_at_us = now_us;
         e->has_logged_wait = false;
     }
     e->last_outcome = outcome;
     e->is_tunnelled = net_route_is_tunnel(&e->addr);
-    e->has_accepted_connection = claim->has_accepted && !e->is_tunnelled;
+    e->has_accepted_connection = claim->has_connected && !e->is_tunnelled;
     e->had_short_timeout = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
-                           claim->hurries_firewalled && e->row.tunnel.tag != 0;
+                           claim->has_short_firewall_timeout && e->row.tunnel.tag != 0;
 }
 
 /*
@@ -93,7 +99,10 @@ static int64_t turn_deadline_us(const struct neighbour *e, enum turn_policy turn
 {
     if (turn != TURN_IF_MISSED)
         return limits->deadline_us;
-    /* A first index may take minutes on a slow network. The other thread has its own timeouts. */
+    /*
+     * Wait indefinitely for a first index, which may take minutes on a slow network. The other
+     * thread's own timeouts limit the wait.
+     */
     if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->last_outcome) &&
         !neighbour_is_latecomer(e, get_us))
         return INT64_MAX;
@@ -106,12 +115,12 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
                               const struct call_limits *limits, int64_t get_us)
 {
     const struct neighbour *e = neighbours_find_locked(n, a);
-    if (e == NULL || !neighbour_is_being_asked(e))
+    if (e == NULL || !neighbour_is_being_queried(e))
         return true;
     const enum di_err before = e->last_outcome;
     int64_t until_us = turn_deadline_us(e, turn, limits, get_us);
     while (e != NULL && neighbour_is_usable(e) && still_needs_request(e, turn, before, get_us)) {
-        if (!neighbour_is_being_asked(e))
+        if (!neighbour_is_being_queried(e))
             return true;
         /*
          * Extend the wait while a list is arriving: it may be the neighbour's first index, which
@@ -148,7 +157,7 @@ enum di_err neighbours_claim_request(struct neighbours *n, const struct addr *a,
     return err;
 }
 
-/* Records what an index request has shown: the index's size, and whether long polls work. */
+/* Records the size of the neighbour's index, and whether it supports long polls. */
 static void record_index_stats(struct neighbour *e, enum di_err outcome,
                                const struct neighbour_request *claim, size_t progress)
 {
@@ -206,26 +215,31 @@ void neighbours_release_request(struct neighbours *n, const struct addr *a, enum
             record_index_stats(e, outcome, claim, progress);
             end_request_locked(n, e, outcome, claim);
             if (outcome == DI_OK)
-                e->responded_us = e->last_alive_us;
+                e->responded_at_us = e->last_alive_us;
         } else if (claim->is_cancelled) {
-            /* A search that relied on this cancelled request must send its own. */
-            e->last_asked_us = claim->previous_asked_us;
+            /*
+             * Restore the query time, so that a search that relied on this request sends its own.
+             */
+            e->last_queried_at_us = claim->previous_sent_at_us;
         }
         has_left = !e->is_listed && !e->is_user_named;
         release_claim_locked(n, e, outcome, claim);
     }
     lock_release(&n->lock);
     if (has_left) /* its response may have been merged after it left */
-        catalog_drop_holder(n->parts.catalog, a);
+        catalog_drop_holder(n->deps.catalog, a);
     if (has_failed)
         log_failure(a, outcome);
-    /* A timeout may only mean a slow holder, which keeps its backoff unless it is needed. */
-    if (is_back || (is_reached_again && downloads_have_unavailable(n->parts.downloads)))
-        downloads_holder_returned(n->parts.downloads, a);
+    /*
+     * After a timeout the holder may just be slow, so reset its backoff only if documents have no
+     * holder.
+     */
+    if (is_back || (is_reached_again && downloads_have_unavailable(n->deps.downloads)))
+        downloads_holder_returned(n->deps.downloads, a);
     else if (outcome == DI_OK)
-        downloads_holder_alive(n->parts.downloads, a);
+        downloads_holder_alive(n->deps.downloads, a);
     if (was_new)
-        neighbours_notify(n);
+        neighbours_signal_event(n);
 }
 
 enum di_err neighbours_probe_begin(struct neighbours *n, const struct addr *a,
@@ -254,23 +268,23 @@ void neighbours_probe_end(struct neighbours *n, const struct addr *a, enum di_er
          * wanted later.
          */
         if (outcome == DI_OK)
-            e->last_alive_us = claim->asked_us;
+            e->last_alive_us = claim->sent_at_us;
         if (outcome == DI_OK && claim->job_start_us != 0)
-            e->probed_for_job_us = claim->job_start_us;
+            e->probed_job_start_us = claim->job_start_us;
     }
     lock_release(&n->lock);
     if (has_left)
-        catalog_drop_holder(n->parts.catalog, a);
+        catalog_drop_holder(n->deps.catalog, a);
     if (is_back)
-        downloads_holder_returned(n->parts.downloads, a);
-    neighbours_notify(n);
+        downloads_holder_returned(n->deps.downloads, a);
+    neighbours_signal_event(n);
 }
 
 bool neighbours_may_poll(struct neighbours *n, const struct addr *a)
 {
     /*
-     * Give up after this many useless long polls in a row. A peer that only restarts may cause
-     * two.
+     * Stop long-polling after this many consecutive polls were ignored. A mere restart of the peer
+     * can account for two.
      */
     enum { IGNORED_POLLS_MAX = 3 };
     lock_acquire(&n->lock);
@@ -284,7 +298,7 @@ int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool p
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
-    int64_t asked_us = e != NULL ? e->last_asked_us : 0;
+    int64_t asked_us = e != NULL ? e->last_queried_at_us : 0;
     if (e != NULL)
         e->is_polled = polled;
     lock_release(&n->lock);
@@ -329,7 +343,7 @@ struct sched_attempt *neighbours_list_unanswered(struct neighbours *n, int64_t s
         const bool has_left = !e->is_listed && e->row.peer_id != 0;
         if (e->last_outcome == DI_OK && e->last_alive_us >= since_us)
             ++*answered;
-        else if (neighbour_is_usable(e) && e->last_asked_us != 0 && !has_left)
+        else if (neighbour_is_usable(e) && e->last_queried_at_us != 0 && !has_left)
             out[(*count)++] = (struct sched_attempt){
                 e->addr,
                 e->last_outcome == DI_OK ? SCHED_TIMEOUT : catalog_failure_reason(e->last_outcome)};
@@ -340,7 +354,7 @@ struct sched_attempt *neighbours_list_unanswered(struct neighbours *n, int64_t s
 
 /* ---- waiting for responses ------------------------------------------------------------------- */
 
-void neighbours_notify(struct neighbours *n)
+void neighbours_signal_event(struct neighbours *n)
 {
     lock_acquire(&n->lock);
     n->event_count++;
@@ -393,17 +407,17 @@ bool neighbours_may_respond_soon(struct neighbours *n, const struct addr *only, 
                                  int64_t job_start_us)
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
-    const bool is_online = rs_client_survey(n->parts.rs).is_any_responsive;
+    const bool is_online = rs_client_survey(n->deps.rs).is_any_responsive;
     bool any = false;
     struct neighbour awaited = {0};
     lock_acquire(&n->lock);
     int64_t newest_us = since_us;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
         if (!neighbour_is_latecomer(e, job_start_us))
-            newest_us = DI_MAX(newest_us, e->first_response_us);
+            newest_us = DI_MAX(newest_us, e->first_response_at_us);
     for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         const int64_t usual_us =
-            policy_failed_peer_deadline_us(e, since_us, n->last_response_us, is_online);
+            policy_failed_peer_deadline_us(e, since_us, n->last_response_at_us, is_online);
         const int64_t tunnel_us = policy_tunnel_deadline_us(e, since_us, newest_us);
         int64_t left = DI_MAX(usual_us, tunnel_us) - now_us;
         if (left <= 0 || !neighbour_is_usable(e) || neighbour_is_latecomer(e, job_start_us) ||
@@ -433,19 +447,22 @@ static int64_t vote_deadline_us(struct neighbours *n, const struct addr *holder,
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, holder);
     const int64_t heard_us =
-        e != NULL && e->first_response_us != 0 ? e->first_response_us : start_us;
+        e != NULL && e->first_response_at_us != 0 ? e->first_response_at_us : start_us;
     for (e = n->table; e != NULL; e = e->hh.next) {
-        const bool sends_index = neighbour_is_being_asked(e);
+        const bool sends_index = neighbour_is_being_queried(e);
         if (!neighbour_is_new(e) || e->last_alive_us != 0 || !neighbour_is_usable(e))
             continue;
         if (e->is_partner || sends_index)
             any = true;
         if (sends_index)
-            first_us = DI_MIN(first_us, e->last_asked_us);
-        /* In a swarm, long round trips come from saturated links, so an index gets no extra time. */
+            first_us = DI_MIN(first_us, e->last_queried_at_us);
+        /*
+         * In a large swarm, high latency is due to saturated links, so allow an index no extra
+         * time.
+         */
         const bool is_in_swarm = sends_index && n->active_count >= SCHED_LARGE_SWARM_MIN;
         if (!is_in_swarm && !neighbour_is_firewalled(e))
-            last_us = DI_MAX(last_us, e->last_asked_us);
+            last_us = DI_MAX(last_us, e->last_queried_at_us);
     }
     lock_release(&n->lock);
     int64_t until_us = 0;

@@ -19,7 +19,7 @@ static const struct addr holder = {.port = 4000};
 static struct policy_search search_of(unsigned kind)
 {
     return (struct policy_search){.can_give_up = kind & SEEKER,
-                                  .hurries_firewalled = kind & HURRIES,
+                                  .has_short_firewall_timeout = kind & HURRIES,
                                   .probe_rfcs = {.items = rfcs, .count = kind & FEW ? 2 : 0},
                                   .only_peer = kind & ONLY ? &holder : NULL};
 }
@@ -30,8 +30,8 @@ static struct policy_input facts_of(unsigned is)
                                  .neighbours = {.any_unqueried = is & UNASKED,
                                                 .any_failed = is & FAILED,
                                                 .any_index_pending = is & FIRST_INDEX},
-                                 .needs_firewalled = is & WALLED,
-                                 .may_respond = is & MAY_ANSWER};
+                                 .needs_firewalled_peer = is & WALLED,
+                                 .may_failed_peer_respond = is & MAY_ANSWER};
 }
 
 /* clang-format off */
@@ -186,7 +186,7 @@ TEST(an_index_counts_until_its_peer_leaves)
     for (size_t i = 0; i < sizeof(life) / sizeof(life[0]); i++) {
         e.index_state = policy_next_index_state(e.index_state, life[i].event);
         assert_int_equal(neighbour_has_responded(&e), life[i].has_told);
-        assert_int_equal(neighbour_is_being_asked(&e), life[i].is_being_asked);
+        assert_int_equal(neighbour_is_being_queried(&e), life[i].is_being_asked);
     }
 }
 

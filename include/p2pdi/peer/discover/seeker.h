@@ -1,6 +1,6 @@
 /*
- * Looks for peers that hold documents, while a document is wanted or the user watches the
- * dashboard. The thread "seeker" does the work; any thread may call.
+ * Searches for holders of documents while any document is wanted or a dashboard is open. The
+ * "seeker" thread does the work; any thread may call.
  */
 #ifndef P2PDI_DISCOVER_SEEKER_H
 #define P2PDI_DISCOVER_SEEKER_H
@@ -25,13 +25,15 @@ void seeker_set_needed(struct seeker *s, bool on);
 void seeker_finish_pending(struct seeker *s);
 /* Starts or ends sync: while it is on, every document that appears is wanted. */
 void seeker_set_sync(struct seeker *s, bool on);
-/* While `on` is set, the seeker keeps asking peers for the dashboard, even if nothing is wanted. */
+/*
+ * While `on` is set, the seeker keeps querying peers for the dashboard, even if nothing is wanted.
+ */
 void seeker_set_watched(struct seeker *s, bool on);
 /* Starts the next round of queries at once. */
 void seeker_start_round(struct seeker *s);
-/* While `on` is set, no long polls are open, so that the user can query a neighbour. Calls nest. */
+/* While `on` is set, closes all long polls so that the user can query a neighbour. Calls nest. */
 void seeker_pause_polls(struct seeker *s, bool on);
 /* Starts the next round of queries at once if the downloads have no holder left to try. */
-void seeker_on_stuck(struct seeker *s);
+void seeker_on_downloads_stuck(struct seeker *s);
 
 #endif
