@@ -24,7 +24,7 @@ struct body {
     const struct compressed *dictionary; /* borrowed from the session; NULL: the body needs none */
     struct buf compressed_buf;           /* the compressed bytes that have been received */
     size_t decoder_input_bytes; /* number of compressed bytes that were fed to the decoder */
-    size_t compressed_len;      /* length of the whole compressed body */
+    size_t compressed_len;      /* total length of the compressed body */
     int64_t start_us;
     struct decoder *decoder; /* the streaming decoder; NULL until one is needed */
     bool is_decoded_at_once; /* the whole body was decompressed in a single call */

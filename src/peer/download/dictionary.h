@@ -29,8 +29,8 @@ void dictionary_add_to_request(const struct session *s, struct wire_request *q);
  */
 void dictionary_on_offer(struct session *s, const struct sha256 *name);
 /*
- * Downloads the offered dictionary, if that is this session's job. No request may be in flight.
- * Returns an error only if the connection has become unusable.
+ * Downloads the offered dictionary, if this session has claimed that task. No request may be in
+ * flight. Returns an error only if the connection has become unusable.
  */
 enum di_err dictionary_fetch(struct session *s) DI_MUST_CHECK;
 

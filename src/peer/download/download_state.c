@@ -11,8 +11,8 @@
 #include <utlist.h>
 
 /*
- * Under a download limit, one more connection is allowed for each multiple of this rate, in bytes
- * per second. A holder may close a slower connection.
+ * Minimum rate per connection in bytes/s, since holders may close slower connections. Under a
+ * download limit, one extra connection is allowed per multiple of this rate.
  */
 #define CONN_RATE_MIN 4000
 
@@ -93,7 +93,7 @@ size_t pool_thread_limit_locked(const struct pool *pool)
     return (size_t)DI_MIN(conns, pool->threads_max);
 }
 
-/* Applies a change in how many threads may download. If too many are working, all sessions end. */
+/* Applies a new thread limit. If more threads are busy than it allows, ends all sessions. */
 static void on_thread_limit_locked(struct downloads *d)
 {
     struct pool *pool = NULL;
@@ -157,7 +157,7 @@ void downloads_put_idle_conn(struct downloads *d, struct client *c)
     if (evicted == NULL)
         evicted = idle_conns_take_expired(&d->idle_conns, clock_mono_us());
     if (first && c != NULL && d->pools != NULL)
-        cond_signal(&d->pools->work_cond); /* an idle thread must expire the connection */
+        cond_signal(&d->pools->work_cond); /* wake a thread to handle the idle timeout */
     lock_release(&d->lock);
     client_close(evicted);
 }
@@ -351,7 +351,7 @@ void downloads_on_available(struct downloads *d, uint32_t rfc)
     lock_acquire(&d->lock);
     /* A downloaded document that is still being published is reported later, once it is durable. */
     const bool should_report = d->pools != NULL && !is_publishing_locked(d, rfc);
-    if (should_report && failures_totals_locked(d, rfc)->first_request_us != 0)
+    if (should_report && failures_totals_locked(d, rfc)->first_request_at_us != 0)
         failures_forget_locked(d, &(struct rfc_numbers){.items = &rfc, .count = 1});
     lock_release(&d->lock);
     if (!should_report)
@@ -362,7 +362,7 @@ void downloads_on_available(struct downloads *d, uint32_t rfc)
 }
 
 /*
- * Holds the lock for the whole list. Otherwise the threads that each dropped document wakes would
+ * Holds the lock for the whole list. Otherwise each dropped document would wake threads that
  * contend for the lock.
  */
 void downloads_cancel(struct downloads *d, const struct rfc_numbers *rfcs)
@@ -389,7 +389,7 @@ static void list_wanted(const struct sched *sched, uint32_t first, uint32_t last
                         struct rfc_numbers *out)
 {
     const size_t count = sched_pending_count(sched);
-    /* Probe a short range one number at a time, since a user may cancel thousands of ranges. */
+    /* Look up a short range number by number, since a user may cancel thousands of ranges. */
     if (last - first < count) {
         for (uint32_t i = 0; i <= last - first; i++)
             if (sched_is_wanted(sched, first + i))
@@ -443,7 +443,7 @@ size_t downloads_list_unavailable(struct downloads *d, uint32_t *out, size_t max
     return count;
 }
 
-/* A newly wanted document counts as being transferred for this long, to allow for connecting. */
+/* A newly queued document counts as in progress for this long, to allow time to connect. */
 #define CONNECT_GRACE_US CLOCK_US_PER_S
 
 bool downloads_are_in_progress(struct downloads *d, size_t max_count)
@@ -461,7 +461,7 @@ bool downloads_are_in_progress(struct downloads *d, size_t max_count)
             in_progress++;
     }
     const bool is_new = clock_mono_us() < d->last_enqueue_us + CONNECT_GRACE_US;
-    const bool needs_search = has_unavailable || d->has_busy_or_redirect;
+    const bool needs_search = has_unavailable || d->has_seen_busy_or_redirect;
     lock_release(&d->lock);
     return !needs_search && wanted <= max_count && (in_progress >= wanted || is_new);
 }

@@ -2,23 +2,23 @@
  * Declares the state of all downloads, and their thread pools. Each file of this module calls only
  * the files above it in this list:
  *
- *      failures         remembers which documents failed or were cancelled
- *      waits            callers that wait for documents
- *      transfers        running and finished transfers, and ranges that outlive a failed transfer
- *      download_state   the schedulers, and the offers and holder events passed to them
- *      queue            counts and lists the wanted documents
- *      poll_demand_cond      decides whether a poll of other peers could give a thread work
- *      outcome          publishes a document, or gives it up
- *      session          reports the events of one connection to the scheduler
- *      dictionary       fetches the dictionary that a holder offers
- *      body             stores a response body
- *      edition_vote     chooses the edition if the holders of a complete document disagree
- *      verify           verifies a complete document
- *      requests         sends requests to the holder
- *      responses        receives the holder's responses
- *      fetch_session    uses one connection for as long as its holder has wanted documents
- *      downloader_pool  the threads
- *      enqueue          accepts the documents that a job or sync wants
+ *       failures         remembers which documents failed or were cancelled
+ *       waits            callers that wait for documents
+ *       transfers        running and finished transfers, and ranges that outlive a failed transfer
+ *       download_state   the schedulers, and the offers and holder events passed to them
+ *       queue            counts and lists the wanted documents
+ *       poll_demand      decides whether polling other peers could give a thread work
+ *       outcome          publishes a document, or reports its failure
+ *       session          reports the events of one connection to the scheduler
+ *       dictionary       fetches the dictionary that a holder offers
+ *       body             stores a response body
+ *       edition_vote     chooses the edition if the holders of a complete document disagree
+ *       verify           verifies a complete document
+ *       requests         sends requests to the holder
+ *       responses        receives the holder's responses
+ *       fetch_session    uses one connection for as long as its holder has wanted documents
+ *       downloader_pool  the threads
+ *       enqueue          queues the documents requested by a job or by sync
  */
 #ifndef P2PDI_DOWNLOAD_DOWNLOAD_STATE_H
 #define P2PDI_DOWNLOAD_DOWNLOAD_STATE_H
@@ -43,15 +43,15 @@ struct pool {
     struct downloads *owner;
     struct sched *sched;
     struct cond work_cond;
-    bool is_serial; /* the pool fetches one document at a time, in the order wanted */
+    bool is_serial; /* fetch one document at a time, in request order */
     bool should_stop;
     /*
-     * Number of callers that are still adding documents and offers (pool_enqueue_begin). No document
-     * is given up meanwhile.
+     * Number of callers that are still adding documents and offers (pool_enqueue_begin). While it
+     * is nonzero, no document is failed for want of a holder.
      */
     unsigned active_enqueuers;
     enum pool_search_state search_state;
-    size_t threads_max; /* another thread is started only when all are busy */
+    size_t threads_max; /* threads are started on demand, up to this limit */
     size_t threads_started;
     size_t threads_busy; /* number of threads that are downloading from a holder */
     struct thread *threads;
@@ -72,15 +72,14 @@ struct rejected_copy {
 
 /* A document that a holder failed to deliver, and that has not arrived since. */
 struct failure_record {
-    uint32_t rfc;         /* key of the hash table */
-    bool has_failed;      /* the document was given up, and the failure was reported */
+    uint32_t rfc;         /* hash key */
+    bool has_failed;      /* the download was abandoned and reported as failed */
     bool has_store_error; /* the last failure was a local storage error */
-    int64_t failed_us;    /* when the document was last given up */
+    int64_t failed_at_us; /* when the download was last abandoned */
     struct rejected_copy *rejected_copies;
-    int64_t
-        first_request_us; /* when the document was first requested; 0: the next request is the first */
-    uint64_t wire_bytes; /* bytes that the failed requests for the document have received */
-    int64_t transfer_us; /* time that the failed requests for the document have spent receiving */
+    int64_t first_request_at_us;  /* time of the first request; 0: none yet */
+    uint64_t wire_bytes;          /* bytes received by the failed requests */
+    int64_t transfer_duration_us; /* time spent receiving by the failed requests */
     UT_hash_handle hh;
 };
 
@@ -115,12 +114,12 @@ struct downloads {
     int64_t last_enqueue_us;           /* when downloads_enqueue_job was last called */
     int64_t next_dictionary_fetch_us; /* no compression dictionary is downloaded before this time */
     bool is_fetching_dictionary;      /* one session is downloading a compression dictionary */
-    int64_t dictionary_deadline_us;   /* until when sessions wait for a pending dictionary */
+    int64_t dictionary_deadline_us;   /* sessions stop waiting for the dictionary at this time */
     struct cond dictionary_cond;
     struct addr dictionary_holder; /* the last holder that announced a compression dictionary */
     struct sha256 announced_dictionary_digest;
     bool
-        has_busy_or_redirect; /* a holder was busy or has redirected since the last downloads_enqueue_job */
+        has_seen_busy_or_redirect; /* a holder was busy or has redirected since the last downloads_enqueue_job */
 };
 
 /*
@@ -140,7 +139,7 @@ static inline void downloads_notify_change(const struct downloads *d, uint32_t e
     d->events.on_change(d->events.arg, ended, is_last);
 }
 
-/* Returns how many of the pool's threads may currently download, given any pause and rate limit. */
+/* Returns how many of the pool's threads may download, given the pause state and rate limit. */
 size_t pool_thread_limit_locked(const struct pool *pool);
 /* Does the pool want documents, but have neither a connection nor a holder to try? */
 bool pool_is_stuck_locked(struct pool *pool);
@@ -149,7 +148,7 @@ void pool_free(struct pool *pool);
 
 /*
  * Adds wanted documents to the pool. The caller must then report the known offers and call
- * pool_enqueue_end, even after a failure. Until then, the pool gives up no document.
+ * pool_enqueue_end, even after a failure. Until then, none of the pool's documents is abandoned.
  */
 enum di_err pool_enqueue_begin(struct pool *pool, const struct rfc_numbers *rfcs,
                                const struct sched_options *options) DI_MUST_CHECK;
@@ -177,8 +176,8 @@ const struct failure_record *failures_totals_locked(struct downloads *d, uint32_
 /* Records that the user has cancelled these documents, so that sync skips them. */
 void failures_mark_cancelled_locked(struct downloads *d, const struct rfc_numbers *rfcs);
 /*
- * Records that the document was given up. Returns whether that is its first failure since it was
- * last in the library, or since a job last requested it.
+ * Records that the download was abandoned. Returns true if this is the document's first failure
+ * since it was last in the library or requested by a job.
  */
 bool failures_record_give_up(struct downloads *d, uint32_t rfc, bool has_store_error);
 /* Records that the holder's copy of the RFC does not have the SHA-256 that the holder announced. */
@@ -189,8 +188,8 @@ bool failures_is_copy_rejected_locked(struct downloads *d, const struct holding 
 /* Forgets the holder's rejected copies, since it may have been repaired. */
 void failures_forget_holder_locked(struct downloads *d, const struct addr *holder);
 /*
- * Should sync request the offered document? A document that was given up waits for sync's next
- * retry, unless the offer is new and the failure was not a local storage error.
+ * Should sync request the offered document? A failed document waits for sync's next retry, unless
+ * the offer is new and the failure was not a local storage error.
  */
 bool failures_should_request(struct downloads *d, const struct holding *offer, bool is_retry);
 void failures_free_all(struct downloads *d);

@@ -72,7 +72,7 @@ static enum di_err start_thread_locked(struct pool *pool)
     return err;
 }
 
-/* Runs one download session to its end, and releases the lock meanwhile. */
+/* Runs one download session to completion. Drops the lock while it runs. */
 static void run_session_locked(struct session *s)
 {
     struct downloads *d = s->owner;
@@ -99,7 +99,7 @@ static void download_thread(void *arg)
             sched_conn_open(pool->sched, clock_mono_us(), &s.holder, &s.conn_id, &retry_us) ==
                 DI_OK) {
             pool->threads_busy++;
-            /* Keep one thread spare. If it cannot be started, the running threads do the work. */
+            /* Keep a spare thread. Failure is harmless: the existing threads do the work. */
             if (pool->threads_busy == pool->threads_started &&
                 pool->threads_started < pool->threads_max)
                 (void)start_thread_locked(pool);
@@ -194,8 +194,7 @@ void downloads_serial_pool_free(struct downloads *d, struct pool *pool)
     lock_acquire(&d->lock);
     DL_DELETE(d->pools, pool);
     if (d->pools != NULL)
-        cond_signal(
-            &d->pools->work_cond); /* another thread must take over expiring idle connections */
+        cond_signal(&d->pools->work_cond); /* another thread must now expire idle connections */
     lock_release(&d->lock);
     pool_free(pool);
     downloads_trim_idle_conns(d);

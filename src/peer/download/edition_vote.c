@@ -19,11 +19,11 @@ static bool is_pinned_to_holder(struct session *s, const struct transfer *t)
 }
 
 /*
- * Examines the downloaded text, all[0], for evidence of which edition is right. An unreadable text
- * counts as flawless, so that it is not downloaded again for examination. Returns the buffer that
- * holds the text, which the caller frees.
+ * Examines the downloaded document, all[0], for evidence of which edition is correct. An unreadable
+ * file counts as flawless, so that it is not downloaded again for examination. Returns a buffer
+ * with the contents, which the caller frees.
  */
-static char *examine_text(const struct transfer *t, struct edition_candidate *all, size_t count)
+static char *examine_document(const struct transfer *t, struct edition_candidate *all, size_t count)
 {
     const size_t len = (size_t)t->request.size_bytes;
     char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
@@ -52,7 +52,7 @@ bool edition_vote_is_won(struct session *s, const struct transfer *t)
     lock_release(&d->lock);
     if (count < 2)
         return true;
-    char *text = examine_text(t, all, count);
+    char *text = examine_document(t, all, count);
     size_t chosen = verdict_choose(all, count);
     lock_acquire(&d->lock);
     sched_on_verdict(s->pool->sched, s->conn_id, t->request.id, all, count, chosen);

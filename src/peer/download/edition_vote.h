@@ -8,9 +8,9 @@
 #include "session.h"
 
 /*
- * Does the edition that `t` has fetched win against the other offered editions
- * (rfc/metadata/verdict.h)? If not, the scheduler is notified which edition to fetch. First waits
- * briefly for holders that are being queried for the first time.
+ * Does the edition downloaded by `t` win against the other offered editions
+ * (rfc/metadata/verdict.h)? If not, notifies the scheduler which edition to fetch instead. First
+ * waits briefly for holders that are being queried for the first time.
  */
 bool edition_vote_is_won(struct session *s, const struct transfer *t);
 

@@ -9,7 +9,7 @@ enum di_err downloads_enqueue_job(struct downloads *d, struct pool *pool,
 {
     lock_acquire(&d->lock);
     d->last_enqueue_us = clock_mono_us();
-    d->has_busy_or_redirect = false;
+    d->has_seen_busy_or_redirect = false;
     lock_release(&d->lock);
     return pool_enqueue(d, pool, order, sorted, options);
 }

@@ -66,8 +66,8 @@ bool failures_record_give_up(struct downloads *d, uint32_t rfc, bool has_store_e
     if (m != NULL) {
         m->has_failed = true;
         m->has_store_error = has_store_error;
-        m->failed_us = clock_mono_us();
-        m->first_request_us = m->transfer_us = 0;
+        m->failed_at_us = clock_mono_us();
+        m->first_request_at_us = m->transfer_duration_us = 0;
         m->wire_bytes = 0;
     }
     lock_release(&d->lock);
@@ -150,8 +150,8 @@ void failures_record_request_locked(struct downloads *d, const struct peer_trans
     struct failure_record *m = find_or_add_record_locked(d, t->rfc);
     if (m == NULL)
         return;
-    m->first_request_us = t->snapshot_us - t->elapsed_us;
-    m->transfer_us = t->transfer_us;
+    m->first_request_at_us = t->snapshot_at_us - t->elapsed_us;
+    m->transfer_duration_us = t->transfer_duration_us;
     m->wire_bytes += t->wire_bytes;
 }
 
@@ -173,7 +173,7 @@ void failures_forget_locked(struct downloads *d, const struct rfc_numbers *rfcs)
         if (numbers_contains(&d->cancelled_rfcs, rfcs->items[i]))
             has_cancelled = true;
     }
-    /* Usually none of the documents was cancelled, which saves the sorting. */
+    /* Skip the sort in the common case that none of the documents was cancelled. */
     if (has_cancelled && numbers_copy_sorted(rfcs, &sorted) == DI_OK)
         numbers_remove(&d->cancelled_rfcs, &sorted);
     numbers_fini(&sorted);
@@ -184,9 +184,7 @@ void failures_mark_cancelled_locked(struct downloads *d, const struct rfc_number
     failures_forget_locked(d, rfcs);
     for (size_t i = 0; i < rfcs->count; i++)
         numbers_add(&d->cancelled_rfcs, rfcs->items[i]);
-    /*
-     * If out of memory, some cancellations are not recorded, and sync wants those documents again.
-     */
+    /* If out of memory, some cancellations are lost, and sync requests those documents again. */
     if (numbers_sort(&d->cancelled_rfcs) != DI_OK)
         d->cancelled_rfcs.err = DI_OK;
 }
@@ -197,7 +195,7 @@ void downloads_list_failed(struct downloads *d, struct rfc_numbers *out)
     const int64_t since_us = clock_mono_us() - RFC_TTL_S * CLOCK_US_PER_S;
     lock_acquire(&d->lock);
     for (const struct failure_record *m = d->failure_records; m != NULL; m = m->hh.next)
-        if (m->has_failed && m->failed_us > since_us)
+        if (m->has_failed && m->failed_at_us > since_us)
             numbers_add(out, m->rfc);
     lock_release(&d->lock);
 }
@@ -212,10 +210,10 @@ bool downloads_is_cancelled(struct downloads *d, uint32_t rfc)
 
 void downloads_reset_failures(struct downloads *d, const struct rfc_numbers *rfcs)
 {
-    struct rfc_numbers ended = {0}; /* excludes running downloads, which keep their start times */
+    struct rfc_numbers ended = {0}; /* `rfcs` minus running downloads, whose start times are kept */
     lock_acquire(&d->lock);
     for (size_t i = 0; i < rfcs->count; i++)
-        if (failures_totals_locked(d, rfcs->items[i])->first_request_us == 0)
+        if (failures_totals_locked(d, rfcs->items[i])->first_request_at_us == 0)
             numbers_add(&ended, rfcs->items[i]);
     failures_forget_locked(d, ended.err == DI_OK ? &ended : rfcs);
     lock_release(&d->lock);

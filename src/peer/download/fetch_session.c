@@ -11,8 +11,7 @@
 #include "requests.h"
 #include "responses.h"
 
-#define SMALL_WINDOW_MAX                                                                           \
-    4 /* a window of up to this many requests is refilled after every response */
+#define SMALL_WINDOW_MAX 4 /* windows up to this size are refilled after every response */
 
 static enum di_err open_connection(struct session *s)
 {
@@ -38,14 +37,14 @@ static enum di_err reuse_or_connect(struct session *s, struct client **idle_conn
         return open_connection(s);
     client_set_rate_limit(s->client, s->owner->env->down_limit);
     /*
-     * This connection has been idle, so the other peer may close it just as our requests go out. In
-     * that case the session may repeat the requests over a new connection.
+     * The holder may close this idle connection just as our requests go out, so allow them to be
+     * resent on a new connection.
      */
     s->may_reconnect = true;
     return DI_OK;
 }
 
-/* May this peer still download from the holder? The server may have reported that it has left. */
+/* Is the holder still usable? The registration server may have reported that it has left. */
 static bool is_holder_usable(const struct session *s)
 {
     struct holding any = {.holder = s->holder};
@@ -62,8 +61,8 @@ static bool should_refill_window(const struct session *s, size_t window)
 }
 
 /*
- * Repeats the requests in flight over a new connection, after the old one was closed. Returns
- * DI_CLOSED if the session should end instead.
+ * Reconnects after the connection was closed, and resends the requests in flight. Returns DI_CLOSED
+ * if the session should end instead.
  */
 static enum di_err reconnect(struct session *s)
 {

@@ -31,7 +31,7 @@ static size_t count_idle_threads_locked(struct downloads *d, const struct addr *
     return pending > 0 ? threads : SIZE_MAX;
 }
 
-/* Does one fast holder deliver everything? */
+/* Is a single fast holder supplying everything? */
 static bool has_dominant_holder_locked(const struct downloads *d)
 {
     return d->common_pool != NULL && !sched_should_poll_neighbours(d->common_pool->sched);
@@ -47,8 +47,8 @@ size_t downloads_count_idle_threads(struct downloads *d)
     return threads;
 }
 
-bool downloads_await_poll_demand(struct downloads *d, const struct addr *peer, int64_t until_us,
-                                 const _Atomic(bool) *cancelled)
+bool downloads_wait_until_poll_useful(struct downloads *d, const struct addr *peer,
+                                      int64_t until_us, const _Atomic(bool) *cancelled)
 {
     lock_acquire(&d->lock);
     while (!*cancelled && count_idle_threads_locked(d, peer) == 0 &&

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 /*
- * Is the document counted for this pool? If several pools want a document, it counts for the pool
- * that has requested it, or else for the oldest pool.
+ * Should the document be counted in this pool? A document wanted by several pools is counted in the
+ * one that has requested it, or else in the oldest.
  */
 static bool is_counted_in_pool_locked(const struct pool *pool, uint32_t rfc)
 {

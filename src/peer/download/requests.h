@@ -6,7 +6,7 @@
 
 /* Sends as many requests as the scheduler allows. */
 enum di_err requests_fill_window(struct session *s) DI_MUST_CHECK;
-/* Sends the requests in flight again over a new connection, except those that became unwanted. */
+/* Resends the requests in flight on a new connection, except those no longer wanted. */
 enum di_err requests_resend(struct session *s) DI_MUST_CHECK;
 
 #endif

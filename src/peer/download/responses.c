@@ -45,7 +45,7 @@ static enum di_err check_keep_waiting(struct session *s, struct transfer *t, int
 }
 
 /* Returns the time at which a wait must be interrupted to call check_keep_waiting again. */
-static int64_t next_check_us(const struct session *s, int64_t deadline_us)
+static int64_t next_check_at_us(const struct session *s, int64_t deadline_us)
 {
     return DI_MIN(s->next_speed_check_us, deadline_us);
 }
@@ -53,10 +53,10 @@ static int64_t next_check_us(const struct session *s, int64_t deadline_us)
 static enum di_err wait_for_head(struct session *s, struct transfer *t, struct wire_response *head)
 {
     int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
-    s->next_speed_check_us = 0; /* check at once: the old time belonged to the previous request */
+    s->next_speed_check_us = 0; /* check immediately; the old time was for the previous request */
     enum di_err err = check_keep_waiting(s, t, deadline_us);
     while (err == DI_OK) {
-        err = client_read_head(s->client, head, next_check_us(s, deadline_us));
+        err = client_read_head(s->client, head, next_check_at_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
         err = check_keep_waiting(s, t, deadline_us);
@@ -75,7 +75,7 @@ static enum di_err wait_for_body_bytes(struct session *s, struct transfer *t, ui
         return DI_CLOSED;
     enum di_err err = check_keep_waiting(s, t, deadline_us);
     while (err == DI_OK) {
-        err = client_read_some(s->client, max, bytes, len, next_check_us(s, deadline_us));
+        err = client_read_some(s->client, max, bytes, len, next_check_at_us(s, deadline_us));
         if (err != DI_TIMEOUT)
             return err;
         err = check_keep_waiting(s, t, deadline_us);
@@ -85,7 +85,7 @@ static enum di_err wait_for_body_bytes(struct session *s, struct transfer *t, ui
 
 /* ---- bodies ---------------------------------------------------------------------------------- */
 
-/* Discards an unwanted body, so that the connection can carry the next response. */
+/* Discards an unwanted body, so that the next response can be read. */
 static enum di_err skip_body(struct session *s, const struct wire_response *head)
 {
     if (!head->has_content_length)
@@ -141,7 +141,7 @@ static void finish_from_ranges(struct session *s, struct transfer *t)
     enum di_err err = library_part_append_ranges(t->part, t->range_store, &taken_bytes);
     body_reset(s->body); /* the compressed body is incomplete, so it must not be cached */
     t->wire_bytes += taken_bytes;
-    t->is_resumed = true; /* several holders may be to blame for a digest mismatch */
+    t->is_resumed = true; /* mixed sources, so do not blame this holder for a mismatch */
     session_on_progress(s, t, (size_t)taken_bytes);
     if (err != DI_OK) {
         discard_partial_file(s, t);
@@ -152,8 +152,8 @@ static void finish_from_ranges(struct session *s, struct transfer *t)
 }
 
 /*
- * Ends a transfer whose response is no longer needed. The connection is also closed, because the
- * rest of that response would precede the next one.
+ * Ends a transfer whose response is no longer needed. Also closes the connection, to avoid reading
+ * the rest of that response.
  */
 static enum di_err end_transfer_early(struct session *s, struct transfer *t)
 {
@@ -191,8 +191,8 @@ static void fail_incomplete_body(struct session *s, struct transfer *t,
         discard_partial_file(s, t); /* the bytes that were decoded before the error may be wrong */
     }
     /*
-     * Any holder may leave in the middle of a body. Only a body that stops at the same byte as
-     * before suggests a bug in the holder.
+     * A holder may simply have left mid-body. Warn of a bug only if the body stopped at the same
+     * offset as last time.
      */
     const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->is_holder_too_slow);
     if (has_stopped && stored_before > 0 && t->next_offset == stored_before)
@@ -204,9 +204,9 @@ static void fail_incomplete_body(struct session *s, struct transfer *t,
  * Handles a transfer whose body has ended with `err`. `stored_before` bytes of the document were
  * stored before this response. Returns DI_OK if the connection can carry the next response.
  */
-static enum di_err end_document(struct session *s, struct transfer *t,
-                                const struct wire_response *head, uint64_t stored_before,
-                                enum di_err err)
+static enum di_err end_document_transfer(struct session *s, struct transfer *t,
+                                         const struct wire_response *head, uint64_t stored_before,
+                                         enum di_err err)
 {
     if (s->body->local_error != DI_OK) {
         session_fail_local(s, t, s->body->local_error);
@@ -216,12 +216,12 @@ static enum di_err end_document(struct session *s, struct transfer *t,
         if (verify_document(s, t))
             return DI_OK;
         session_push_in_flight(s, t);
-        return DI_CLOSED; /* a new connection repeats the request */
+        return DI_CLOSED; /* resend the request on a new connection */
     }
     if (t->state != TRANSFER_RUNNING)
         return end_transfer_early(s, t);
     if (err == DI_CLOSED && session_has_stale_tunnel(s)) {
-        session_abandon_transfer(s, t); /* leaving a tunnel is not the holder's fault */
+        session_abandon_transfer(s, t); /* we closed the tunnel, so do not blame the holder */
         return err;
     }
 
@@ -253,7 +253,7 @@ static enum di_err receive_document(struct session *s, struct transfer *t,
     library_part_set_date(t->part, head->modified_s);
     body_begin(s->body, t, head);
     enum di_err err = receive_body(s, t, head->content_length);
-    err = end_document(s, t, head, stored_before, err);
+    err = end_document_transfer(s, t, head, stored_before, err);
     body_reset(s->body);
     return err;
 }
@@ -266,7 +266,7 @@ static enum sched_why status_to_failure_reason(int status)
     case 409:
     case 416:
         return SCHED_CHANGED;
-    case 302: /* the redirect is not followed: its target announces its documents itself */
+    case 302: /* do not follow; the target announces its own documents */
         return SCHED_ELSEWHERE;
     case 429:
     case 503:
@@ -315,7 +315,7 @@ static bool is_valid_compressed_head(const struct session *s, const struct trans
            head->content_length <= coding_max_encoded_size(t->request.size_bytes);
 }
 
-/* Checks that the response's head announces the bytes that were requested. */
+/* Checks that the response headers match the requested bytes. */
 static enum di_err check_head(const struct session *s, const struct transfer *t,
                               const struct wire_response *head)
 {

@@ -173,13 +173,12 @@ void session_update_state(struct session *s, struct transfer *t)
     if (now_us >= s->next_speed_check_us)
         s->is_holder_too_slow =
             sched_conn_is_too_slow(s->pool->sched, s->conn_id, now_us, &s->next_speed_check_us);
-    if (!s->should_yield)
-        s->should_yield = sched_conn_must_yield(s->pool->sched, s->conn_id, now_us);
+    if (!s->should_yield_to_urgent)
+        s->should_yield_to_urgent = sched_conn_must_yield(s->pool->sched, s->conn_id, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
     else if (session_is_aborted(s))
-        s->is_holder_too_slow =
-            true; /* ends the range request without counting a failure of the holder */
+        s->is_holder_too_slow = true; /* abort the range request without penalising the holder */
     lock_release(&s->owner->lock);
 }
 
@@ -227,7 +226,7 @@ void session_restart_transfer(struct session *s, struct transfer *t)
 
 /* ---- the end of a transfer ------------------------------------------------------------------- */
 
-/* Closes the transfer's partial file, and returns how many of its bytes stay on the disk. */
+/* Closes the transfer's partial file, and returns the number of bytes kept on disk. */
 static uint64_t close_part(struct transfer *t)
 {
     uint64_t kept = t->part != NULL ? t->next_offset : 0;
@@ -268,8 +267,8 @@ void session_request_search(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_acquire(&d->lock);
-    bool was_redirected = d->has_busy_or_redirect;
-    d->has_busy_or_redirect = true;
+    bool was_redirected = d->has_seen_busy_or_redirect;
+    d->has_seen_busy_or_redirect = true;
     lock_release(&d->lock);
     if (!was_redirected)
         d->events.request_search(d->events.arg);

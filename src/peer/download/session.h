@@ -17,7 +17,7 @@ struct session {
     struct downloads *owner;
     struct addr holder;
     uint32_t conn_id; /* the scheduler's id of this connection */
-    unsigned epoch;   /* owner->epoch at the session's start; the session ends if that changes */
+    unsigned epoch;   /* owner->session_epoch at the start; the session ends if it changes */
 
     struct client *client;
     struct body *body; /* stores the bodies of responses; borrowed from the thread */
@@ -25,9 +25,8 @@ struct session {
     struct transfer *in_flight[SESSION_WINDOW];
     size_t in_flight_head, in_flight_count;
     /*
-     * If the connection closes, the requests in flight are repeated over a new one, and the holder
-     * is not blamed. Set once the connection has carried a response, or this side has ended it
-     * early.
+     * If the connection closes, resend the requests in flight on a new one without blaming the
+     * holder. Set once a response has arrived, or when we close the connection early.
      */
     bool may_reconnect;
     size_t response_count; /* responses started on this connection */
@@ -38,21 +37,21 @@ struct session {
     bool is_pipelining_off;
     bool has_long_rtt;        /* long round trip, so more requests are kept in flight */
     size_t pending_doc_count; /* documents that the pool wanted when the last request was chosen */
-    struct compressed *dictionary; /* the compression dictionary that requests name, or NULL */
+    struct compressed *dictionary; /* compression dictionary specified in requests, or NULL */
     bool is_fetching_dictionary;   /* this session downloads a dictionary for all sessions */
-    /* The session ends to switch dictionaries, so it requests no more documents. */
+    /* The session is ending to switch dictionaries, and requests no more documents. */
     bool is_switching_dictionary;
     struct sha256 offered_dictionary; /* digest of the dictionary that the holder has offered */
     bool is_holder_too_slow; /* the session ends because other holders would deliver sooner */
     int64_t
         next_speed_check_us; /* when to ask the scheduler again whether the holder is too slow */
-    bool should_yield;       /* the session ends to make way for an urgent document */
+    bool should_yield_to_urgent; /* the session ends to make way for an urgent document */
 };
 
 /* Has a pause, a lower rate limit or a more urgent document ended the session? */
 static inline bool session_is_aborted(const struct session *s)
 {
-    return s->should_yield || s->epoch != s->owner->session_epoch;
+    return s->should_yield_to_urgent || s->epoch != s->owner->session_epoch;
 }
 
 static inline void session_push_in_flight(struct session *s, struct transfer *t)
@@ -70,7 +69,7 @@ static inline struct transfer *session_pop_in_flight(struct session *s)
 
 /* Translates the error that ended the connection into the scheduler's reason for a failure. */
 enum sched_why session_failure_reason(const struct session *s, enum di_err err);
-/* Is the connection a tunnel that should get no more requests? */
+/* Is the connection a stale tunnel, which must not be used for new requests? */
 bool session_has_stale_tunnel(const struct session *s);
 
 void session_on_connected(struct session *s);
@@ -84,8 +83,9 @@ void session_on_closed(struct session *s, enum sched_why why);
 /* Gets the next request from the scheduler. Returns false if there is none at present. */
 bool session_next_request(struct session *s, struct sched_request *out);
 /*
- * Gets a request for a range of a document that another session fetches slowly, and a reference to
- * the store for that range. Returns false if there is none. Call it when session_next_request has nothing.
+ * Gets a range request for a document that another session is downloading slowly, and a reference
+ * to that document's range store. Returns false if there is none. Call it when session_next_request
+ * returns false.
  */
 bool session_next_range(struct session *s, struct sched_request *out,
                         struct library_ranges **ranges);
@@ -115,7 +115,7 @@ void session_on_wire_bytes(struct session *s, size_t bytes);
 /* Reports that compressed bytes are arriving, even if none can be decoded and stored yet. */
 void session_on_activity(struct session *s);
 /*
- * Updates t->state and s->should_yield. Once s->next_speed_check_us has passed, also asks the scheduler
+ * Updates t->state and s->should_yield_to_urgent. Once s->next_speed_check_us has passed, also asks the scheduler
  * whether the holder is too slow, which sets s->is_holder_too_slow and the next check time.
  */
 void session_update_state(struct session *s, struct transfer *t);
@@ -123,10 +123,10 @@ void session_update_state(struct session *s, struct transfer *t);
 void session_restart_transfer(struct session *s, struct transfer *t);
 /* Notifies the scheduler that the holder has redirected the request to the peer at `location`. */
 void session_record_redirect(struct session *s, const struct transfer *t, struct slice location);
-/* Asks for a search for more holders, because this holder is busy or has redirected. */
+/* Requests a search for more holders, after a busy or redirect response. */
 void session_request_search(struct session *s);
 
-/* ---- ending a transfer: each function takes ownership of `t`; the partial file stays --------- */
+/* ---- ending a transfer: these take ownership of `t`, and keep the partial file --------------- */
 
 /*
  * Ends the transfer as failed. With SCHED_BUSY and SCHED_ELSEWHERE, retry_after_us is the pause

@@ -38,7 +38,7 @@ struct transfer {
     _Atomic(uint64_t) wire_bytes; /* received bytes of the body, before decompression */
     _Atomic(uint64_t)
         wire_total_bytes; /* Content-Length of the response; 0 until its head has arrived */
-    _Atomic(int64_t) response_start_us; /* when the preceding responses ended; 0: not yet */
+    _Atomic(int64_t) response_start_us; /* when the wait for this response began; 0: not yet */
     _Atomic(int64_t) end_us;            /* when the document was complete; 0: not yet */
     bool is_resumed; /* has bytes from elsewhere, so a mismatch may not be this holder's fault */
     int64_t start_us;
@@ -47,7 +47,7 @@ struct transfer {
 
 /* A verified document that the library is still writing durably to disk. */
 struct publishing_doc {
-    uint32_t rfc; /* key of the hash table */
+    uint32_t rfc; /* hash key */
     struct downloads *owner;
     struct peer_event done_event; /* the event to report once the document is durable */
     struct sched_options options;
@@ -56,8 +56,8 @@ struct publishing_doc {
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);
 
 /*
- * Does a document stay wanted after storing it failed with `err`? Only if it has no timeout and the
- * library's directory is missing, since the directory may reappear.
+ * Should a document remain queued after storing it failed with `err`? Only if it has no timeout and
+ * the library's directory is missing, since the directory may reappear.
  */
 static inline bool stays_wanted_after_store_error(enum sched_timeout timeout, enum di_err err)
 {
@@ -74,8 +74,8 @@ void transfers_free(struct downloads *d, struct transfer *list);
  */
 void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer **unused);
 /*
- * Moves the failed transfers that were kept for this RFC to the list *unused. Call it when the RFC
- * is dropped or given up.
+ * Moves the failed transfers kept for this RFC to the list *unused. Call it when the RFC is dropped
+ * or has finally failed.
  */
 void transfers_drop_locked(struct pool *pool, uint32_t rfc, struct transfer **unused);
 /*

@@ -15,7 +15,7 @@ struct waits {
     struct lock lock;
     struct cond changed_cond;
     struct get_wait *waiters; /* the waiting jobs; `lock` guards this field and those below */
-    uint64_t cancel_count;    /* times that the user has cancelled all downloads */
+    uint64_t cancel_count;    /* how often the user has cancelled all downloads */
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out)
