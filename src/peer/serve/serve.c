@@ -96,7 +96,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 {
     const struct server_config cfg = {
         .listen_addr = s->env->cfg.listen_addr,
-        .listen_failed = s->env->cfg.listen_failed,
+        .listen_failed = s->env->cfg.listen_failed_out,
         .worker_count = s->env->cfg.worker_count,
         .idle_timeout_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,

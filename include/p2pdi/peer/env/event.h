@@ -34,8 +34,8 @@ enum peer_event_kind {
      */
     PEER_EV_INDEX,
     /*
-     * A list from `addr` is arriving slowly: received_bytes of `bytes` so far. Repeats every few
-     * seconds.
+     * A list from `addr` is arriving slowly: received_bytes of `bytes` so far. Emitted every few
+     * seconds while the transfer lasts.
      */
     PEER_EV_RECEIVING,
     /*
@@ -57,8 +57,8 @@ enum peer_event_kind {
     /* peer_cancel_downloads has cancelled `rfc`, as one of `count` documents. */
     PEER_EV_DROPPED,
     /*
-     * The holders' vote alone has decided among the `count` editions of `rfc` in `candidates`. The
-     * first candidate is the winner.
+     * A majority vote of the holders was the only basis for choosing among the `count` editions of
+     * `rfc` in `candidates`. The first candidate is the winner.
      */
     PEER_EV_VOTED,
     /*
@@ -130,7 +130,7 @@ typedef void peer_event_fn(void *arg, const struct peer_event *ev);
 /* An ongoing failure of a registration server. */
 struct rs_error {
     enum di_err err; /* DI_OK: no failure is known, and why and hint are empty */
-    char why[RS_ERROR_SIZE], hint[RS_ERROR_SIZE]; /* for a dashboard */
+    char why[RS_ERROR_SIZE], hint[RS_ERROR_SIZE]; /* messages for a dashboard */
     char name[RS_ERROR_SIZE]; /* the server's name as typed; empty if it has an address */
     bool is_any_usable;       /* at least one of the peer's servers has no known failure */
 };
