@@ -242,15 +242,15 @@ static bool any_silent_peer_matches(struct get_context *g, const struct get_requ
     return has;
 }
 
-static bool is_needed_firewalled(const struct missed_peer *peer)
+static bool is_needed_firewalled_peer(const struct missed_peer *peer)
 {
     return peer->state.is_firewalled && missed_may_have_more(peer);
 }
 
-bool missed_needs_firewalled(struct get_context *g, const struct get_request *request,
-                             int64_t job_start_us)
+bool missed_needs_firewalled_peer(struct get_context *g, const struct get_request *request,
+                                  int64_t job_start_us)
 {
-    return any_silent_peer_matches(g, request, job_start_us, is_needed_firewalled);
+    return any_silent_peer_matches(g, request, job_start_us, is_needed_firewalled_peer);
 }
 
 static bool allows_tunnels(const struct missed_peer *peer)

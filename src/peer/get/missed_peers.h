@@ -1,5 +1,5 @@
 /*
- * A *missed* peer is one from which the job has no response. It is *unneeded* if, according to the
+ * A missed peer is one that has not responded to the job. It is "unneeded" if, according to the
  * server, it holds none of the missing files. Runs on the job's thread.
  */
 #ifndef P2PDI_GET_MISSED_PEERS_H
@@ -45,9 +45,11 @@ bool missed_may_have_more(const struct missed_peer *peer);
 struct silent_peers missed_summarise(struct get_context *g, const struct missed_peers *m);
 
 /* Is there a silent firewalled peer that may have a missing file? */
-bool missed_needs_firewalled(struct get_context *g, const struct get_request *request,
-                             int64_t job_start_us);
-/* Is there a silent peer that accepts tunnels? A search's first timeout is too short for those. */
+bool missed_needs_firewalled_peer(struct get_context *g, const struct get_request *request,
+                                  int64_t job_start_us);
+/*
+ * Is there a silent peer that accepts tunnels? A search's first timeout is too short for a tunnel.
+ */
 bool missed_any_accepts_tunnels(struct get_context *g, const struct get_request *request,
                                 int64_t job_start_us);
 /*
