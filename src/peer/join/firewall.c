@@ -44,8 +44,9 @@ static bool any_file_contains(const char *pattern, const char *needle)
 }
 
 /*
- * Finds the tool that manages the firewall. firewalld and ufw undo rules of other tools, so they
- * come first. Most systems have nft and iptables without using them, so those come last.
+ * Detects the tool that manages the firewall. firewalld and ufw override other tools' rules, so
+ * they are checked first. nft and iptables are often installed but unused, so they are checked
+ * last.
  */
 static enum firewall_tool find_tool(void)
 {

@@ -2,8 +2,8 @@
 #include "registrar_impl.h"
 
 /*
- * With a tunnel tag, the port is ignored. If two servers list different peers at one address, this
- * process refers to one of them by an alias port.
+ * If there is a tunnel tag, the port is not compared: when two servers list different peers at one
+ * address, this process refers to one of them by an alias port.
  */
 bool registrar_row_matches(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag)
 {
@@ -21,7 +21,7 @@ static bool is_listed_as(struct registrar *r, const struct addr *peer, uint64_t 
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->server_count; i++) {
         const struct roster *l = &r->memberships[i].roster;
-        if (l->responded_us < since_us)
+        if (l->responded_at_us < since_us)
             continue;
         for (size_t k = 0; k < l->rows.count && !is_listed; k++) {
             const struct wire_peer_row *row = &l->rows.list[k];

@@ -19,7 +19,7 @@
 #define BACKOFF_MAX_US (40 * CLOCK_US_PER_S)
 /* The average delay before reconnecting after the tether (the persistent connection) has closed. */
 #define TETHER_LOST_US (10 * CLOCK_US_PER_S)
-/* For this long after the server last announced a tunnel, the peer expects further tunnels. */
+/* The peer expects further tunnels for this long after the server last announced one. */
 #define RECENT_TUNNEL_US (600 * CLOCK_US_PER_S)
 /* The final LEAVE must finish this long before the deadline for stopping the peer. */
 #define LEAVE_MARGIN_US (300 * CLOCK_US_PER_MS)
@@ -60,7 +60,8 @@ void membership_on_network_changed(struct membership *m, bool woke)
         m->has_network_changed = true;
         membership_wake_locked(m);
         if (!m->is_leaving)
-            net_waker_wake(m->waker); /* cancel a call whose response would go to our old address */
+            /* cancel the call in flight: its response would go to our old address */
+            net_waker_wake(m->waker);
     }
     lock_release(&r->lock);
 }
@@ -91,10 +92,10 @@ static int64_t next_action_us_locked(const struct membership *m)
 /* Has the server asked this peer to open a tunnel within the last span_us? */
 static bool had_tunnel_request_within(const struct membership *m, int64_t span_us)
 {
-    return m->tunnel_notice_us != 0 && clock_mono_us() < m->tunnel_notice_us + span_us;
+    return m->last_tunnel_notice_us != 0 && clock_mono_us() < m->last_tunnel_notice_us + span_us;
 }
 
-/* Do other peers need the server's tunnels to reach this peer? If so, it reconnects sooner. */
+/* Do other peers need tunnels to reach this peer? If so, a lost tether is reopened sooner. */
 static bool needs_tunnels_locked(const struct membership *m)
 {
     return m->serves_by_tunnel &&
@@ -111,8 +112,8 @@ static void handle_failure_locked(struct membership *m, uint64_t request_seq, co
     struct registrar *r = m->registrar;
     lock_assert_held(&r->lock);
     /*
-     * The backoff grows by a quarter. With doubling, peers with many different delays would
-     * overlap, and more than three times the average number would return within one second.
+     * Grow the backoff by a quarter. With doubling, the retries of peers with different delays
+     * would coincide, and the peak per second would exceed three times the average.
      */
     if (m->backoff_us == 0 || had_tunnel_request_within(m, 2 * BACKOFF_MAX_US))
         m->backoff_us = BACKOFF_MIN_US;
@@ -199,7 +200,7 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
     else
         err = client_read_head(m->tether, &nothing, until_us);
     if (err == DI_OK && m->has_tunnel_notices) {
-        m->tunnel_notice_us = clock_mono_us();
+        m->last_tunnel_notice_us = clock_mono_us();
         server_connect_tunnel(m->registrar->env->server, client_remote(m->tether),
                               client_rtt_us(m->tether), cookie);
         return true;
@@ -211,7 +212,7 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
  * Waits until until_us, until another thread wakes this one, or until the server announces a tunnel
  * or closes the tether. Releases the lock meanwhile.
  */
-static void wait_locked(struct membership *m, int64_t until_us)
+static void wait_for_work_locked(struct membership *m, int64_t until_us)
 {
     struct registrar *r = m->registrar;
     if (!r->should_register) {
@@ -271,7 +272,7 @@ void membership_thread(void *arg)
             complete_request_locked(m, m->posted_request_count, DI_CANCELLED);
             cond_wait(&r->changed, &r->lock);
         } else if (clock_mono_us() < next_action_us_locked(m)) {
-            wait_locked(m, next_action_us_locked(m));
+            wait_for_work_locked(m, next_action_us_locked(m));
         } else {
             lock_release(&r->lock);
             const struct addr source = find_source_address(m);

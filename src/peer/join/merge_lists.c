@@ -12,15 +12,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
+/* Added to a peer's id if an earlier server has assigned the same id to another peer. */
 #define ID_OFFSET 1000000
 
 struct merge_row {
     struct wire_peer_row row;
     struct addr
-        canonical_addr; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
+        canonical_addr; /* the row's address, or 127.0.0.1 for a duplicate on this machine */
     size_t input_index; /* the row's position in the input, which is in the order of the servers */
-    bool is_chosen;     /* an earlier merge chose this peer among those that share its address */
+    bool was_chosen_before; /* an earlier merge chose this peer for its shared address */
 };
 
 static int compare_by_index(const struct merge_row *x, const struct merge_row *y)
@@ -33,15 +33,15 @@ static int compare_by_index(const struct merge_row *x, const struct merge_row *y
 /* Compares two duplicate rows. The row to keep sorts first. */
 static int compare_by_preference(const struct merge_row *x, const struct merge_row *y)
 {
-    if (x->row.is_dead != y->row.is_dead) /* a dead peer may have returned to only one server */
+    if (x->row.is_dead != y->row.is_dead) /* a peer listed as dead may be alive on another server */
         return x->row.is_dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
     if ((x->row.tunnel.tag != 0) != (y->row.tunnel.tag != 0))
         return x->row.tunnel.tag != 0 ? -1 : 1;
-    /* Keep the earlier choice, since the catalog has that peer's index under this address. */
-    if (x->is_chosen != y->is_chosen)
-        return x->is_chosen ? -1 : 1;
+    /* Keep the earlier choice, since the catalog stores that peer's index under this address. */
+    if (x->was_chosen_before != y->was_chosen_before)
+        return x->was_chosen_before ? -1 : 1;
     if (x->row.is_firewalled != y->row.is_firewalled)
         return x->row.is_firewalled ? -1 : 1;
     return compare_by_index(x, y);
@@ -119,9 +119,9 @@ static void canonicalise_addrs(struct merge_row *rows, size_t count)
 }
 
 /*
- * Do two rows with the same address belong to different peers? They may be behind one router, or
- * next to two servers that this machine reaches through port forwards. Only their tags distinguish
- * them.
+ * Do two rows with the same address belong to different peers? The peers may be behind one NAT
+ * router, or on the hosts of two servers that we reach through port forwards. Only their tunnel
+ * tags distinguish them.
  */
 static bool is_another_peer(const struct wire_peer_row *row, const struct wire_peer_row *first)
 {
@@ -141,7 +141,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
             (struct merge_row){.row = rows[i], .canonical_addr = rows[i].addr, .input_index = i};
     count = dedupe_by_tunnel_tag(all, count);
     for (size_t i = 0; i < count; i++)
-        all[i].is_chosen = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
+        all[i].was_chosen_before = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
     canonicalise_addrs(all, count);
     qsort(all, count, sizeof(*all), compare_by_addr);
     for (size_t i = 0; i < count; i++) {

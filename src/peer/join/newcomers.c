@@ -4,7 +4,7 @@
  */
 #include "registrar_impl.h"
 
-/* Finds the peer by id or by address, since either one may change while the other stays. */
+/* Finds the peer by id or by address, since either may change independently. */
 static const struct wire_peer_row *find_same_peer(const struct roster_rows *rows,
                                                   const struct wire_peer_row *peer)
 {
@@ -32,7 +32,7 @@ void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *respo
         if (old != NULL)
             row->last_absent_at_us = old->last_absent_at_us;
         else if (!l->is_sample && !has_left(l, row->peer_id))
-            row->last_absent_at_us = l->responded_us;
+            row->last_absent_at_us = l->responded_at_us;
     }
     for (size_t i = 0; i < l->rows.count; i++) {
         const struct wire_peer_row *row = find_same_peer(response, &l->rows.list[i]);

@@ -1,10 +1,10 @@
 /*
- * Fans the user's requests to register, renew or leave out to all servers, and waits for the first
+ * Sends the user's requests to register, renew or leave to all servers, and waits for the first
  * success. Runs on the caller's thread. membership.c does the work, on one thread per server.
  *
  * Callers communicate with a server's thread through struct membership. A caller raises `target`
- * and increments posted_request_count. The thread handles all pending requests at once, and then sets
- * finished_request_count. A request is therefore complete when finished_request_count has reached its number.
+ * and increments posted_request_count. The thread handles all pending requests at once, and then
+ * sets finished_request_count. A request is complete once that count reaches its sequence number.
  */
 #include "registrar_impl.h"
 
@@ -26,9 +26,9 @@
 /* The delay before a library change is sent to the servers, so that changes are batched. */
 #define ANNOUNCE_DELAY_US (2 * CLOCK_US_PER_S)
 
-/* ---- the RS client's events ------------------------------------------------------------------ */
+/* ---- RS client callbacks --------------------------------------------------------------------- */
 
-/* Adds this peer's identity at that server to a request: its cookie and its alias port. */
+/* Adds this peer's identity on the given server to a request: its cookie and alias port. */
 static void add_identity(void *arg, size_t server, struct wire_request *request)
 {
     struct registrar *r = arg;
@@ -141,7 +141,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     return DI_OK;
 }
 
-void registrar_free_rows(struct roster_rows *rows)
+void roster_rows_fini(struct roster_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++)
         free(rows->list[i].holds);
@@ -155,7 +155,7 @@ void registrar_free(struct registrar *r)
     for (size_t i = 0; i < r->server_count; i++) {
         client_close(r->memberships[i].tether);
         net_waker_free(r->memberships[i].waker);
-        registrar_free_rows(&r->memberships[i].roster.rows);
+        roster_rows_fini(&r->memberships[i].roster.rows);
     }
     cond_fini(&r->changed);
     lock_fini(&r->lock);
@@ -197,7 +197,7 @@ static void post_request_locked(struct membership *m, enum registration_target t
     /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
     bool registers = m->registrar->should_register && target != TARGET_RENEWED;
     if (m->finished_request_count == m->posted_request_count)
-        m->expected_done_us =
+        m->expected_done_at_us =
             clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
     m->posted_request_count++;
     m->target = (enum registration_target)DI_MAX(m->target, target);
@@ -218,7 +218,7 @@ static void post_request_to_all_locked(struct registrar *r, enum registration_ta
     }
 }
 
-/* Counts the responses so far. awaited[i] is the number of the caller's request to server i. */
+/* Counts the responses so far. awaited[i] is the sequence number of our request to server i. */
 static struct request_progress count_responses_locked(struct registrar *r,
                                                       const uint64_t awaited[PEER_RS_MAX])
 {
@@ -232,7 +232,7 @@ static struct request_progress count_responses_locked(struct registrar *r,
             p.likely_pending_count++;
             p.extra_rtt_us = DI_MAX(p.extra_rtt_us, timeout_extra_us(&m->rtt));
             if (rs_client_is_responsive(r->rs, i))
-                p.expected_us = DI_MAX(p.expected_us, m->expected_done_us);
+                p.expected_us = DI_MAX(p.expected_us, m->expected_done_at_us);
         } else if (m->last_result == DI_OK) {
             p.success_count++;
         } else if (p.first_err == DI_OK) {
@@ -276,7 +276,7 @@ static enum di_err take_unreported_error_locked(struct membership *m, uint64_t a
     return m->last_result;
 }
 
-/* Reports each server that has failed, when another server has succeeded. */
+/* Reports the servers that failed, in a request where at least one other succeeded. */
 static void report_failed_servers(struct registrar *r, const uint64_t awaited[PEER_RS_MAX],
                                   const char *what)
 {
@@ -288,7 +288,7 @@ static void report_failed_servers(struct registrar *r, const uint64_t awaited[PE
     }
 }
 
-/* Waits for the pending requests to the servers. One server that succeeds is enough. */
+/* Waits for the pending requests to the servers. Succeeds if at least one server does. */
 static enum di_err await_responses(struct registrar *r, int64_t deadline_us, const char *what)
 {
     uint64_t awaited[PEER_RS_MAX] = {0};
@@ -310,7 +310,9 @@ static enum di_err await_responses(struct registrar *r, int64_t deadline_us, con
     return p.pending_count > 0 ? DI_TIMEOUT : p.first_err;
 }
 
-/* Emits the events that the servers' threads have left for this caller, such as "registered". */
+/*
+ * Emits the events, such as "registered", that the servers' threads have deferred to this caller.
+ */
 static void emit_deferred_events(struct registrar *r)
 {
     for (size_t i = 0; i < r->server_count; i++) {
@@ -319,7 +321,7 @@ static void emit_deferred_events(struct registrar *r)
         struct peer_event event = m->deferred_event;
         bool has_event = m->has_deferred_event;
         m->has_deferred_event = false;
-        m->waiting_callers--;
+        m->waiting_caller_count--;
         lock_release(&r->lock);
         if (has_event)
             emit(r->env, event);
@@ -336,7 +338,7 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted,
     lock_acquire(&r->lock);
     set_should_register_locked(r, is_wanted);
     for (size_t i = 0; i < r->server_count; i++)
-        r->memberships[i].waiting_callers++;
+        r->memberships[i].waiting_caller_count++;
     post_request_to_all_locked(r, target, deadline_us);
     lock_release(&r->lock);
     enum di_err err = await_responses(r, deadline_us, what);
@@ -397,7 +399,7 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
     const struct membership *m = &r->memberships[server];
 
     lock_acquire(&r->lock);
-    int64_t elapsed_s = (clock_mono_us() - m->renewed_us) / CLOCK_US_PER_S;
+    int64_t elapsed_s = (clock_mono_us() - m->renewed_at_us) / CLOCK_US_PER_S;
     struct registration status = {
         .is_registered = m->is_registered,
         .peer_id = m->peer_id,
@@ -435,7 +437,7 @@ void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
     lock_acquire(&m->registrar->lock);
     if (m->is_registered && ttl_s > 0)
         registrar_on_renewed_locked(m, ttl_s);
-    else if (m->is_registered && m->renewed_us < asked_us)
+    else if (m->is_registered && m->renewed_at_us < asked_us)
         registrar_on_unlisted_locked(m);
     lock_release(&m->registrar->lock);
 }

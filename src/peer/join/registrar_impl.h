@@ -2,13 +2,13 @@
  * The state of this peer's registrations and of the servers' lists. Only the following files
  * include this header, and each calls only those below it:
  *
- *    peer_lists.c   the peers that the servers list
- *    listed_peers.c what these lists record about one peer
- *    newcomers.c    since when each peer has been listed
- *    query_holds.c  what these peers hold
- *    registrar.c    user requests
- *    membership.c   the thread that keeps this peer registered with one server
- *    rs_request.c   one request to a server, and the effects of its response
+ *     peer_lists.c   replicates the servers' peer lists
+ *     listed_peers.c looks up individual peers in those lists
+ *     newcomers.c    records when each peer first appeared
+ *     query_holds.c  asks the servers what their peers hold
+ *     registrar.c    handles user requests
+ *     membership.c   keeps this peer registered with one server
+ *     rs_request.c   sends one request, and applies the response
  */
 #ifndef P2PDI_JOIN_REGISTRAR_IMPL_H
 #define P2PDI_JOIN_REGISTRAR_IMPL_H
@@ -27,14 +27,14 @@ struct roster_rows {
 
 #define ROSTER_DEPARTED_MAX 64
 
-/* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
+/* Our copy of one server's peer list (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
     struct roster_rows rows;
-    int64_t ttl_base_us;                /* the time from which the rows' TTLs count */
-    int64_t responded_us;               /* when the server last responded to a PQUERY */
+    int64_t ttl_base_us;                /* reference time for the rows' TTLs */
+    int64_t responded_at_us;            /* when the server last responded to a PQUERY */
     bool is_sample;                     /* the rows are only a random sample of the active peers */
     uint64_t active_count;              /* number of active peers, excluding dead ones */
-    uint64_t unsent_dead_count;         /* dead peers for which a sample had no room */
+    uint64_t unsent_dead_count;         /* dead peers that did not fit in the sample */
     char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we request a full list */
     uint32_t
         departed_ids[ROSTER_DEPARTED_MAX]; /* ring buffer of the ids of recently departed peers */
@@ -54,8 +54,8 @@ struct roster {
 /* What a caller requests from a server's thread. Each value implies the lower ones. */
 enum registration_target {
     TARGET_NONE,
-    TARGET_LISTED,    /* be registered, or have left, whichever the user wants */
-    TARGET_RENEWED,   /* also have the server confirm the registration */
+    TARGET_LISTED,    /* register or leave, according to should_register */
+    TARGET_RENEWED,   /* also renew the registration */
     TARGET_REREGISTER /* send a new REGISTER, even if this peer is registered */
 };
 
@@ -77,17 +77,17 @@ struct membership {
 
     /* Guarded by the registrar's lock. */
     bool is_registered;              /* the RS lists this peer, as far as we know */
-    int64_t renewal_due_us;          /* when the thread renews the registration, or tries again */
-    uint64_t posted_request_count;   /* how many requests callers have made to the thread */
-    uint64_t finished_request_count; /* how many of the callers' requests the thread has finished */
+    int64_t renewal_due_us;          /* time of the next renewal or retry */
+    uint64_t posted_request_count;   /* requests that callers have posted to the thread */
+    uint64_t finished_request_count; /* posted requests that the thread has completed */
     enum di_err last_result;         /* the result of the last finished request */
     uint64_t last_reported_seq; /* sequence number of the last request whose result was reported */
     /* The strongest action among the pending requests: be listed, renew, or register again. */
     enum registration_target target;
     int64_t deadline_us; /* the latest deadline of the pending requests */
     int64_t
-        expected_done_us; /* when the pending requests should be done, unless the server hangs */
-    unsigned waiting_callers; /* number of waiting callers; one of them emits deferred_event */
+        expected_done_at_us; /* when the pending requests should complete, unless the server hangs */
+    unsigned waiting_caller_count; /* number of waiting callers; one of them emits deferred_event */
     bool has_deferred_event;
     struct peer_event deferred_event;
 
@@ -96,12 +96,11 @@ struct membership {
     uint64_t cookie;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
-    bool serves_by_tunnel; /* the server has agreed to relay tunnels to this peer */
-    uint16_t alias_port;   /* the port under which the server lists us if ours was taken, or 0 */
-    uint16_t
-        tried_alias_port; /* the alias that the current REGISTER asks for; 0 for our real port */
+    bool serves_by_tunnel;     /* the server has agreed to relay tunnels to this peer */
+    uint16_t alias_port;       /* the port that the server lists if ours was taken, or 0 */
+    uint16_t tried_alias_port; /* alias requested by the current REGISTER; 0 for our real port */
     char rs_version[WIRE_VERSION_SIZE];
-    int64_t renewed_us; /* when the TTL started */
+    int64_t renewed_at_us; /* time of the last renewal, from which the TTL counts */
     /*
      * When to notify the server that our documents or our tunnel setting have changed. INT64_MAX if
      * nothing has changed.
@@ -113,16 +112,14 @@ struct membership {
     bool is_outage_reported; /* the current outage of this server has been reported */
 
     /*
-     * An idle connection that the server keeps open while it runs and lists this peer, or NULL.
-     * When it closes, we know that the registration may be gone. Only this server's thread uses
-     * it.
+     * An idle connection that the server keeps open while it is running and lists this peer, or
+     * NULL. If it closes, the registration may have been lost. Only this server's thread uses it.
      */
     struct client *tether;
-    struct net_waker *waker; /* cancels the thread's requests, and its wait on `tether` */
-    bool
-        is_waiting_on_tether; /* the thread is blocked on the connection `tether`; guarded by the lock */
-    bool has_tunnel_notices;  /* the server announces tunnels on `tether` */
-    int64_t tunnel_notice_us; /* when the server last announced a tunnel; 0 if never */
+    struct net_waker *waker;       /* cancels the thread's requests, and its wait on `tether` */
+    bool is_waiting_on_tether;     /* the thread is blocked on `tether`; guarded by the lock */
+    bool has_tunnel_notices;       /* the server announces tunnels on `tether` */
+    int64_t last_tunnel_notice_us; /* when the server last announced a tunnel; 0 if never */
     /* When to open the persistent connection `tether`. INT64_MAX means at the next renewal. */
     int64_t tether_due_us;
 
@@ -141,9 +138,9 @@ struct registrar {
     struct rs_client *rs;
     struct registrar_events events;
     struct net_monitor *monitor; /* NULL if the system does not report network changes */
-    char run_id[24]; /* a random number, as text, that identifies this process in Nonce */
+    char run_id[24];             /* random number that identifies this process in the Nonce field */
 
-    struct lock lock; /* guards all below; never held while waiting for a server */
+    struct lock lock; /* guards the fields below; never held while waiting for a server */
     struct cond changed;
     bool should_register; /* the user wants this peer to be registered */
     bool allows_tunnels;  /* the user lets others download from this peer through tunnels */
@@ -164,7 +161,7 @@ void registrar_mark_newcomers_locked(struct roster *l, struct roster_rows *respo
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */
 
-void registrar_free_rows(struct roster_rows *rows);
+void roster_rows_fini(struct roster_rows *rows);
 
 /* The progress of a request that was sent to all servers. */
 struct request_progress {
@@ -172,18 +169,18 @@ struct request_progress {
     size_t pending_count;        /* servers whose response is outstanding */
     size_t likely_pending_count; /* pending servers that are still likely to respond */
     int64_t expected_us;         /* when the outstanding responses are expected, or 0 */
-    int64_t extra_rtt_us;  /* extra time for the round trips to the farthest outstanding server */
-    enum di_err first_err; /* the error of the first server that has failed, or DI_OK */
+    int64_t extra_rtt_us;        /* extra round-trip time for the most distant pending server */
+    enum di_err first_err;       /* the error of the first server that has failed, or DI_OK */
 };
 /*
  * Waits for the next server's response, and returns false once the wait is over. After one success,
  * servers that are likely to respond get a short grace period, lasting at least until
- * p->expected_done_us. The caller sets *first_success_us to 0 before the first call.
+ * p->expected_us. The caller sets *first_success_us to 0 before the first call.
  */
 bool registrar_await_next_response_locked(struct registrar *r, const struct request_progress *p,
                                           int64_t *first_success_us, int64_t deadline_us);
 /*
- * Applies our own TTL from the response to a PQUERY that was sent at request_start_us (PROTOCOL.md
+ * Applies our own TTL from the response to a PQUERY that was sent at asked_us (PROTOCOL.md
  * "PQUERY"). A ttl_s of 0 means that our record is inactive or has another port. The thread then
  * registers again, if this peer should be registered.
  */
@@ -200,8 +197,8 @@ void membership_on_network_changed(struct membership *m, bool woke);
 /* ---- rs_request.c ------------------------------------------------------------------------------ */
 
 /*
- * Returns a random time from us / 2 to us * 3 / 2, so that peers that lost the server together do
- * not all return together.
+ * Returns a random duration between us / 2 and us * 3 / 2, so that peers that lost the server
+ * together do not all reconnect at once.
  */
 int64_t registrar_jitter_locked(struct registrar *r, int64_t us);
 /* Records that the server has granted ttl_s seconds. Schedules a renewal after about ttl_s / 3. */

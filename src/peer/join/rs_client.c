@@ -25,11 +25,14 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* How long an idle connection may be reused. After that, a NAT router may have forgotten it. */
+/*
+ * Maximum idle time of a reusable connection. After that, a NAT router may have dropped its
+ * mapping.
+ */
 #define IDLE_CONN_MAX_US (20 * CLOCK_US_PER_S)
 #define NAME_SIZE 64
 
-/* What is known about one server. */
+/* The client's state for one server. */
 struct server_state {
     struct resolver *resolver;
     struct rs_endpoint
@@ -39,7 +42,7 @@ struct server_state {
     bool is_silent;         /* the last call got no response; false before the first call */
     enum di_err last_error; /* why the last call got no response, or DI_OK */
     bool is_outage_reported;
-    bool is_near;             /* some connection to the server had a short round trip */
+    bool has_low_latency;     /* at least one connection had a short round-trip time */
     struct client *idle_conn; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
     int64_t idle_since_us;
 };
@@ -47,7 +50,7 @@ struct server_state {
 struct rs_client {
     struct peer_env *env;
     struct rs_events events;
-    char host[NAME_SIZE]; /* this machine's host name, which the server only displays */
+    char host[NAME_SIZE]; /* this machine's host name; the server uses it only for display */
     char os[NAME_SIZE];
     char user_agent[NAME_SIZE]; /* program and version */
 
@@ -203,10 +206,10 @@ static void record_response_locked(struct rs_client *c, struct server_state *l,
     lock_assert_held(&c->lock);
     prefer_address_locked(l, client_remote(conn));
     l->is_responsive = true;
-    if (!l->is_near)
-        l->is_near = client_rtt_us(conn) < RTT_FAR_US;
+    if (!l->has_low_latency)
+        l->has_low_latency = client_rtt_us(conn) < RTT_FAR_US;
     for (size_t i = 0; i < c->server_count; i++)
-        if (c->servers[i].is_responsive && !c->servers[i].is_near)
+        if (c->servers[i].is_responsive && !c->servers[i].has_low_latency)
             is_any_far = true;
     c->env->has_far_server = is_any_far;
 }
@@ -221,8 +224,11 @@ bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_R
                 !addr_is_among(l->endpoint.addrs, l->endpoint.addr_count, client_remote(kept[i])))
                 continue;
             record_response_locked(c, l, kept[i]);
-            /* A peer that listens on one address must send REGISTER from that address. */
-            if (l->is_near || !addr_is_any(&c->env->addr))
+            /*
+             * Reuse only connections to distant servers, and only if we listen on all addresses: a
+             * peer bound to one address must send REGISTER from it.
+             */
+            if (l->has_low_latency || !addr_is_any(&c->env->addr))
                 continue;
             l->idle_conn = kept[i];
             l->idle_since_us = clock_mono_us();
@@ -392,7 +398,9 @@ static const char *error_hint(enum di_err err)
     }
 }
 
-/* Returns the dashboard's form of error_hint, which names a key, or NULL if no key applies. */
+/*
+ * Returns the dashboard's variant of error_hint, which names a key to press; NULL if there is none.
+ */
 static const char *error_key_hint(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
@@ -402,7 +410,7 @@ static const char *error_key_hint(enum di_err err)
     return NULL;
 }
 
-/* Writes a list of the servers `first` to `last`: each one's address, or its unresolved name. */
+/* Formats the servers `first` to `last` as a list of addresses, or of names if unresolved. */
 static void format_server_names_locked(struct rs_client *c, size_t first, size_t last, char *out,
                                        size_t size)
 {

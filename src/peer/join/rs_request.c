@@ -34,12 +34,12 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
     lock_assert_held(&m->registrar->lock);
     int64_t ttl_us = ttl_s * CLOCK_US_PER_S;
     m->ttl_s = ttl_s;
-    m->renewed_us = clock_mono_us();
+    m->renewed_at_us = clock_mono_us();
     m->backoff_us = 0;
     m->last_error = DI_OK;
     m->is_outage_reported = false;
     m->renewal_due_us =
-        m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
+        m->renewed_at_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
 }
 
 void registrar_on_unlisted_locked(struct membership *m)
@@ -64,7 +64,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     lock_release(&r->lock);
     if (!ours || is_cookie_shared)
         return;
-    struct slice advice; /* follows the reason; omitted because this peer acts on it by itself */
+    struct slice advice; /* the part after ';' is not logged, since we act on it automatically */
     if (why->len > 0)
         (void)text_sanitise(text, sizeof(text), slice_split(buf_slice(why), ';', &advice));
     log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
@@ -133,9 +133,7 @@ static void save_cookie(struct membership *m, uint64_t cookie)
     lock_release(&m->registrar->lock);
     enum di_err err =
         state_cookie_save(state, rs_client_cookie_slot(m->registrar->rs, m->server_index), cookie);
-    /*
-     * This server issued the cookie that old releases shared between servers, so delete that copy.
-     */
+    /* The legacy shared cookie turned out to belong to this server, so delete the shared copy. */
     if (err == DI_OK && is_cookie_shared)
         err = state_cookie_delete(state, 0);
     if (err != DI_OK)
@@ -149,7 +147,7 @@ static void save_cookie(struct membership *m, uint64_t cookie)
 static void emit_or_defer(struct membership *m, struct peer_event ev)
 {
     lock_acquire(&m->registrar->lock);
-    bool is_awaited = m->waiting_callers > 0 && !m->has_deferred_event;
+    bool is_awaited = m->waiting_caller_count > 0 && !m->has_deferred_event;
     if (is_awaited) {
         m->has_deferred_event = true;
         m->deferred_event = ev;
@@ -193,7 +191,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     wire_parse_version(head->server_agent, m->rs_version);
     m->is_registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
-    m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
+    m->tether_due_us = m->renewed_at_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
     membership_wake_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_reported)
@@ -223,8 +221,8 @@ static void choose_port(struct membership *m, bool is_taken)
 }
 
 /*
- * Sends REGISTER, with our Holds value if a p2pdi server has listed us before. Behind a NAT router,
- * a peer with our port may displace us again before our next KEEP-ALIVE.
+ * Sends REGISTER. Includes our Holds value if a p2pdi server has listed us before, because behind a
+ * NAT router, another peer with our port may displace us before our next KEEP-ALIVE.
  */
 static enum di_err call_register(struct membership *m, struct wire_request *q, int64_t deadline_us,
                                  struct reply *out)
@@ -291,7 +289,7 @@ enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
     reply_fini(&reply);
     if (err != DI_OK)
         return err;
-    mark_unlisted(m); /* the thread registers again if the user has asked for that meanwhile */
+    mark_unlisted(m); /* the thread registers again if the user has since requested it */
     emit_or_defer(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
     return DI_OK;
 }
@@ -318,8 +316,8 @@ static void close_tether(struct membership *m)
 }
 
 /*
- * Also sends it if reachability is unknown: a p2pdi server reports that when too many firewalled
- * peers register at once to probe them all.
+ * Holds is sent even if reachability is unknown, which a p2pdi server reports when too many
+ * firewalled peers register at once for it to probe them all.
  */
 bool rs_request_should_send_holds(const struct membership *m)
 {
@@ -384,8 +382,8 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
     if (is_reached)
         m->reachable = WIRE_REACHABLE_YES;
     /*
-     * The server has reached us, and so drops our library's summary (Holds). Send the summary again
-     * at once, as Holds-On-Request.
+     * Now that the server can reach us, it drops our library summary (Holds). Resend the summary
+     * immediately, as Holds-On-Request.
      */
     if (is_reached && q.holds.n > 0)
         m->update_due_us = 0;

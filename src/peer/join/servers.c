@@ -36,7 +36,7 @@ static bool parse_next_server(struct slice *rest, struct rs_endpoint *s)
 
 /*
  * Resolves the server's name, and keeps the addresses that are also in cfg->rs. Preserves the order
- * of cfg->rs, which begins with an address that responds.
+ * of cfg->rs, which has a responsive address first.
  */
 static void find_addresses(const struct peer_config *cfg, struct rs_endpoint *s)
 {

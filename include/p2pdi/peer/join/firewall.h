@@ -1,6 +1,6 @@
 /*
- * Builds the shell command that opens ports in this system's firewall. Only a connection from
- * another machine can show whether the ports are closed. Any thread.
+ * Builds the shell command that opens ports in this system's firewall. It does not check whether
+ * the ports are closed, since only a connection from another machine can show that. Any thread.
  */
 #ifndef P2PDI_JOIN_FIREWALL_H
 #define P2PDI_JOIN_FIREWALL_H

@@ -60,7 +60,7 @@ bool rs_client_is_responsive(struct rs_client *c, size_t server);
  * silent.
  */
 struct rs_survey {
-    bool has_address;       /* some server has an address; a host name may not have resolved */
+    bool has_address;       /* at least one server has a resolved address */
     bool is_any_responsive; /* some server responded to its last call */
     bool are_all_silent;    /* no server responded to its last call */
 };
@@ -81,9 +81,9 @@ enum di_err rs_report_error(struct rs_client *c, const char *what, enum di_err e
 enum di_err rs_report_server_error(struct rs_client *c, size_t server, const char *what,
                                    enum di_err err);
 /*
- * Records that the servers have already responded on the connections in `kept` (reply_detach).
- * Takes over those with a long round trip, removing them from `kept`, to reuse them for REGISTER
- * and LEAVE. Returns whether every server has responded.
+ * Marks the servers connected in `kept` (reply_detach) as responsive. Takes ownership of the
+ * high-latency connections, removing them from `kept`, to reuse them for REGISTER and LEAVE.
+ * Returns whether every server has responded.
  */
 bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
 
