@@ -16,8 +16,8 @@
 #define PIECE_MIN ((size_t)4 << 10)
 #define PIECES_MAX 64
 /*
- * How many seconds the previous peer in the chain may lag behind a sender at RATE_MIN. Connecting
- * must fail much sooner, or a firewall at one peer would send all later peers to the holder.
+ * How many seconds the previous peer in the chain may fall behind RATE_MIN. The connect timeout
+ * must be much shorter, or a firewall at one peer would send all later peers to the holder.
  */
 #define LAG_MAX_S 2
 #define RATE_MIN 100000 /* minimum bytes/s expected from the previous peer in the chain */
@@ -78,7 +78,8 @@ static enum di_err receive_piece(struct relay_download *r, struct client *c)
     if (err != DI_OK)
         return err;
     /*
-     * The sender has evicted the body from its cache. The holder rebuilds it if the caller retries.
+     * A 404 means that the sender has evicted the body. The holder rebuilds it if the caller
+     * retries.
      */
     if (head.status == 404)
         return DI_BUSY;
