@@ -163,7 +163,7 @@ static void peer_init(struct world *w, uint32_t i)
     p->known = pipes_must(calloc(w->cfg.docs + 1, 1));
     p->own = pipes_must(calloc(w->cfg.docs + 1, sizeof(*p->own)));
     p->met = pipes_must(calloc(w->cfg.peers / 8 + 1, 1));
-    if (slots_new(&p->slots) != DI_OK)
+    if (upload_slots_new(&p->slots) != DI_OK)
         abort();
     p->turn_client = p->last_client = NOBODY;
     p->complete_us = -1;
@@ -242,7 +242,7 @@ static void sum_up(struct world *w)
 static void peer_fini(struct peer *p)
 {
     sched_free(p->sched);
-    slots_free(p->slots);
+    upload_slots_free(p->slots);
     free(p->holds);
     free(p->known);
     free(p->own);

@@ -24,7 +24,7 @@ struct request *connection_find_request(const struct sched_conn *l, uint32_t id)
 
 int64_t connection_request_start_us(const struct sched_conn *l, const struct request *r)
 {
-    return DI_MAX(l->last_response_us, r->sent_us);
+    return DI_MAX(l->last_response_at_us, r->sent_us);
 }
 
 void connection_set_sole_source(const struct sched_conn *l, struct request *r)

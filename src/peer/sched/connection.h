@@ -11,24 +11,24 @@ struct request {
     uint32_t id;
     struct wanted_doc *doc;
     struct edition *edition;
-    uint64_t offset;       /* the first byte that the holder is asked for */
-    uint64_t stored_bytes; /* bytes that are stored, counted from the document's start */
+    uint64_t offset;       /* first byte requested */
+    uint64_t stored_bytes; /* length of the stored prefix of the document */
     int64_t sent_us;
-    int64_t last_progress_us;    /* when bytes were last stored */
-    int64_t period_start_us;     /* start of the current measuring period */
-    uint64_t period_start_bytes; /* bytes stored at the start of that period */
-    uint64_t last_period_bytes;  /* bytes that arrived in the last complete measuring period */
-    int64_t last_period_us; /* length of the last complete measuring period; 0: there is none */
-    bool is_sole_source;    /* all bytes are from this holder, so a mismatch is its fault */
+    int64_t last_progress_us;        /* when bytes were last stored */
+    int64_t period_start_us;         /* start of the current measuring period */
+    uint64_t period_start_bytes;     /* bytes stored at the start of that period */
+    uint64_t last_period_bytes;      /* bytes received in the last complete period */
+    int64_t last_period_duration_us; /* length of the last complete period; 0: none yet */
+    bool is_sole_source; /* all bytes are from this holder, so a mismatch is its fault */
     bool forbids_redirect;
     bool is_to_neighbour; /* the request counts towards the neighbours' combined rate */
     struct holder *holder;
     struct request *prev, *next;
 };
 
-/* A request for one range of a document that another connection fetches from its start. */
+/* A range request for a document that another connection is downloading from the start. */
 struct endgame_request {
-    bool is_in_flight; /* a range has been requested, and the other fields describe it */
+    bool is_in_flight; /* the other fields are valid only if this is set */
     uint32_t id, rfc, piece_map_epoch;
     unsigned piece_index; /* index of the document's piece that contains the range */
     uint64_t end_offset, len;
@@ -41,18 +41,18 @@ struct sched_conn {
     struct holder *holder;
     bool is_up;
     bool is_failure_counted; /* already counted as a failure; do not count it again on close */
-    unsigned request_window; /* requests that may be in flight */
+    unsigned request_window; /* maximum requests in flight */
     unsigned in_flight_count;
-    size_t delivered_doc_count; /* documents that were completed on this connection */
-    uint64_t wire_bytes;        /* bytes that a neighbour has sent on this connection */
-    uint64_t slow_start_bytes;  /* bytes received up to the last complete slow-start round */
-    int64_t last_active_us;     /* when the connection was opened, or last received bytes */
-    int64_t last_response_us;   /* when the last response ended */
+    size_t delivered_doc_count;  /* documents that were completed on this connection */
+    uint64_t wire_bytes;         /* bytes received; counted only for neighbours */
+    uint64_t slow_start_bytes;   /* bytes received up to the last complete slow-start round */
+    int64_t last_active_us;      /* when the connection was opened, or last received bytes */
+    int64_t last_response_at_us; /* when the last response ended */
     int64_t round_trip_us; /* shortest time from a request to the end of its response; 0: unknown */
-    int64_t avg_response_us;              /* average response time, excluding pipeline queueing */
+    int64_t avg_response_duration_us;     /* average response time, excluding pipeline queueing */
     uint32_t claimed_rfc;                 /* the RFC for which the connection was opened; 0: none */
     struct request *requests;             /* in flight, oldest first */
-    struct endgame_request range_request; /* used only while there is no other request */
+    struct endgame_request range_request; /* used only while `requests` is empty */
 };
 
 /* Returns the connection with this id, or NULL. */

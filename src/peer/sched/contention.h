@@ -12,15 +12,15 @@
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
 bool contention_shares_path(const struct sched *s, const struct holder *h);
 /*
- * Like contention_shares_path, but also true if the holder's user has declared that it is on Wi-Fi.
- * Such a claim is unreliable for the lead: a teacher on a wired connection may use the same
+ * Like contention_shares_path, but also true if the holder is configured as being on Wi-Fi. That
+ * setting is unreliable for the lead: a teacher on a wired connection may use the same
  * configuration as the class.
  */
 bool contention_may_share_path(const struct sched *s, const struct holder *h);
 /*
- * Is the lead throttled by its own upload limit, and might the others also have limits? If so,
- * equal rates do not indicate a saturated link. Neighbours without a limit can prove faster than
- * the lead.
+ * Is the lead throttled by its upload limit, and might other holders have limits too? If so, equal
+ * rates do not indicate a saturated link. If only the lead has a limit, returns false, since the
+ * neighbours can then outperform it.
  */
 bool contention_is_rate_limited(const struct sched *s, const struct holder *lead);
 /* Would downloads from the neighbours take bandwidth from `lead`, on Wi-Fi or through tunnels? */

@@ -5,8 +5,8 @@
 #include "plan.h"
 
 /*
- * Decides which direct holders are preferred to tunnels, unless that was done very recently.
- * Returns the time of the next decision, or INT64_MAX if none is needed.
+ * Re-evaluates which direct holders are preferred to tunnels; rate-limited. Returns the time of the
+ * next evaluation, or INT64_MAX if none is needed.
  */
 int64_t direct_first_update(struct sched *s, int64_t now_us);
 

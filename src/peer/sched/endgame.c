@@ -24,13 +24,13 @@
 #define PIECE_MIN (UINT64_C(64) * 1024)
 /* No range is requested for a piece that the main request will reach within this time. */
 #define SOON_US INT64_C(100000)
-/* A request that has received no byte for this time has stalled. */
+/* A request counts as stalled after this long without data. */
 #define STALL_US INT64_C(500000)
-/* A holder that has failed to send a piece is not asked for another piece for this time. */
+/* After failing to send a piece, a holder gets no range requests for this long. */
 #define PAUSE_US INT64_C(2000000)
 /*
- * The smallest document that is split into ranges in a large swarm, where no uplink is idle. One
- * uncompressed piece costs about as much as a compressed RFC of 256 KB.
+ * Minimum size for splitting a document in a large swarm, where no uplink is idle. Pieces are not
+ * compressed, so each costs about as much as a compressed 256 KB RFC.
  */
 #define LARGE_SWARM_SPLIT_MIN_BYTES (4 * SCHED_SPLIT_MIN_BYTES)
 
@@ -65,23 +65,23 @@ void endgame_record_progress(struct request *r, int64_t now_us)
     r->last_progress_us = now_us;
     if (now_us - r->period_start_us < STALL_US)
         return;
-    r->last_period_us = now_us - r->period_start_us;
+    r->last_period_duration_us = now_us - r->period_start_us;
     r->last_period_bytes = r->stored_bytes - r->period_start_bytes;
     r->period_start_us = now_us;
     r->period_start_bytes = r->stored_bytes;
 }
 
 /* Will request `r` need more than SOON_US to reach offset `end`, at its recent rate? */
-static bool is_slow_to_reach(const struct sched_conn *main_conn, const struct request *r,
-                             uint64_t end, int64_t now_us)
+static bool is_slow_to_reach_offset(const struct sched_conn *main_conn, const struct request *r,
+                                    uint64_t end, int64_t now_us)
 {
     int64_t us = now_us - connection_request_start_us(main_conn, r);
     uint64_t got = DI_MAX(r->stored_bytes, r->offset) - r->offset;
 
     if (us < SOON_US)
         return false;
-    if (r->last_period_us > 0) {
-        us = r->last_period_us;
+    if (r->last_period_duration_us > 0) {
+        us = r->last_period_duration_us;
         got = r->last_period_bytes;
     }
     if (got == 0 || now_us - r->last_progress_us >= STALL_US)
@@ -105,7 +105,7 @@ static bool pick_last_untaken_piece(const struct sched_conn *main_conn, uint64_t
             return false;
         if ((taken & piece_bit(i)) == 0) {
             *piece = i;
-            return is_slow_to_reach(main_conn, r, end, now_us);
+            return is_slow_to_reach_offset(main_conn, r, end, now_us);
         }
     }
     return false;
@@ -133,9 +133,9 @@ static bool needs_range(const struct sched_conn *main_conn, int64_t now_us)
 }
 
 /*
- * Is this connection fetching a large document of which others may fetch ranges? After a digest
- * mismatch, a document must come from a single holder. Before the endgame, ranges would only add
- * traffic, because they are not compressed.
+ * May the document on this connection be split into ranges? Not after a digest mismatch, when it
+ * must come from a single holder. Not before the endgame either, since uncompressed ranges would
+ * only add traffic.
  */
 static bool is_splittable(const struct sched *s, const struct sched_conn *l)
 {
@@ -151,7 +151,7 @@ static bool can_serve_range(const struct sched *s, const struct offer *o,
                             const struct sched_conn *main_conn)
 {
     return o->is_live && o->edition == main_conn->requests->edition &&
-           o->holder != main_conn->holder && !plan_prefers_direct(o) &&
+           o->holder != main_conn->holder && !plan_has_direct_alternative(o) &&
            !plan_is_distrusted(o->holder) && !lead_outpaces_offer(s, o);
 }
 
@@ -196,8 +196,8 @@ struct holder *endgame_choose_holder(struct sched *s, int64_t now_us, int64_t *r
 }
 
 /*
- * Returns the connection whose document has the most bytes left, among the documents of which
- * `helper` could fetch a range. Returns NULL if there is none.
+ * Returns the connection with the most bytes left to download, among those that `helper` could
+ * assist with a range. Returns NULL if there is none.
  */
 static const struct sched_conn *
 find_largest_backlog(const struct sched *s, const struct sched_conn *helper, int64_t now_us)

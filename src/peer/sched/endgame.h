@@ -19,9 +19,9 @@ struct holder *endgame_choose_holder(struct sched *s, int64_t now_us, int64_t *r
 void endgame_end_request(struct sched *s, struct sched_conn *l, bool is_complete, int64_t now_us);
 /* Updates the recent rate of a request for a whole document, after bytes were stored. */
 void endgame_record_progress(struct request *r, int64_t now_us);
-/* Is a range of this edition in flight, or did one arrive so recently that more will follow? */
+/* Is a range of this edition in flight, or did one end recently enough to expect more? */
 bool endgame_is_active(const struct edition *ed, int64_t now_us);
-/* Has the range that the connection fetches arrived from another holder, or become unwanted? */
+/* Is the connection's range no longer needed, because it has arrived or is unwanted? */
 bool endgame_is_range_redundant(const struct sched *s, const struct sched_conn *l);
 /*
  * Forgets the edition's stored and requested ranges. Call it when those ranges, or the bytes that

@@ -33,17 +33,16 @@
 #include "p2pdi/common/base/timeout.h"
 
 #define UPDATE_US 2000
-#define FAR_BEHIND_FACTOR 4 /* a holder is far behind if the fastest is this many times as fast */
-#define SAMPLE_MIN_BYTES                                                                           \
-    6000 /* bytes needed to measure a rate; they fit into TCP's initial window */
+#define FAR_BEHIND_FACTOR 4   /* a holder this many times slower than the lead is far behind */
+#define SAMPLE_MIN_BYTES 6000 /* minimum bytes for a rate sample; fits TCP's initial window */
 #define TOLERANCE_BYTES 30000 /* a holder may lag by this many bytes before it counts as slow */
-/* A holder's tolerated lag is at most the bytes that the fastest holder sends in this time. */
+/* The tolerated lag is also capped at the bytes that the lead sends in this interval. */
 #define TOLERANCE_US 400000
 /* Neighbours that take bandwidth from the fastest holder must beat its rate by this factor. */
 #define COSTLY_FACTOR 1.5
 /*
- * Hysteresis: costly neighbours that were far ahead of the fastest holder keep that status down to
- * this factor.
+ * Hysteresis: once costly neighbours count as far ahead of the lead, they do so until their speed
+ * advantage drops below this factor.
  */
 #define STILL_AHEAD_FACTOR 2
 #define JITTER_US 60000 /* a busy CPU may delay any response by this much */
@@ -61,17 +60,17 @@
  * holder, until they have proved useful.
  */
 #define COSTLY_TOLERANCE_SCALE 0.2
-/* The pause before neighbours that were too slow are measured again; it doubles each time. */
+/* Initial pause before slow neighbours are measured again; doubles each time. */
 #define PAUSE_US INT64_C(2000000)
 #define COSTLY_PAUSE_US INT64_C(500000)
 #define DOUBLINGS_MAX 4U
 /* At or above this rate, in bytes per microsecond, a meter averages enough packets to be stable. */
 #define STEADY_RATE 0.15
-#define SLOWED_FACTOR 2   /* a steady holder has slowed down if its rate falls by this factor */
-#define STALLED_FACTOR 32 /* a rate falls by this factor in 3.5 seconds without a byte */
-/* The opening phase of a download ends after this much waiting for the fastest holder. */
+#define SLOWED_FACTOR 2   /* rate drop at which a steady lead counts as slowed down */
+#define STALLED_FACTOR 32 /* a rate falls by this factor after 3.5 seconds without data */
+/* The opening phase (forbids_redirect_at_start) ends after this much waiting for the lead. */
 #define OPENING_US 500000
-#define OPENING_DOCS 32 /* the opening phase of a download ends after this many documents at most */
+#define OPENING_DOCS 32 /* the opening phase also ends after this many documents */
 #define OPENING_NEIGHBOURS_MAX 32
 
 /* ---- finding the fastest holder -------------------------------------------------------------- */
@@ -85,7 +84,7 @@ static bool can_become_lead(const struct sched *s, const struct holder *h, int64
 {
     const size_t wanted = s->queued_count + s->in_flight_count;
     const bool has_failed = h->state != HOLDER_GOOD || plan_has_failed_recently(h);
-    const bool only_redirects = h->ignores_no_redirect && h->redirect_count > 1;
+    const bool only_redirects = h->ignores_redirect_opt_out && h->redirect_count > 1;
 
     return h->offer_count >= wanted - wanted / 8 && !has_failed && !only_redirects &&
            !plan_is_holder_stuck(h, now_us);
@@ -137,14 +136,12 @@ static double lead_rate(const struct sched *s)
 }
 
 /* Has the meter seen too few bytes to give a rate, or is its rate far below the lead's? */
-static bool is_rate_unproven(const struct sched *s, const struct meter *m)
+static bool is_rate_unknown_or_low(const struct sched *s, const struct meter *m)
 {
     return m->total.bytes < SAMPLE_MIN_BYTES || FAR_BEHIND_FACTOR * meter_rate(m) < lead_rate(s);
 }
 
-/*
- * Returns by how many bytes a holder may lag before it counts as slow, since rates vary by chance.
- */
+/* Returns the lag in bytes that is tolerated as noise before a holder counts as slow. */
 static double tolerance_bytes(const struct sched *s)
 {
     return DI_MIN(TOLERANCE_BYTES, lead_rate(s) * TOLERANCE_US);
@@ -162,9 +159,9 @@ static bool is_far_behind_lead(const struct sched *s, const struct meter *m)
 /* ---- comparing the neighbours with the fastest holder ---------------------------------------- */
 
 /*
- * Makes the holder that registered first the lead, if the others would take bandwidth from it and
- * it is not far slower. Measured rates do not show which holder has a wired connection, and the
- * first holder is the most likely.
+ * Makes the earliest-registered holder the lead, if the others would take bandwidth from it and it
+ * is not far slower. Rates do not reveal which holder is wired, and the earliest is the most likely
+ * one.
  */
 static void prefer_earliest_registered(struct sched *s, int64_t now_us)
 {
@@ -179,9 +176,9 @@ static void prefer_earliest_registered(struct sched *s, int64_t now_us)
 }
 
 /*
- * Is the holder a neighbour that is also downloading? Its first document list may have arrived too
- * late to show that, so a holder with under half of the fastest holder's documents also counts. A
- * holder that takes bandwidth from the fastest one counts even after its download has finished.
+ * Is the holder a neighbour that is also downloading? We may have missed the start of its download,
+ * so a holder with under half of the lead's documents also counts. A holder that takes bandwidth
+ * from the lead counts even after its download has finished.
  */
 static bool is_downloading_neighbour(const struct sched *s, const struct holder *h)
 {
@@ -238,7 +235,7 @@ static void evaluate_trial(struct sched *s, int64_t now_us)
         evaluate_costly_trial(s, now_us);
     } else if (is_far_behind_lead(s, &t->meter)) {
         pause_trial(s, PAUSE_US, now_us);
-    } else if (!is_rate_unproven(s, &t->meter)) {
+    } else if (!is_rate_unknown_or_low(s, &t->meter)) {
         t->sharing_level = meter_rate(&t->meter) >= lead_rate(s) ? SHARING_FULL : SHARING_LITTLE;
     }
 }
@@ -397,9 +394,12 @@ static bool are_neighbours_at_request_limit(const struct rate_comparison *t, con
 static bool is_holder_at_request_limit(const struct sched *s, const struct holder *h)
 {
     if (h->in_flight_count > 0)
-        return s->lead_holder->meter.total.bytes > 0 && is_rate_unproven(s, &h->meter);
+        return s->lead_holder->meter.total.bytes > 0 && is_rate_unknown_or_low(s, &h->meter);
 
-    /* Skip even a single request if the lead would deliver all remaining documents meanwhile. */
+    /*
+     * Skip the holder if the lead could deliver all queued documents before the holder delivers
+     * one.
+     */
     return is_far_behind_lead(s, &h->meter) &&
            lead_rate(s) > meter_rate(&h->meter) * (double)s->queued_count;
 }
@@ -456,10 +456,10 @@ bool lead_should_take_over(const struct sched *s, const struct request *r)
 }
 
 /*
- * Should this early request to the fastest holder forbid a redirect? A holder that redirects would
- * seem slow. So redirects are forbidden for the documents that this peer should fetch before its
- * neighbours. Once half of those have arrived, the holder has proved fast enough to send some
- * documents twice, and redirects are forbidden for all.
+ * Should a request to the lead forbid redirects during the opening phase? Redirects would make the
+ * lead seem slow, so they are forbidden for the documents that rendezvous hashing assigns to this
+ * peer. Once half of those have arrived, the lead has proved fast enough to send some documents
+ * twice, and redirects are forbidden for all documents.
  */
 static bool forbids_redirect_at_start(const struct sched *s, const struct offer *o)
 {

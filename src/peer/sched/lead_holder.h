@@ -7,12 +7,12 @@
 
 #include "connection.h"
 
-/* Interval at which a slow holder is compared with the fastest holder again. */
+/* Interval for re-comparing a slow holder with the lead. */
 #define LEAD_RECHECK_US INT64_C(20000)
 
 /*
- * Finds the lead (the fastest holder), and decides how many requests the neighbours get in
- * addition. Does nothing if it ran very recently. Returns whether that decision has changed.
+ * Finds the lead (the fastest holder), and decides how many requests the neighbours may get. Does
+ * nothing if it ran very recently. Returns true if the decision has changed.
  */
 bool lead_update(struct sched *s, int64_t now_us);
 
@@ -26,12 +26,9 @@ void lead_on_request_end(struct sched *s, const struct request *r, int64_t now_u
  * `o` would waste time?
  */
 bool lead_outpaces_offer(const struct sched *s, const struct offer *o);
-/*
- * Should holder `h` get no further request at present, because the fastest holder may deliver the
- * same documents sooner?
- */
+/* Should holder `h` be skipped for now, because the lead may deliver the same documents sooner? */
 bool lead_should_skip_holder(const struct sched *s, const struct holder *h);
-/* Does holder `h` get requests only to measure how fast the neighbours are? */
+/* Is holder `h` only being used to probe the neighbours' rate? */
 bool lead_is_probing_holder(const struct sched *s, const struct holder *h);
 /* Should the request be aborted, so that the fastest holder delivers the document instead? */
 bool lead_should_take_over(const struct sched *s, const struct request *r);

@@ -13,7 +13,7 @@ struct meter_reading {
     double bytes, wait_us;
 };
 
-/* A rate meter. A zeroed struct is a meter that has measured nothing. */
+/* A rate meter. Zero-initialise it before use. */
 struct meter {
     struct meter_reading total;
     struct meter_reading recent; /* decaying sums that cover about the last second of waiting */

@@ -5,7 +5,7 @@
 
 #include "connection.h"
 
-#define SILENT_US INT64_C(3000000) /* a holder is shown as silent after this time without a byte */
+#define SILENT_US INT64_C(3000000) /* a holder is shown as silent after this long without data */
 
 /*
  * Returns what a document is waiting for at this holder. Sets *silent_us to the time of the

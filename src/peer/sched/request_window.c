@@ -18,26 +18,25 @@
 
 #define CONNS_MAX 8U
 /*
- * The requests in flight cover as many bytes as arrive in this many round trips at the measured
- * rate. TCP slow start may quadruple that rate before the responses arrive.
+ * The window covers this many round trips at the measured rate, since TCP slow start may quadruple
+ * the rate before the responses arrive.
  */
-#define AHEAD_RTTS 4
-/* Bytes that a new connection requests ahead: what TCP's slow start sends in two round trips. */
-#define AHEAD_BYTES 50000.0
-/* Below this round-trip time, a new connection requests proportionally fewer bytes ahead. */
-#define AHEAD_FULL_US 100000
-#define PERIOD_RTTS 2      /* a rate is measured over at least this many round trips */
-#define PERIOD_BYTES 20000 /* a rate is measured over at least this many bytes */
-#define RATE_RISE_FACTOR                                                                           \
-    1.2 /* the connections double if the rate beats the best rate by this factor */
+#define WINDOW_RTTS 4
+/* Initial window in bytes: what TCP slow start sends in two round trips. */
+#define START_WINDOW_BYTES 50000.0
+/* Below this round-trip time, the initial window is scaled down proportionally. */
+#define FULL_WINDOW_RTT_US 100000
+#define PERIOD_RTTS 2           /* a rate is measured over at least this many round trips */
+#define PERIOD_BYTES 20000      /* a rate is measured over at least this many bytes */
+#define RATE_RISE_FACTOR 1.2    /* rate gain over the best rate that doubles the connection limit */
 #define RATE_DECAY_FACTOR 0.875 /* the best rate decays by this factor in each measuring period */
-#define COMPRESSION_RATIO 4     /* typical compression ratio of a text */
+#define COMPRESSION_RATIO 4     /* typical compression ratio of an RFC */
 #define SCAN_MAX 256            /* maximum offers compared to choose one request */
 /* A neighbour that has not renewed its registration for this long is not downloading. */
 #define IDLE_US 3000000
 #define FORWARD_DELAY_US                                                                           \
     300000          /* time for a neighbour to offer a document that it has just received */
-#define SWARM_MIN 3 /* this many downloading peers count as a swarm */
+#define SWARM_MIN 3 /* minimum number of downloading peers in a swarm */
 #define NEARER_FACTOR 4
 #define SWARM_RESET_US 30000000 /* the swarm's state is reset after this much idle time */
 
@@ -52,24 +51,23 @@ static bool is_much_nearer(int64_t rtt_us, const struct holder *than)
 }
 
 /*
- * Returns the time until which this peer leaves the neighbours their share of a distant holder's
- * documents. If no neighbour has delivered anything by then, this peer fetches those documents
- * itself.
+ * Returns the deadline for the neighbours to fetch their share of a distant holder's documents. If
+ * no neighbour has delivered anything by then, this peer fetches those documents itself.
  */
 static int64_t sharing_deadline_us(const struct sched *s, const struct holder *h)
 {
     return s->last_sharing_us + FORWARD_DELAY_US + 2 * h->path.rtt_us;
 }
 
-/* Does neighbour `i` seem to download from holder `h`, too? */
+/* Does neighbour `i` also appear to be downloading from holder `h`? */
 static bool is_co_downloader(const struct sched *s, const struct holder *h, size_t i)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
-    return n->renewed_us[i] > s->start_us - IDLE_US && !addr_equal(&n->addrs[i], &h->addr);
+    return n->renewed_at_us[i] > s->start_us - IDLE_US && !addr_equal(&n->addrs[i], &h->addr);
 }
 
-/* Counts the neighbours that seem to download from the holder, too. */
+/* Counts the neighbours that also appear to be downloading from the holder. */
 static unsigned count_co_downloaders(const struct sched *s, const struct holder *h)
 {
     unsigned count = 0;
@@ -81,7 +79,7 @@ static unsigned count_co_downloaders(const struct sched *s, const struct holder 
 }
 
 /* Does rendezvous hashing assign the offered document to a downloading neighbour? */
-static bool is_left_to_neighbour(const struct sched *s, const struct offer *o)
+static bool is_assigned_to_neighbour(const struct sched *s, const struct offer *o)
 {
     const struct sched_neighbours *n = &s->neighbours;
     const uint32_t rfc = o->doc->rfc;
@@ -109,7 +107,7 @@ static unsigned count_path_sharers(const struct sched *s, const struct holder *h
         return 0;
     if (h == plan_central_source(s))
         return 1;
-    if (s->downloader_rtt_us != 0 && !is_much_nearer(s->downloader_rtt_us, h))
+    if (s->nearest_downloader_rtt_us != 0 && !is_much_nearer(s->nearest_downloader_rtt_us, h))
         return 0;
     const bool is_shared = h->path.text_bytes == 0 || now_us < sharing_deadline_us(s, h);
     if (!is_shared)
@@ -129,7 +127,7 @@ static bool has_nearer_holder(const struct sched *s, const struct offer *o)
 }
 
 /* Is offer `o` larger than offer `than`, and equal to it in rarity and rank? */
-static bool is_larger_among_equals(const struct offer *o, const struct offer *than)
+static bool is_larger_with_same_priority(const struct offer *o, const struct offer *than)
 {
     return o->edition->live_offer_count == than->edition->live_offer_count &&
            o->doc->rendezvous_rank == than->doc->rendezvous_rank &&
@@ -153,10 +151,10 @@ static struct offer *find_largest_rare_offer(const struct sched *s, const struct
 
         if (has_nearer_holder(s, o) || o->failure_count > 0 || is_redirected)
             continue;
-        if (sharers > 1 && is_left_to_neighbour(s, o))
+        if (sharers > 1 && is_assigned_to_neighbour(s, o))
             continue;
         *bytes += o->edition->size_bytes;
-        if (best == NULL || is_larger_among_equals(o, best))
+        if (best == NULL || is_larger_with_same_priority(o, best))
             best = o;
     }
     return best;
@@ -179,8 +177,8 @@ static bool is_other_holder_waiting(const struct sched *s, int64_t now_us)
 static double window_bytes(const struct holder *h, unsigned conns)
 {
     const struct path_stats *path = &h->path;
-    const double compression = ((double)path->text_bytes + COMPRESSION_RATIO * AHEAD_BYTES) /
-                               (h->meter.total.bytes + AHEAD_BYTES);
+    const double compression = ((double)path->text_bytes + COMPRESSION_RATIO * START_WINDOW_BYTES) /
+                               (h->meter.total.bytes + START_WINDOW_BYTES);
     const double last_trip_bytes = path->rate * (double)path->rtt_us;
     const double current_trip_bytes =
         (h->meter.total.bytes - path->period_start.bytes) / PERIOD_RTTS;
@@ -189,9 +187,10 @@ static double window_bytes(const struct holder *h, unsigned conns)
      * Request fewer bytes at first if the round trip is short. The scheduler then soon learns the
      * rate, and whether other peers share the network path.
      */
-    const double first_bytes = AHEAD_BYTES * DI_MIN((double)path->rtt_us / AHEAD_FULL_US, 1.0);
+    const double first_bytes =
+        START_WINDOW_BYTES * DI_MIN((double)path->rtt_us / FULL_WINDOW_RTT_US, 1.0);
 
-    return compression * (first_bytes + AHEAD_RTTS * trip_bytes / conns);
+    return compression * (first_bytes + WINDOW_RTTS * trip_bytes / conns);
 }
 
 /*
@@ -230,14 +229,14 @@ bool request_window_wants_conn(const struct sched *s, const struct holder *h, bo
 }
 
 /*
- * Do the connection's requests fill its window of bytes? The oldest request does not count, since
- * the next request is sent only when that response ends.
+ * Is the connection's byte window full? The oldest request does not count, since the next request
+ * is sent only when its response ends.
  */
 static bool is_window_full(const struct sched_conn *l)
 {
     /*
-     * A connection that has delivered no document keeps the initial window: dividing the holder's
-     * measured rate by UINT_MAX connections adds next to nothing.
+     * Until the connection has delivered a document, keep the initial window. Dividing the holder's
+     * rate by UINT_MAX connections makes the rate term negligible.
      */
     const unsigned conns = l->delivered_doc_count > 0 ? l->holder->conn_count : UINT_MAX;
     uint64_t waiting_bytes = 0;
@@ -272,8 +271,8 @@ bool request_window_choose_offer(const struct sched *s, const struct sched_conn 
     struct offer *largest = find_largest_rare_offer(s, h, sharers, &seen_bytes);
 
     /*
-     * Once its own part is requested, this peer fetches the neighbours' documents one at a time,
-     * since the neighbours may fail.
+     * Once our own share is requested, fetch the neighbours' share one document at a time, in case
+     * they fail.
      */
     if (largest == NULL)
         return sharers > 1 && h->in_flight_count > 0;
@@ -295,10 +294,10 @@ static void update_downloader_rtt(struct sched *s, const struct holder *h)
 {
     if (!h->is_downloading || h->path.rtt_us == 0)
         return;
-    if (s->downloader_rtt_us == 0)
-        s->downloader_rtt_us = h->path.rtt_us;
+    if (s->nearest_downloader_rtt_us == 0)
+        s->nearest_downloader_rtt_us = h->path.rtt_us;
     else
-        s->downloader_rtt_us = DI_MIN(s->downloader_rtt_us, h->path.rtt_us);
+        s->nearest_downloader_rtt_us = DI_MIN(s->nearest_downloader_rtt_us, h->path.rtt_us);
 }
 
 void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *holder)
@@ -323,7 +322,7 @@ bool sched_conn_set_rtt(struct sched *s, uint32_t conn_id, int64_t rtt_us, int64
 
     if (was_idle) {
         s->start_us = now_us;
-        s->downloader_rtt_us = 0;
+        s->nearest_downloader_rtt_us = 0;
         s->is_swarm = false;
     }
     s->last_active_us = now_us;
@@ -343,8 +342,8 @@ bool request_window_on_wire_bytes(const struct sched *s, struct holder *h, int64
     struct path_stats *path = &h->path;
 
     /*
-     * Start the measuring period at the first bytes. The wait before them would lower the first
-     * rate, and the next rate would seem to rise.
+     * Start the measuring period when the first bytes arrive. Including the initial wait would
+     * understate the first rate, and the next one would look like an increase.
      */
     if (path->period_start.wait_us == 0)
         path->period_start.wait_us = h->meter.total.wait_us;

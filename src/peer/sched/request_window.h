@@ -5,9 +5,9 @@
 #include "connection.h"
 
 /*
- * May this peer open another connection to holder `h`? Decides only for a distant holder that
- * already has a connection; otherwise returns `if_near`, the caller's own decision. Lowers
- * *retry_us to the time at which the result may change.
+ * May this peer open another connection to holder `h`? Returns `if_near`, the caller's default,
+ * unless `h` is distant and already has a connection. Lowers *retry_us to the time at which the
+ * result may change.
  */
 bool request_window_wants_conn(const struct sched *s, const struct holder *h, bool if_near,
                                int64_t now_us, int64_t *retry_us);
@@ -23,7 +23,7 @@ bool request_window_choose_offer(const struct sched *s, const struct sched_conn 
  * the holder may get more connections.
  */
 bool request_window_on_wire_bytes(const struct sched *s, struct holder *h, int64_t now_us);
-/* Records that the holder has completed a document by sending `bytes` of text. */
+/* Records that the holder has completed a document by sending `bytes` uncompressed bytes. */
 void request_window_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us);
 
 #endif

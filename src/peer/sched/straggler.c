@@ -13,19 +13,19 @@
 
 #include <utlist.h>
 
-/* Time that every request is allowed for connecting, queues and lost packets. */
+/* Base time allowance of every request, for connecting, queueing and packet loss. */
 #define STRAGGLER_US INT64_C(500000)
 /* A request is late once it takes this many times as long as usual. */
 #define STRAGGLER_FACTOR 3
-/* Until the usual time of a request is known, a request is late after this time without a byte. */
+/* Timeout for a request's first byte while the usual transfer time is still unknown. */
 #define SILENT_US INT64_C(2000000)
-/* After this time without a byte, a connection gives way to a holder that has no connection. */
+/* After this long without data, a connection is closed in favour of an unconnected holder. */
 #define IDLE_CONN_US INT64_C(2000000)
 /* Interval between two checks of whether a request is late. */
 #define RECHECK_US INT64_C(250000)
 /*
- * Interval between the checks of a request while other holders send ranges of its document, which
- * may be complete at any moment.
+ * Check interval while other holders are sending ranges of the document, since it may then complete
+ * at any moment.
  */
 #define RECHECK_SPLIT_US INT64_C(20000)
 
@@ -40,7 +40,8 @@ void straggler_add_sample(struct sched *s, const struct sched_conn *l, const str
 
     s->recent_response_bytes =
         s->recent_response_bytes / 8 * 7 + r->edition->size_bytes - r->offset;
-    s->recent_response_us = s->recent_response_us / 8 * 7 + (uint64_t)DI_MAX(took_us, 0);
+    s->recent_response_duration_us =
+        s->recent_response_duration_us / 8 * 7 + (uint64_t)DI_MAX(took_us, 0);
 }
 
 /*
@@ -52,7 +53,7 @@ static int64_t queueing_allowance_us(const struct sched *s)
 {
     if (!plan_is_large_swarm(s) || plan_is_endgame(s))
         return 0;
-    return (int64_t)s->recent_response_us;
+    return (int64_t)s->recent_response_duration_us;
 }
 
 /*
@@ -66,7 +67,7 @@ static int64_t allowed_transfer_us(const struct sched *s, const struct sched_con
         return INT64_MAX;
     return DI_MAX(STRAGGLER_US, STRAGGLER_FACTOR * l->holder->path.rtt_us) +
            queueing_allowance_us(s) +
-           (int64_t)((double)s->recent_response_us / (double)s->recent_response_bytes *
+           (int64_t)((double)s->recent_response_duration_us / (double)s->recent_response_bytes *
                      (double)bytes * STRAGGLER_FACTOR);
 }
 
@@ -107,7 +108,7 @@ static bool has_other_holder(const struct sched *s, const struct request *r,
 }
 
 /*
- * Has this connection received nothing for a long time, while another holder is waiting for one?
+ * Has this connection been silent for a long time, while another holder has work but no connection?
  * Without this check, a holder that offers rare documents and refuses them all could keep every
  * thread busy.
  */

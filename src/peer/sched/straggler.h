@@ -4,7 +4,7 @@
 
 #include "connection.h"
 
-/* Adds a request that has just completed to the average of how long documents take. */
+/* Adds a completed request to the moving average of transfer times. */
 void straggler_add_sample(struct sched *s, const struct sched_conn *l, const struct request *r,
                           int64_t now_us);
 

@@ -81,7 +81,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     lock_init(&s->slots_lock);
     lock_init(&s->compress_choices_lock);
     lock_init(&s->clients.lock);
-    enum di_err err = slots_new(&s->upload_slots);
+    enum di_err err = upload_slots_new(&s->upload_slots);
     if (err == DI_OK)
         err = service_init(&s->service, &peer_list_source);
     if (err != DI_OK) {
@@ -126,7 +126,7 @@ void serve_free(struct serve *s)
     if (s == NULL)
         return;
     service_fini(&s->service);
-    slots_free(s->upload_slots);
+    upload_slots_free(s->upload_slots);
     lock_fini(&s->slots_lock);
     lock_fini(&s->compress_choices_lock);
     lock_fini(&s->clients.lock);

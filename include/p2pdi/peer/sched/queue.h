@@ -11,8 +11,8 @@
 enum sched_wait_reason {
     SCHED_WAIT_TURN,       /* queued behind other documents on an active connection */
     SCHED_WAIT_CONNECTION, /* no connection to a holder is open */
-    SCHED_WAIT_BUSY,       /* the holder serves other peers first */
-    SCHED_WAIT_SILENT,     /* the holder sends nothing */
+    SCHED_WAIT_BUSY,       /* the holder is serving other peers first */
+    SCHED_WAIT_SILENT,     /* the holder is not sending anything */
     SCHED_WAIT_HOLDER,     /* no holder is known, or all holders have failed */
     SCHED_WAIT_RETURN,     /* a search has found no holder; the document waits until one appears */
     SCHED_WAIT_LOCK,       /* another process has locked the document's partial file */
@@ -22,9 +22,9 @@ enum sched_wait_reason {
 struct sched_queue_entry {
     uint32_t rfc;
     enum sched_wait_reason wait_reason;
-    uint32_t holder_count;   /* number of holders that may be asked for the document */
+    uint32_t holder_count;   /* number of usable holders */
     struct addr holder;      /* the holder that was asked, or else the best holder; port 0: none */
-    uint64_t stored_bytes;   /* bytes of the document that earlier requests have stored */
+    uint64_t stored_bytes;   /* bytes stored by earlier requests */
     int64_t silent_since_us; /* when the holder fell silent; 0: unknown, or not silent */
 };
 
