@@ -41,7 +41,7 @@ static struct client_entry *begin_request_locked(struct serve_clients *c, struct
 {
     struct addr client = *server_conn_remote(q->conn);
     const uint16_t from_port = client.port;
-    /* A peer may omit its listening port, so that we do not redirect it. */
+    /* A peer may omit its listening port to avoid being redirected. */
     const bool is_unnamed = q->parsed->form == WIRE_FRAMED && !q->parsed->has_port;
 
     client.port = q->parsed->has_port ? q->parsed->port : 0;
@@ -110,7 +110,7 @@ void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_M
             .document_count = p->document_count,
             .sent_bytes = atomic_load_explicit(&p->sent_bytes, memory_order_relaxed)};
         for (size_t k = 0; k < CLIENT_RESPONSES && p->responses[k].end > out[i].sent_bytes; k++) {
-            if (out[i].rfc != p->responses[k].rfc) /* the later document is still waiting */
+            if (out[i].rfc != p->responses[k].rfc) /* a later, queued document does not count yet */
                 out[i].document_count--;
             out[i].rfc = p->responses[k].rfc;
             out[i].is_sending = true;

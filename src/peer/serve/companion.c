@@ -22,8 +22,8 @@ struct outgoing_file {
 };
 
 /*
- * Reads a part of the file, and fails if the file has changed since its content was checked. It
- * compares the file's times after the read, because a write changes the times before the bytes.
+ * Reads part of the file, and fails if the file has changed since its content was verified. The
+ * timestamps are compared after the read, because a write updates them before the data.
  */
 static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
 {
@@ -97,8 +97,8 @@ static bool send_head(struct service_request *q, const struct sha256 *sha256, st
     return follows;
 }
 
-static void send_coded(struct service_request *q, const struct sha256 *sha256, struct buf *coded,
-                       enum coding coding)
+static void send_compressed(struct service_request *q, const struct sha256 *sha256,
+                            struct buf *coded, enum coding coding)
 {
     if (send_head(q, sha256, buf_slice(coded), coding))
         server_conn_send_buf(q->conn, coded);
@@ -143,7 +143,7 @@ static bool send_dictionary(struct service_request *q)
     buf_init(&coded, bytes.n);
     if (content_coding_for_list(q) == CODING_ZSTD &&
         coding_encode(CODING_ZSTD, COMPRESSED_LEVEL, bytes.p, bytes.n, &coded) == DI_OK) {
-        send_coded(q, &name, &coded, CODING_ZSTD);
+        send_compressed(q, &name, &coded, CODING_ZSTD);
         compressed_unref(d);
     } else {
         (void)send_head(q, &name, (struct slice){NULL, bytes.n}, CODING_IDENTITY);
@@ -176,7 +176,7 @@ static void send_companion_file(struct service_request *q)
         (void)send_head(q, &f.sha256, (struct slice){NULL, (size_t)f.id.size_bytes}, coding);
         server_conn_send_from_reader(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
-        send_coded(q, &f.sha256, &coded, coding);
+        send_compressed(q, &f.sha256, &coded, coding);
         close_file(s);
     }
     buf_fini(&coded);

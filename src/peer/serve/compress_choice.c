@@ -8,16 +8,16 @@
 #include "p2pdi/common/base/minmax.h"
 
 #define PERIOD_US (60 * CLOCK_US_PER_MS)
-/* Measuring begins this late in each period, because the queues first have to fill or drain. */
+/* Measurement starts this long into each period, to let the queues fill or drain first. */
 #define SETTLE_US (15 * CLOCK_US_PER_MS)
 #define TRIAL_INTERVAL_MIN_US (300 * CLOCK_US_PER_MS)
 #define TRIAL_INTERVAL_MAX_US (5 * CLOCK_US_PER_S)
-/* After this long without a request, a client's measurements start again. */
+/* A client's measurements are reset after this long without a request. */
 #define IDLE_RESET_US CLOCK_US_PER_S
 /* The compressor counts as busy if it runs for more than 1 / BUSY_ONE_IN of the time. */
 #define BUSY_ONE_IN 3
 
-/* Keeps the mode on trial (compressed or plain) if its rate was higher, or else switches back. */
+/* Keeps the mode being tested (compressed or plain) if it was faster; otherwise reverts. */
 static void end_trial(struct compress_choice *r, int64_t rate)
 {
     const bool has_won = rate > r->rate_to_beat;

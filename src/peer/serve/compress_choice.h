@@ -16,7 +16,7 @@
 struct compress_choice {
     bool has_begun; /* the client has asked for a document */
     bool is_plain;  /* documents are currently sent uncompressed */
-    bool is_trial;  /* the current mode is on trial against the other mode */
+    bool is_trial;  /* the current mode is being tested against the other one */
     int64_t period_start_us, period_end_us; /* the current measurement period */
     int64_t last_request_us;                /* when the client last asked for a document */
     int64_t requested_bytes;                /* uncompressed bytes requested in the current period */

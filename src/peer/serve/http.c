@@ -113,7 +113,7 @@ void serve_http(struct service_request *q)
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
     };
-    char room[PATH_SIZE]; /* for the decoded path; a longer path cannot name a document */
+    char room[PATH_SIZE]; /* the decoded path; document paths always fit */
     struct slice path;
     uint32_t rfc = 0;
     enum library_format format = LIBRARY_TXT;

@@ -100,8 +100,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
         .worker_count = s->env->cfg.worker_count,
         .idle_timeout_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,
-        .bound_addr =
-            &s->env->addr, /* workers need the bound address from their first request on */
+        .bound_addr = &s->env->addr, /* workers need it as soon as the first request arrives */
     };
     enum di_err err = service_start(&s->service, cfg, why);
     if (err == DI_OK)
