@@ -34,7 +34,7 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
     s->job_wire_bytes += (uint64_t)sign * t->wire_bytes;
 }
 
-/* Moves the start of the run, and totals the rows that have ended since then. */
+/* Sets the start time of the run, and recomputes the totals of the rows that ended since. */
 static void set_run_start_locked(struct peer_view *v, int64_t start_us)
 {
     struct snap_content *c = &v->board.content;
@@ -86,7 +86,7 @@ void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
         return;
     const bool was_running = view_has_active_run(v) && !v->is_run_summarised;
     if (!was_running &&
-        view_run_end_us(v) < command_start_us) /* no download of the command has begun */
+        view_run_end_us(v) < command_start_us) /* none of the command's downloads has started */
         view_begin_run_locked(v, ev->at_us);
     int64_t start_us = c->peer.job_start_us;
     for (size_t i = 0; i < c->transfers.count; i++) {
@@ -105,12 +105,12 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
     bool is_due = !has_unfinished_downloads(v);
-    /* A view that had no dashboard for a long time has missed some downloads. */
+    /* Keep the event's own totals if the view missed downloads while no dashboard was attached. */
     if (is_due && has_ended_downloads(v, complete) &&
         (size_t)v->run_done_count >= complete->files) {
         /*
-         * This command may count a download as cancelled although a later command has queued it
-         * again.
+         * If the run completed more files than this command, ignore the command's own `ok`: it may
+         * count a download as cancelled that a later command has requeued.
          */
         const bool is_part = (size_t)v->run_done_count > complete->files;
         complete->files = (size_t)v->run_done_count;
@@ -122,7 +122,7 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
             (complete->ok || is_part) && complete->failed_count + complete->cancelled_count == 0;
         /*
          * Several commands may end together. After the first summary, log another only if its
-         * command has findings about local copies.
+         * command has something to report about local copies.
          */
         is_due = !v->is_summary_logged ||
                  complete->voted_count + complete->replaced_count + complete->differing_count > 0;

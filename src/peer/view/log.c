@@ -23,8 +23,8 @@ static const struct holder_stats *find_peer(const struct peer_view *v, struct sl
 }
 
 /*
- * Writes "peer N" for the first known address in the log line. Only routine lines lose the address,
- * because after a problem the user may not find that peer in the peer index any more.
+ * Writes "peer N" for the first known address in the log line. The address is removed only from
+ * routine lines, because after a problem the peer may be gone from the peer index.
  */
 static void label_peer_in_line_locked(struct peer_view *v, size_t line)
 {

@@ -22,7 +22,7 @@ static void push_samples_locked(struct peer_view *v, int64_t seconds, uint64_t m
     for (int64_t i = 0; i < seconds && i < SNAP_SAMPLES; i++) {
         const bool is_last = i + 1 == seconds;
         if (!v->was_paused) /* the rate during a pause does not reflect the network */
-            snap_history_push(&v->text_history, text_bps);
+            snap_history_push(&v->text_rate_history, text_bps);
         snap_history_push(&s->down_history, is_last ? (int64_t)v->down_bps : 0);
         snap_history_push(&s->up_history, is_last ? (int64_t)v->up_bps : 0);
     }
@@ -98,5 +98,5 @@ void view_update_rates_locked(struct peer_view *v, struct peer *p, int64_t now_u
     s->load.up_bps = v->up_bps;
     for (const struct holder_stats *h = v->holders; h != NULL; h = h->hh.next)
         if (h->receiving_count == 1)
-            view_show_rate_locked(v, h);
+            view_show_holder_rate_locked(v, h);
 }

@@ -23,7 +23,7 @@ static void fill_title_locked(struct peer_view *v, const struct transfer_entry *
     if (shared_text_str(view_transfer_row(v, p)->title)[0] != '\0')
         return;
     const struct snap_rfc *r = view_find_rfc(v, p->rfc);
-    /* The index has no title for an RFC that we only know from probing peers for its number. */
+    /* The index has no title for an RFC that was found only by probing peers. */
     if (r == NULL || shared_text_str(r->title)[0] == '\0')
         v->has_missing_titles = true;
     if (r == NULL)
@@ -49,7 +49,7 @@ static void fill_holder_locked(struct peer_view *v, const struct transfer_entry 
     t->from_peer_id = h->peer_id;
 }
 
-/* Counts the new bytes of p's download, and fills its title and its sender's name into the row. */
+/* Counts the new bytes of p's download, and fills in the row's title and sender name. */
 static void fill_details_locked(struct peer_view *v, struct transfer_entry *p)
 {
     const struct addr *from = &view_transfer_row(v, p)->addr;

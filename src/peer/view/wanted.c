@@ -55,7 +55,7 @@ static void sum_wanted(struct peer_view *v, const struct rfc_numbers *wanted)
     lock_release(&v->lock);
 }
 
-/* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */
+/* Updates the queued transfers from `list`, the scheduler's queue as read just after listed_us. */
 static void sync_queue(struct peer_view *v, const struct rfc_numbers *wanted,
                        const struct sched_queue_entry *list, size_t count, int64_t listed_us)
 {
@@ -84,7 +84,7 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
     struct rfc_numbers wanted = {0};
     if (pending == 0 && !v->had_pending_downloads)
         return;
-    if (!rows_is_scan_due(pending, now_us - v->wanted_updated_at_us, v->wanted_update_cost_us))
+    if (!rows_is_scan_due(pending, now_us - v->wanted_updated_at_us, v->wanted_update_duration_us))
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;
@@ -99,5 +99,5 @@ void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int
     free(list);
     numbers_fini(&wanted);
     v->wanted_updated_at_us = now_us;
-    v->wanted_update_cost_us = clock_mono_us() - begin_us;
+    v->wanted_update_duration_us = clock_mono_us() - begin_us;
 }

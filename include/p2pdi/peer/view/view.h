@@ -16,14 +16,14 @@ struct peer_view;
 struct snapshot;
 
 /*
- * Creates a view. Do that before the peer starts, so that the view gets all events. on_change(arg)
+ * Creates a view. Call it before the peer starts, so that the view gets all events. on_change(arg)
  * is called from any thread when a snapshot would show something new, at most once between two
  * snapshots. It must be quick, and must not call the view.
  */
 enum di_err peer_view_new(void (*on_change)(void *arg), void *arg, struct peer_view **out)
     DI_MUST_CHECK;
 void peer_view_free(struct peer_view *v);
-/* Updates the view. The receiver of the peer's events must pass each event to this function. */
+/* Updates the view. The peer's event callback must pass every event to this function. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 /*
  * Rewrites a PEER_EV_COMPLETE, which the view has already received, so that it describes the same
@@ -34,7 +34,7 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
 void peer_view_on_queue_change(struct peer_view *v);
 /* Adds a line to the dashboard's log. level is an enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
-/* Turns the logging of each request on or off. It is off at the start, and then costs nothing. */
+/* Turns request logging on or off. It is initially off, and has no overhead while off. */
 void peer_view_set_request_logging(struct peer_view *v, struct peer *p, bool on);
 /*
  * Returns a new snapshot, to which the caller owns one reference, or NULL if out of memory. Only
