@@ -1,4 +1,4 @@
-/* Turns the blocks, tables and errata of a text into HTML. Pure. */
+/* Renders an RFC's blocks, tables and errata as HTML. Pure. */
 #include "article.h"
 
 #include "article_line.h"
@@ -14,13 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INDENT_STEP 3      /* columns per indentation step */
-#define INDENT_STEPS_MAX 6 /* steps of indentation; style.css has a class for each */
-#define SHEET_LINES 60     /* maximum lines of a <pre> that fit on a printed page */
-#define LABEL_MAX 40       /* the longest line that counts as a label, in bytes */
-#define CONTENTS_DEPTH 3   /* deeper sections are not in the table of contents */
-/* in lines; a longer original header has more detail than ours, so it is not collapsed */
-#define FOLDED_HEAD_MAX 40
+#define INDENT_STEP 3         /* columns per indentation step */
+#define INDENT_STEPS_MAX 6    /* maximum indentation level; style.css has a class for each */
+#define PRINTED_PAGE_LINES 60 /* maximum lines of a <pre> that fit on a printed page */
+#define LABEL_MAX 40          /* the longest line that counts as a label, in bytes */
+#define CONTENTS_DEPTH 3      /* deeper sections are not in the table of contents */
+/* An RFC header with more lines than this has details that ours omits, so it is not collapsed. */
+#define COLLAPSED_HEADER_LINES_MAX 40
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
@@ -172,7 +172,7 @@ static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
     if (line == end)
         return;
 
-    const bool is_tall = end - line > SHEET_LINES;
+    const bool is_tall = end - line > PRINTED_PAGE_LINES;
 
     for (size_t i = line; i < end; i++)
         width = DI_MAX(width, lines[i].len);
@@ -295,7 +295,7 @@ static const char *collapsed_caption(const struct rfc_text *t, const struct rfc_
 
     if (b->kind != RFC_BLOCK_PREFORMATTED || part != t->lines[b->end - 1].part)
         return NULL;
-    if (part == RFC_PART_HEAD && b->end <= FOLDED_HEAD_MAX)
+    if (part == RFC_PART_HEAD && b->end <= COLLAPSED_HEADER_LINES_MAX)
         return "Original header";
     return part == RFC_PART_CONTENTS && t->section_count > 1 ? "Original table of contents" : NULL;
 }

@@ -10,8 +10,8 @@
 enum article_no_successor {
     ARTICLE_NO_REMARK,
     ARTICLE_NOT_COMPARED,          /* a link to the page that compares the texts */
-    ARTICLE_NOT_FOUND,             /* a note that the comparison has found no successor */
-    ARTICLE_SUCCESSOR_UNAVAILABLE, /* a note that a later RFC was missing for the comparison */
+    ARTICLE_NOT_FOUND,             /* a note that the comparison found no successor */
+    ARTICLE_SUCCESSOR_UNAVAILABLE, /* a note that a later RFC was unavailable for comparison */
 };
 
 /* Optional additions to the text. Zero-initialise for none. */
@@ -22,9 +22,9 @@ struct article_extras {
 };
 
 /*
- * Writes the text with its errata and findings inline, closes the <article> that the caller opened,
- * and writes the table of contents. The page must be under read/. Adds figure links to t. Errors:
- * DI_NOMEM, DI_CANCELLED.
+ * Writes the RFC with its errata and notes about later RFCs inline, closes the <article> that the
+ * caller opened, and writes the table of contents. Links assume that the page's URL is under read/.
+ * Adds figure links to t. Errors: DI_NOMEM, DI_CANCELLED.
  */
 enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
                           const struct article_extras *extras) DI_MUST_CHECK;

@@ -118,7 +118,7 @@ static struct slice next_key_word(const struct rfc_text *t, const struct rfc_lin
     return key;
 }
 
-/* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
+/* Writes bytes from..to of a line. In prose, BCP 14 key words are highlighted. */
 static void put_with_key_words(const struct article *a, size_t line, size_t from, size_t to)
 {
     const struct rfc_line *l = &a->text->lines[line];

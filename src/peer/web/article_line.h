@@ -31,14 +31,14 @@ struct article {
 const char *article_id_at(const struct article *a, size_t line);
 /* Marks the lines that need a "line-N" anchor as the target of a link or a contents entry. */
 void article_find_link_targets(struct article *a);
-/* Writes the href for a link to a line, and closes the opening <a> tag. */
+/* Writes the href attribute of a link to `line`, and closes the opening <a> tag. */
 void article_put_href(const struct article *a, size_t line);
 /*
  * Writes the anchors of a line. Lines must be written in order. A heading's first anchor becomes
  * the id of its element.
  */
 void article_put_anchors(struct article *a, size_t line);
-/* Writes the bytes from..to of a line, with marked key words and links to RFCs and sections. */
+/* Writes bytes from..to of a line, highlighting key words and linking to RFCs and sections. */
 void article_put_with_links(const struct article *a, size_t line, size_t from, size_t to);
 /* As article_put_with_links, and also links URLs. Each line of a wrapped URL links to the whole URL. */
 void article_put_with_urls(struct article *a, size_t line, size_t from, size_t end);

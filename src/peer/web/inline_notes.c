@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROSE_LINE_MIN 48 /* a quotation with a shorter line in its middle is not prose */
+#define PROSE_LINE_MIN 48 /* a quotation with a shorter inner line is not prose */
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
@@ -96,7 +96,7 @@ void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
     free(marks);
 }
 
-/* ---- findings -------------------------------------------------------------------------------- */
+/* ---- links to later RFCs --------------------------------------------------------------------- */
 
 static void put_finding_link(struct buf *out, const struct rfc_finding *f,
                              const struct tooltips *cited)

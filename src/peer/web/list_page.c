@@ -13,7 +13,7 @@
 #define NEWEST_COUNT 12
 #define PAGE_ROWS 100
 #define NUMBERS_STEP 1000
-#define CHOICES_MAX 40 /* links under "By number" on the front page */
+#define NUMBER_LINKS_MAX 40 /* maximum links under "By number" on the front page */
 #define YEAR_FIRST 1968
 #define YEAR_COUNT 200
 
@@ -199,7 +199,7 @@ static void put_filter_form(struct buf *out, const struct page_request *v)
 static void put_number_links(struct buf *out, const struct rfc_listing *s)
 {
     html_printf(out, "<h2>By number</h2>\n<ul class=\"choices\">\n");
-    for (size_t i = 0, shown = 0; i < s->count && shown < CHOICES_MAX; i++) {
+    for (size_t i = 0, shown = 0; i < s->count && shown < NUMBER_LINKS_MAX; i++) {
         uint32_t step = s->entries[i].rfc / NUMBERS_STEP;
         if (i > 0 && step == s->entries[i - 1].rfc / NUMBERS_STEP)
             continue;
@@ -351,7 +351,7 @@ static void put_list(struct buf *out, const struct page_request *v,
     site_end(out, &page);
 }
 
-/* Keeps the RFCs whose titles match the words best, as `p2pdi ls` does on a terminal. */
+/* Keeps only the RFCs whose titles best match `words`, as `p2pdi ls` does on a terminal. */
 static void filter_by_title(struct rfc_listing *s, const struct render_context *source,
                             struct slice words)
 {

@@ -5,7 +5,7 @@
 #define COLUMNS_MAX 72 /* a wider <pre> scrolls instead of shrinking its font further */
 #define COLUMNS_STEP 6 /* style.css has a class for each step */
 
-/* Decides from the number alone, because a link from another RFC provides nothing else. */
+/* Uses only the number, because that is all that a link from another RFC provides. */
 const char *markup_section_word(const char *number)
 {
     return text_is_digit(number[0]) ? "Section" : "Appendix";
@@ -26,7 +26,9 @@ void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
 
     html_printf(out, "<a href=\"%u", rfc);
     markup_fragment(out, section);
-    /* Stop adding tooltips in a large page: a text full of links would exceed the size limit. */
+    /*
+     * Omit tooltips once the page is large, or an RFC with many links would exceed the size limit.
+     */
     if (tip != NULL && out->len < out->max / 4)
         html_printf(out, "\" title=\"%s", tip);
     html_printf(out, "\">");

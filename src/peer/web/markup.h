@@ -13,8 +13,8 @@ const char *markup_section_word(const char *number);
  */
 void markup_fragment(struct buf *out, const char *number);
 /*
- * Begins a link to a section of an RFC, or to its top if `section` is "". The page must be under
- * read/.
+ * Begins a link to a section of an RFC, or to its top if `section` is "". The link is relative, so
+ * the page's URL must be under read/.
  */
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
                        const struct tooltips *cited);

@@ -30,7 +30,7 @@ void page_cache_fini(struct page_cache *k);
 /* Caches a new reference to the page, and evicts the oldest entry. */
 void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text_digest,
                     struct shared_body *page);
-/* Returns a reference to the page made from the text with this digest, or NULL. */
+/* Returns a reference to the cached page rendered from the RFC file with this digest, or NULL. */
 struct shared_body *page_cache_get(struct page_cache *k, uint32_t rfc,
                                    const struct sha256 *text_digest);
 void page_cache_clear(struct page_cache *k);

@@ -11,7 +11,7 @@
 struct page_request {
     const struct route *route;
     uint32_t rfc; /* from the path */
-    /* From the query: */
+    /* Parsed from the query string: */
     struct search_request search;
     struct number_set rfcs; /* the "rfcs" parameter; owned by this struct */
     bool is_from_peer;      /* the client is a peer, which queries other peers itself */
@@ -21,7 +21,7 @@ struct page_request {
     char highlight_text[PAGE_HIT_SIZE]; /* start of the sentence to highlight; "": none */
     struct rfc_location
         compare_with;         /* the RFC or section to compare with; `rfc` is 0 if not given */
-    uint32_t first_rfc, year; /* a list's lowest RFC number, and its year; 0: any */
+    uint32_t first_rfc, year; /* list filters: lowest RFC number, and year; 0: any */
     uint32_t last_rfc;        /* the highest RFC number for cards.json; 0: any */
     enum rfc_series series;
     uint32_t series_number;
@@ -30,7 +30,10 @@ struct page_request {
     char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE];
     bool has_status;
     enum rfc_status status;
-    /* The site's base URL as the browser sees it: "http://host/prefix". Only with NEEDS_ORIGIN. */
+    /*
+     * The site's base URL as the browser sees it: "http://host/prefix". Set only for routes with
+     * NEEDS_ORIGIN.
+     */
     char origin[ORIGIN_SIZE];
 };
 
@@ -39,7 +42,7 @@ struct render_context {
     struct rfc_cancel cancel; /* fires when the peer stops or the page's deadline passes */
     struct library *library;
     struct catalog *catalog;
-    bool has_second_library; /* only `lookup` can access the second library's texts */
+    bool has_second_library; /* if so, its RFCs are accessible only through `lookup` */
     /* The requested RFC. With NEEDS_TEXT, it includes the text if any peer holds it. */
     struct lookup_rfc *doc;
 };

@@ -105,7 +105,7 @@ static bool is_unreadable(struct library *library, const struct library_doc *doc
 static enum di_err read_local_text(const struct render_context *source, uint32_t rfc,
                                    struct rfc_text **text, struct rendered_page *out)
 {
-    /* Read this before library_get: the scan may end in between. */
+    /* Check this before library_get, because the scan may finish between the two calls. */
     bool is_scanned = catalog_is_scanned(source->catalog);
     const struct library_doc *doc = library_get(source->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;
@@ -141,8 +141,8 @@ static enum di_err find_text(const struct render_context *source, struct rendere
 /* ---- the page -------------------------------------------------------------------------------- */
 
 /*
- * Should this page scan for new texts itself? Usually the indexer does that, but a small library
- * need not wait for it.
+ * Should this request scan the library for new RFCs? Usually the indexer does that, but a small
+ * library is quick enough to scan without waiting for it.
  */
 static bool should_scan_for_texts(const struct renderer *w, const struct page_request *v)
 {
@@ -151,7 +151,10 @@ static bool should_scan_for_texts(const struct renderer *w, const struct page_re
            library_count(w->deps->env->library) <= SMALL_LIBRARY_MAX;
 }
 
-/* Each page gets its own struct lookup, because another process may have replaced the files. */
+/*
+ * Each page gets its own struct lookup, because another process may have replaced the files that it
+ * opens.
+ */
 static enum di_err new_page_lookup(struct renderer *w, const struct page_request *v,
                                    struct lookup **out)
 {

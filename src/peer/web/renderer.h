@@ -21,7 +21,7 @@ struct renderer {
 
 struct rendered_page {
     struct buf page;
-    bool has_local_text; /* the page shows a text from our library, with digest `text_digest` */
+    bool has_local_text; /* the page shows a local RFC file, whose digest is `text_digest` */
     struct sha256 text_digest;
 };
 

@@ -1,6 +1,6 @@
 /*
- * Maps paths to pages, parses their parameters, and writes the JSON pages. Workers, and the threads
- * of web.c.
+ * Maps paths to pages, parses their parameters, and writes the JSON pages. Runs on the worker
+ * threads and the threads of web.c.
  */
 #include "routes.h"
 
@@ -286,7 +286,7 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
             v->route = &routes[i];
     if (v->route == NULL)
         return false;
-    if (v->route->write == front_page) /* the front page ignores a query */
+    if (v->route->write == front_page) /* the front page ignores the query string */
         return true;
     while (query.p != NULL && fault->status == 0) {
         char decoded[VALUE_SIZE];

@@ -8,14 +8,14 @@
 
 enum route_need {
     NEEDS_SEARCH_TERMS = 1, /* the query must have the parameter q */
-    NEEDS_INDEX = 2,        /* a peer without a full-text index has no such page */
+    NEEDS_INDEX = 2,        /* served only by peers that have a full-text index */
     NEEDS_TEXT = 4,         /* the page needs the text of its RFC */
     NEEDS_PEERS = 8,        /* queries other peers, unless the page is about a local RFC */
     NEEDS_ORIGIN = 16,
     NEEDS_LATER_RFCS = 64, /* needs later RFCs, so queries other peers even for a local RFC */
     /*
-     * Needs only the cards, but of all texts: the page cannot report that the search index is
-     * incomplete.
+     * The page needs only the cards, but needs them for every RFC, because it has no way to report
+     * that the search index is incomplete.
      */
     NEEDS_ONLY_CARDS = 32
 };

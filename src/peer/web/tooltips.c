@@ -1,4 +1,4 @@
-/* Makes the tooltips for links to other RFCs. Runs on the threads of web.c. */
+/* Builds the tooltips for links to other RFCs. Runs on the threads of web.c. */
 #include "tooltips.h"
 
 #include "p2pdi/peer/catalog/catalog.h"
@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TOOLTIPS_MAX 256 /* per page; only RFCs that catalogue other RFCs cite more */
+#define TOOLTIPS_MAX 256 /* per page; only RFCs that are lists of other RFCs cite more */
 
 static void add_rfc(struct tooltips *c, uint32_t rfc)
 {
@@ -44,7 +44,7 @@ void tooltips_init(struct tooltips *c, const struct render_context *source,
     if (c->rfcs.count == 0 || (c->texts = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
         return;
     (void)!lookup_cards(source->lookup, &c->rfcs, set_tooltip, c);
-    /* Without a card, another peer's list or the text's own references may have the title. */
+    /* For RFCs without a card, look for the title in the catalog, then in this RFC's references. */
     for (size_t i = 0; i < c->rfcs.count; i++) {
         char title[RFC_TITLE_SIZE] = "";
 

@@ -24,7 +24,7 @@
 
 #define QUEUE_MAX 16
 #define PAGE_MAX ((size_t)16 << 20)
-#define UNSENT_MAX ((uint64_t)64 << 20)   /* bytes of pages buffered for slow clients */
+#define UNSENT_MAX ((uint64_t)64 << 20)   /* maximum bytes of pages buffered for slow clients */
 #define TRIM_IDLE_US (2 * CLOCK_US_PER_S) /* idle time before memory is released */
 
 /*
@@ -44,7 +44,7 @@ struct page_job {
     struct addr remote;
     struct page_request request;
     int64_t received_us;
-    struct wire_request wire_request; /* its slices point into the message */
+    struct wire_request wire_request; /* its slices point into `message` */
     char message[];
 };
 
@@ -60,13 +60,13 @@ struct render_thread {
 };
 
 /* Only the RENDER_REMOTE thread queries other peers. */
-enum { RENDER_LOCAL, RENDER_REMOTE, LANES };
+enum { RENDER_LOCAL, RENDER_REMOTE, RENDER_THREAD_COUNT };
 
 struct web {
     struct web_deps deps;
     struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
-    struct render_thread threads[LANES];
+    struct render_thread threads[RENDER_THREAD_COUNT];
 
     struct lock lock; /* guards the fields below */
     bool is_stopping;
@@ -75,7 +75,7 @@ struct web {
 
 static int64_t *find_allowance_locked(struct web *w, const struct addr *remote, int64_t now_us)
 {
-    /* A single host may own all the addresses of an IPv6 network. */
+    /* Hash only the /64 prefix of an IPv6 address, since one host may own the whole network. */
     size_t len = addr_is_ipv4(remote) ? sizeof remote->ip : sizeof remote->ip / 2;
     int64_t *full_us = &w->allowance_full_us[hash_bytes(remote->ip, len) % ALLOWANCE_BUCKETS];
     *full_us = DI_MAX(*full_us, now_us);
@@ -98,7 +98,7 @@ static void free_job(struct page_job *job)
 static void respond_with_error(const struct page_job *job, enum di_err err)
 {
     struct wire_fault fault;
-    struct buf render_and_respond;
+    struct buf response;
     if (err == DI_NOT_FOUND)
         wire_fault_set(&fault, 404, "this peer has no information about that RFC");
     else if (err == DI_CANCELLED)
@@ -110,9 +110,9 @@ static void respond_with_error(const struct page_job *job, enum di_err err)
     else
         wire_fault_set(&fault, 500, "cannot read the library or its search index: %s",
                        di_err_text(err));
-    buf_init(&render_and_respond, WIRE_HEAD_MAX);
-    service_format_error(&render_and_respond, &job->wire_request, &fault);
-    service_respond_parked(job->service, job->token, &job->remote, &render_and_respond, NULL);
+    buf_init(&response, WIRE_HEAD_MAX);
+    service_format_error(&response, &job->wire_request, &fault);
+    service_respond_parked(job->service, job->token, &job->remote, &response, NULL);
 }
 
 static void render_and_respond(struct render_thread *l, const struct page_job *job)
@@ -196,7 +196,7 @@ static struct page_job *new_job(const struct service_request *q, struct page_req
                              .received_us = q->now_us};
     memcpy(job->message, q->message.p, q->message.n);
     if (wire_request_parse(job->message, q->message.n, &job->wire_request, &fault) != 0)
-        assert(false); /* the same bytes were parsed before */
+        assert(false); /* the worker has already parsed these bytes successfully */
     job->wire_request.accepted_encodings = q->parsed->accepted_encodings;
     if (v->route->needs & NEEDS_ORIGIN)
         route_parse_origin(q->message, &job->request);
@@ -276,7 +276,7 @@ bool web_serve(struct web *w, struct service_request *q)
     struct wire_fault fault;
     struct page_request v;
     bool is_page = route_find(q->parsed->target, q->parsed->query, &v, &fault) && can_serve(w, &v);
-    /* A tunnel serves only the JSON pages, for other peers. */
+    /* Only the JSON pages are served through a tunnel, since its client is another peer. */
     if (is_page && server_conn_is_tunnel(q->conn)) {
         is_page = strcmp(v.route->content_type, "application/json") == 0;
         v.is_from_peer = true;
@@ -304,7 +304,7 @@ enum di_err web_new(const struct web_deps *deps, struct web **out)
     w->deps = *deps;
     page_cache_init(&w->cache);
     lock_init(&w->lock);
-    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++) {
+    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
         l->web = w;
         l->renderer =
             (struct renderer){.deps = &w->deps, .queries_peers = l == &w->threads[RENDER_REMOTE]};
@@ -318,7 +318,7 @@ void web_stop(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++) {
+    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
         atomic_store(&l->renderer.is_stopping, true);
         lock_acquire(&w->lock);
         w->is_stopping = true;
@@ -332,7 +332,7 @@ void web_free(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct render_thread *l = w->threads; l < w->threads + LANES; l++)
+    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++)
         cond_fini(&l->wake);
     page_cache_fini(&w->cache);
     lock_fini(&w->lock);

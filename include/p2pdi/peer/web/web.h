@@ -44,7 +44,7 @@ void web_stop(struct web *w);
 void web_free(struct web *w);
 /*
  * Responds to an HTTP request, immediately or later. Returns false if this module does not serve
- * the path. Called by workers.
+ * the path. Called on worker threads.
  */
 bool web_serve(struct web *w, struct service_request *q);
 
