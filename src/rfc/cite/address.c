@@ -31,7 +31,7 @@ static size_t scan_name(const char *s, struct rfc_address *out)
     return out->number > 0 ? word + digits : 0;
 }
 
-/* The RFC Editor's list of the errata of an RFC is "/errata_search.php?rfc=9110". */
+/* Parses the query of the RFC Editor's errata page, as in "/errata_search.php?rfc=9110". */
 static bool parse_errata_search(struct slice query, struct rfc_address *out)
 {
     while (query.p != NULL) {
@@ -59,7 +59,7 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
     const char *rest = copy + dir_len + name;
     const bool is_rfc = out->series == RFC_SERIES_NONE;
 
-    /* "/read/" holds a peer's own pages, so "/read/9110.txt" does not name a file. */
+    /* Paths under "/read/" are generated pages, so "/read/9110.txt" does not name a file. */
     if (name == 0 || (is_rfc && scan_word(copy, SERIES_DIRS) > 0) ||
         (*rest == '.' && scan_word(copy, "/read/") > 0))
         return false;
@@ -81,14 +81,17 @@ void rfc_address_append_page_path(struct buf *out, const struct rfc_address *a)
         buf_append_str(out, "search?q=");
         for (const char *s = rfc_series_text(a->series); *s != '\0'; s++)
             buf_append_char(out, text_lower(*s));
-        buf_append_char(out, '+'); /* a peer of version 1.0.0 finds only "bcp 14" */
+        buf_append_char(out, '+'); /* version 1.0.0 peers recognise "bcp 14" but not "bcp14" */
     }
     buf_append_u64(out, a->number);
 }
 
 const char *rfc_address_metadata_file(struct slice path)
 {
-    /* Only peers serve "/rfc/errata.json", so that a mirror of "/rfc/" is a complete library. */
+    /*
+     * "/rfc/errata.json" exists only on peers, where it makes a mirror of "/rfc/" a complete
+     * library.
+     */
     static const char *const paths[] = {"/rfc-index.txt",          "/rfc/rfc-index.txt",
                                         "/in-notes/rfc-index.txt", "/errata.json",
                                         "/rfc/errata.json",        "/api/v1/errata.json"};

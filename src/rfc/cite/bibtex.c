@@ -36,7 +36,7 @@ static bool is_name_suffix(struct slice word)
     return word.n > 0 && scan_word(word.p, SUFFIXES) == word.n;
 }
 
-/* Is it "R.", "J.-L." or "RJ"? "St." and "IAB" are not. */
+/* Does the word consist of initials, like "R.", "J.-L." or "RJ", but not "St." or "IAB"? */
 static bool are_initials(struct slice word)
 {
     for (size_t i = 0; i < word.n; i++)
@@ -73,7 +73,7 @@ static void append_name(struct buf *out, struct slice name, struct slice suffix)
     append_escaped(out, (struct slice){name.p, (size_t)(family.p - name.p - 1)});
 }
 
-/* Editors count as authors, since the standard styles print no editor for this type of entry. */
+/* Editors are listed as authors, since the standard styles ignore the editor of a @misc entry. */
 static void append_authors(struct buf *out, struct slice rest)
 {
     for (const char *before = ""; rest.n > 0;) {

@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CONTEXT_BYTES 160 /* bytes searched for a citation's section, title or start of URL */
+#define CONTEXT_BYTES 160 /* how far to search for a citation's section, title or URL start */
 #define SECTIONS_MAX 8
 #define SECTION_WORDS                                                                              \
     "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
     "chapters|chapter|chap.|chap|ch.|ch|\xc2\xa7\xc2\xa7|\xc2\xa7|&sect;"
-#define LINK_ENDS " \t\r\n\"'`<>()[]{}|\\"
+#define URL_DELIMITERS " \t\r\n\"'`<>()[]{}|\\"
 
 struct cited_sections {
     char numbers[SECTIONS_MAX][RFC_ANCHOR_SIZE];
@@ -104,8 +104,8 @@ static const char *skip_title(const char *s)
 }
 
 /*
- * Returns the text after the " of " in "section 4 (Framing) of RFC 9112", or NULL if there is no
- * such word.
+ * Skips an optional title and one of the prepositions in `words`, as in "section 4 (Framing) of RFC
+ * 9112". Returns the text that follows, or NULL if there is no such preposition.
  */
 static const char *skip_preposition(const char *s, const char *words)
 {
@@ -178,7 +178,7 @@ static const char *parse_sections_after(const char *s, struct cited_sections *ou
 static const char *parse_anchor(const char *s, struct cited_sections *out)
 {
     char number[RFC_SECTION_SIZE];
-    const char *hash = s + strcspn(s, "#," LINK_ENDS);
+    const char *hash = s + strcspn(s, "#," URL_DELIMITERS);
     size_t n = 0;
 
     if (*hash != '#')
@@ -196,7 +196,8 @@ static const char *find_url_start(const struct citation_scanner *f, const char *
 {
     const char *s = rfc;
 
-    while (s > f->last_citation_end && rfc - s < CONTEXT_BYTES && strchr(LINK_ENDS, s[-1]) == NULL)
+    while (s > f->last_citation_end && rfc - s < CONTEXT_BYTES &&
+           strchr(URL_DELIMITERS, s[-1]) == NULL)
         s--;
 
     const size_t n = (size_t)(rfc - s);
@@ -206,7 +207,7 @@ static const char *find_url_start(const struct citation_scanner *f, const char *
     return memmem(s, n, "://", 3) != NULL || memmem(s, n, ".org/", 5) != NULL ? s : NULL;
 }
 
-/* Is "rfc822" a part of a name, as in time.RFC822, RFC822-MIB and message/rfc822? */
+/* Is this "rfc822" part of an identifier, as in time.RFC822, RFC822-MIB or message/rfc822? */
 static bool is_part_of_identifier(const struct citation_scanner *f, const char *s, const char *end)
 {
     const bool is_joined = s - f->text >= 2 && is_lower(s[-2]);

@@ -8,7 +8,7 @@
 
 #define OPENING_CHARS USER_TEXT_SPACES "([<"
 #define CLOSING_CHARS "?!.,;:)]> "
-#define SECTION_MAX 99       /* a higher number is a search term, as in "rfc 9110 404" */
+#define SECTION_MAX 99       /* a higher number is a search term, not a section: "rfc 9110 404" */
 #define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
 
 static bool ends_with(struct slice text, struct slice end)
@@ -67,7 +67,7 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
     return true;
 }
 
-/* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
+/* Parses the name of a series such as "bcp14", alone or at the end of a URL. */
 static bool parse_series(struct slice text, struct rfc_location *out)
 {
     if (ends_with(text, SLICE("/")))
@@ -127,7 +127,7 @@ static bool parse_with_anchor(struct slice text, struct rfc_location *out)
     return true;
 }
 
-/* Reads "Section 8.3 of RFC 9110". */
+/* Parses "Section 8.3 of RFC 9110". */
 static bool parse_section_first(struct slice text, struct rfc_location *out)
 {
     for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
@@ -142,7 +142,7 @@ static bool parse_section_first(struct slice text, struct rfc_location *out)
     return false;
 }
 
-/* Reads "RFC 9110, Section 8.3", or an RFC with the title of a section. */
+/* Parses "RFC 9110, Section 8.3", or an RFC followed by a section title. */
 static enum rfc_location_match parse_rfc_first(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;

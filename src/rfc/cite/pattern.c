@@ -103,7 +103,7 @@ static bool is_letter(char c)
     return (text_lower(c) >= 'a' && text_lower(c) <= 'z') || (unsigned char)c >= 0x80;
 }
 
-/* A word ends where letters meet digits, or either meets another character. */
+/* Are adjacent characters part of one word? A word is a run of letters or a run of digits. */
 static bool are_in_same_word(char a, char b)
 {
     return is_letter(a) ? is_letter(b) : text_is_digit(a) && text_is_digit(b);

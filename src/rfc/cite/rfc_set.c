@@ -13,11 +13,12 @@
 #define DIGITS "0123456789"
 #define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
 /*
- * These end a list marker of one or two digits, but after a longer number they separate two RFCs.
+ * After one or two digits, these characters end a list marker. After a longer number, they separate
+ * two RFCs.
  */
 #define SEPARATORS ";/&"
 #define WORD_SHOWN_MAX 60
-#define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
+#define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this limit */
 
 static char peek(struct slice s)
 {
@@ -85,7 +86,7 @@ static bool consume_range_separator(struct slice *s)
     return true;
 }
 
-/* Does an item of the list end here? Not if another dash follows. */
+/* Does a list item end at s? It does not if a range separator follows. */
 static bool is_item_end(struct slice s)
 {
     struct slice after = s;
@@ -151,7 +152,8 @@ static struct slice rfc_file_name(struct slice path)
  * Parses a word that is a file name or a URL. A trailing "#..." may contain commas, so it is
  * consumed from `rest` up to the next space.
  */
-static bool consume_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
+static bool consume_file_or_url(struct slice word, struct slice *rest, uint32_t max,
+                                struct rfc_range *out)
 {
     struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
     const bool is_number_with_anchor =
@@ -201,7 +203,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
         } else {
             s = *rest;
             *word = user_text_next_word(&s);
-            found = consume_link(*word, &s, max, out);
+            found = consume_file_or_url(*word, &s, max, out);
         }
         *rest = s;
         if (!found || out->last == 0 || expand_abbreviated_end(out) > 0)
