@@ -14,7 +14,10 @@ static const char *const change_phrases[] = {"change log", "change history", "re
 static const char relation_words[] =
     "|change|comparison|difference|modifications|relation|relationship|revisions|updates|";
 static const char source_words[] = "|against|between|compared|from|over|relative|since|versus|vs|";
-/* Words that name no topic, as in "Summary of Changes". "Unicast Routing Changes" does name one. */
+/*
+ * Words that do not indicate a topic, as in "Summary of Changes". By contrast, "Unicast Routing
+ * Changes" has a topic.
+ */
 static const char filler_words[] =
     "|a|and|appendix|by|change|detailed|document|documents|earlier|has|history|important|in|"
     "informative"
@@ -24,7 +27,7 @@ static const char filler_words[] =
 
 struct title_features {
     bool has_change_word, has_relation_word, has_source_word;
-    /* whether the title names a topic: anywhere, and before "from" */
+    /* Does the title name a topic anywhere, and does it name one before a word such as "from"? */
     bool has_subject, has_leading_subject;
     bool has_digit, has_rfc_number;
     bool has_old_rfc, has_old_rfc_as_source;
@@ -91,7 +94,7 @@ enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old
         return RFC_CHANGES_NONE;
     if (is_plain)
         return RFC_CHANGES_FROM_ANY;
-    /* "Differences from OSPF" is about another protocol. */
+    /* Require a number or "changes", since "Differences from OSPF" is about another protocol. */
     if (t.has_change_word && t.has_source_word && !t.has_leading_subject &&
         (t.has_digit || strcasestr(title, "changes") != NULL))
         return RFC_CHANGES_FROM_VERSION;

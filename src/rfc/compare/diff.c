@@ -2,7 +2,8 @@
  * Chooses which sections to compare, and orders the items of a diff. Pure.
  *
  * A *pair* has two sides. The old side is a section without its subsections. The later side
- * consists of its successors, plus those of their subsections that do not succeed another section.
+ * consists of its successors, plus any of their subsections that do not replace another old
+ * section.
  */
 #include "diff_impl.h"
 
@@ -77,7 +78,7 @@ static struct diff_part *subtree_end(struct diff_part *p)
 /* ---- a pair ---------------------------------------------------------------------------------- */
 
 struct section_pair {
-    struct rfc_diff_item item; /* the item that names the compared sections */
+    struct rfc_diff_item item; /* the diff item that describes this pair */
     struct buf texts[2];       /* the old text and the later text */
     uint64_t heading_hashes[2], drawing_hashes[2];
 };
@@ -134,7 +135,7 @@ static void end_pair(struct diff *d, struct section_pair *p)
     }
 }
 
-/* Sets the change and the summary. Returns whether the marked words are worth reading. */
+/* Sets the item's change type and summary. Returns whether the marked-up text is worth showing. */
 static bool classify_change(struct section_pair *p, struct diff_word_counts w)
 {
     struct rfc_diff_item *head = &p->item;
@@ -243,7 +244,7 @@ static void compare_pair(struct diff *d, struct section_pair *p, bool is_row)
 
 /* ---- the complete diff ----------------------------------------------------------------------- */
 
-static bool can_continue(struct diff *d)
+static bool can_continue_diff(struct diff *d)
 {
     if (d->err == DI_OK && rfc_text_is_cancelled(d->texts[0].text, 0))
         d->err = DI_CANCELLED;
@@ -262,7 +263,7 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
 {
     struct diff_part *old = first;
 
-    for (; old < end && can_continue(d); old++) {
+    for (; old < end && can_continue_diff(d); old++) {
         if (are_rows && is_table_of_contents(old))
             continue;
         struct section_pair p = begin_pair(d);
@@ -270,7 +271,10 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
         add_section_to_pair(d, &p, old, old + 1);
         for (size_t i = 0; i < old->successor_count; i++) {
             struct diff_part *later = old->successors[i];
-            /* If several old sections share a successor, an empty one is not compared with its text. */
+            /*
+             * If old sections share a successor, do not compare an empty one with the successor's
+             * body.
+             */
             const bool skips_text = old->body_hash == 0 && later->has_predecessor_body;
 
             add_section_to_pair(d, &p, later, skips_text ? later : subtree_end(later));
@@ -301,7 +305,7 @@ static void add_new_sections(struct diff *d)
     add_note(d, "The following sections have no known predecessor. They may contain text from "
                 "other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
-        for (struct diff_part *at = t->parts; at < t->parts_end && can_continue(d); at++)
+        for (struct diff_part *at = t->parts; at < t->parts_end && can_continue_diff(d); at++)
             if (at->predecessor_count == 0 && !is_table_of_contents(at)) {
                 struct section_pair p = begin_pair(d);
 
@@ -315,8 +319,8 @@ static void add_new_sections(struct diff *d)
 }
 
 /*
- * Adds the authors' list of changes. Returns false if the text has none of grade `min_grade` or
- * better.
+ * Adds the authors' list of changes. Returns false if the RFC has no such list with a grade of at
+ * least `min_grade`.
  */
 static bool add_change_list(struct diff *d, const struct diff_text *t,
                             enum rfc_change_list_match min_grade, bool has_text)
@@ -344,8 +348,8 @@ static bool add_change_list(struct diff *d, const struct diff_text *t,
 }
 
 /*
- * Adds the authors' lists of changes. A replacing RFC that is itself obsolete is read only for its
- * list.
+ * Adds the authors' lists of changes. If a replacing RFC is itself obsolete, it is loaded only to
+ * extract that list.
  */
 static void add_change_lists(struct diff *d, const struct rfc_relatives *replacers, bool has_text,
                              rfc_read_fn *read, void *arg)
@@ -420,7 +424,10 @@ static void compare_named_sections(struct diff *d, struct diff_part *old, const 
     compare_pair(d, &p, false);
 }
 
-/* Checks the request. Returns false, with a failure or a note, if there is nothing to compare. */
+/*
+ * Validates the request. If there is nothing to compare, records a failure or a note and returns
+ * false.
+ */
 static bool check_request(struct diff *d, const struct rfc_diff_request *q,
                           const struct rfc_text *old, const struct rfc_notes *notes)
 {

@@ -5,8 +5,9 @@
 #include "p2pdi/rfc/compare/diff.h"
 
 #define DIFF_TEXTS_MAX 17    /* the old RFC and up to 16 later ones */
-#define DIFF_WORDS_MAX 10000 /* words per compared text, from its first change to its last */
-#define DIFF_RULES_MAX 8000  /* requirements in all texts together; RFC 8881 has about 1,400 */
+#define DIFF_WORDS_MAX 10000 /* maximum words per side, from the first change to the last */
+/* maximum requirements in all compared RFCs; RFC 8881 has about 1,400 */
+#define DIFF_RULES_MAX 8000
 #define DIFF_BUCKETS 4093
 #define DIFF_TOP "Top" /* title of the text before the first section */
 
@@ -20,7 +21,8 @@ struct diff_part {
      * nothing to hash.
      */
     uint64_t heading_hash, body_hash, drawings_hash;
-    struct diff_part *successors[RFC_SUCCESSORS_MAX]; /* in the order of their texts */
+    /* in the order of diff.texts, then of the sections */
+    struct diff_part *successors[RFC_SUCCESSORS_MAX];
     size_t successor_count, first_rule, rule_count;
     size_t item_index;          /* for an old part: the index of its item in the result */
     unsigned predecessor_count; /* how many old parts have this part as a successor */
@@ -47,7 +49,7 @@ struct diff {
     size_t pair_rule_count;
     uint16_t
         rule_buckets[DIFF_BUCKETS]; /* hash table of `rules` by sentence: index + 1; 0 if empty */
-    bool has_explicit_sections;     /* the user has named both sections to compare */
+    bool has_explicit_sections;     /* the user specified both sections to compare */
     unsigned pair_id;               /* ID of the current section comparison, starting at 1 */
     int64_t work_left;              /* remaining budget, in word comparisons */
     enum di_err err;
@@ -67,9 +69,9 @@ uint64_t diff_hash(uint64_t hash, struct slice text);
 enum di_err diff_find_parts(struct diff_text *t) DI_MUST_CHECK;
 /* Returns the part for a section. With s NULL, returns the part before the first section. */
 struct diff_part *diff_part_for_section(const struct diff_text *t, const struct rfc_section *s);
-/* Returns the later text with this RFC number, or NULL if it was not read. */
+/* Returns the later RFC with this number, or NULL if it was not loaded. */
 struct diff_text *diff_find_later_text(struct diff *d, uint32_t rfc);
-/* Finds the successors of all old parts. `has_all_texts` is false if a later text is missing. */
+/* Finds the successors of all old parts. `has_all_texts` is false if a later RFC is missing. */
 void diff_find_successors(struct diff *d, bool has_all_texts);
 
 /* ---- diff_words.c ---- */
@@ -83,8 +85,8 @@ struct diff_word_counts {
     bool is_too_long; /* the texts were too long to compare; `unchanged_count` is 0 */
 };
 /* Compares two texts. Unless `marked` is NULL, appends a merged text with change marks to it. */
-struct diff_word_counts diff_words(struct diff *d, struct slice before_count,
-                                   struct slice after_count, struct buf *marked);
+struct diff_word_counts diff_words(struct diff *d, struct slice before, struct slice after,
+                                   struct buf *marked);
 
 /* ---- diff_requirements.c --------------------------------------------------------------------- */
 

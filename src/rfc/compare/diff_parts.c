@@ -110,8 +110,8 @@ static bool parts_match(unsigned traits, const struct diff_part *old, const stru
 }
 
 /*
- * Pairs the unpaired old and later parts that are equal in `traits`. Parts without body text need
- * TRAIT_NUMBER.
+ * Pairs up unpaired old and later parts that are equal in `traits`. Parts without body text are
+ * paired only if `traits` includes TRAIT_NUMBER.
  */
 static void pair_identical_parts(struct diff *d, unsigned traits)
 {

@@ -1,7 +1,7 @@
 /*
- * Matches the requirements of the old and the later sections by their common words. If a
- * requirement has no match there, the whole of the other RFC is searched, so that a move is not
- * reported as a removal. Requirements with identical sentences (twins) are matched first. Pure.
+ * Matches the requirements of the old and later sections by the words they share. If a requirement
+ * has no match in the compared sections, the whole of the other RFC is searched, so that a move is
+ * not reported as a removal. Requirements with identical sentences are matched first. Pure.
  */
 #include "diff_impl.h"
 
@@ -51,17 +51,17 @@ struct diff_rule {
     uint64_t hash;
     bool is_old;
     uint16_t hash_next; /* the next entry in the hash chain: index + 1, or 0 */
-    /* copies of this sentence on its side (old or later) minus copies on the other side */
+    /* occurrences of this sentence on its own side (old or later) minus those on the other side */
     int surplus_copies;
     /* ID of the last comparison (diff.pair_id) that found an identical sentence for this one. */
     unsigned matched_pair_id;
     unsigned levels;              /* one bit for each key word of levels[] in the sentence */
     uint64_t word_set[SET_WORDS]; /* hashed bit set of the sentence's words, without key words */
     int word_count;
-    /* Only for requirements of later texts: */
+    /* The following fields are used only for requirements of later RFCs. */
     const struct diff_rule
         *closest_old_rule;    /* the most similar old requirement; NULL until found */
-    unsigned counted_pair_id; /* the last comparison (diff.pair_id) that accounted for it */
+    unsigned counted_pair_id; /* the last comparison (diff.pair_id) that counted this rule */
 };
 
 static void index_rule_words(struct diff_rule *r)
@@ -171,10 +171,11 @@ static float similarity(const struct diff_rule *a, const struct diff_rule *b)
 }
 
 /*
- * May a and b match? Within one RFC, only in the compared sections; otherwise a sentence would
- * match itself.
+ * May a and b be matched? Two requirements of the same RFC must both be in the compared sections;
+ * otherwise a sentence would match itself.
  */
-static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
+static bool can_match_rules(const struct diff *d, const struct diff_rule *a,
+                            const struct diff_rule *b)
 {
     return a->part->owner->text->rfc != b->part->owner->text->rfc ||
            (is_in_current_pair(d, a) && is_in_current_pair(d, b));
@@ -191,7 +192,7 @@ static struct diff_rule *find_identical_rule(const struct diff *d, const struct 
     for (size_t i = d->rule_buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].hash_next) {
         struct diff_rule *t = &d->rules[i - 1];
 
-        if (t->hash != r->hash || t->is_old == r->is_old || !may_pair(d, r, t))
+        if (t->hash != r->hash || t->is_old == r->is_old || !can_match_rules(d, r, t))
             continue;
         if (is_in_current_pair(d, t) && t->matched_pair_id != d->pair_id)
             return t;
@@ -232,7 +233,7 @@ static float best_similarity(const struct diff *d, struct diff_rule *later)
     if (later->closest_old_rule != NULL)
         return similarity(later->closest_old_rule, later);
     for (const struct diff_rule *r = d->rules; r < d->rules + d->old_rule_count; r++)
-        if (has_changed(d, r) && may_pair(d, r, later) && similarity(r, later) > best) {
+        if (has_changed(d, r) && can_match_rules(d, r, later) && similarity(r, later) > best) {
             best = similarity(r, later);
             later->closest_old_rule = r;
         }
@@ -255,7 +256,8 @@ static struct diff_rule *find_later_counterpart(const struct diff *d, const stru
         const float lead =
             like - (is_in_current_pair(d, r) ? SIMILARITY_MIN : SIMILARITY_MOVED_MIN);
 
-        if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_similarity(d, r)) {
+        if (lead > most && can_match_rules(d, old, r) &&
+            like + RIVAL_LEAD >= best_similarity(d, r)) {
             most = lead;
             best = r;
         }

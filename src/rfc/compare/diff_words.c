@@ -1,4 +1,4 @@
-/* Turns sections into paragraphs, and merges two texts into one whose changed words are marked. Pure. */
+/* Splits sections into paragraphs, and merges two texts into one with the changes marked. Pure. */
 #include "diff_impl.h"
 
 #include "p2pdi/common/base/array.h"
@@ -14,7 +14,7 @@
  * Up to this many equal words between longer changes are treated as a chance match, and count as
  * changed.
  */
-#define ISLAND_MAX 3
+#define CHANCE_MATCH_WORDS_MAX 3
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
@@ -154,7 +154,7 @@ static size_t drop_chance_matches(struct word_list *a, struct word_list *b)
 
         const size_t removed = count_changed_words(a, i + n), added = count_changed_words(b, k + n);
         const size_t after = DI_MAX(removed, added);
-        const bool is_island = n <= ISLAND_MAX && before > n && after > n;
+        const bool is_island = n <= CHANCE_MATCH_WORDS_MAX && before > n && after > n;
 
         memset(a->is_unchanged + i, !is_island, n);
         memset(b->is_unchanged + k, !is_island, n);
@@ -186,9 +186,7 @@ static void put_word(struct marked_text_writer *m, enum rfc_diff_mark mark, stru
     m->mark = mark;
 }
 
-/*
- * Writes both texts as one, with the line breaks of b. Removed words keep their line breaks from a.
- */
+/* Merges the two texts, using the line breaks of b. Removed words keep their line breaks from a. */
 static void write_merged_text(const struct word_list *a, const struct word_list *b, struct buf *out)
 {
     struct marked_text_writer m = {out, RFC_DIFF_PLAIN};
@@ -218,13 +216,12 @@ static void write_merged_text(const struct word_list *a, const struct word_list 
     put_word(&m, RFC_DIFF_PLAIN, SLICE(""), SLICE(""));
 }
 
-struct diff_word_counts diff_words(struct diff *d, struct slice before_count,
-                                   struct slice after_count, struct buf *marked)
+struct diff_word_counts diff_words(struct diff *d, struct slice before, struct slice after,
+                                   struct buf *marked)
 {
     struct word_list a = {0}, b = {0};
     struct diff_word_counts words = {0};
-    enum di_err err =
-        split_words(before_count, &a) && split_words(after_count, &b) ? DI_OK : DI_NOMEM;
+    enum di_err err = split_words(before, &a) && split_words(after, &b) ? DI_OK : DI_NOMEM;
     uint64_t pairs = (uint64_t)DIFF_WORDS_MAX * DIFF_WORDS_MAX;
 
     if (err == DI_OK) {

@@ -1,4 +1,4 @@
-/* Reads the later RFCs, and gathers what section_match.c and mentions.c find in them. Pure. */
+/* Loads the later RFCs, and collects the results of section_match.c and mentions.c. Pure. */
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
 #include "p2pdi/rfc/compare/mentions.h"
@@ -47,7 +47,7 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
     return err == DI_LIMIT ? DI_OK : err;
 }
 
-/* For each section of a text, its best mention in a later RFC. */
+/* The best mention in a later RFC of each section of `text`. */
 struct section_mentions {
     const struct rfc_text *text;
     struct rfc_mention *best_mentions;

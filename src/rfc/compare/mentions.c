@@ -67,8 +67,8 @@ static uint32_t rfc_cited_in_heading(const struct rfc_text *t, const struct rfc_
 }
 
 /*
- * Reports headings such as "Update to Section 4.2". They refer to the RFC that the heading or a
- * parent heading cites, or else to the only RFC that the text updates.
+ * Reports headings such as "Update to Section 4.2". Such a heading refers to the RFC cited in it or
+ * in a parent heading. Failing that, if `t` updates only one RFC, it refers to that RFC.
  */
 static void report_heading_mentions(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn *each,
                                     void *arg)

@@ -21,15 +21,16 @@
 #include <strings.h>
 
 #define WORD_BITS 16
-#define SECTIONS_MAX 4000 /* this limit and USES_MAX apply to all texts together */
-#define USES_MAX 2000000
+#define SECTIONS_MAX 4000 /* this limit and OCCURRENCES_MAX apply to all texts together */
+#define OCCURRENCES_MAX 2000000
 #define COMMON_SECTIONS 250 /* a word in more sections than this is ignored, to limit the work */
 
 #define SUBSECTION_SHARE 0.3F /* the weight of a subsection's words in its parent section */
 #define TITLE_BONUS 0.12F     /* weight of the titles' cosine similarity in the score */
 #define SAME_TITLE_BONUS 0.18F
 /*
- * Caps the title bonus at this multiple of the texts' cosine: a title like "Syntax" proves nothing.
+ * The title bonus is capped at this multiple of the bodies' cosine similarity, since a generic
+ * title like "Syntax" proves nothing by itself.
  */
 #define TITLE_LIMIT 2.0F
 #define PARENT_BONUS 0.12F
@@ -37,8 +38,8 @@
 
 /* The next two thresholds are fractions of the weight of an old section's words. */
 /*
- * A successor must contain this fraction of the words that distinguish the old section from a more
- * similar one.
+ * If a successor is more similar to another old section, it must contain at least this fraction of
+ * the words that distinguish this old section from that one.
  */
 #define OWN_WORDS_MIN 0.2F
 /* Each additional part of a split section must add this fraction of the old section's words. */
@@ -47,23 +48,28 @@
 #define PARTS_TRIED 5
 
 /*
- * The fraction of the old title's key words that may be missing from a successor that is more
- * similar to another old section (SIBLING), or whose cosine is below WEAK_COSINE (WEAK).
+ * Maximum fraction of the old title's key words that a successor may omit. SIBLING_MISSING_MAX
+ * applies if the successor is more similar to another old section, and WEAK_MISSING_MAX if its
+ * cosine is below WEAK_COSINE.
  */
 #define SIBLING_MISSING_MAX 0.1F
 #define WEAK_MISSING_MAX 0.6F
 #define WEAK_COSINE 0.35F
-/* Below this cosine, a section that is more similar to another old one must share a title word. */
+/*
+ * A candidate with a cosine below this that is more similar to another old section must share a
+ * title word with this one.
+ */
 #define FAR_COSINE 0.4F
 
 /*
- * A successor is certain if, for some row, it scores at least `score` and every rival scores less
- * than `rival_share` times as much as the successor.
+ * Thresholds for accepting a successor. For at least one row, its score must reach the first value,
+ * and every rival must score less than `rival_share` times its score.
  */
 static const struct {
     float min_score, rival_share;
     bool needs_all_texts; /* a missing RFC might have the true successor */
-} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
+} acceptance_thresholds[] = {
+    {0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
 /* The occurrence of a word in a section. */
 struct word_occurrence {
@@ -83,7 +89,7 @@ struct word_vectors {
         *by_word; /* `uses` sorted by word, then section; once built, `word_end` indexes this */
 };
 
-/* A text's sections are added in reverse order, so each section follows its subsections. */
+/* Each RFC's sections are added in reverse order, so each section follows its subsections. */
 struct section_match {
     struct word_vectors text_vectors, title_vectors;
     struct rfc_finding *sections;
@@ -124,8 +130,8 @@ static void add_word(struct section_match *m, struct word_vectors *v, uint16_t w
 {
     if (v->word_end[word] > v->section_start[m->count]) {
         v->uses[v->word_end[word] - 1].weight += times;
-    } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
-        m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
+    } else if (v->count == OCCURRENCES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
+        m->err = v->count == OCCURRENCES_MAX ? DI_LIMIT : DI_NOMEM;
     } else {
         v->uses[v->count++] = (struct word_occurrence){word, (uint16_t)m->count, false, times};
         v->word_end[word] = (uint32_t)v->count;
@@ -166,8 +172,8 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
     m->sections[m->count] = rfc_finding_make(t, s, RFC_FINDING_SUCCESSOR, index);
     m->is_change_list[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_POSSIBLE;
     /*
-     * The subsections of a change list are change lists too, unless it compares protocol versions:
-     * a later RFC may copy such subsections.
+     * The subsections of a change list count as change lists too. The exception is a comparison of
+     * protocol versions, whose subsections a later RFC may copy.
      */
     const bool has_lists_below =
         m->is_change_list[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
@@ -204,7 +210,9 @@ enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
     for (size_t i = t->section_count; i-- > 0 && m->err == DI_OK;) {
         const struct rfc_section *s = &t->sections[i];
 
-        /* A successor needs a number, so that it can be cited. */
+        /*
+         * Skip unnumbered sections, except in the old RFC: a successor needs a number to be cited.
+         */
         if (s->number[0] == '\0' && !(is_old && t->lines[s->line].part == RFC_PART_HEADING))
             continue;
         if (m->count == SECTIONS_MAX)
@@ -271,8 +279,8 @@ static bool has_word(const struct word_vectors *v, size_t section, uint16_t word
 }
 
 /*
- * The weight of those words of an old section that are absent from certain other sections. All of a
- * section's words together weigh 1.
+ * The total weight of an old section's words that are absent from a given set of sections, and the
+ * part of that weight found in a new section. All of a section's words together weigh 1.
  */
 struct residual_weight {
     float total, in_new_section;
@@ -404,8 +412,8 @@ static float missing_subject_share(const struct section_match *m, size_t old, si
 }
 
 /*
- * Does `new` have the title of a different old section, while the title of c->old_section also
- * occurs in a new RFC?
+ * Does `new` have the title of a different old section, while some new section has the title of
+ * c->old_section?
  */
 static bool has_other_section_title(const struct section_match *m, const struct successor_search *c,
                                     size_t new)
@@ -448,12 +456,12 @@ static bool is_additional_part(const struct section_match *m, const struct succe
                    .in_new_section >= PART_WORDS_MIN;
 }
 
-static bool is_certain_match(float score_candidates, float rival, bool has_all_texts)
+static bool is_certain_match(float score, float rival, bool has_all_texts)
 {
-    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
-        if (score_candidates >= certainties[i].min_score &&
-            rival < score_candidates * certainties[i].rival_share &&
-            (has_all_texts || !certainties[i].needs_all_texts))
+    for (size_t i = 0; i < sizeof(acceptance_thresholds) / sizeof(acceptance_thresholds[0]); i++)
+        if (score >= acceptance_thresholds[i].min_score &&
+            rival < score * acceptance_thresholds[i].rival_share &&
+            (has_all_texts || !acceptance_thresholds[i].needs_all_texts))
             return true;
     return false;
 }
@@ -467,8 +475,8 @@ static void choose_successors(const struct section_match *m, struct successor_se
 
     if (next != 0 && (has_other_section_title(m, c, next) || succeeds_other_section(m, c, next))) {
         /*
-         * The best candidate belongs to another old section. Consider only the sections with the
-         * same title as this one: such a section may state that the feature was withdrawn.
+         * The best candidate belongs to another old section. Fall back to new sections with the
+         * same title as the old one, since such a section may state that the feature was withdrawn.
          */
         for (size_t i = m->old_count; i < m->count; i++)
             if (c->title_cosines[i] <= SAME_TITLE || i == next)
@@ -490,7 +498,7 @@ static void choose_successors(const struct section_match *m, struct successor_se
         c->successor_count = 0;
 }
 
-/* Fills a row of cosines for each old section, and finds the origins. */
+/* Computes a row of cosines for each old section, and fills in m->closest_old. */
 static void compute_all_cosines(struct section_match *m, float *cosines)
 {
     for (size_t old = 0; old < m->old_count; old++) {

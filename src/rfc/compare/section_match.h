@@ -10,11 +10,11 @@ struct section_match;
 struct section_match *section_match_new(uint32_t old_rfc);
 void section_match_free(struct section_match *m);
 /*
- * Adds a text: first the obsolete one, then each current one. Returns DI_LIMIT if they are too
- * large.
+ * Adds an RFC's text. Add the obsolete RFC first, then each current one. Returns DI_LIMIT if their
+ * total size is too large.
  */
 enum di_err section_match_add(struct section_match *m, const struct rfc_text *t) DI_MUST_CHECK;
-/* Adds the successors to the notes. `has_all_texts` is false if a current text is missing. */
+/* Adds the successors to the notes. `has_all_texts` is false if a current RFC is missing. */
 enum di_err section_match_find(struct section_match *m, bool has_all_texts, struct rfc_notes *notes)
     DI_MUST_CHECK;
 

@@ -52,12 +52,13 @@ struct rfc_diff_item {
 struct rfc_diff {
     struct rfc_diff_item *items;
     size_t count, cap;
-    char failure[192];    /* the error message if the comparison failed; else "" */
-    bool is_text_missing; /* the failure is a missing text rather than an invalid request */
+    char failure[192]; /* the error message if the comparison failed; else "" */
+    /* the comparison failed because an RFC is unavailable, not because the request is invalid */
+    bool is_text_missing;
 };
 
 struct rfc_diff_request {
-    const char *anchor; /* the section of the old text; "" for an overview of all sections */
+    const char *anchor; /* section of the old RFC; "" for an overview of all sections */
     uint32_t
         against_rfc; /* the RFC to compare with; 0: the current RFCs that replace the old one */
     const char *against_anchor; /* the section to compare with; "" to find it automatically */

@@ -12,7 +12,7 @@
 /* Reads an RFC into the empty `out`. DI_CANCELLED and DI_NOMEM abort; other errors skip the RFC. */
 typedef enum di_err rfc_read_fn(void *arg, uint32_t rfc, struct buf *out);
 
-/* Reads and parses a text. Sets *out to NULL if the text is unavailable, which is not an error. */
+/* Reads and parses an RFC. Sets *out to NULL if the RFC is unavailable, which is not an error. */
 enum di_err rfc_findings_load_text(uint32_t rfc, rfc_read_fn *read, void *arg,
                                    struct rfc_cancel cancel, struct rfc_text **out) DI_MUST_CHECK;
 /*

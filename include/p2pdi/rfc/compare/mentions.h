@@ -14,7 +14,7 @@ struct rfc_mention {
         RFC_MENTION_CHANGE,  /* in the main text, near a word such as "replaces" */
         RFC_MENTION_HEADING,
     } weight;
-    /* Some mention of the section is in a heading, or near a word like "replaces". */
+    /* At least one mention of the section is in a heading or near a word such as "replaces". */
     bool is_change;
     const struct rfc_section *section; /* in the later text; NULL if before its first section */
 };
@@ -24,7 +24,7 @@ typedef void rfc_mention_fn(void *arg, const char *number, struct rfc_mention me
 
 /* Calls `each` for every mention in `later` of a section of RFC `rfc`. */
 void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg);
-/* Copies a mention to *best if it is more likely to be the one that makes the change. */
+/* Replaces *best with `mention` if that is more likely to be where the section is changed. */
 void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mention);
 /*
  * Returns the best mention in `later` that names section `number` of `rfc`, or that changes a
