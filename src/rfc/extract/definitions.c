@@ -10,16 +10,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SUBJECT_LINES 300 /* leading lines that are searched for the text's protocol */
-#define SUBJECT_MENTIONS_MIN                                                                       \
-    3 /* mentions of a protocol needed in the first lines, unless in the title */
+#define SUBJECT_LINES 300      /* lines at the start of an RFC searched for protocol names */
+#define SUBJECT_MENTIONS_MIN 3 /* mentions needed in those lines if the title omits the protocol */
 /*
  * Lines examined in a registration form or at the start of a section. An enum longer than this
  * probably lists values that other RFCs define.
  */
 #define NEAR_LINES 10
 #define ENUM_LINES 80
-#define NEAR_WORDS 8 /* the most words between a cue such as "port" and its number */
+#define NEAR_WORDS 8 /* maximum words between a cue such as "port" and its number */
 #define BONUS 10
 #define CUE_BUCKETS 1024
 
@@ -33,8 +32,8 @@ struct definition_scanner {
     void (*visit)(void *arg, const struct rfc_definition *d);
     void *arg;
     /*
-     * Bit sets over rfc_kinds: the kinds that this text may define, and those for which it gets a
-     * bonus.
+     * Bit sets indexed like rfc_kinds: the kinds that this RFC may define, and those whose
+     * definitions get a bonus.
      */
     unsigned allowed_kinds, preferred_kinds;
     /* Indexed by a word's hash: bit set of the kinds whose cues may begin with that word. */
@@ -46,8 +45,8 @@ struct definition_scanner {
     unsigned section_cue_kinds;
     struct slice media_type; /* the top-level type ("text") of the current registration form */
     /*
-     * Positions, counted in words. A cue applies up to the next barrier: a number or a sentence's
-     * end.
+     * Positions, counted in words. A cue is a phrase such as "port" that introduces a number. It
+     * applies up to the next barrier, which is a number or the end of a sentence.
      */
     size_t word_count, cue_barrier, cue_ends[RFC_KINDS];
     unsigned cue_strengths[RFC_KINDS];
@@ -187,8 +186,8 @@ size_t rfc_rule_name_length(const struct rfc_line *line)
 }
 
 /*
- * Reports a grammar rule, unless it is an import such as <see [URI]>. "Name:" also defines a header
- * field.
+ * Reports a grammar rule, unless it is an import such as <see [URI]>. A rule whose body begins with
+ * "Name:" also defines a header field.
  */
 static void read_grammar_rule(const struct definition_scanner *m, size_t line)
 {
@@ -228,7 +227,7 @@ static void read_registration_form(struct definition_scanner *m, size_t line)
     if (rest == NULL || rest - label > (int)sizeof "o  MIME media type name")
         return;
     rest++;
-    if (label[1] == ' ') /* a bullet */
+    if (label[1] == ' ') /* skip a bullet */
         label += 1 + strspn(label + 1, " ");
     for (size_t i = line + 1; *rest == '\0' && i < line + 3 && i < m->text->count; i++)
         rest = m->text->lines[i].text;
@@ -248,7 +247,7 @@ static void read_registration_form(struct definition_scanner *m, size_t line)
     }
 }
 
-/* Reads "X.7.1 Text", "Code: X.7.26", "535 5.7.8 Text" and "421 Text". */
+/* Parses status code definitions: "X.7.1 Text", "Code: X.7.26", "535 5.7.8 Text" or "421 Text". */
 static void read_status_code(const struct definition_scanner *m, size_t line)
 {
     const char *rest = line_after_indent(&m->text->lines[line]);
@@ -279,7 +278,7 @@ static void read_status_code(const struct definition_scanner *m, size_t line)
 
 /* ---- numbers --------------------------------------------------------------------------------- */
 
-/* Reads an enum member such as "name(43)". It counts less if its line cites another RFC. */
+/* Parses an enum member such as "name(43)". It scores lower if its line cites another RFC. */
 static void read_enum_member(struct definition_scanner *m, size_t line, struct slice number)
 {
     const struct rfc_line *lines = m->text->lines;
@@ -407,7 +406,8 @@ static void count_protocol_mentions(const char *line, unsigned named[RFC_KINDS])
 }
 
 /*
- * May a text define names of this kind? `mentions` is how often its first pages name the protocol.
+ * May an RFC define names of this kind? `mentions` is how often its first pages mention the kind's
+ * protocol.
  */
 static bool may_define_kind(const struct rfc_kind *kind, const char *title, unsigned mentions)
 {
@@ -443,7 +443,7 @@ static void choose_allowed_kinds(struct definition_scanner *m, const char *title
     }
 }
 
-/* Reads "R. Fielding, Ed., J. Reschke". */
+/* Reports the authors in the RFC's header, such as "R. Fielding, Ed., J. Reschke". */
 static void read_authors(const struct definition_scanner *m)
 {
     struct rfc_header_fields head;

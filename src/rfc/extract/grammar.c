@@ -105,7 +105,7 @@ static void write_same_name_rules(struct grammar_collection *c, const struct gra
     }
 }
 
-/* Writes an item's rule, followed by its extensions from any text. */
+/* Writes an item's rule, followed by its "=/" extensions from all source RFCs. */
 static void write_item(struct grammar_collection *c, const struct grammar_item *it,
                        struct buf *missing)
 {
@@ -122,7 +122,7 @@ static void write_item(struct grammar_collection *c, const struct grammar_item *
             write_same_name_rules(c, user);
 }
 
-/* Lists the requested rules that are not in the result, since they may not be ABNF. */
+/* Lists the requested rules that were omitted because they may not be ABNF. */
 static void list_omitted_rules(struct grammar_collection *c, struct rfc_grammar *g)
 {
     const struct grammar_rules *all = &c->sources->rules;

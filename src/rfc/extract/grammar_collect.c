@@ -1,5 +1,5 @@
 /*
- * Collects an ABNF grammar. Pure. Looks for each name's rule in the same text, then among the core
+ * Collects an ABNF grammar. Pure. Looks for each name's rule in the same RFC, then among the core
  * rules, then in an RFC that is cited nearby. The result has one namespace, so colliding names get
  * a suffix.
  */
@@ -10,9 +10,9 @@
 
 #define CORE_SECTION "B.1"
 #define IMPORTS_MAX 8      /* the longest chain of imports from RFC to RFC */
-#define NEAR_LINES 8       /* the most lines between a name and the citation of its RFC */
+#define NEAR_LINES 8       /* maximum lines between a name and the citation of its RFC */
 #define NEARBY_RFCS_MAX 4  /* how many nearby cited RFCs are searched for a name */
-#define WORK_MAX 400000000 /* limit on the rules, items and bytes that one grammar may examine */
+#define WORK_MAX 400000000 /* maximum rules, items and bytes examined for one grammar */
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
@@ -179,7 +179,10 @@ static void insert_nearby_rfc(struct nearby_rfc near[NEARBY_RFCS_MAX + 1], uint3
     near[k] = (struct nearby_rfc){rfc, distance};
 }
 
-/* Lists the RFCs cited around a word. In a tie a citation after it wins, as in "x is defined in [1]". */
+/*
+ * Adds the RFCs cited near a word to `near`. At equal distance, a citation after the word is
+ * preferred, as in "x is defined in [1]".
+ */
 static void add_nearby_rfcs(struct grammar_collection *c, const struct grammar_source *s,
                             size_t line, const char *word,
                             struct nearby_rfc near[NEARBY_RFCS_MAX + 1])
@@ -225,7 +228,7 @@ static struct grammar_source *find_cited_source(struct grammar_collection *c,
 static struct grammar_source *find_import_source(struct grammar_collection *c,
                                                  const struct grammar_item *it, struct slice *name)
 {
-    /* These appear in sentences such as "Terminals that are not defined here are from [1]". */
+    /* Words that occur in sentences such as "Terminals that are not defined here are from [1]". */
     static const char *const general[] = {"ABNF", "BNF", "terminals", "non-terminals", "syntax"};
     const struct grammar_rule *r = it->rule;
     struct grammar_source *s = NULL;
@@ -244,7 +247,7 @@ static struct grammar_source *find_import_source(struct grammar_collection *c,
             s = links[k].rfc != 0 ? open_source(c, links[k].rfc) : NULL;
     }
     if (find_rule(c, s, grammar_scan_name(r->prose_value.p), NULL) !=
-        NULL) /* "<host, see [URI]>" */
+        NULL) /* as in "<host, see [URI]>" */
         *name = grammar_scan_name(r->prose_value.p);
     return find_rule(c, s, *name, NULL) != NULL ? s : NULL;
 }
@@ -354,7 +357,10 @@ void grammar_add_referenced_rules(struct grammar_collection *c)
             }
 }
 
-/* A formula or a sentence may parse as a rule, but it has no literal and few known rule names. */
+/*
+ * Is r a real rule? A formula or a sentence may parse as one, but has no literal and few known rule
+ * names.
+ */
 static bool is_genuine_rule(struct grammar_collection *c, const struct grammar_rule *r)
 {
     const char *rest = grammar_rule_body(c->sources, r);

@@ -25,7 +25,7 @@ struct grammar_source {
     bool has_scanned_case_variants;
 };
 
-/* A rule name as used in one text. */
+/* A rule name as used in one RFC. */
 struct grammar_item {
     struct grammar_source *source;
     struct slice name;
@@ -66,7 +66,9 @@ bool grammar_rule_in_section(const struct grammar_rule *r, const struct rfc_sect
  */
 struct slice grammar_next_name(const char **rest);
 const char *grammar_rule_body(const struct grammar_source *s, const struct grammar_rule *r);
-/* ABNF ignores case, but "Host" and "host" are distinct names in a text that defines both. */
+/*
+ * Compares rule names. ABNF ignores case, but "Host" and "host" differ in an RFC that defines both.
+ */
 bool grammar_is_same_name(const struct grammar_source *s, struct slice a, struct slice b);
 /* Finds a word in a text, ignoring case. Returns NULL if it does not occur. */
 const char *grammar_find_word(const char *text, struct slice word);

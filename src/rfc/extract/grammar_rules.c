@@ -65,7 +65,8 @@ static void end_element(struct rule_parser *s)
     if (s->max_repeat > 0)
         buf_append_u64(s->out, s->max_repeat - 1);
     buf_printf(s->out, "( *%cWSP \",\" *%cWSP ", GRAMMAR_NAME_MARK, GRAMMAR_NAME_MARK);
-    if (buf_reserve(s->out, len) != NULL) /* so the bytes do not move while they are copied */
+    /* reserve first, so the source does not move during the copy */
+    if (buf_reserve(s->out, len) != NULL)
         buf_append(s->out, buf_bytes(s->out) + s->list_offset, len);
     buf_append_str(s->out, s->min_repeat == 0 ? " ) ]" : " ) )");
 }
@@ -111,7 +112,7 @@ static size_t literal_length(const char *p)
     return n > 2 ? n : 0;
 }
 
-/* Reads a prose value, "<...>", which may continue in the next line. */
+/* Parses a prose value, "<...>", which may continue on the next line. */
 static const char *read_prose_value(struct rule_parser *s, const char *p)
 {
     const size_t shortest = s->is_in_prose ? 2 : 3;
@@ -207,12 +208,15 @@ static const char *find_equals_sign(const struct rfc_text *t, size_t i)
     return *sign == '=' && sign[1] != '=' ? sign : NULL;
 }
 
-static bool is_incomplete(const struct rule_parser *s)
+static bool is_rule_incomplete(const struct rule_parser *s)
 {
     return s->expects_element || s->is_in_prose || s->depth > 0;
 }
 
-/* Returns the line after a rule if it might belong to the rule; NULL for a sentence or a caption. */
+/*
+ * Returns the text of the line after a rule if it might continue the rule, or NULL if it looks like
+ * a sentence or a caption.
+ */
 static const char *possible_continuation(const struct rfc_line *l)
 {
     const char *p = line_after_indent(l);
@@ -235,7 +239,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
     for (size_t i = s->rule.end_line; i < t->count && find_equals_sign(t, i) == NULL; i++) {
         const struct rfc_line *l = &t->lines[i];
         const char *p = line_after_indent(l);
-        const bool may_end = !is_incomplete(s) && *p != '/' && *p != '|';
+        const bool may_end = !is_rule_incomplete(s) && *p != '/' && *p != '|';
         /* An empty line that is not a page break may be followed by an indented paragraph. */
         if (l->len == 0 && (l->source_line == l[-1].source_line + 1 || l[-1].len == 0))
             least = column;
@@ -264,7 +268,7 @@ static bool read_continuation(struct rule_parser *s, const struct rfc_text *t, s
         s->rule.end_line = i + 1;
         least = indent;
     }
-    return !is_incomplete(s);
+    return !is_rule_incomplete(s);
 }
 
 /* Parses the rule that begins on line `first`. Returns false if the line is clearly not a rule. */

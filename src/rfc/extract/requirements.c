@@ -14,11 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_SIZE 2048      /* for a sentence with its list; longer text is truncated */
+#define TEXT_SIZE 2048      /* buffer for a sentence and its list; longer text is truncated */
 #define LEAD_IN_SIZE 512    /* a list's introduction is repeated before each item if it fits here */
 #define KEY_WORD_LIST_MIN 5 /* a sentence with this many distinct key words merely lists them */
 #define QUOTE_MATCH_MIN                                                                            \
-    20 /* an erratum quotes a sentence if they share this many letters in a row */
+    20 /* consecutive letters an erratum must share with a sentence to quote it */
 #define ABBREVIATIONS "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S."
 #define ELLIPSIS " [...]"
 
@@ -167,7 +167,10 @@ static bool ends_sentence(struct slice word, bool is_first)
         return false;
     if (scan_word(*word.p == '(' ? word.p + 1 : word.p, ABBREVIATIONS) > 0)
         return false;
-    /* A lower-case word may begin a sentence, but not after what may be an abbreviation. */
+    /*
+     * A following lower-case word may start a new sentence, unless this word could be an
+     * abbreviation.
+     */
     return !is_lower(end[1]) || (word.n > 3 && memchr(word.p, '.', word.n) == end - 1 &&
                                  scan_word(word.p, "etc.|resp.|approx.|max.|min.|incl.") == 0);
 }
@@ -184,7 +187,7 @@ static size_t sentence_length(const char *s)
     }
 }
 
-/* Is the block an item or an example below a paragraph with that indentation? */
+/* Is the block a list item or example under a paragraph whose indentation is `indent`? */
 static bool is_nested_under_indent(const struct rfc_text *t, const struct rfc_block *b,
                                    size_t indent)
 {
@@ -194,7 +197,7 @@ static bool is_nested_under_indent(const struct rfc_text *t, const struct rfc_bl
     return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
 }
 
-static size_t indent_of_text(const struct requirement_scanner *f)
+static size_t paragraph_text_indent(const struct requirement_scanner *f)
 {
     return f->text->lines[f->end_line - 1].indent +
            (f->end_line - f->line == 1 ? f->block->marker_len : 0U);
@@ -206,13 +209,13 @@ static bool introduces_list(const struct requirement_scanner *f, char last)
     if (last == ':' || last == '.')
         return last == ':';
     return f->block->kind == RFC_BLOCK_PARAGRAPH && f->block + 1 < f->blocks_end &&
-           is_nested_under_indent(f->text, f->block + 1, indent_of_text(f));
+           is_nested_under_indent(f->text, f->block + 1, paragraph_text_indent(f));
 }
 
 /* Returns the first line after the list or example that the current paragraph introduces. */
 static size_t list_end(const struct requirement_scanner *f)
 {
-    const size_t indent = indent_of_text(f);
+    const size_t indent = paragraph_text_indent(f);
     size_t end = f->block->end;
 
     for (const struct rfc_block *b = f->block + 1;
@@ -271,7 +274,7 @@ static void read_sentences(struct requirement_scanner *f, char *s)
             report_requirement(f, s, has_lead_in, is_open);
         if (is_open && f->lead_in[0] == '\0' && n < LEAD_IN_SIZE) {
             memcpy(f->lead_in, s, n + 1);
-            f->lead_in_indent = indent_of_text(f);
+            f->lead_in_indent = paragraph_text_indent(f);
         }
         s += n + 1;
     }

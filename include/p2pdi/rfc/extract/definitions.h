@@ -1,6 +1,6 @@
 /*
- * Finds where a text defines a name or a number (docs/SEARCH.md, "Names and numbers"). The method
- * is heuristic, so a match may be a mere mention. Pure.
+ * Finds where an RFC defines a name or a number (docs/SEARCH.md, "Names and numbers"). The method
+ * is heuristic, so a match may be only a mention. Pure.
  */
 #ifndef P2PDI_RFC_DEFINITIONS_H
 #define P2PDI_RFC_DEFINITIONS_H
@@ -13,8 +13,8 @@
 enum { RFC_SCORE_HINT = 15, RFC_SCORE_LISTED = 25, RFC_SCORE_CLEAR = 30, RFC_SCORE_HEADING = 40 };
 
 /*
- * The rows of rfc_kinds that need special handling. MAIL names look like "X.7.1", and AUTHOR names
- * like "Postel" or "J Postel".
+ * Indexes of the rfc_kinds rows that need special handling. MAIL names look like "X.7.1", and
+ * AUTHOR names like "Postel" or "J Postel".
  */
 enum {
     RFC_KIND_RULE,

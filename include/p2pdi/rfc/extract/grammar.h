@@ -13,12 +13,12 @@ struct rfc_grammar {
 
     struct buf abnf;          /* printable ASCII with LF line ends; empty if no rule was found */
     struct buf missing_names; /* the names that were not found, separated by ", " */
-    struct buf omitted_rules; /* a string, often empty, listing lines that only resemble rules */
+    struct buf omitted_rules; /* message naming the rules that may not be ABNF; "" if none */
 };
 
 /*
- * Loads an RFC into *text and the empty notes, which the caller frees. *text stays NULL if
- * unavailable.
+ * Loads an RFC into *text, and its notes into the empty *notes; the caller frees both. *text stays
+ * NULL if the RFC is unavailable.
  */
 typedef enum di_err rfc_open_fn(void *arg, uint32_t rfc, struct rfc_text **text,
                                 struct rfc_notes *notes);
