@@ -1,4 +1,4 @@
-/* Recognises files that are clearly not RFC texts. Every published RFC passes these rules. Pure. */
+/* Recognises files that are clearly not RFCs. Every published RFC passes these checks. Pure. */
 #include "p2pdi/rfc/metadata/content_check.h"
 
 #include "p2pdi/rfc/text/scan_helpers.h"

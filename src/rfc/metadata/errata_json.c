@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#define OBJECT_MAX ((size_t)1 << 20) /* the longest real erratum has about 25 KB */
+#define OBJECT_MAX ((size_t)1 << 20) /* the longest real erratum is about 25 KB */
 
 static const struct {
     const char *text, *word;
@@ -38,7 +38,7 @@ static const char *string_member(const json_t *object, const char *key)
     return value == NULL ? "" : value;
 }
 
-/* Reads an erratum's id, which errata.json has as a string or as a number. */
+/* Reads an erratum's id, which may be a string or a number in errata.json. */
 static bool read_id(const json_t *object, uint32_t *id)
 {
     json_int_t number = json_integer_value(json_object_get(object, "errata_id"));
@@ -47,7 +47,7 @@ static bool read_id(const json_t *object, uint32_t *id)
            text_parse_u32(slice_of(string_member(object, "errata_id")), UINT32_MAX, id);
 }
 
-/* Reads "RFC0791". Returns 0 for anything else. */
+/* Parses "RFC0791". Returns 0 for anything else. */
 static uint32_t parse_doc_id(struct slice doc)
 {
     uint32_t rfc = 0;
@@ -73,7 +73,7 @@ static bool read_erratum(const json_t *object, struct rfc_erratum *e)
     return read_id(object, &e->id) && e->rfc != 0;
 }
 
-/* Reads "2019-09-10 16:09:03", or a day alone. Returns 0 for anything else. */
+/* Parses "2019-09-10 16:09:03", or a date without a time. Returns 0 for anything else. */
 static int64_t read_date(const char *date)
 {
     char stamp[TEXT_RFC3339_SIZE] = "0000-00-00T00:00:00Z";
@@ -138,14 +138,14 @@ static size_t find_next_object(struct slice s)
     return s.n;
 }
 
-/* Returns the RFC that the damaged bytes belong to, or 0 if they may have held other errata too. */
+/* Returns the RFC of a damaged entry, or 0 if the damage may extend to other errata. */
 static uint32_t damaged_entry_rfc(struct slice bytes)
 {
     uint32_t rfc = 0;
     size_t names = 0;
     while (bytes.n > 0) {
         if ((unsigned char)bytes.p[0] < ' ' && !is_json_space(bytes.p[0]))
-            return 0; /* an overwritten disk block */
+            return 0; /* control characters suggest an overwritten disk block */
         if (consume_token(&bytes, SLICE("\"doc-id\""))) {
             names++;
             if (consume_token(&bytes, SLICE(":")) && consume_token(&bytes, SLICE("\"")))
@@ -164,7 +164,7 @@ static bool ends_with_bracket(struct slice s)
     return s.n > 0 && s.p[s.n - 1] == ']';
 }
 
-/* Counts the erratum in the edition, and passes it on. Returns whether to continue. */
+/* Counts the erratum in the edition, and passes it to `each`. Returns whether to continue. */
 static bool report_erratum(struct rfc_list_edition *edition, const json_t *object, int64_t now_s,
                            rfc_erratum_fn *each, void *ctx)
 {

@@ -14,9 +14,9 @@
 
 #define BLOCK_LINES 8      /* a block with more lines is prose, not a title */
 #define TITLE_BLOCKS 3     /* maximum blocks in a title */
-#define HEADER_BLOCKS 8    /* the most header blocks before the title */
+#define HEADER_BLOCKS 8    /* maximum header blocks before the title */
 #define LABEL_SUFFIX_MAX 8 /* max bytes between a label and its colon: "Obsoletes RFCs:" */
-#define COLUMN_GAP "    "  /* between two columns of a header */
+#define COLUMN_GAP "    "  /* minimum gap between the two columns of a header */
 #define RIGHT_START_MIN 30 /* a right-aligned line begins at this column or later */
 #define RIGHT_END_MIN 60   /* a right-aligned line ends at this column or later */
 #define PAGE_WIDTH 72
@@ -37,7 +37,7 @@ static size_t indent_of(struct slice line)
 }
 
 /* Is the line an underline or a border, such as "-----" or "====="? */
-static bool is_ruler(struct slice line)
+static bool is_horizontal_rule(struct slice line)
 {
     return strspn(line.p, "-=_*~+ ") == line.n;
 }
@@ -132,8 +132,8 @@ static size_t append_title_lines(char title[RFC_TITLE_SIZE], size_t len, const s
 {
     for (size_t i = first; i < b->count && !is_opening_heading(b->lines[i]); i++) {
         struct slice line = b->lines[i];
-        bool space = len > 0; /* a run of spaces becomes one */
-        if (is_ruler(line))
+        bool space = len > 0; /* collapse runs of spaces */
+        if (is_horizontal_rule(line))
             continue;
         for (size_t k = 0; k < line.n; k++) {
             if (line.p[k] == ' ' || iscntrl((unsigned char)line.p[k])) {
@@ -178,7 +178,10 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
     if (is_prose(&b))
         return 0;
     len = append_title_lines(title, 0, &b, 0);
-    /* Further blocks belong to the title if all blocks before the text are centred. */
+    /*
+     * Include further blocks in the title only if they are all centred and lead up to "Abstract" or
+     * "Status of".
+     */
     size_t full_len = len;
     for (int n = 1; n < TITLE_BLOCKS && next_block(&head, &b); n++) {
         if (scan_word(b.lines[0].p, "Abstract|Status of") > 0)

@@ -57,7 +57,7 @@ static void read_left_column(struct header_parser *r, const char *s)
         text_sanitise(h->category, sizeof(h->category), slice_trim(slice_of(s + n)));
 }
 
-/* Reads "June 2022", "1 April 1990" or "August 13, 1982". */
+/* Parses a date such as "June 2022", "1 April 1990" or "August 13, 1982". */
 static bool read_date(struct rfc_header_fields *h, const char *s)
 {
     size_t len = strlen(s);
@@ -76,7 +76,9 @@ static bool read_date(struct rfc_header_fields *h, const char *s)
     return false;
 }
 
-/* Unlike an organisation, an author has initials: "R. Fielding", "J-M. Valin". */
+/*
+ * Adds s to the authors if it has initials ("R. Fielding", "J-M. Valin"), unlike an organisation.
+ */
 static void read_author(struct rfc_header_fields *h, const char *s)
 {
     size_t initials = strcspn(s, ". "), len = strlen(h->authors);
@@ -112,7 +114,7 @@ void rfc_text_parse_header(const struct rfc_text *t, struct rfc_header_fields *o
 
         first_block &= l->len > 0;
         text_sanitise(left, sizeof(left), slice_trim((struct slice){l->text, right}));
-        /* A title may begin with "Updates" too, but has no colon and is indented. */
+        /* Skip indented lines without a colon: they may be a title that begins with "Updates". */
         if (first_block || r.open_list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
             read_left_column(&r, left);
         if (out->year == 0 && !read_date(out, l->text + right) && !read_date(out, left) &&

@@ -6,8 +6,8 @@
 #include "p2pdi/common/base/text.h"
 
 /*
- * X(name, display text, abbreviation of up to five letters). Stored by number, so add new ones at
- * the end.
+ * X(name, display text, abbreviation of up to five letters). The numeric values are stored, so add
+ * new statuses at the end.
  */
 #define RFC_STATUS_MAP(X)                                                                          \
     X(UNKNOWN, "Unknown", "")                                                                      \
@@ -18,7 +18,7 @@
     X(INFORMATIONAL, "Informational", "Info")                                                      \
     X(EXPERIMENTAL, "Experimental", "Exp")                                                         \
     X(HISTORIC, "Historic", "Hist")                                                                \
-    X(STANDARDS_TRACK, "Standards Track", "Track") /* from a first page, which gives no level */
+    X(STANDARDS_TRACK, "Standards Track", "Track") /* from an RFC header, which has no level */
 
 enum rfc_status {
 #define X(name, text, brief) RFC_STATUS_##name,
@@ -36,10 +36,10 @@ enum rfc_series { RFC_SERIES_NONE, RFC_SERIES_BCP, RFC_SERIES_STD, RFC_SERIES_FY
 
 /* "BCP", "STD", "FYI"; "" for none. */
 const char *rfc_series_text(enum rfc_series series);
-/* Reads "BCP14", "std 97" or "STD0005". Returns RFC_SERIES_NONE for anything else. */
+/* Parses "BCP14", "std 97" or "STD0005". Returns RFC_SERIES_NONE for anything else. */
 enum rfc_series rfc_series_parse(struct slice word, uint32_t *number);
 
-/* Why rfc-index.txt lists no text for a number. */
+/* The reason why rfc-index.txt lists no plain-text file for an RFC number. */
 enum rfc_absence { RFC_NOT_ABSENT, RFC_NOT_ISSUED, RFC_WITHOUT_TEXT };
 
 /* Returns the end of a message such as "RFC 14 was never issued"; "" for RFC_NOT_ABSENT. */
@@ -59,7 +59,7 @@ enum rfc_relation {
 };
 
 #define RFC_AUTHORS_SIZE 512
-#define RFC_RELATIVES_MAX 128 /* the longest real list has about 30 */
+#define RFC_RELATIVES_MAX 128 /* the longest real list has about 30 RFCs */
 
 struct rfc_card {
     uint32_t rfc;

@@ -5,7 +5,10 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/rfc/metadata/list_edition.h"
 
-/* X(name, the RFC Editor's wording, one-word form). Stored by number. */
+/*
+ * X(name, the RFC Editor's wording, one-word form). The numeric values are stored, so keep the
+ * order.
+ */
 #define RFC_ERRATUM_STATE_MAP(X)                                                                   \
     X(VERIFIED, "Verified", "verified")                                                            \
     X(HELD, "Held for Document Update", "held")                                                    \

@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#define TITLE_HEAD_BYTES 4096 /* the title is within this many bytes from a document's start */
+#define TITLE_HEAD_BYTES 4096 /* the title lies within this many bytes of a document's start */
 
 /*
  * Extracts the title from the first bytes of a .txt document. Returns false, with `out` empty, if
@@ -23,13 +23,14 @@ bool first_page_title(struct slice head, char out[RFC_TITLE_SIZE]);
 enum di_err rfc_card_from_first_page(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*
- * Converts UTF-16 text, and lines that end with a bare CR, to plain text that is valid until
- * buf_fini(plain). All other texts, the usual case, are returned unchanged.
+ * Converts UTF-16 text, or text with bare CR line endings, to plain text that is valid until
+ * buf_fini(plain). Any other input, which is the usual case, is returned unchanged.
  */
 struct slice rfc_decode_text(struct slice text, struct buf *plain);
 /*
- * Does the text begin like an RFC, with a line that names a working group or another publisher? A
- * text about an RFC does not. Sets *number to the RFC number in the following lines, or to 0.
+ * Does the document begin like an RFC, with a line that names a working group or another publisher?
+ * A document that merely discusses an RFC does not. Sets *number to the RFC number in the following
+ * lines, or to 0.
  */
 bool first_page_is_rfc(struct slice head, uint32_t *number);
 
