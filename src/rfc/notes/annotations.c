@@ -74,8 +74,8 @@ void rfc_notes_append_rfcs(struct buf *out, const struct rfc_relatives *list)
 }
 
 /*
- * Year 0 means that the index does not list the document, as for a draft. It is then never
- * "current".
+ * A year of 0 means that the index does not list the document, such as a draft, so it is never
+ * reported as current.
  */
 enum rfc_standing rfc_notes_standing(const struct rfc_notes *n)
 {
@@ -207,7 +207,7 @@ void rfc_notes_describe_section(struct buf *out, const struct rfc_notes *n,
     }
 }
 
-/* ---- the lines of the notes ------------------------------------------------------------------ */
+/* ---- formatting the notes -------------------------------------------------------------------- */
 
 /*
  * Collects the lines to insert, in text order. Their text pointers are set last, because `bytes`
@@ -283,7 +283,7 @@ static void add_text(struct note_writer *w, const char *margin, struct slice tex
     }
 }
 
-/* Adds a title and an indented text. Returns the text's offset in w->bytes. */
+/* Adds a title and an indented quotation. Returns the quotation's offset in w->bytes. */
 static size_t add_titled_quote(struct note_writer *w, const char *title, const char *text)
 {
     if (text[strspn(text, " \r\n")] != '\0')
@@ -353,8 +353,8 @@ static void add_erratum(struct note_writer *w, const struct rfc_erratum_place *p
  * Adds the notes that go below section headings, for the sections from *next up to `line`. Advances
  * *next.
  */
-static void add_findings(struct note_writer *w, const struct rfc_text *t, const struct rfc_notes *n,
-                         size_t *next, size_t line)
+static void add_section_notes(struct note_writer *w, const struct rfc_text *t,
+                              const struct rfc_notes *n, size_t *next, size_t line)
 {
     for (; *next < t->section_count; ++*next) {
         const struct rfc_section *s = &t->sections[*next];
@@ -388,11 +388,11 @@ static enum di_err write_notes(struct note_writer *w, const struct rfc_text *t,
     for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
         bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
 
-        add_findings(w, t, n, &section, places[i].insert_before);
+        add_section_notes(w, t, n, &section, places[i].insert_before);
         if ((shown & (is_verified ? RFC_NOTES_VERIFIED : RFC_NOTES_UNVERIFIED)) != 0)
             add_erratum(w, &places[i]);
     }
-    add_findings(w, t, n, &section, t->count);
+    add_section_notes(w, t, n, &section, t->count);
     free(places);
     return w->has_failed ? DI_NOMEM : err;
 }

@@ -16,9 +16,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PIECE_MIN 24 /* a single quoted line needs this many bytes to locate an erratum */
+#define PIECE_MIN 24 /* minimum bytes for a single quoted line to locate an erratum */
 #define GRAM_BYTES sizeof(uint64_t)
-#define BUDGET_PASSES 16 /* the search may read the RFC and the quoted texts this many times */
+#define BUDGET_PASSES 16 /* search budget, in passes over the RFC and the quotations */
 #define STEP_COST 8      /* budget, in bytes, charged for visiting a hash entry, line or section */
 
 static const bool is_ignored_char[256] = {
@@ -49,7 +49,9 @@ static enum di_err strip_text(const struct rfc_text *t, struct stripped_text *ou
     char *bytes = out->bytes;
 
     for (size_t i = 0; i < t->count; i++) {
-        /* Stores every byte and overwrites the unwanted ones, so that the loop needs no branch. */
+        /*
+         * Copy every byte, but advance only past the wanted ones, so that the loop is branch-free.
+         */
         for (const char *s = line_after_indent(&t->lines[i]); *s != '\0'; s++) {
             bytes[n] = *s;
             n += is_ignored_char[(uint8_t)*s] ? 0 : 1;
@@ -131,13 +133,13 @@ static enum di_err index_grams(struct erratum_locator *p)
  * Returns the first occurrence of `piece` in a range of the text, or NULL if there is none or the
  * budget is exhausted.
  */
-static const char *find_piece(struct erratum_locator *p, struct slice range, struct slice piece)
+static const char *find_fragment(struct erratum_locator *p, struct slice range, struct slice piece)
 {
     const char *found = NULL;
 
     if (piece.n == 0 || piece.n > range.n)
         return NULL;
-    if (piece.n < 2 * GRAM_BYTES - 1) /* too short to be sure to contain an indexed gram */
+    if (piece.n < 2 * GRAM_BYTES - 1) /* a piece this short may not contain an indexed gram */
         return spend_budget(p, range.n) ? memmem(range.p, range.n, piece.p, piece.n) : NULL;
 
     size_t from = (size_t)(range.p - p->stripped.bytes), to = from + range.n - piece.n;
@@ -158,23 +160,23 @@ static const char *find_piece(struct erratum_locator *p, struct slice range, str
     return found;
 }
 
-/* ---- placing --------------------------------------------------------------------------------- */
+/* ---- locating errata ------------------------------------------------------------------------- */
 
 /*
  * Locates a quoted piece: its first match in the section, or else its only match in the whole text.
  */
-static bool place_piece(struct erratum_locator *p, const struct rfc_section *section,
-                        struct slice piece, struct rfc_erratum_place *out)
+static bool locate_fragment(struct erratum_locator *p, const struct rfc_section *section,
+                            struct slice piece, struct rfc_erratum_place *out)
 {
     struct slice all = line_range(&p->stripped, 0, p->stripped.line_count);
     const char *at = NULL;
 
     if (section != NULL)
-        at = find_piece(p, line_range(&p->stripped, section->line, section->end), piece);
+        at = find_fragment(p, line_range(&p->stripped, section->line, section->end), piece);
     if (at == NULL) {
-        at = find_piece(p, all, piece);
+        at = find_fragment(p, all, piece);
         if (at == NULL ||
-            find_piece(p, (struct slice){at + 1, (size_t)(all.p + all.n - at - 1)}, piece) !=
+            find_fragment(p, (struct slice){at + 1, (size_t)(all.p + all.n - at - 1)}, piece) !=
                 NULL ||
             p->budget_bytes == 0)
             return false;
@@ -189,17 +191,17 @@ static bool place_piece(struct erratum_locator *p, const struct rfc_section *sec
 }
 
 /* Locates the complete quotation, or else the longest of its lines that can be located. */
-static void place_quotation(struct erratum_locator *p, const struct rfc_section *section,
-                            const struct stripped_text *old, struct rfc_erratum_place *out)
+static void locate_quotation(struct erratum_locator *p, const struct rfc_section *section,
+                             const struct stripped_text *old, struct rfc_erratum_place *out)
 {
     size_t longest = PIECE_MIN - 1;
 
-    if (place_piece(p, section, line_range(old, 0, old->line_count), out))
+    if (locate_fragment(p, section, line_range(old, 0, old->line_count), out))
         return;
     for (size_t i = 0; i < old->line_count; i++) {
         struct slice piece = line_range(old, i, i + 1);
 
-        if (piece.n > longest && place_piece(p, section, piece, out))
+        if (piece.n > longest && locate_fragment(p, section, piece, out))
             longest = piece.n;
     }
 }
@@ -221,8 +223,8 @@ static const struct rfc_section *find_section(struct erratum_locator *p, const c
     return found;
 }
 
-static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_erratum *e,
-                                 struct rfc_erratum_place *out)
+static enum di_err locate_erratum(struct erratum_locator *p, const struct rfc_erratum *e,
+                                  struct rfc_erratum_place *out)
 {
     const struct rfc_text *t = p->text;
     struct rfc_text old = {0};
@@ -242,7 +244,7 @@ static enum di_err place_erratum(struct erratum_locator *p, const struct rfc_err
         err = strip_text(&old, &wanted);
     }
     if (err == DI_OK)
-        place_quotation(p, s, &wanted, out);
+        locate_quotation(p, s, &wanted, out);
     out->erratum = e;
     out->insert_before = out->end;
     while (out->placement == RFC_PLACED_BY_TEXT && out->insert_before < t->count &&
@@ -279,7 +281,7 @@ enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum 
         err = index_grams(&p);
     for (size_t i = 0; i < count && err == DI_OK; i++)
         err =
-            rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : place_erratum(&p, &errata[i], &places[i]);
+            rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : locate_erratum(&p, &errata[i], &places[i]);
     for (struct rfc_erratum_place *at = places; at < places + count && err == DI_OK; at++)
         at->section = at->placement != RFC_PLACED_AT_TOP ? rfc_text_section_at(t, at->line) : NULL;
     if (err == DI_OK)

@@ -67,8 +67,8 @@ uint64_t word_diff_hash_word(struct slice word)
 }
 
 /*
- * Computes the longest common subsequence. Sets bit (i, k) of `skips` if the best path from a[i]
- * and b[k] skips a[i].
+ * Computes the longest common subsequence. Sets bit (i, k) of `skips` if the best alignment of
+ * a[i..] and b[k..] skips a[i].
  */
 static void compute_lcs_skips(struct hashed_words a, struct hashed_words b, uint32_t *lengths,
                               uint8_t *skips)

@@ -24,9 +24,9 @@ struct hashed_words {
 
 uint64_t word_diff_hash_word(struct slice word);
 /*
- * Finds the longest common subsequence, and sets `is_unchanged`. *pairs limits the word comparisons
- * between the first change and the last, and receives their count. Returns DI_LIMIT if more are
- * needed, or DI_NOMEM.
+ * Finds the longest common subsequence, and sets `is_unchanged`. On entry, *pairs is the maximum
+ * number of word comparisons between the first change and the last; on return, it is the number
+ * used. Errors: DI_LIMIT if more are needed, DI_NOMEM.
  */
 enum di_err word_diff_align(struct hashed_words a, struct hashed_words b, uint64_t *pairs)
     DI_MUST_CHECK;
