@@ -18,7 +18,7 @@ bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
 
     while ((n = scan_word(anchor, "rfc.|section|appendix|sec|\xc2\xa7|-|.| ")) > 0)
         anchor += n;
-    if (anchor[0] == 's' && text_is_digit(anchor[1])) /* "s8.3" */
+    if (anchor[0] == 's' && text_is_digit(anchor[1])) /* as in "s8.3" */
         anchor++;
     snprintf(upper, sizeof(upper), "%s", anchor);
     for (char *s = upper; *s != '\0'; s++)
@@ -89,7 +89,10 @@ bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
     const struct rfc_section *s =
         rfc_anchor_parse_number(anchor, number) ? find_by_number(t, number) : NULL;
 
-    /* A bare word matches a title before a reference's label. "name-..." tries exact ids first. */
+    /*
+     * For a bare word, try section titles before reference labels. For "name-...", try exact ids
+     * first.
+     */
     if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_parse_number(anchor, number))
         s = find_by_title(t, anchor);
     if (s == NULL && anchor[0] != '\0' && (listed = find_by_id(t, anchor, all)) != NULL) {

@@ -27,7 +27,7 @@
 struct anchor_builder {
     const struct rfc_text *text;
     struct rfc_anchors anchors; /* never reallocated, so `used_ids` can point into it */
-    void *used_ids;             /* tsearch tree; an id is its anchor's first member */
+    void *used_ids;             /* tsearch tree of ids; each id is the first member of its anchor */
     uint8_t
         *suffixes_tried; /* for each anchor: how many suffixes ("-2", "-3") were tried on its id */
     enum di_err err;
@@ -106,7 +106,10 @@ void rfc_anchor_from_title(const char *title, char out[RFC_ID_SIZE])
     out[NAME_LEN] = '\0';
 }
 
-/* Adds a title's "name-..." anchor. A duplicate gets more of the title, and then a numeric suffix. */
+/*
+ * Adds a title's "name-..." anchor. To make a duplicate unique, uses more of the title, and then a
+ * numeric suffix.
+ */
 static void add_name_anchor(struct anchor_builder *l, size_t line, size_t end, const char *title)
 {
     const size_t before = l->anchors.count;
@@ -178,8 +181,8 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
 }
 
 /*
- * Adds anchors for the captions in a block. They point to *top, the first line of the drawing
- * above.
+ * Adds anchors for the captions in a block. Each points to *top, the first line of the drawing
+ * above the caption.
  */
 static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block *b, size_t *top)
 {
@@ -250,8 +253,8 @@ static void add_reference_anchors(struct anchor_builder *l)
         if (r->label[0] != '\0')
             add_anchor(l, r->line, r->end, "ref-%s", r->label);
         /*
-         * xml2rfc uses the bare label. If capitalised, it cannot collide with the web page's own
-         * lower-case ids.
+         * xml2rfc uses the bare label as the id. Add it only if it is capitalised, so that it
+         * cannot collide with the web page's own lower-case ids.
          */
         if (is_upper(r->label[0]))
             add_anchor(l, r->line, r->end, "%s", r->label);
@@ -263,7 +266,7 @@ static void add_reference_anchors(struct anchor_builder *l)
 /* xml2rfc counts a whole list as one paragraph, and gives its items sub-numbers. */
 enum list_kind { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
 
-/* Returns the kind of list that an unindented block is an item of. `next` may be NULL. */
+/* Returns the kind of list that an unindented block belongs to. `next` may be NULL. */
 static enum list_kind classify_list(const struct rfc_text *t, const struct rfc_block *b,
                                     const struct rfc_block *next)
 {
@@ -315,7 +318,8 @@ static void add_paragraph_anchors(struct anchor_builder *l, const struct rfc_blo
         const struct rfc_block *next = i + 1 < count ? b + 1 : NULL;
 
         list = b->indent > XML2RFC_INDENT ? LIST_NONE : classify_list(l->text, b, next);
-        if (list == LIST_NONE && first[-1].len > 0) { /* the paragraph continues */
+        /* this block continues the previous paragraph */
+        if (list == LIST_NONE && first[-1].len > 0) {
             list = before;
             continue;
         }

@@ -1,8 +1,8 @@
 /*
  * Divides a text into paragraphs, which may be reflowed, and preformatted blocks, which keep their
- * layout. Pure. A run is the lines between two empty lines, and is classified as a whole. In a run
- * of prose, each line that stops short of the margin ends a paragraph. Labels, such as "Type" or
- * "Example:", are classified by their context.
+ * layout. Pure. A run is a group of lines between two empty lines, and is classified as a whole. In
+ * a run of prose, each line that stops short of the margin ends a paragraph. Labels, such as "Type"
+ * or "Example:", are classified by their context.
  */
 #include "p2pdi/rfc/text/blocks.h"
 
@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH_MIN 56        /* the narrowest width at which paragraphs are assumed to be wrapped */
+#define WIDTH_MIN 56        /* minimum column at which paragraphs are assumed to wrap */
 #define STRICT_WIDTH_MIN 64 /* replaces WIDTH_MIN in a run with several paragraphs */
-#define SLACK_COLUMNS 8     /* columns that a filled line may leave unused */
+#define SLACK_COLUMNS 8     /* columns that a wrapped line may leave unused */
 
 struct block_scanner {
     const struct rfc_text *text;
@@ -65,7 +65,10 @@ static struct line_run read_line_run(const struct rfc_text *t, size_t line, size
     return r;
 }
 
-/* Is a code module (ASN.1, <CODE BEGINS>) open after these lines? Its comments look like prose. */
+/*
+ * Is a code module (ASN.1, <CODE BEGINS>) still open after these lines? This is tracked because
+ * comments in such modules look like prose.
+ */
 static bool is_code_module_open_after(const struct rfc_text *t, size_t line, size_t end,
                                       bool in_module)
 {
@@ -82,7 +85,7 @@ static bool is_code_module_open_after(const struct rfc_text *t, size_t line, siz
 }
 
 /* Do these lines contain the "-----  -----" that underlines a table's header? */
-static bool has_table_head(const struct rfc_text *t, size_t line, size_t end)
+static bool has_table_header_rule(const struct rfc_text *t, size_t line, size_t end)
 {
     for (; line < end; line++) {
         const char *s = line_after_indent(&t->lines[line]);
@@ -95,8 +98,8 @@ static bool has_table_head(const struct rfc_text *t, size_t line, size_t end)
 }
 
 /*
- * Is the line a message header field, such as "Subject: Hello"? In a form, two spaces follow the
- * colon.
+ * Is the line a message header field, such as "Subject: Hello"? A field of a form does not count;
+ * it has two spaces after the colon.
  */
 static bool is_header_field(const struct rfc_line *l)
 {
@@ -162,7 +165,7 @@ static enum paragraph_grade grade_line_run(const struct block_scanner *f, const 
 
         if (grade == GRADE_PREFORMATTED || has_columns(f->text, r, &b))
             return GRADE_PREFORMATTED;
-        /* A term above its definition may be a piece of code. */
+        /* Do not count a term above its definition as code, even if it looks like code. */
         if (before == GRADE_CODE && grade == GRADE_PROSE && l->indent > l[-1].indent &&
             line_ends_sentence(&f->text->lines[b.end - 1]))
             lines[GRADE_CODE]--;
@@ -253,7 +256,10 @@ static void add_final_block(struct block_scanner *f, struct rfc_block b)
     f->final_count = f->count;
 }
 
-/* Returns the first line after the added blocks, as do add_lead_in and add_line_run. */
+/*
+ * Adds the next section heading. Like add_lead_in and add_line_run, returns the first line after
+ * the added blocks.
+ */
 
 static size_t add_heading(struct block_scanner *f)
 {
@@ -279,8 +285,8 @@ static size_t add_heading(struct block_scanner *f)
 }
 
 /*
- * Adds a sentence that introduces an example as its own paragraph, although no empty line separates
- * them.
+ * If the run begins with a sentence that introduces an example, adds that sentence as its own
+ * paragraph, even though no empty line separates the two.
  */
 static size_t add_lead_in(struct block_scanner *f, const struct line_run *r)
 {
@@ -324,7 +330,7 @@ static size_t add_line_run(struct block_scanner *f, size_t line)
         add_block(f, make_preformatted(f->text, add_lead_in(f, &r), r.end));
         f->is_in_code_module =
             is_code_module_open_after(f->text, line, r.end, f->is_in_code_module);
-        f->is_in_table = f->is_in_table || has_table_head(f->text, line, r.end);
+        f->is_in_table = f->is_in_table || has_table_header_rule(f->text, line, r.end);
         return r.end;
     }
     f->is_in_table = f->is_in_table && grade == GRADE_LABEL;

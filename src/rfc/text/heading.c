@@ -9,7 +9,7 @@
 #define OFF_CENTRE_MAX 12
 #define FULL_LINE_MIN 58 /* a line counts as wrapped if the next word would reach this column */
 #define TITLE_LINES_MAX 3
-#define TERM_MAX 40 /* longest title, in bytes, with body text on the same line */
+#define RUN_IN_TITLE_MAX 40 /* longest title, in bytes, with body text on the same line */
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 
@@ -21,14 +21,14 @@ static const struct rfc_line *line_at(const struct rfc_text *t, size_t line)
 }
 
 /* Is the line an underline such as "-----" or "====="? */
-static bool heading_is_ruler(const struct rfc_line *l)
+static bool is_underline(const struct rfc_line *l)
 {
     return l->len >= l->indent + 3 && l->text[strspn(l->text, " -=_~*")] == '\0';
 }
 
-static bool is_empty_or_ruler(const struct rfc_line *l)
+static bool is_empty_or_underline(const struct rfc_line *l)
 {
-    return l->len == 0 || heading_is_ruler(l);
+    return l->len == 0 || is_underline(l);
 }
 
 static bool is_centred(const struct rfc_line *l)
@@ -87,19 +87,19 @@ static size_t count_heading_lines(const struct rfc_text *t, const struct heading
     size_t n = 1;
 
     if (l->text[h->title_offset] == '\0') {
-        while (n < TITLE_LINES_MAX && is_empty_or_ruler(line_at(t, h->line + n)))
+        while (n < TITLE_LINES_MAX && is_empty_or_underline(line_at(t, h->line + n)))
             n++;
         l = line_at(t, h->line + n);
 
-        bool is_title = h->has_keyword && !is_empty_or_ruler(l) &&
-                        is_empty_or_ruler(line_at(t, h->line + n + 1)) &&
+        bool is_title = h->has_keyword && !is_empty_or_underline(l) &&
+                        is_empty_or_underline(line_at(t, h->line + n + 1)) &&
                         is_upper(*line_after_indent(l)) &&
                         strchr(".:", l->text[l->len - 1]) == NULL &&
                         scan_section(line_after_indent(l), number) < 2;
 
         return is_title ? n + 1 : 1;
     }
-    for (; !is_empty_or_ruler(line_at(t, h->line + n)); n++)
+    for (; !is_empty_or_underline(line_at(t, h->line + n)); n++)
         if (n == TITLE_LINES_MAX ||
             l[n - 1].len + 1 + strcspn(line_after_indent(l + n), " ") < FULL_LINE_MIN ||
             l[n].text[l[n].len - 1] == ':')
@@ -132,36 +132,37 @@ static bool continues_as_prose(const struct rfc_text *t, const struct heading *h
 {
     const struct rfc_line *l = &t->lines[h->line], *last = l + h->line_count - 1;
 
-    if (is_empty_or_ruler(line_at(t, h->line + h->line_count)))
+    if (is_empty_or_underline(line_at(t, h->line + h->line_count)))
         return strchr(".:", last->text[last->len - 1]) != NULL;
     return l->len + 1 + strcspn(line_after_indent(l + 1), " ") >= FULL_LINE_MIN;
 }
 
 /*
- * Returns the end of a short title: a gap, a dash, or the space after a dot or colon. Returns NULL
- * if there is none.
+ * Returns the end of a short title that is followed by body text: a gap, a dash, or the space after
+ * a dot or colon. Returns NULL if there is none.
  */
 static const char *find_run_in_title_end(const char *title)
 {
-    for (const char *s = title; (s = strchr(s, ' ')) != NULL && s - title <= TERM_MAX; s++) {
+    for (const char *s = title; (s = strchr(s, ' ')) != NULL && s - title <= RUN_IN_TITLE_MAX;
+         s++) {
         bool follows_a_mark = s[-1] == '.' || s[-1] == ':';
         const char *last = follows_a_mark ? s - 2 : s - 1;
         bool is_abbreviation = last - title < 2 || !is_alnum(last[-1]) || !is_alnum(last[-2]);
 
         if (text_is_digit(*last) && (follows_a_mark || s[1] == '-'))
-            return NULL; /* "Example 2:  A title" */
+            return NULL; /* the number is part of the title: "Example 2:  A title" */
         if (s[1] == ' ' || scan_word(s, " - | -- ") > 0 || (follows_a_mark && !is_abbreviation))
             return s;
     }
     return NULL;
 }
 
-/* Finds body text that follows the title in the same line: "1. LIT   A lamp is called so while". */
+/* Finds body text that follows the title on the same line: "1. LIT   A lamp is called so while". */
 static void find_run_in_text(const struct rfc_text *t, struct heading *h)
 {
     const char *line = t->lines[h->line].text, *title = line + h->title_offset;
 
-    if (!is_upper(*title) || !is_empty_or_ruler(line_at(t, h->line - 1)) ||
+    if (!is_upper(*title) || !is_empty_or_underline(line_at(t, h->line - 1)) ||
         !continues_as_prose(t, h))
         return;
 
@@ -175,7 +176,7 @@ static void find_run_in_text(const struct rfc_text *t, struct heading *h)
     h->line_count = 1;
 }
 
-/* ---- the score ------------------------------------------------------------------------------- */
+/* ---- scoring --------------------------------------------------------------------------------- */
 
 /* A numbered line with its surroundings: the input of the scoring rules below. */
 struct numbered_line {
@@ -187,7 +188,7 @@ struct numbered_line {
 
 static bool has_text_above(const struct numbered_line *k)
 {
-    return !is_empty_or_ruler(k->prev_line);
+    return !is_empty_or_underline(k->prev_line);
 }
 
 static bool has_full_line_above(const struct numbered_line *k)
@@ -274,8 +275,9 @@ static bool is_indented_without_dot(const struct numbered_line *k)
 }
 
 /*
- * What each feature adds to a line's score. List items have simple numbers such as "3", so these
- * are penalised more than "3.1" or "Appendix A". In the examples, "/" marks a line break.
+ * The weight that each feature adds to a line's score. List items have simple numbers such as "3",
+ * so lines with such numbers are penalised more than "3.1" or "Appendix A". In the examples, "/"
+ * marks a line break.
  */
 static const struct {
     bool (*is_present)(const struct numbered_line *k);
@@ -309,7 +311,7 @@ static int score_heading(const struct rfc_text *t, const struct heading *h)
                                     .title = t->lines[h->line].text + h->title_offset,
                                     .stands_alone =
                                         h->body_offset > 0 ||
-                                        is_empty_or_ruler(line_at(t, h->line + h->line_count))};
+                                        is_empty_or_underline(line_at(t, h->line + h->line_count))};
     bool is_simple = h->level_count == 1 && !h->has_keyword;
     int score = HEADING_GOOD_SCORE;
 
@@ -324,7 +326,10 @@ static int score_heading(const struct rfc_text *t, const struct heading *h)
 
 /* ---- headings -------------------------------------------------------------------------------- */
 
-/* Can s follow the number of a heading? "A" alone is a word, and "1" needs a space or a dot. */
+/*
+ * Can s follow a heading's number? A lone "A" is just a word, and "1" must be followed by a space
+ * or a dot.
+ */
 static bool can_follow_number(const char *number, const char *s)
 {
     bool has_dot = *s == '.' || *s == ':';
@@ -375,7 +380,7 @@ bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, s
     out->line_count = count_heading_lines(t, out);
     find_run_in_text(t, out);
     out->score = score_heading(t, out);
-    /* Rejects a wrapped row of the table of contents, whose page number is in its last line. */
+    /* Reject a wrapped table of contents entry, whose page number is on its last line. */
     return !is_toc_entry(l + out->line_count - 1) &&
            !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_toc_entry(l + 1));
 }
@@ -402,8 +407,8 @@ bool heading_parse_unnumbered(const struct rfc_text *t, size_t line, struct head
         "IESG Note|Intellectual Property Statement|Intellectual Property|Appendix|Glossary";
     const struct rfc_line *l = &t->lines[line];
 
-    if (line == 0 || l[-1].len > 0 || (l->indent > 0 && !is_empty_or_ruler(line_at(t, line + 1))) ||
-        !looks_like_title(l))
+    if (line == 0 || l[-1].len > 0 ||
+        (l->indent > 0 && !is_empty_or_underline(line_at(t, line + 1))) || !looks_like_title(l))
         return false;
 
     const struct rfc_line *next = line_at(t, line + 1);
@@ -418,7 +423,7 @@ bool heading_parse_unnumbered(const struct rfc_text *t, size_t line, struct head
                             .title_offset = l->indent,
                             .indent = l->indent,
                             .is_centred = is_centred(l)};
-    if (heading_is_ruler(next) && next->indent == l->indent && abs(next->len - l->len) <= 1)
+    if (is_underline(next) && next->indent == l->indent && abs(next->len - l->len) <= 1)
         out->score = HEADING_GOOD_SCORE;
-    return is_empty_or_ruler(next) || (*is_common && l->indent == 0);
+    return is_empty_or_underline(next) || (*is_common && l->indent == 0);
 }

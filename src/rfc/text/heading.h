@@ -1,6 +1,6 @@
 /*
- * Scores from its layout how likely a line is to be a heading. sections.c makes the final choice.
- * Pure.
+ * Scores how likely a line is to be a heading, based on its layout. sections.c makes the final
+ * choice. Pure.
  */
 #ifndef P2PDI_RFC_HEADING_H
 #define P2PDI_RFC_HEADING_H

@@ -190,7 +190,7 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
     struct line_reader r = {.text = t, .unread = lines_decode(bytes, &plain), .source_line = 1};
 
     t->size_bytes = bytes.n;
-    r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */
+    r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* large enough for nearly all RFCs */
     t->bytes = malloc(r.bytes_cap);
 
     enum di_err err = t->bytes != NULL && buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;

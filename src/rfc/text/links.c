@@ -28,13 +28,13 @@ struct link_scanner {
     struct rfc_text *text;
     const struct rfc_reference **references_by_label;
     size_t links_cap, line, cancel_check_count;
-    enum di_err err;                      /* the first error, which stops the scan */
-    const char *paragraph_start;          /* the beginning of the current paragraph */
-    struct citation_target last_citation; /* last_citation.end is NULL if there is none */
-    const char *pending_citation; /* after "Section 4 of": the start of the citation that follows */
+    enum di_err err;                        /* the first error, which stops the scan */
+    const char *paragraph_start;            /* the beginning of the current paragraph */
+    struct citation_target last_citation;   /* last_citation.end is NULL if there is none */
+    const char *pending_citation;           /* after "Section 4 of": where the citation begins */
     char pending_section[RFC_SECTION_SIZE]; /* target section of the link at `pending_citation` */
     struct rfc_anchors figure_anchors;      /* the anchors of figures and tables, sorted by id */
-    const char *figure_word; /* "figure" or "table" while such a link is read; NULL for sections */
+    const char *figure_word; /* "figure" or "table" while parsing such a link; otherwise NULL */
 };
 
 static const char *skip_spaces(const char *s)
@@ -48,7 +48,7 @@ static const char *skip_spaces(const char *s)
 }
 
 /* Counts a step and polls for cancellation. Returns false if the scan must stop. */
-static bool can_continue(struct link_scanner *f)
+static bool can_continue_scan(struct link_scanner *f)
 {
     if (f->err == DI_OK && rfc_text_is_cancelled(f->text, f->cancel_check_count++))
         f->err = DI_CANCELLED;
@@ -109,7 +109,7 @@ static const struct rfc_reference *find_reference_by_label(const struct link_sca
     return f->references_by_label[low];
 }
 
-/* Reads "[HTTP]", or the "[1" or ", 2]" of "[1, 2]". */
+/* Parses a label such as "[HTTP]", or one item of "[1, 2]": either "[1" or ", 2]". */
 static bool read_label(const struct link_scanner *f, const char *s, struct citation_target *out)
 {
     const char *label = skip_spaces(s + 1);
@@ -126,7 +126,7 @@ static bool read_label(const struct link_scanner *f, const char *s, struct citat
     if (out->reference == NULL)
         return n > 0 && scan_rfc(label, &out->rfc) == n;
 
-    /* "a[1]" and "[1] IMPLICIT" are code. */
+    /* "a[1]" and "[1] IMPLICIT" are code, not citations. */
     const bool is_subscript =
         *s == '[' && s > f->paragraph_start && is_alnum(s[-1]) && !is_upper(s[-1]);
 
@@ -136,7 +136,7 @@ static bool read_label(const struct link_scanner *f, const char *s, struct citat
     return true;
 }
 
-/* Reads "RFC 793", or the label of a reference, such as "[HTTP]". */
+/* Parses "RFC 793", or the label of a reference, such as "[HTTP]". */
 static bool read_citation(const struct link_scanner *f, const char *s, struct citation_target *out)
 {
     *out = (struct citation_target){0};
@@ -180,7 +180,7 @@ static const char *next_in_list(const char *s)
     return has_separator || next > skip_spaces(s) ? next : NULL;
 }
 
-/* Adds each number of "RFCs 793, 879 and 1122". Returns the end of the list. */
+/* Adds a link for each number in "RFCs 793, 879 and 1122". Returns the end of the list. */
 static const char *add_rfc_list_links(struct link_scanner *f, const char *from, const char *s)
 {
     struct citation_target c = {.end = s};
@@ -212,7 +212,9 @@ static const char *skip_title(const char *s)
     return skip_spaces(s);
 }
 
-/* Skips the item after a section number: the rest of "4.e" or "3.2(a)". */
+/*
+ * Skips an item suffix after a section number, such as the ".e" of "4.e" or the "(a)" of "3.2(a)".
+ */
 static const char *skip_item_suffix(const char *s)
 {
     while ((*s == '.' || *s == '(') && is_alnum(s[1])) {
@@ -242,7 +244,8 @@ static bool begins_proper_name(const char *s)
 enum section_owner { OWNER_UNSPECIFIED, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
 
 /*
- * Determines which document is meant from the words after a section number ("of [HTTP]", "above").
+ * Determines which document a section number refers to, from the words after it ("of [HTTP]",
+ * "above").
  */
 static enum section_owner read_section_owner(struct link_scanner *f, const char *s,
                                              struct citation_target *out)
@@ -280,7 +283,10 @@ static int compare_anchors(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Adds a link to a figure or table, but not from its own caption. "Figure 3-1" is not figure 3. */
+/*
+ * Adds a link to a figure or table, except within its own caption. "Figure 3-1" does not link to
+ * figure 3.
+ */
 static void add_figure_link(struct link_scanner *f, const char *from, const char *to,
                             struct rfc_link link)
 {
@@ -397,7 +403,7 @@ static const char *add_section_list_links(struct link_scanner *f, const char *s,
         link.rfc = owner.rfc;
         link.reference = owner.reference;
     }
-    for (const char *p = first; p != NULL && can_continue(f);
+    for (const char *p = first; p != NULL && can_continue_scan(f);
          s = p = next_section_number(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
         if (f->figure_word != NULL)
@@ -431,7 +437,8 @@ static inline uint8_t may_start_link(const char *s)
 }
 
 /*
- * Returns the next position where a link may begin, or `end`. This loop sees every byte of a text.
+ * Returns the next position where a link may begin, or `end`. This is a hot loop: it runs over
+ * every byte of the RFC.
  */
 static const char *next_link_start(const char *s, const char *end)
 {
@@ -456,7 +463,7 @@ static void scan_paragraph_links(struct link_scanner *f, const char *s)
 
     f->paragraph_start = s;
     f->last_citation.end = NULL;
-    while ((s = next_link_start(s, end)) < end && can_continue(f)) {
+    while ((s = next_link_start(s, end)) < end && can_continue_scan(f)) {
         if (*s != '[' && s > f->paragraph_start && (is_alnum(s[-1]) || s[-1] == '/')) {
             s++;
         } else if (read_citation(f, s, &c)) {
@@ -481,10 +488,10 @@ static void scan_paragraph_links(struct link_scanner *f, const char *s)
 }
 
 /*
- * Finds the links in a line of the first page's header or the table of contents, which have bare
- * numbers.
+ * Finds the links in a line of the first-page header or the table of contents, where RFC and
+ * section numbers appear without a prefix.
  */
-static void read_bare_numbers(struct link_scanner *f, bool *in_list)
+static void scan_front_matter_links(struct link_scanner *f, bool *in_list)
 {
     const struct rfc_line *l = &f->text->lines[f->line];
     const char *s = line_after_indent(l);
@@ -521,13 +528,13 @@ static enum di_err find_all_links(struct rfc_text *t, struct rfc_anchors figures
     for (size_t i = 0; i < t->reference_count; i++)
         f.references_by_label[i] = &t->references[i];
     qsort((void *)f.references_by_label, t->reference_count, sizeof(void *), compare_labels);
-    for (size_t line = 0, end; line < t->count && can_continue(&f); line = end) {
+    for (size_t line = 0, end; line < t->count && can_continue_scan(&f); line = end) {
         const struct rfc_line *l = &t->lines[line];
 
         f.line = line;
         end = line + 1;
         if (l->part == RFC_PART_HEAD || l->part == RFC_PART_CONTENTS) {
-            read_bare_numbers(&f, &in_list);
+            scan_front_matter_links(&f, &in_list);
             continue;
         }
         while (l->len > 0 && end < t->count && t->lines[end].len > 0 &&

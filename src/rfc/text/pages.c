@@ -81,9 +81,9 @@ static struct rfc_line *line_beside_page_break(const struct rfc_text *t, size_t 
 }
 
 /*
- * Is a possible header or footer line repeated at the same place on two nearby pages? Numbered
- * headings do not count. For a header's later lines one page is enough: they may name a short
- * chapter.
+ * Is a possible header or footer line repeated in the same position on two nearby pages? Numbered
+ * headings do not count. For a header's later lines, one page is enough, since they may name a
+ * short chapter.
  */
 static bool repeats_on_nearby_pages(const struct rfc_text *t, size_t page_break, int step, int nth)
 {
@@ -127,7 +127,7 @@ static void mark_footer_and_header(struct rfc_text *t, size_t page_break)
                                    repeats_on_nearby_pages(t, page_break, -1, 0))))
         l->part = LINE_PAGE_MARGIN;
     /*
-     * Some texts put form feeds around single words, so a page of up to three lines is assumed to
+     * Some RFCs put form feeds around single words, so a page of up to three lines is assumed to
      * have no header.
      */
     is_apart = line_beside_page_break(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
@@ -193,7 +193,7 @@ void pages_remove_breaks(struct rfc_text *t)
     /* Compact the remaining lines and their bytes in place. */
     for (size_t i = 0; i < t->count; i++) {
         struct rfc_line l = lines[i];
-        bool is_footer = is_standard_footer(&l); /* some texts have lost their form feeds */
+        bool is_footer = is_standard_footer(&l); /* some files have lost their form feeds */
 
         if (l.len == 0 || (l.part == LINE_PAGE_MARGIN && kept > 0) || is_footer ||
             (expects_header && is_standard_header(&l))) {

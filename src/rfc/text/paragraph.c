@@ -53,8 +53,8 @@ static bool starts_with_drawing_chars(const char *s)
 }
 
 /*
- * Counts a line's characters by class. Returns false for a code comment, or a gap of gap_limit
- * spaces.
+ * Counts a line's characters by class. Returns false if the line is a code comment, or has a run of
+ * at least `gap_limit` spaces.
  */
 static bool count_chars(const char *s, size_t gap_limit, struct text_counts *n)
 {
@@ -63,7 +63,10 @@ static bool count_chars(const char *s, size_t gap_limit, struct text_counts *n)
     if (*s != '\0' && (!is_alnum(*s) || s[1] == ':') &&
         (*s == '|' || scan_word(s, "--|//|/*|#|;|C: |S: ") > 0))
         return false;
-    /* This loop sees every byte of a text, so it counts letters and digits without branching. */
+    /*
+     * This hot loop runs over every byte of the RFC, so it counts letters and digits without
+     * branching.
+     */
     for (; *s != '\0'; s++) {
         const unsigned is_letter = (uint8_t)((*s | 0x20) - 'a') < 26;
         const unsigned is_digit = text_is_digit(*s);
@@ -328,7 +331,7 @@ static bool is_table_row(const struct paragraph *p)
            line_after_indent(p->first_line)[p->block->marker_len - 1] != ':';
 }
 
-/* A dump has several lines, with many digits or with one word in each. */
+/* A data dump has several lines, with many digits or only one word per line. */
 static bool is_data_dump(const struct paragraph *p)
 {
     const size_t lines = p->block->end - p->block->line;
@@ -348,7 +351,7 @@ struct grading_rule {
     enum paragraph_grade grade;
 };
 
-/* These rules need only character counts, and classify nearly all prose. Each has an example. */
+/* These rules need only character counts, and classify nearly all prose. */
 static const struct grading_rule character_rules[] = {
     {has_assignment_arrow, GRADE_PREFORMATTED}, /* "count <- count + 1" */
     {is_plain_caption, GRADE_LABEL},            /* "Figure 3: The Header" */
@@ -357,7 +360,7 @@ static const struct grading_rule character_rules[] = {
     {is_grammar_rule, GRADE_PREFORMATTED},      /* "sign = plus / minus ; It is not in the sum." */
 };
 
-/* These rules run second, because they need word counts, which are slow. Each has an example. */
+/* These rules run second, because counting words is slow. */
 static const struct grading_rule word_rules[] = {
     {is_sentence_with_code, GRADE_PROSE},    /* "The arrow --> is a sign for a message." */
     {is_drawing, GRADE_PREFORMATTED},        /* "Client ---> Server" */

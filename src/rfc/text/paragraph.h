@@ -5,7 +5,7 @@
 #include "p2pdi/rfc/text/blocks.h"
 
 #define HANGING_INDENT_MAX 32
-#define COLUMN_GAP_MIN 4 /* this many spaces separate columns */
+#define COLUMN_GAP_MIN 4 /* minimum number of spaces between columns */
 
 enum paragraph_grade {
     GRADE_PREFORMATTED, /* a drawing or table, whose layout must be preserved */
@@ -26,7 +26,7 @@ size_t line_marker_length(const struct rfc_line *l);
 size_t line_term_length(const struct rfc_line *l);
 bool line_ends_sentence(const struct rfc_line *l);
 bool line_is_caption(const struct rfc_line *l);
-/* Was the line wrapped, because the first word of the next line would not have fitted? */
+/* Was the line wrapped? True if the first word of the next line would not fit within `width`. */
 bool line_is_wrapped(const struct rfc_line *l, size_t width);
 
 /* Finds the end and indentation of the paragraph that begins at `line`, assuming that it is prose. */

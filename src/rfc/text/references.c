@@ -28,7 +28,7 @@ static size_t scan_label(const char *s, char out[RFC_LABEL_SIZE])
     return bracket ? n + 2 : n + 1;
 }
 
-/* Returns the kind that a heading names, or `otherwise`. */
+/* Returns the kind of reference that a heading names, or `otherwise` if it names none. */
 static enum rfc_reference_kind kind_from_title(const char *title, enum rfc_reference_kind otherwise)
 {
     const char *normative = strcasestr(title, "normative");
@@ -42,7 +42,8 @@ static enum rfc_reference_kind kind_from_title(const char *title, enum rfc_refer
 }
 
 /*
- * Returns the line after an entry: an empty line, or one with a label that is not indented further.
+ * Returns the first line after an entry: an empty line, or a line that has a label and is not
+ * indented further.
  */
 static size_t entry_end(const struct rfc_text *t, size_t first)
 {

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define FRONT_LINES_MAX 50 /* the longest abstract or notice in the first half of a text */
+#define FRONT_LINES_MAX 50 /* maximum lines of an abstract or notice in an RFC's first half */
 #define PROSE_LINE_MIN 45  /* a longer line in a table of contents may be prose */
 /*
  * If no section begins within this many lines, the first page's header ends at the first empty
@@ -64,7 +64,7 @@ static bool is_boilerplate_title(const char *title)
 
 /*
  * Is an "Acknowledgments" section about a protocol's ACKs? It is if its text mentions them twice
- * and thanks nobody. Thanks are rarely a subsection, so there one mention is enough.
+ * and thanks nobody. For a subsection one mention is enough, since credits are rarely a subsection.
  */
 static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_section *s,
                                      size_t end)

@@ -27,7 +27,9 @@ struct heading_candidate {
     struct heading heading;
     int chain_score;   /* total score of the best chain of headings that ends here */
     size_t prev_index; /* index of the previous heading in the best chain, or NO_INDEX */
-    /* For each depth: the earlier heading whose indentation and numbering style to expect. */
+    /*
+     * For each depth: an earlier heading whose indentation and numbering style should be matched.
+     */
     const struct heading *style_models[HEADING_LEVELS];
     bool is_chosen;
 };
@@ -47,8 +49,8 @@ struct section_scanner {
 /* ---- the chain ------------------------------------------------------------------------------- */
 
 /*
- * Returns the penalty for numbers skipped between headings a and b: 0 for 4.2.1, 4.3, 5 or A after
- * 4.2.
+ * Returns the penalty for numbers skipped between headings a and b. For example, it is 0 if 4.2 is
+ * followed by 4.2.1, 4.3, 5 or A.
  */
 static int numbering_gap_cost(const struct heading *a, const struct heading *b)
 {
@@ -110,8 +112,8 @@ static void try_predecessor(struct section_scanner *f, struct heading_candidate 
 }
 
 /*
- * In an indented text, a high-scoring heading at the margin is accepted even if its number is
- * wrong.
+ * If the body text is indented, a high-scoring heading at the left margin is accepted even if its
+ * number is out of sequence.
  */
 static bool is_certain_heading(const struct section_scanner *f, const struct heading *h)
 {
@@ -177,8 +179,8 @@ static void penalise_empty_candidates(struct section_scanner *f)
 }
 
 /*
- * Adds the line as a candidate if it has a number; twice if that could be a Roman numeral or a
- * letter.
+ * Adds the line as a candidate if it has a section number. A number that could be either a Roman
+ * numeral or a letter is added once for each reading.
  */
 static enum di_err add_candidates(struct section_scanner *f, size_t line, bool is_unnumbered)
 {
@@ -245,7 +247,7 @@ static int compare_numbers(const char *a, const char *b)
     return strncasecmp(a, b, n);
 }
 
-/* Returns the index in sections_by_number at which a number is, or would be inserted. */
+/* Returns the index of `number` in sections_by_number, or where it would be inserted. */
 static size_t number_lower_bound(const struct rfc_text *t, const char *number)
 {
     size_t low = 0, high = t->numbered_count;
@@ -340,7 +342,7 @@ static enum di_err add_section(struct section_scanner *f, const struct heading *
                               .line = h->line,
                               .heading_lines = h->line_count,
                               .body_offset = (uint16_t)h->body_offset};
-    /* Narrows the line to the title for join_lines. The line is restored below. */
+    /* Temporarily narrow the line to the title, for join_lines. */
     if (h->body_offset > 0)
         l->len = (uint16_t)h->title_end;
     if (has_number) {
@@ -405,7 +407,7 @@ static enum di_err add_unnumbered_section(struct section_scanner *f, size_t line
     return add_section(f, &h, false, is_subsection ? 1 : 0);
 }
 
-static enum di_err make_sections(struct section_scanner *f)
+static enum di_err build_sections(struct section_scanner *f)
 {
     size_t next = 0, first = NO_INDEX, last = 0;
     enum di_err err = sort_chosen_numbers(f);
@@ -467,7 +469,7 @@ enum di_err sections_find(struct rfc_text *t)
         penalise_empty_candidates(&f);
         choose_heading_chain(&f);
 
-        enum di_err made = make_sections(&f);
+        enum di_err made = build_sections(&f);
 
         if (made != DI_OK)
             err = made;

@@ -11,7 +11,7 @@
 
 #define COLUMNS_MAX 16
 #define FULL_WIDTH 70   /* a narrower table has no need to wrap cells */
-#define LIST_ROWS_MIN 3 /* this many rows without borders between them are a table, not a diagram */
+#define LIST_ROWS_MIN 3 /* minimum rows without borders between them for a table to be assumed */
 
 static bool has_only_chars(const struct rfc_line *l, const char *bytes)
 {
@@ -47,7 +47,7 @@ struct slice rfc_table_cell(const struct rfc_line *l, size_t column)
 bool rfc_table_cell_is_wrapped(const struct rfc_line *l, size_t column)
 {
     const size_t above = rfc_table_cell(l - 1, column).n;
-    const size_t spaces = 4; /* one at each bar, and up to two between the words */
+    const size_t spaces = 4; /* padding at both borders, plus up to two between the words */
 
     return above > 0 && above + strcspn(rfc_table_cell(l, column).p, " |") + spaces >
                             untrimmed_cell(l - 1, column).n;
@@ -70,8 +70,8 @@ size_t rfc_table_row_height(const struct rfc_table *t, const struct rfc_line *l)
     return n;
 }
 
-/* Does a cell have a layout that must be kept: inner columns, a drawing, or indentation? */
-static bool cell_has_layout(const struct rfc_line *l, size_t column)
+/* Is the cell preformatted, with inner columns, a drawing or indentation? */
+static bool is_cell_preformatted(const struct rfc_line *l, size_t column)
 {
     const struct slice all = untrimmed_cell(l, column), words = slice_trim(all);
     const size_t left = (size_t)(words.p - all.p), right = all.n - words.n - left;
@@ -90,7 +90,7 @@ static bool is_single_row(const struct rfc_table *t, const struct rfc_line *firs
         for (size_t c = 0; c < t->column_count; c++) {
             const struct slice cell = rfc_table_cell(l, c);
 
-            if (cell_has_layout(l, c))
+            if (is_cell_preformatted(l, c))
                 return false;
             if (cell.n == 0)
                 continue;
@@ -179,7 +179,7 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
 
 bool rfc_table_has_column(const struct rfc_line *l)
 {
-    if (l[0].len == l[1].len) /* justified text has wide gaps by chance */
+    if (l[0].len == l[1].len) /* in justified text, wide gaps may line up by chance */
         return false;
     for (const char *gap = line_after_indent(l); (gap = strstr(gap, "  ")) != NULL;) {
         gap += strspn(gap, " ");

@@ -10,7 +10,7 @@
     RFC_NOTE_MARK                                                                                  \
     "This file has too many headings or links; some appear as plain text."
 
-/* Appends an empty line and a note. They belong to the sections that reach the end. */
+/* Appends an empty line and a note, and extends the final sections to include them. */
 static enum di_err add_limit_note(struct rfc_text *t, const char *words)
 {
     struct rfc_line *lines = realloc(t->lines, (t->count + 2) * sizeof(*lines));
@@ -34,7 +34,7 @@ static enum di_err add_limit_note(struct rfc_text *t, const char *words)
     return DI_OK;
 }
 
-/* Converts DI_LIMIT to DI_OK, recording it in *is_truncated. */
+/* Converts DI_LIMIT to DI_OK, and sets *is_truncated if it does. */
 static enum di_err tolerate_limit(enum di_err err, bool *is_truncated)
 {
     *is_truncated |= err == DI_LIMIT;

@@ -42,7 +42,7 @@ static size_t length_without_punctuation(const char *url, size_t n)
 }
 
 /*
- * Reads the URL that begins at a->from in a->line. Returns false if it is too long, or is a
+ * Parses the URL that begins at a->from in a->line. Returns false if it is too long, or is a
  * template.
  */
 static bool read_url(const struct rfc_text *t, struct rfc_url *a)

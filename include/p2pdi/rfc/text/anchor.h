@@ -5,7 +5,7 @@
 #include "p2pdi/rfc/text/text.h"
 
 #define RFC_ANCHOR_SIZE 96 /* buffer for an anchor that a user types */
-#define RFC_ID_SIZE 52     /* buffer for an anchor that is generated for a text */
+#define RFC_ID_SIZE 52     /* buffer for a generated anchor */
 
 /*
  * Parses the section number in "4.2", "section-4.2", "section-4.2-3" (one of its paragraphs) or
@@ -28,7 +28,7 @@ bool rfc_anchor_find_lines(const struct rfc_text *t, const char *anchor, struct 
 
 struct rfc_anchor {
     char id[RFC_ID_SIZE]; /* "section-8.3", "name-content-type", "figure-3", "page-49" */
-    uint32_t line, end;   /* the target's lines; `line` is not empty, and `end` is exclusive */
+    uint32_t line, end;   /* the target's lines; the first is non-empty, `end` is exclusive */
     uint32_t rank;        /* orders the anchors that share a line */
 };
 
@@ -58,8 +58,8 @@ enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchor
 bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
                                   struct rfc_anchors *all, struct rfc_section *out);
 /*
- * Returns the anchors of a line, and stores their number in *count. For a heading, its number and
- * name come first.
+ * Returns the anchors of a line, and stores their count in *count. For a heading, the section
+ * number and "name-..." anchors come first.
  */
 const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count);
 /*

@@ -9,8 +9,8 @@
 
 enum rfc_block_kind {
     RFC_BLOCK_PREFORMATTED, /* may contain empty lines */
-    RFC_BLOCK_PARAGRAPH,    /* the next one may follow without an empty line */
-    /* A section's heading, with the paragraph that begins in the same line, if any. */
+    RFC_BLOCK_PARAGRAPH,    /* another may follow it without an empty line in between */
+    /* A section's heading, with any paragraph that begins on the same line. */
     RFC_BLOCK_HEADING,
     RFC_BLOCK_ASIDE, /* prose with "|" before each line; a bare "|" ends a paragraph */
 };

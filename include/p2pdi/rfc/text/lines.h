@@ -1,4 +1,4 @@
-/* Splits the bytes of a text into sanitised lines. Pure. */
+/* Splits a file's bytes into sanitised lines. Pure. */
 #ifndef P2PDI_RFC_LINES_H
 #define P2PDI_RFC_LINES_H
 

@@ -23,8 +23,8 @@ struct slice rfc_table_cell(const struct rfc_line *l, size_t column);
 /* Was the cell wrapped, because its first word on line l did not fit on the line above? */
 bool rfc_table_cell_is_wrapped(const struct rfc_line *l, size_t column);
 /*
- * Do this line and the next two have a gap that ends at the same column? Gaps after a full stop do
- * not count.
+ * Do this line and the next two each have a run of spaces that ends at the same column? Spaces
+ * after a full stop do not count.
  */
 bool rfc_table_has_column(const struct rfc_line *l);
 

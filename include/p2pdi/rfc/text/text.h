@@ -1,9 +1,10 @@
 /*
  * The parsed text of an RFC: its lines without page breaks, and its sections, references and links.
- * The terminal, the web pages and the search all use this, and parse nothing themselves. Pure.
+ * The terminal output, the web pages and the search all use this rather than parsing RFCs
+ * themselves. Pure.
  *
- * Any peer can supply a malicious text. Parsing therefore takes linear time, and at most ten times
- * the text's size in memory; a text below 1 MiB counts as 1 MiB. Lines, headings, references or
+ * Any peer can supply a malicious file. Parsing therefore takes linear time, and at most ten times
+ * the file's size in memory; a file below 1 MiB counts as 1 MiB. Lines, headings, references or
  * links that exceed the limits are omitted, and a note at the end of the text reports this.
  */
 #ifndef P2PDI_RFC_TEXT_H
@@ -35,7 +36,7 @@ enum rfc_part {
     RFC_PART_REFERENCES,
 };
 
-#define RFC_NOTE_MARK "!! " /* prefix of each inserted line */
+#define RFC_NOTE_MARK "!! " /* prefix of each line of an inserted note */
 
 /*
  * The kind of inserted note that a line belongs to, or NONE for the RFC's own text. See
@@ -66,7 +67,7 @@ struct rfc_section {
     int depth;            /* 0 at the top level */
     size_t line;          /* the first line of the heading */
     size_t heading_lines; /* number of lines in the heading */
-    /* Offset of body text that begins in the heading's line; 0 if there is none. */
+    /* Offset of body text that begins on the heading's line; 0 if there is none. */
     uint16_t body_offset;
     size_t end; /* the first line after the section and its subsections */
 };
@@ -94,8 +95,8 @@ enum rfc_link_kind {
 };
 
 /*
- * "Section 2 of [HTTP]" yields a section link and a citation link, which both point to that
- * section. A link within the document is created only if its target exists.
+ * A hyperlink within a line. "Section 2 of [HTTP]" yields a section link and a citation link, which
+ * both point to that section. A link within the document is created only if its target exists.
  */
 struct rfc_link {
     size_t line;
@@ -127,7 +128,7 @@ struct rfc_text {
     size_t page_count;
     struct rfc_reference *references;
     size_t reference_count;
-    bool has_split_references; /* the text separates normative from informative references */
+    bool has_split_references; /* normative and informative references are listed separately */
     struct rfc_link *links;
     size_t link_count;
     char *bytes; /* storage for the lines' text: consecutive strings, each with its NUL */
@@ -141,13 +142,14 @@ struct rfc_text {
  */
 enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 /*
- * Like rfc_text_new, but may return DI_CANCELLED. The text stores `cancel`, so later work polls it
- * too: finding blocks, placing errata and rendering the web page.
+ * Like rfc_text_new, but may return DI_CANCELLED. `cancel` is stored in the result, and is also
+ * polled later when finding blocks, placing errata and rendering the web page.
  */
 enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
                                      struct rfc_text **out) DI_MUST_CHECK;
 /*
- * Parses only the lines, without page breaks; finds no pages, sections or links. Errors: DI_NOMEM.
+ * Splits a file into lines and removes page breaks, but does not find pages, sections or links.
+ * Errors: DI_NOMEM.
  */
 enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 void rfc_text_free(struct rfc_text *t);
