@@ -73,7 +73,7 @@ bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_
 {
     struct peer_record listed;
     lock_acquire(&g->lock);
-    bool has_tether = tethers_has(&g->tethers, &r->cookie_digest);
+    bool has_tether = tethers_contains(&g->tethers, &r->cookie_digest);
     int fd = tethers_find_other_process(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     if (fd >= 0)
         fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);

@@ -17,7 +17,7 @@
 
 /* Size of the longest reply; the rate limit charges this for every reply. */
 #define REPLY_BYTES UINT64_C(38)
-/* Reply bytes per second; enough for a whole class starting at once. */
+/* Rate limit for replies in bytes/s; enough for a whole classroom starting at once. */
 #define REPLY_RATE (200 * REPLY_BYTES)
 #define RECENT_NONCES 64
 
@@ -27,7 +27,7 @@ struct discovery {
     struct net_waker *stop_waker;
     uint16_t port;
     struct thread thread;
-    /* Only the thread "rs-find" uses the fields below. */
+    /* Only the "rs-find" thread uses the fields below. */
     struct bucket reply_bucket;
     uint64_t
         recent_nonces[RECENT_NONCES]; /* ring of the last answered nonces; 0 is an empty slot */

@@ -59,8 +59,8 @@ void probes_free(struct probes *p);
 void probes_submit(struct probes *p, const struct addr *at, int64_t rtt_us,
                    void (*done)(void *arg, enum wire_reachable r), void *arg);
 /*
- * Like probes_submit, for a result that nothing is waiting for. Reports "unknown" immediately if
- * another probe is already waiting for a thread.
+ * Like probes_submit, but for background probes. Reports "unknown" immediately if another probe is
+ * already waiting for a thread.
  */
 void probes_submit_if_idle(struct probes *p, const struct addr *at,
                            void (*done)(void *arg, enum wire_reachable r), void *arg);
@@ -83,7 +83,7 @@ struct tethers {
     size_t open_count;
 };
 void tethers_free(struct tethers *t);
-/* Sets the gauges in /metrics for open and possible tethers. */
+/* Updates the /metrics gauges for the current and maximum number of tethers. */
 void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats);
 /*
  * Keeps the connection `c` open as the tether of the peer with this cookie, which is listed at
@@ -102,17 +102,17 @@ void tethers_update_addr(struct tethers *t, const struct sha256 *cookie, uint32_
 int tethers_find_other_process(struct tethers *t, const struct sha256 *cookie, uint32_t process_id,
                                const struct addr *at);
 /* Has the peer with this cookie asked for a tether since it registered? */
-bool tethers_has(struct tethers *t, const struct sha256 *cookie);
-/* Has this peer's tether closed, with no new one announced? */
+bool tethers_contains(struct tethers *t, const struct sha256 *cookie);
+/* Has this peer's tether closed, with no replacement expected? */
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie);
 /* Has the peer's tether closed within the last few seconds? A proxy may have dropped it. */
 bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie);
 /*
- * Records that the peer accepts tunnels. As soon as its new tether is ready, the peer is sent
- * `rings` signals, one for each waiting tunnel that it should pick up.
+ * Records that the peer accepts tunnels. Once its new tether is ready, the peer is sent `rings`
+ * signals, one for each waiting tunnel.
  */
 void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size_t rings);
-/* Signals the peer with this cookie, over its tether, to pick up a waiting tunnel. */
+/* Signals the peer with this cookie, over its tether, to connect to a waiting tunnel. */
 void tethers_signal_tunnel(struct tethers *t, const struct sha256 *cookie);
 /* Closes and removes the peer's tether. A peer that is still running notices this. */
 void tethers_close(struct tethers *t, const struct sha256 *cookie);
@@ -148,14 +148,15 @@ struct registry {
     struct record_store *store;
     struct stats_counters *stats;
     /*
-     * The server relays tunnels. Then a peer that accepts tunnels never shares its listed address
-     * with another peer (registry_is_shadowed_locked).
+     * Whether the server relays tunnels. If so, a peer that accepts tunnels never shares its listed
+     * address with another peer (registry_is_shadowed_locked).
      */
     bool relays_tunnels;
 
     struct lock lock;
     /*
-     * `lock` guards the rest. It is never held while blocking: store calls only queue their work.
+     * The lock guards the fields below. It is never held while blocking: store calls only queue
+     * work.
      */
     struct peer_index *index;
     registry_changed_fn *on_change; /* may be NULL */
@@ -230,10 +231,10 @@ enum di_err registry_save_locked(struct registry *g, void (*on_durable)(void *ar
                                  void *arg) DI_MUST_CHECK;
 /*
  * Restarts the TTL of the record with the request's cookie, and copies the record to *r.
- * DI_NOT_FOUND: the cookie is missing or unknown. DI_CLOSED: the record is inactive, or lists
- * another port than the request, or another host than `from`; it is copied but not renewed. If
- * `from` is NULL, any host will do. A record may be inactive only because another peer shares its
- * address (registry_is_shadowed_locked). That is DI_OK if `from` is set and the peer uses no tunnels.
+ * DI_NOT_FOUND: the cookie is missing or unknown. DI_CLOSED: the record is inactive, its port
+ * differs from the request's, or its host differs from `from`; it is copied but not renewed. If
+ * `from` is NULL, the host is not checked. A shadowed record (registry_is_shadowed_locked) gives
+ * DI_OK although it is inactive, if `from` is set and the peer uses no tunnels.
  */
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r) DI_MUST_CHECK;
@@ -262,10 +263,10 @@ struct liveness;
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out) DI_MUST_CHECK;
 /*
  * Schedules a check of each peer that was reachable before the server restarted. Call this once the
- * server runs.
+ * server is running.
  */
 void liveness_resume(struct liveness *l);
-/* Starts the thread that detects dead peers, unless it runs already. Workers call this. */
+/* Starts the dead peer detector's thread, unless it is already running. Called by workers. */
 void liveness_start(struct liveness *l);
 /* Stops the thread and frees `l`, which may be NULL. Call this after the server has stopped. */
 void liveness_free(struct liveness *l);
@@ -328,7 +329,7 @@ struct peer_metrics_results {
         struct addr addr;
         bool on_all_interfaces; /* the peer listens on all addresses of the server's machine */
         bool has_responded;     /* if false, the fields below are unknown */
-        /* The peer has pages to search and read; older versions only list files. */
+        /* The peer has search and reader pages; older versions only list files. */
         bool has_library_pages;
         enum gate_web_access web_access;
         uint32_t document_count;
@@ -371,7 +372,7 @@ void rs_redirect_to_library(struct service_request *q);
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
 
-/* The most rows in a list that is made for a single client, and in a delta. */
+/* Maximum number of rows in a per-client list, and in a delta. */
 #define RS_CLIENT_ROWS_MAX 1024
 
 /*
@@ -381,9 +382,8 @@ enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
  */
 extern const struct list_source rs_list_source;
 /*
- * Returns the address at which the client has reached this machine. Peers on this machine are
- * listed with that address (struct list_key). Returns all zero if the client is on this machine,
- * too.
+ * Returns the local address of the client's connection. Peers on this machine are listed with that
+ * address (struct list_key). Returns the zero address if the client is also on this machine.
  */
 struct addr rs_list_local_addr(struct server_conn *c);
 /*
@@ -410,12 +410,12 @@ struct rs {
     struct quota registration_quota; /* limits the rate of registrations from each address */
     struct probes *probes;
     struct tunnels *tunnels; /* NULL if the server refuses tunnels */
-    /* Tunnel tags of peers that a probe has just found listening on a port claimed by two peers. */
-    _Atomic(uint64_t) proven_tags[RS_PROVEN_SLOTS];
+    /* Tunnel tags of the peers that a probe has just confirmed as owners of a contested port. */
+    _Atomic(uint64_t) port_owner_tags[RS_PROVEN_SLOTS];
     struct peer_metrics *peer_metrics;
     struct liveness *liveness;
     struct stats_counters stats;
-    int64_t started_us;
+    int64_t started_at_us;
     struct service_tracer tracer;
     struct rs_view *view; /* the dashboard's data; NULL without a dashboard */
 };

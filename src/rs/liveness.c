@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* The default delay before each check of a peer. A peer that is only restarting is back by then. */
+/* Default delay before each liveness check; long enough for a peer to restart. */
 #define INTERVAL_US (40 * CLOCK_US_PER_S)
 #define CONNECT_TIMEOUT_US (3 * CLOCK_US_PER_S)
 #define SUSPECTS_MAX 64 /* maximum number of concurrent probes */

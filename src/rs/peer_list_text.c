@@ -13,10 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/*
- * A list with at least this many rows is written at most once a second, so it may be a second
- * old.
- */
+/* A list with at least this many rows is rebuilt at most once a second, so it may be that stale. */
 #define LONG_LIST_ROWS 1000
 /* Maximum rows in a cached delta: one more than in a response, which omits the client's own row. */
 #define DELTA_ROWS_MAX (RS_CLIENT_ROWS_MAX + 1)
@@ -46,7 +43,7 @@ static bool copy_record(void *arg, const struct peer_record *r)
     return true;
 }
 
-/* ---- texts ----------------------------------------------------------------------------------- */
+/* ---- serialisation --------------------------------------------------------------------------- */
 
 struct addr rs_list_local_addr(struct server_conn *c)
 {
@@ -59,8 +56,8 @@ struct addr rs_list_local_addr(struct server_conn *c)
 }
 
 /*
- * Returns the peer's reachability as listed. That is never "no": a firewall may block the server
- * and still admit other peers.
+ * Returns the reachability to list for the peer. It is never "no", since a firewall may block the
+ * server but admit other peers.
  */
 static enum wire_reachable listed_reachability(const struct peer_record *r)
 {
@@ -132,7 +129,7 @@ static void write_json(const struct record_copies *all, struct buf *b)
     buf_append_char(b, '\n');
 }
 
-/* ---- for the cache --------------------------------------------------------------------------- */
+/* ---- list cache callbacks -------------------------------------------------------------------- */
 
 static size_t count_list_rows_locked(const struct registry *g, unsigned kind)
 {
@@ -232,7 +229,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
 
 const struct list_source rs_list_source = {.read_version = read_version, .write = write_list};
 
-/* ---- for one client -------------------------------------------------------------------------- */
+/* ---- per-client lists ------------------------------------------------------------------------ */
 
 struct sample_writer {
     struct buf text;

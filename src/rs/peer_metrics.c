@@ -26,7 +26,7 @@ struct peer_metrics {
     struct rs *rs;
     struct oneshot *client;
 
-    struct lock lock; /* guards what follows */
+    struct lock lock; /* guards the fields below */
     struct cond wake;
     struct thread thread;
     struct parked_request *parked_requests[WAITING_MAX];

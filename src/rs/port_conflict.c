@@ -45,7 +45,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
     struct buf response;
 
     if (reachable == WIRE_REACHABLE_YES) {
-        c->rs->proven_tags[c->tunnel_tag % RS_PROVEN_SLOTS] = c->tunnel_tag;
+        c->rs->port_owner_tags[c->tunnel_tag % RS_PROVEN_SLOTS] = c->tunnel_tag;
         server_serve_again(c->rs->service.server, c->token,
                            (struct slice){c->request, c->request_len});
     } else {
@@ -63,7 +63,8 @@ bool rs_park_if_port_conflict(struct service_request *q, const struct addr *at)
 
     if (tag == 0)
         return false;
-    const bool has_won_probe = atomic_exchange(&rs->proven_tags[tag % RS_PROVEN_SLOTS], 0) == tag;
+    const bool has_won_probe =
+        atomic_exchange(&rs->port_owner_tags[tag % RS_PROVEN_SLOTS], 0) == tag;
     if (has_won_probe || !is_addr_taken(q, at))
         return false;
     struct parked_register *c = malloc(sizeof(*c) + q->message.n);

@@ -41,8 +41,8 @@ struct pquery_response {
 };
 
 /*
- * Sets three fields of *a from one reading of the registry: the number of other active peers, the
- * client's TTL, and the registry's version.
+ * Reads the number of other active peers, the client's TTL and the registry's version into *a, all
+ * under one lock.
  */
 static void read_registry_state(struct rs *rs, const struct pquery_request *k,
                                 struct pquery_response *a)

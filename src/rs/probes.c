@@ -12,20 +12,20 @@
 
 #define PROBE_THREADS 8
 /*
- * The most probes in the queue. It fills if many firewalls drop our packets, so that each probe
- * times out. Further peers then get the result "unknown" without waiting.
+ * Maximum number of queued probes. The queue fills if many firewalls drop our packets, so that each
+ * probe times out. Further peers then get the result "unknown" without waiting.
  */
 #define WAITING_MAX 64
 #define PROBE_TIMEOUT_US timeout_unscaled(WAIT_PROMPT)
 /*
- * Round trips that a probe's timeout allows for. A registering peer waits for the result, so a near
- * peer gets a shorter timeout.
+ * Number of round trips in a probe's timeout. The timeout scales with the RTT because a registering
+ * peer is waiting for the result.
  */
 #define PROBE_ROUND_TRIPS 4
 
 struct probe_request {
     struct addr addr;
-    uint64_t tunnel_tag; /* tunnel tag of the expected peer; 0 if any program will do */
+    uint64_t tunnel_tag; /* expected tunnel tag; 0: accept any program */
     int64_t timeout_us;
     void (*on_done)(void *arg, enum wire_reachable r);
     void *arg;
@@ -34,7 +34,7 @@ struct probe_request {
 struct probes {
     struct net_waker *waker; /* cancels all probes */
     struct lock lock;
-    /* guarded by lock */
+    /* The lock guards the fields below. */
     struct cond changed;
     struct thread threads[PROBE_THREADS];
     size_t thread_count, idle_count;
@@ -122,8 +122,8 @@ void probes_free(struct probes *p)
 }
 
 /*
- * Queues the probe, or reports "unknown" at once. A probe that is not urgent is queued only if no
- * other probe waits for a busy thread.
+ * Queues the probe, or reports "unknown" immediately. A non-urgent probe is queued only if no other
+ * probe is waiting for a thread.
  */
 static void queue_probe(struct probes *p, const struct probe_request *q, bool is_urgent)
 {

@@ -27,7 +27,7 @@
  */
 static const struct quota_rate registration_rate = {.burst = 1000, .actions_per_s = 50};
 
-/* A peer to which the RS tries to connect. */
+/* A peer to be probed for reachability. */
 struct probe_target {
     struct registry *registry;
     struct sha256 cookie;
@@ -40,7 +40,7 @@ struct pending_response {
     struct server_token token;
     struct addr remote;
     enum wire_form form;
-    struct buf response; /* if needs_probe, the last header fields are still missing */
+    struct buf response; /* if needs_probe, finish_step completes the head */
     bool needs_probe;
     struct probe_target probe;
     _Atomic(int) pending_steps; /* unfinished steps: the write to the disk, and the probe */
@@ -213,8 +213,8 @@ static void log_peer(const char *what, const struct peer_record *r)
 }
 
 /*
- * Registers the peer under *cookie. If `cookie` is NULL, makes a new cookie of 63 random bits. Only
- * a cookie's digest is stored.
+ * Registers the peer under *cookie. If `cookie` is NULL, generates one of 63 random bits. Only the
+ * cookie's digest is stored.
  */
 static enum di_err register_peer(struct service_request *q, const uint64_t *cookie,
                                  struct peer_record *r)
@@ -327,7 +327,7 @@ static void on_probed_again(void *arg, enum wire_reachable reachable)
  * Probes the port of a peer that is not known to be reachable. The server may have restarted since
  * the last probe, or a firewall may have been opened.
  */
-static void probe_again(struct rs *rs, const struct peer_record *r)
+static void reprobe_if_unreached(struct rs *rs, const struct peer_record *r)
 {
     if (r->is_reachable || !r->is_active)
         return;
@@ -363,5 +363,5 @@ void rs_on_keep_alive(struct service_request *q)
     STATS_ADD(q->service->stats, keepalive_total, 1);
     service_send(q, &response, NULL);
     if (q->parsed->form != WIRE_LINE)
-        probe_again(rs_from_request(q), &r);
+        reprobe_if_unreached(rs_from_request(q), &r);
 }

@@ -22,10 +22,7 @@
 #define LOOPBACK_TIMEOUT_US (200 * CLOCK_US_PER_MS)
 #define RECORDS_MAX_DEFAULT 1000000
 #define SWEEP_INTERVAL_S 600
-/*
- * The most records that one sweep deletes, so that the store's queue keeps room for
- * registrations.
- */
+/* Maximum deletions per sweep, to leave room for registrations in the store's queue. */
 #define SWEEP_DELETE_MAX 10000
 /*
  * The smallest wall-clock jump that causes expiry times to be rewritten. A smaller jump hardly
@@ -113,7 +110,7 @@ void registry_close(struct registry *g)
         return;
     if (g->store != NULL) {
         lock_acquire(&g->lock);
-        (void)registry_tick_locked(g); /* the clock may have been set since the last tick */
+        (void)registry_tick_locked(g); /* the wall clock may have changed since the last tick */
         lock_release(&g->lock);
         record_store_close(g->store);
     }
@@ -184,15 +181,15 @@ struct record_sweep {
 };
 
 /*
- * Deletes an old record from the store, and returns whether the index may drop it too. The store
- * keeps the newest record, or the next start would give its id to another peer. A record is kept if
- * its peer has a tether (idle connection): that peer still runs, but another peer has taken its
+ * Deletes an old record from the store, and returns whether the index may drop it too. The newest
+ * record stays in the store, or its id would be reused after a restart. A record is also kept if
+ * its peer has a tether (idle connection): that peer is still running, but another has taken its
  * address.
  */
 static bool delete_stored_record(void *arg, const struct sha256 *cookie, bool is_newest)
 {
     struct record_sweep *s = arg;
-    if (s->deletes_left == 0 || tethers_has(&s->registry->tethers, cookie))
+    if (s->deletes_left == 0 || tethers_contains(&s->registry->tethers, cookie))
         return false;
     const struct stored_record gone = {.is_deleted = true, .record.cookie_digest = *cookie};
     s->deletes_left--;
@@ -217,7 +214,7 @@ struct registry_time registry_tick_locked(struct registry *g)
     struct registry_time t = {clock_mono_us(), clock_wall_s()};
     lock_assert_held(&g->lock);
     handle_clock_jump_locked(g, &t);
-    /* An expiry needs no write to the disk, since the store has the expiry times already. */
+    /* Expiring a record needs no disk write, since the store already has the expiry times. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
     delete_old_records_locked(g, t.wall_s);
     STATS_SET(g->stats, peers_active, (int64_t)peer_index_active_count(g->index));
@@ -265,7 +262,7 @@ static void stage_change_locked(struct registry *g, const struct peer_record *r)
 }
 
 /*
- * Records which entries a registration has displaced. `rival` is the record that had the same
+ * Stages the records that a registration has displaced. `rival` is the record that had the same
  * address, or NULL. A full index may also have evicted a record, which can be the rival. Both must
  * be stored, or the rival would be active again after a restart. They are stored in one transaction
  * with the new record, so that an unacknowledged registration displaces no peer.
@@ -432,7 +429,7 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
     lock_assert_held(&g->lock);
     bool is_shadowed =
         !r->is_active && addr_same_host(from, &r->addr) &&
-        tethers_has(&g->tethers, &r->cookie_digest) &&
+        tethers_contains(&g->tethers, &r->cookie_digest) &&
         peer_index_find_addr(g->index, &r->addr, clock_mono_us(), clock_wall_s(), &other) == DI_OK;
     if (is_shadowed)
         g->has_shadowed_peers = true;
@@ -448,7 +445,7 @@ static enum di_err store_renewal_locked(struct registry *g, const struct sha256 
                                         int64_t wall_s)
 {
     lock_assert_held(&g->lock);
-    if (tethers_has(&g->tethers, cookie))
+    if (tethers_contains(&g->tethers, cookie))
         return record_store_renew_later(g->store, cookie, wall_s);
     return record_store_renew(g->store, cookie, wall_s);
 }

@@ -89,7 +89,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
     lock_init(&rs->tracer.lock);
     rs->tracer.trace = cfg->trace;
     rs->tracer.arg = cfg->trace_arg;
-    rs->started_us = clock_mono_us();
+    rs->started_at_us = clock_mono_us();
 
     enum di_err err =
         registry_open(cfg->state_dir, cfg->records_max, &rs->stats, &rs->registry, why);

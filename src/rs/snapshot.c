@@ -22,9 +22,9 @@ struct rs_view {
     void *on_change_arg;
     _Atomic(bool) is_notified; /* on_change() was called since the last snapshot */
     _Atomic(bool)
-        is_watched; /* a dashboard is open: from the first snapshot until rs_stop_snapshots */
+        has_dashboard; /* a dashboard is open: from the first snapshot until rs_stop_snapshots */
 
-    struct lock lock; /* guards all below */
+    struct lock lock; /* guards the fields below */
     struct snap_builder board;
     uint32_t *row_by_peer; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
     size_t row_by_peer_count, row_by_peer_cap;
@@ -32,7 +32,7 @@ struct rs_view {
     int64_t requests_at_sample[SNAP_REQUEST_KINDS], errors_at_sample;
     int64_t registrations_at_minute_start;
     int64_t logged_refusal_count; /* key refusals already reported in the log */
-    int64_t refusals_log_due_us;  /* when the log may report further ones */
+    int64_t refusals_log_due_us;  /* earliest time to log further refusals */
 };
 
 static void notify_dashboard(struct rs_view *v)
@@ -103,7 +103,7 @@ static void update_row_locked(struct rs_view *v, const struct peer_record *r)
 static void on_record_changed(void *arg, const struct peer_record *r)
 {
     struct rs_view *v = arg;
-    if (!atomic_load(&v->is_watched))
+    if (!atomic_load(&v->has_dashboard))
         return;
     lock_acquire(&v->lock);
     update_row_locked(v, r);
@@ -137,7 +137,7 @@ static const enum snap_request_kind request_kinds[WIRE_METHOD_COUNT] = {
 void rs_view_record_request(const struct service_request *q, bool understood)
 {
     struct rs_view *v = rs_from_request(q)->view;
-    if (v == NULL || !atomic_load_explicit(&v->is_watched, memory_order_relaxed))
+    if (v == NULL || !atomic_load_explicit(&v->has_dashboard, memory_order_relaxed))
         return;
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
     if (understood && q->parsed->method == WIRE_TUNNEL && q->status == 200)
@@ -198,10 +198,7 @@ static void sample_rates_locked(struct rs_view *v, int64_t now_us)
                               take_delta(&v->requests_at_sample[k], s->request_counts[k]));
         snap_history_push(&s->error_rate, take_delta(&v->errors_at_sample, s->error_count));
     }
-    /*
-     * Registrations are sampled by the minute. The last sample is the current minute, and still
-     * grows.
-     */
+    /* Registrations are sampled per minute. The last sample covers the current, partial minute. */
     struct snap_history *h = &s->registration_history;
     if (now_us - v->minute_start_us >= 60 * CLOCK_US_PER_S) {
         if (h->count == 60) {
@@ -240,14 +237,14 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
 static void start_watching(struct rs *rs, struct rs_view *v)
 {
     struct snap_rs_status *s = &v->board.content.rs;
-    atomic_store(&v->is_watched, true);
+    atomic_store(&v->has_dashboard, true);
     reload_records(rs->registry, v);
     lock_acquire(&v->lock);
-    read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
+    read_counters(rs, s); /* baseline for the rates, excluding earlier requests */
     memcpy(v->requests_at_sample, s->request_counts, sizeof(v->requests_at_sample));
     v->errors_at_sample = s->error_count;
     v->logged_refusal_count = count_key_refusals(rs);
-    const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
+    const bool is_first_hour = clock_mono_us() - rs->started_at_us < 3600 * CLOCK_US_PER_S;
     v->registrations_at_minute_start = is_first_hour ? 0 : s->request_counts[SNAP_REQUEST_REGISTER];
     v->second_start_us = v->minute_start_us = clock_mono_us();
     s->registration_history.count = 0;
@@ -302,12 +299,12 @@ struct snapshot *rs_snapshot(struct rs *rs)
     (void)registry_tick_locked(rs->registry);
     size_t known = peer_index_record_count(rs->registry->index);
     /*
-     * Surplus rows belong to records that the registry has dropped for newer ones. The rows change
-     * only under the registry's lock, so counting them needs no other lock.
+     * Extra rows belong to records that the registry has evicted. The rows change only under the
+     * registry's lock, so counting them needs no other lock.
      */
     const bool has_stale_rows = rs->registry->has_deleted_records ||
                                 v->board.content.records.count > known + known / 64 + 16;
-    if (!atomic_load(&v->is_watched))
+    if (!atomic_load(&v->has_dashboard))
         start_watching(rs, v);
     else if (has_stale_rows)
         reload_records(rs->registry, v);
@@ -325,7 +322,7 @@ void rs_stop_snapshots(struct rs *rs)
 {
     struct rs_view *v = rs->view;
     lock_acquire(&rs->registry->lock);
-    atomic_store(&v->is_watched, false);
+    atomic_store(&v->has_dashboard, false);
     lock_acquire(&v->lock);
     rows_clear(&v->board.content.records);
     rows_clear(&v->board.content.requests);
@@ -346,7 +343,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     v->second_start_us = v->minute_start_us = clock_mono_us();
     lock_init(&v->lock);
     snap_builder_init(&v->board);
-    v->board.content.rs.start_us = rs->started_us;
+    v->board.content.rs.start_us = rs->started_at_us;
     snprintf(raw, sizeof(raw), "%s", cfg->state_dir);
     (void)text_sanitise(store, sizeof(store), slice_of(raw));
     v->board.content.rs.store_description = shared_text_new(slice_of(store));

@@ -26,15 +26,16 @@ struct tether {
         process_id; /* identifies the peer's process; 0 if the entry was restored after a restart */
     struct addr addr, previous_addr; /* the peer's listed address, and its previous address */
     int fd;                          /* -1: the connection has closed */
-    int64_t closed_us;               /* when the connection was last found closed; 0: never */
+    int64_t closed_at_us;            /* when the connection was last found closed; 0: never */
     uint32_t watched_events;         /* the events that poller_watch has registered for fd */
-    int64_t liveness_check_us; /* when to check whether the peer is dead; 0 if no check is queued */
+    int64_t
+        liveness_check_at_us; /* when to check whether the peer is dead; 0 if no check is queued */
     /*
      * Whether the server may ring, that is, send a byte that announces a tunnel. That byte must not
      * overtake the KEEP-ALIVE response, so the peer signals when it is ready.
      */
-    enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } ring_state;
-    size_t pending_ring_count;
+    enum { SIGNALS_OFF, SIGNALS_AWAITING_READY, SIGNALS_READY } signal_state;
+    size_t pending_signal_count;
     struct tether *prev, *next;
     UT_hash_handle hh;
 };
@@ -60,9 +61,9 @@ void tethers_update_gauges(const struct tethers *t, struct stats_counters *stats
 
 static void schedule_check(struct tethers *t, struct tether *e, int64_t check_us)
 {
-    if (e->liveness_check_us != 0)
+    if (e->liveness_check_at_us != 0)
         DL_DELETE(t->check_queue, e);
-    e->liveness_check_us = check_us;
+    e->liveness_check_at_us = check_us;
     if (check_us != 0)
         DL_APPEND(t->check_queue, e);
 }
@@ -70,7 +71,7 @@ static void schedule_check(struct tethers *t, struct tether *e, int64_t check_us
 static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
 {
     schedule_check(t, e, check_us);
-    e->ring_state = RINGS_NEVER;
+    e->signal_state = SIGNALS_OFF;
     if (e->fd < 0)
         return;
     poller_remove_before_close(t->poller, e->fd);
@@ -169,24 +170,25 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t proces
     uint64_t id = 0;
     e->watched_events = 0;
     memcpy(&id, cookie, sizeof(id));
-    /* If the socket cannot be watched, the server just never notices that this peer has died. */
+    /* Ignore errors: the only effect is that the server will not notice if this peer dies. */
     (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched_events);
     return true;
 }
 
-static void ring_if_ready(struct tether *e)
+static void send_pending_signals(struct tether *e)
 {
-    for (; e->ring_state == RINGS_READY && e->pending_ring_count > 0; e->pending_ring_count--)
+    for (; e->signal_state == SIGNALS_READY && e->pending_signal_count > 0;
+         e->pending_signal_count--)
         net_tunnel_send_raw(e->fd, SLICE("\n"));
 }
 
 void tethers_expect_tunnels(struct tethers *t, const struct sha256 *cookie, size_t rings)
 {
     struct tether *e = find_tether(t, cookie);
-    if (e == NULL || e->ring_state == RINGS_READY)
+    if (e == NULL || e->signal_state == SIGNALS_READY)
         return;
-    e->ring_state = RINGS_SOON;
-    e->pending_ring_count = rings;
+    e->signal_state = SIGNALS_AWAITING_READY;
+    e->pending_signal_count = rings;
 }
 
 void tethers_signal_tunnel(struct tethers *t, const struct sha256 *cookie)
@@ -194,38 +196,39 @@ void tethers_signal_tunnel(struct tethers *t, const struct sha256 *cookie)
     struct tether *e = find_tether(t, cookie);
     if (e == NULL)
         return;
-    e->pending_ring_count++;
-    ring_if_ready(e);
+    e->pending_signal_count++;
+    send_pending_signals(e);
 }
 
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie)
 {
     const struct tether *e = find_tether(t, cookie);
-    return e != NULL && e->process_id != 0 && e->fd < 0 && e->ring_state == RINGS_NEVER;
+    return e != NULL && e->process_id != 0 && e->fd < 0 && e->signal_state == SIGNALS_OFF;
 }
 
 bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie)
 {
     const struct tether *e = find_tether(t, cookie);
-    return e != NULL && e->closed_us != 0 && clock_mono_us() < e->closed_us + RECONNECT_GRACE_US;
+    return e != NULL && e->closed_at_us != 0 &&
+           clock_mono_us() < e->closed_at_us + RECONNECT_GRACE_US;
 }
 
-/* The event may stem from an earlier connection of the same peer, so check the socket itself. */
+/* The event may be for an earlier connection of the same peer, so check the socket itself. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
     struct tether *e = find_tether(t, &id);
     if (e == NULL || e->fd < 0 || server_tether_is_open(e->fd))
         return;
-    const bool has_become_ready = e->ring_state == RINGS_SOON &&
+    const bool has_become_ready = e->signal_state == SIGNALS_AWAITING_READY &&
                                   server_tunnel_consume_ready_signal(e->fd) &&
                                   server_tether_is_open(e->fd);
     if (!has_become_ready) {
         disconnect(t, e, check_us);
-        e->closed_us = clock_mono_us();
+        e->closed_at_us = clock_mono_us();
         return;
     }
-    e->ring_state = RINGS_READY;
-    ring_if_ready(e);
+    e->signal_state = SIGNALS_READY;
+    send_pending_signals(e);
     (void)poller_watch(t->poller, e->fd, id, POLLER_READABLE, &e->watched_events);
 }
 
@@ -253,10 +256,10 @@ int64_t tethers_next_check_us(const struct tethers *t, struct sha256 *cookie)
     if (t->check_queue == NULL)
         return INT64_MAX;
     *cookie = t->check_queue->cookie;
-    return t->check_queue->liveness_check_us;
+    return t->check_queue->liveness_check_at_us;
 }
 
-bool tethers_has(struct tethers *t, const struct sha256 *cookie)
+bool tethers_contains(struct tethers *t, const struct sha256 *cookie)
 {
     const struct tether *e = find_tether(t, cookie);
     return e != NULL && e->process_id != 0;

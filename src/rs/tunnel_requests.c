@@ -48,7 +48,7 @@ static bool can_accept_tunnel_locked(struct registry *g, const struct peer_recor
 }
 
 /*
- * Queues a client for a tunnel, and signals the peer to pick it up. Returns an error status, or
+ * Queues a client for a tunnel, and signals the peer to connect. Returns an error status, or
  * returns 0 and takes ownership of `fd`.
  */
 static int request_tunnel(const struct service_request *q, int fd, struct wire_fault *fault)
@@ -76,7 +76,7 @@ static int request_tunnel(const struct service_request *q, int fd, struct wire_f
 }
 
 /* Joins a peer to the client that has waited longest. Returns an error status, or 0 and takes fd. */
-static int pick_up_tunnel(struct service_request *q, int fd, struct wire_fault *fault)
+static int accept_tunnel(struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_from_request(q)->registry;
     struct peer_record r;
@@ -102,12 +102,12 @@ void rs_on_tunnel(struct service_request *q)
     int status;
 
     if (q->parsed->has_cookie)
-        status = pick_up_tunnel(q, fd, &fault);
+        status = accept_tunnel(q, fd, &fault);
     else
         status = request_tunnel(q, fd, &fault);
     /*
-     * Tunnels have limits of their own, so they do not count in the limit of connections from one
-     * address. Otherwise they could keep a classroom behind one NAT router from registering.
+     * Tunnels have their own limits, so exempt them from the per-address connection limit.
+     * Otherwise they could keep a classroom behind one NAT router from registering.
      */
     if (status == 0 || status == 503 || q->peer_id != 0)
         server_conn_exempt_from_quota(q->conn);

@@ -22,7 +22,7 @@
 /* The poller's id for wake_fd; a tunnel's id is its index in the table. */
 #define WAKE_FD UINT64_MAX
 
-/* The two ends of a tunnel: the client that has asked for it, and the peer that it leads to. */
+/* The two ends of a tunnel: the requesting client and the target peer. */
 enum { CLIENT, PEER };
 
 static int other_end(int end)
@@ -32,12 +32,12 @@ static int other_end(int end)
 
 struct tunnel {
     /* The table's lock guards the next four fields. */
-    uint32_t peer_id; /* id of the peer that the tunnel leads to; 0 if this slot is free */
+    uint32_t peer_id; /* the target peer; 0 if this slot is free */
     struct addr client_addr;
     int fd[2]; /* the sockets of both ends; fd[PEER] is -1 until the peer has connected */
     bool is_aborted;
 
-    /* Once both ends are joined, only the thread "tunnels" uses the fields below. */
+    /* Once both ends are joined, only the "tunnels" thread uses the fields below. */
     int64_t deadline_us;
     enum server_copy_status copy_state[2];
     uint32_t watched_events[2];
@@ -51,12 +51,12 @@ struct tunnels {
     struct wake_fd wake_fd;
     _Atomic(bool) should_stop;
 
-    /* Only the thread "tunnels" uses the next three fields. */
+    /* Only the "tunnels" thread uses the next three fields. */
     struct bucket bucket;
     struct tunnel *ready_queue;
     size_t queued_count;
 
-    struct lock lock; /* guards all below */
+    struct lock lock; /* guards the fields below */
     struct thread thread;
     int64_t next_sweep_us; /* when to check for tunnels that have timed out */
     size_t open_count, slots_max;
@@ -102,7 +102,7 @@ static bool is_waiting(const struct tunnel *t, uint32_t peer)
     return t->peer_id == peer && t->fd[PEER] < 0 && !t->is_aborted;
 }
 
-/* ---- the thread ------------------------------------------------------------------------------ */
+/* ---- the relay thread ------------------------------------------------------------------------ */
 
 static void enqueue(struct tunnels *all, struct tunnel *t)
 {
@@ -261,9 +261,9 @@ static void sweep_soon_locked(struct tunnels *all)
 }
 
 /*
- * Returns 0 if another tunnel fits into the limit `max`, or else the status 503. `taken` tunnels
- * exist, and `own` of them come from the client's address. An eighth of the limit is reserved for
- * other addresses.
+ * Returns 0 if another tunnel is allowed under the limit `max`, or else the status 503. `taken` is
+ * the number of existing tunnels, and `own` the number of those from the client's address. An
+ * eighth of the limit is reserved for other addresses.
  */
 static int check_limit(size_t taken, size_t own, size_t max, const char *whose,
                        struct wire_fault *fault)

@@ -1,7 +1,4 @@
-/*
- * Responds to the multicast queries with which programs find a server (PROTOCOL.md "Finding a
- * server").
- */
+/* Responds to multicast queries for server discovery (PROTOCOL.md "Finding a server"). */
 #ifndef P2PDI_RS_DISCOVERY_H
 #define P2PDI_RS_DISCOVERY_H
 

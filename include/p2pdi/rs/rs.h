@@ -29,10 +29,10 @@ struct rs_config {
     bool *listen_failed;   /* rs_start sets it to true if the port cannot be opened; may be NULL */
     const char *state_dir; /* the state directory, which the caller has created and locked */
     unsigned worker_count; /* 0 for the default */
-    size_t records_max;    /* the most peer records to keep; 0 for the default of 1,000,000 */
+    size_t records_max;    /* maximum number of peer records; 0: 1,000,000 */
     /*
-     * How long after a peer's tether (idle connection) has closed the server checks whether the
-     * peer is dead. 0 for the default of 40 s.
+     * Delay between the closing of a peer's tether (idle connection) and the check whether the peer
+     * is dead. 0 for the default of 40 s.
      */
     int64_t dead_after_us;
     bool refuses_tunnels;
