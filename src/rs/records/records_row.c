@@ -90,7 +90,7 @@ static bool read_number(sqlite3_stmt *row, int column, int64_t max, int64_t *out
     return sqlite3_column_type(row, column) == SQLITE_INTEGER && *out >= 0 && *out <= max;
 }
 
-/* Reads a text column and cleans it of unprintable characters, since the disk is not trusted. */
+/* Reads a text column and sanitises it, since the file's contents are not trusted. */
 static bool read_name(sqlite3_stmt *row, int column, char out[PEER_NAME_SIZE])
 {
     const char *text = (const char *)sqlite3_column_text(row, column);

@@ -34,8 +34,8 @@
     "DELETE FROM reached WHERE NOT EXISTS (SELECT 1 FROM peer WHERE cookie = reached.cookie"       \
     " AND active = 1 AND expires_s > ?1)"
 /*
- * The condition for deleting a record at the time ?1. The record with the highest id must stay, or
- * the server would give that id to another peer after a restart.
+ * SQL condition for records that may be deleted at time ?1. The record with the highest id must
+ * stay, or the server would reuse that id after a restart.
  */
 #define RECORDS_DELETABLE "(active = 0 OR expires_s <= ?1) AND peer < (SELECT max(peer) FROM peer)"
 #define RECORDS_DELETE_OLD                                                                         \
@@ -69,13 +69,13 @@ struct record_row {
 /* Copies the record into a new row, which the caller frees with free(). NULL: out of memory. */
 struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s);
 /*
- * Writes the row to the table `peer`, or deletes it there. `put` and `forget` are the prepared
- * statements RECORDS_PUT and RECORDS_DELETE.
+ * Writes the row to the `peer` table, or deletes it. `put` and `forget` are the prepared statements
+ * RECORDS_PUT and RECORDS_DELETE.
  */
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
     DI_MUST_CHECK;
 /*
- * Writes the row to the table `reached`, or deletes it there. `put` and `forget` are the prepared
+ * Writes the row to the `reached` table, or deletes it. `put` and `forget` are the prepared
  * statements REACHED_PUT and REACHED_DELETE.
  */
 enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,

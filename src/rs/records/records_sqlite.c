@@ -33,8 +33,8 @@
 #define RENEWALS_MAX 1000000
 #define RENEW_DELAY_US CLOCK_US_PER_S
 /*
- * How long record_store_renew_later may delay a write. A peer renews before half of its TTL is
- * over, so its stored record does not expire meanwhile.
+ * How long record_store_renew_later may delay a write. A peer renews before half of its TTL has
+ * passed, so its stored record does not expire in the meantime.
  */
 #define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
@@ -77,7 +77,7 @@ struct record_store {
     bool is_failing; /* the last transaction failed, and that was logged */
 
     struct lock lock;
-    /* guarded by lock */
+    /* The lock guards the fields below. */
     struct cond wake;
     struct record_row *pending_puts; /* the records to write, oldest first */
     size_t put_count;
@@ -284,7 +284,7 @@ static void run_writer(void *arg)
 
 /* ---- opening, loading, closing -------------------------------------------------------------- */
 
-/* The loop is run by sh, because fish has a different loop syntax. */
+/* The suggested command runs its loop in sh, because fish has a different loop syntax. */
 #define DAMAGED_FORMAT                                                                             \
     "%.30s is damaged or not a p2pdi file. To rename it, run: cd %s && sh -c 'for f in "           \
     "%.30s*; do mv $f damaged-$f; done'"
@@ -298,7 +298,7 @@ static void format_damaged_error(const char *path, char why[DI_WHY_SIZE])
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
     char dir[SHELL_WORD_SIZE + 1] =
-        "."; /* a truncated name is too long for shell_quote_path anyway */
+        "."; /* a name that gets truncated is too long to quote anyway */
     if (slash != NULL)
         (void)snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path), path);
     const struct shell_word quoted = shell_quote_path(dir, "DIR");
@@ -321,8 +321,8 @@ static enum di_err run_statement(sqlite3 *db, const char *sql, int64_t first, in
 }
 
 /*
- * Corrects stored expiry times that lie too far ahead, and deletes old records. Otherwise each
- * start would grant a whole TTL again, and would read records that nobody needs.
+ * Clamps expiry times that are too far in the future, and deletes old records. Otherwise each start
+ * would grant a full TTL again, and would load obsolete records.
  */
 static enum di_err clamp_and_prune(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
