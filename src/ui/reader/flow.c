@@ -19,7 +19,7 @@
 #define CELLS_MIN 24      /* below this width, scrolling sideways is easier */
 #define CELLS_WIDE 80     /* from this width on, the lines of RFCs and errata fit as they are */
 #define RFC_PAGE_WIDTH 72 /* the width for which RFCs are formatted */
-#define FULL_LINE_LEN 64  /* a line is full if the next word would make it this long */
+#define FULL_LINE_LEN 64  /* a line counts as full if the next word would reach this length */
 #define MARK_LEN (sizeof(RFC_NOTE_MARK) - 1)
 
 struct flow_writer {
@@ -27,7 +27,7 @@ struct flow_writer {
     struct flow *flow;
     int width_cells;
     struct buf bytes;        /* the text of all rows, each NUL-terminated */
-    struct buf change_marks; /* a change mark for each byte of `bytes`, up to the last erratum */
+    struct buf change_marks; /* one mark per byte of `bytes`, up to the last erratum */
     size_t lines_cap, positions_cap;
     size_t row_start; /* the offset of the last row in `bytes` */
     int row_cells;    /* cells used so far in the last row */
@@ -109,7 +109,7 @@ static size_t first_word_offset(const struct rfc_line *l)
     return mark + strspn(l->text + mark, " ");
 }
 
-/* Returns the end of a word. A link, such as "Section 5", stays in one row. */
+/* Returns the end offset of the word at `from`. A link such as "Section 5" counts as one word. */
 static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
 {
     const char *text = t->lines[line].text;
@@ -128,7 +128,7 @@ static int clamp_indent(const struct flow_writer *w, size_t indent)
     return (int)DI_MIN(indent, (size_t)w->width_cells / 5);
 }
 
-/* Fills rows with the words of some lines. `indent` applies to all rows but the first. */
+/* Word-wraps the lines [first, end) into rows. `indent` applies to all rows but the first. */
 static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_t indent)
 {
     const struct rfc_line *lines = w->source->lines;
@@ -145,7 +145,7 @@ static void write_wrapped(struct flow_writer *w, size_t first, size_t end, size_
         for (size_t from = first_word_offset(&lines[line]); from < lines[line].len;) {
             snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->source, line, from) - from),
                      text + from);
-            word[text_fitting_len(word, room)] = '\0'; /* a long URL takes several rows */
+            word[text_fitting_len(word, room)] = '\0'; /* split overlong words (URLs) */
 
             const size_t to = from + strlen(word);
             const size_t spaces = strspn(text + to, " ");
@@ -205,8 +205,7 @@ static void write_line(struct flow_writer *w, size_t line, size_t gap_at, int ex
 }
 
 /*
- * Fits a line of the RFC's first-page header, with two columns or a centred title, by dropping
- * spaces.
+ * Fits a line of the RFC's first-page header (two columns or a centred title) by dropping spaces.
  */
 static void write_header_line(struct flow_writer *w, size_t line)
 {
@@ -234,7 +233,7 @@ static void write_header_line(struct flow_writer *w, size_t line)
     }
 }
 
-/* Is `next` the continuation of l, in the same paragraph? Only a full line is continued. */
+/* Does `next` continue the paragraph of `l`? Only a line that is full can be continued. */
 static bool is_continued(const struct rfc_line *l, const struct rfc_line *next)
 {
     const size_t next_word = strcspn(next->text + first_word_offset(next), " ");
@@ -297,7 +296,7 @@ static void write_line_group(struct flow_writer *w, size_t first, size_t end, in
     }
 }
 
-/* Returns how far a block moves left: until its widest line fits, or a line reaches the margin. */
+/* Returns how far to shift a block left: enough to fit its widest line, but not past the margin. */
 static int block_shift(const struct flow_writer *w, const struct rfc_block *b)
 {
     int needed = 0, possible = INT_MAX;
@@ -361,7 +360,7 @@ static void write_block(struct flow_writer *w, const struct rfc_block *b)
         write_wrapped(w, b->line, b->end, last->indent);
 }
 
-static void fix_up_references(struct flow *f, const char *bytes)
+static void remap_line_references(struct flow *f, const char *bytes)
 {
     struct rfc_text *t = &f->text;
 
@@ -425,7 +424,7 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     f->text.note_bytes = buf_detach(&w.bytes, &bytes, &len);
     if (w.is_out_of_memory)
         return DI_NOMEM;
-    fix_up_references(f, bytes);
+    remap_line_references(f, bytes);
     return DI_OK;
 }
 

@@ -31,7 +31,7 @@ static void rebuild_flow(struct reader *r, int cells)
     if (flow_init(&r->flow, r->text, cells) == DI_OK)
         r->text = &r->flow.text;
     else
-        flow_fini(&r->flow); /* the user can still scroll sideways */
+        flow_fini(&r->flow); /* fall back to horizontal scrolling */
 }
 
 void reader_reflow(struct reader *r, int cells)
@@ -205,7 +205,7 @@ const struct rfc_link *reader_selected_link(const struct reader *r)
 bool reader_next_erratum(struct reader *r)
 {
     const struct rfc_text *t = r->text;
-    /* Lines of the corrected text that stay visible above the erratum. */
+    /* Keep some of the text that the erratum corrects visible above it. */
     size_t above = r->page_lines / 4;
     size_t start = is_match_visible(r) ? r->match_line + 1 : r->location.top_line;
 
@@ -284,8 +284,8 @@ static bool matches_search(const struct reader *r, size_t i)
 }
 
 /*
- * Given how many lines each occurs in, is a term better than the best so far? The rarest term that
- * occurs at least twice wins.
+ * Is a term that occurs in `lines` lines better than the best so far? The rarest term that occurs
+ * at least twice wins.
  */
 static bool is_better_term(size_t lines, size_t best_lines)
 {
@@ -336,7 +336,8 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
     if (!rfc_phrase_find_hit(r->text, r->location.top_line, r->text->count, slice_of(context), &p))
         return;
     r->hit_sentence = p;
-    if (p.line > r->location.top_line + r->page_lines / 2) /* otherwise keep the heading visible */
+    /* for a nearby hit, keep the heading visible */
+    if (p.line > r->location.top_line + r->page_lines / 2)
         reader_jump_to_line(r, p.line - r->page_lines / 4);
     r->has_match = true;
     r->match_line = p.line;
@@ -347,7 +348,7 @@ static size_t search_start(const struct reader *r, bool from_here)
     if (!r->is_toc_open)
         return is_match_visible(r) ? r->match_line : r->location.top_line;
 
-    /* A search for "4.2" starts at that section, although "14.2" matches too. */
+    /* A search for "4.2" starts at section 4.2, even though "14.2" also matches. */
     const struct rfc_section *named = rfc_text_find_section(r->text, r->search_text);
     const bool has_digit = strpbrk(r->search_text, "0123456789") != NULL;
 
@@ -423,7 +424,7 @@ static size_t current_section_index(const struct reader *r)
     return s == NULL ? 0 : (size_t)(s - r->text->sections);
 }
 
-/* Paging keeps one line of overlap. */
+/* Returns the lines to scroll per page, leaving one line of overlap. */
 static size_t page_step(const struct reader *r)
 {
     return r->page_lines > 1 ? r->page_lines - 1 : 1;

@@ -11,8 +11,8 @@ bool reader_is_line_visible(const struct reader *r, size_t line);
 /* Formats a section's row in the table of contents, and returns `out`. */
 const char *reader_format_toc_row(const struct rfc_section *s, char out[ROW_SIZE]);
 /*
- * Finds the next match that begins in a line. Returns a bit for each query term that it matches,
- * all bits for a typed search, and 0 if there is no match.
+ * Finds the next match that begins in `line`, at or after `from`. Returns a mask of the matching
+ * query terms, UINT_MAX for a plain-text search, or 0 if there is no match.
  */
 unsigned reader_find_in_line(const struct reader *r, size_t line, size_t from,
                              struct rfc_phrase *out);

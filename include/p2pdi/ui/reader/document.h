@@ -18,7 +18,7 @@ struct document {
     char *line_styles;            /* an enum style for each line; NULL: plain text */
 };
 
-/* Parses a text, which may be untrusted. Copies the bytes. May fail with DI_NOMEM. */
+/* Creates a document from a copy of `bytes`, which may be untrusted. May fail with DI_NOMEM. */
 enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct document **out)
     DI_MUST_CHECK;
 /* Creates a document from generated lines. `styles` has one byte per line. Empties both buffers. */

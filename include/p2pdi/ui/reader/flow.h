@@ -1,15 +1,15 @@
 /*
- * Reflows a text for a narrow terminal. Prose is rewrapped; diagrams, tables and code keep their
- * shape. The resulting lines are called rows. Pure.
+ * Reflows a document for a narrow terminal. Prose is rewrapped; diagrams, tables and code keep
+ * their shape. The resulting lines are called rows. Pure.
  */
 #ifndef P2PDI_READER_FLOW_H
 #define P2PDI_READER_FLOW_H
 
 #include "p2pdi/rfc/text/text.h"
 
-/* A text reflowed for a narrow terminal. A zeroed struct is empty. */
+/* A document reflowed for a narrow terminal. A zeroed struct is empty. */
 struct flow {
-    /* Holds the rows (in note_bytes), the sections and the links. Borrows from the original. */
+    /* The rows (stored in note_bytes), sections and links. Borrows from the original text. */
     struct rfc_text text;
     size_t *source_positions; /* where each row begins in the original */
 };

@@ -7,8 +7,8 @@
 #include "p2pdi/ui/widget/keys.h"
 
 struct help_request {
-    enum key_context context; /* the view in which the user has asked for help */
-    /* Returns what a key does in that view; NULL if it does nothing there. */
+    enum key_context context; /* the view from which help was opened */
+    /* Returns the description of a key in that view, or NULL if the key is unused there. */
     const char *(*describe_key)(const void *arg, const struct key_binding *key);
     const void *arg;
     const char *pane_name;          /* the name of the pane in focus */

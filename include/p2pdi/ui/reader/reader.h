@@ -40,7 +40,7 @@ struct reader {
     size_t toc_cursor, toc_top;
     char search_text[128];
     struct search_query query; /* the query of the search hit that was opened */
-    /* Bit mask of the term of `query` to search for; 0: search for `search_text`. */
+    /* Single-bit mask that selects the term of `query` to search for; 0: use `search_text`. */
     unsigned term_mask;
     struct rfc_phrase hit_sentence; /* the sentence of the opened search hit; all zero: none */
     struct reader_location history[READER_HISTORY_MAX]; /* locations to go back to */
@@ -74,7 +74,7 @@ void reader_jump_to_line(struct reader *r, size_t line);
 size_t *reader_search_position(struct reader *r);
 /* Returns the section of the visible match, or else of the first visible line; NULL if none. */
 const struct rfc_section *reader_current_section(const struct reader *r);
-/* Writes a citation of the current section, with its link at the RFC Editor. A draft has no link. */
+/* Formats a citation of the current section, with its RFC Editor URL (omitted for a draft). */
 void reader_cite(const struct reader *r, char out[READER_CITATION_SIZE]);
 /* Moves to the next erratum, wrapping around. Returns false if there is none. */
 bool reader_next_erratum(struct reader *r);
@@ -92,7 +92,7 @@ const struct rfc_link *reader_selected_link(const struct reader *r);
 bool reader_search(struct reader *r, bool forward, bool from_here);
 /*
  * Sets *total to the number of lines that match r->search_text, and *current to the current match's
- * number.
+ * position among them.
  */
 void reader_count_matches(const struct reader *r, size_t *current, size_t *total);
 /* Handles a click on a link or on a row of the contents. Returns true if it selected a link. */
