@@ -14,7 +14,7 @@
 
 /* The document whose download progress is shown in the reader. */
 struct pending_document {
-    int64_t since_us;
+    int64_t started_at_us;
     struct reader_location location; /* where the document opens once it has arrived */
     bool has_failed;
     bool is_offered; /* another peer offered the document at the last check */
@@ -30,14 +30,13 @@ struct app {
     struct draw_context draw_ctx;
     struct dash dash;
     struct demo demo;
-    struct briefs briefs; /* the years and statuses of the RFCs in the index */
-    struct search_page hits,
-        previous_hits; /* previous_hits is restored if a new search is cancelled */
+    struct briefs briefs;                   /* the years and statuses of the RFCs in the index */
+    struct search_page hits, previous_hits; /* previous_hits: restored if a search is cancelled */
     struct reader reader, help;
     struct pending_document pending_document;
 
     struct prompt prompt;
-    char *commands_to_confirm;   /* the commands to confirm, one per line; NULL: quit */
+    char *commands_to_confirm;   /* awaiting confirmation, one per line; NULL: quit */
     char confirmed_message[128]; /* shown when the confirmed commands start */
     bool can_undo;               /* the last key cancelled downloads, so `d` restores them */
     char previous_text[128];     /* the search or filter to restore if the prompt is cancelled */
@@ -46,25 +45,25 @@ struct app {
 
     char message[1024];
     enum snap_level message_level;
-    bool is_message_provisional; /* a command's result replaces the message */
+    bool is_message_provisional; /* the next command result will replace the message */
     int64_t message_duration_us; /* how long the message is shown */
-    int64_t message_drawn_us;    /* when the message was first drawn; 0: not yet */
+    int64_t message_drawn_at_us; /* when the message was first drawn; 0: not yet */
     uint64_t log_examined_count; /* log lines already examined, plus one; 0: none yet */
 
     char saved_settings[SETTING_COUNT][TUI_SETTING_SIZE]; /* each setting's value when last saved */
 
     bool is_pause_requested;    /* the last press of P was a pause, not a resume */
-    int64_t pause_lag_until_us; /* until then, snapshots may not reflect the last press of P */
+    int64_t pause_lag_until_us; /* until this time, snapshots may lag behind the last press of P */
 
-    bool needs_redraw; /* needs a redraw */
+    bool needs_redraw;
     bool should_quit;
     bool is_interrupted; /* the user pressed ^C */
 
-    bool is_pasting;     /* inside a bracketed paste */
-    int64_t last_key_us; /* when the last key was handled */
+    bool is_pasting;        /* inside a bracketed paste */
+    int64_t last_key_at_us; /* when the last key was handled */
 
     bool is_mouse_enabled;
-    int64_t click_us; /* time and position of the last click */
+    int64_t last_click_at_us; /* time and position of the last click */
     int click_y, click_x;
 };
 

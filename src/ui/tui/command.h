@@ -4,7 +4,7 @@
 
 #include "app.h"
 
-/* Runs a typed line: shows the pane that it asks for, or passes it to submit_command. */
+/* Runs a typed command: switches to the pane that it names, or passes it to submit_command. */
 void command_run(struct app *a, const char *line);
 /* Passes command lines to the submit_command callback, and shows `message`. */
 void command_send(struct app *a, const char *lines, const char *message);

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define LABEL_CELLS 21
-#define ROWS_PER_GRAPH_ROW 6 /* each rate graph gets one row for this many rows of the pane */
+#define ROWS_PER_GRAPH_ROW 6 /* pane rows per row of each rate graph */
 
 struct arrival {
     const struct snap_transfer *transfer;
@@ -23,7 +23,7 @@ static int compare_numbers(int64_t a, int64_t b)
     return a < b ? -1 : 1;
 }
 
-/* Orders the sources: peers by address, those of the demo by number. */
+/* Orders sources by address or, in the demo (which has no addresses), by peer number. */
 static int compare_sources(const struct snap_transfer *a, const struct snap_transfer *b)
 {
     int order = memcmp(&a->addr, &b->addr, sizeof(a->addr));
@@ -60,7 +60,7 @@ static int compare_times(const void *pa, const void *pb)
     return compare_numbers(*a, *b);
 }
 
-/* Puts "peer 9" before "peer 10". */
+/* Orders labels by length first, so that "peer 9" precedes "peer 10". */
 static int compare_labels(const void *pa, const void *pb)
 {
     const struct plot_curve *a = pa, *b = pb;
@@ -69,7 +69,7 @@ static int compare_labels(const void *pa, const void *pb)
     return order != 0 ? order : strcmp(a->label, b->label);
 }
 
-/* Adds the total curve. Its values follow those of the other curves in c->values. */
+/* Adds the total curve. Its values follow those of the other curves in c->arrival_times_us. */
 static void add_total_curve(struct curves *c, const struct arrival *arrivals, size_t n)
 {
     int64_t *values = c->arrival_times_us + n;
@@ -128,7 +128,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         next.curves[next.count - 1].count++;
     }
     qsort(next.curves, next.count, sizeof(next.curves[0]), compare_labels);
-    /* The demo, whose rows have no port, has a curve for each receiver, and shows no sum. */
+    /* Omit the total in the demo (whose rows have no port), where each curve is a receiver. */
     if (next.count > 1 && arrivals[0].transfer->addr.port != 0)
         add_total_curve(&next, arrivals, n);
     free(arrivals);
@@ -144,7 +144,7 @@ static int64_t latest_sample(const struct snap_history *h)
     return h->count > 0 ? DI_MAX(h->sample[h->count - 1], 0) : 0;
 }
 
-/* Draws the text, and the samples in the rest of r. */
+/* Draws a label, followed by a sparkline of the samples in the rest of `r`. */
 static void draw_history(struct rect r, unsigned text_style, const char *text, unsigned style,
                          const struct snap_history *h)
 {
@@ -163,7 +163,7 @@ static void draw_throughput(struct rect r, const char *sign, uint64_t bps,
     draw_history(r, STYLE_TEXT, text, style, h);
 }
 
-int64_t curves_total_us(const struct draw_context *m)
+int64_t curves_job_duration_us(const struct draw_context *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
 
@@ -180,7 +180,7 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_c
 
     if (r.h < 1)
         return;
-    if (rows == 0) { /* the graphs share a line */
+    if (rows == 0) { /* too short: put both graphs on one line */
         down = up = (struct rect){r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
         up.x += down.w + 1;
     }
@@ -194,7 +194,7 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_c
                      "During downloads, this pane plots elapsed time against documents received, "
                      "with one curve per source peer.",
                      0);
-    plot_draw(r, c->curves, c->count, curves_total_us(m));
+    plot_draw(r, c->curves, c->count, curves_job_duration_us(m));
 }
 
 static void draw_rate(struct rect r, const char *name, const struct snap_history *h, int64_t total,

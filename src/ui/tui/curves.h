@@ -14,8 +14,8 @@
 /* The cumulative curves of the downloads. A zeroed struct has none. */
 struct curves {
     /*
-     * The version of the transfer table that the curves are based on, and when and how quickly they
-     * were computed.
+     * The version of the transfer table that the curves were computed from, and when they were
+     * computed and how long that took.
      */
     uint64_t transfers_version;
     int64_t start_us, computed_at_us, compute_time_us;
@@ -24,14 +24,17 @@ struct curves {
     int64_t *arrival_times_us;
 };
 
-/* Recomputes the curves if the transfers have changed. Throttled to a tenth of the elapsed time. */
+/*
+ * Recomputes the curves if the transfers have changed, using at most a tenth of the elapsed time.
+ */
 void curves_update(struct curves *c, const struct snap_content *s, int64_t now_us);
 void curves_fini(struct curves *c);
+/* Returns the duration of the latest download job, or its elapsed time if it is still running. */
+int64_t curves_job_duration_us(const struct draw_context *m);
 /*
- * Returns the total duration of the last downloads, or the time so far if they are still running.
+ * Draws the curves, the download and upload rates below them, and the legend on the border below
+ * `r`.
  */
-int64_t curves_total_us(const struct draw_context *m);
-/* Draws the curves above the download and upload rates, and the legend on the frame below r. */
 void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_context *m);
 void curves_draw_rs(struct rect r, const struct draw_context *m);
 

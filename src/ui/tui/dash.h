@@ -13,12 +13,12 @@ struct dash {
     struct grid table[PANE_FOCUS_MAX]; /* indexed by pane; some panes have no table */
     struct layout layout;
     enum pane focus;
-    enum pane last_valid_focus; /* the focus after it was last validated */
+    enum pane last_valid_focus; /* the focus as of the last dash_validate_focus */
     bool is_zoomed;             /* only the focused pane is shown */
     struct curves curves;       /* the download curves; not used for the RS */
 };
 
-/* Sets up the tables. The demo has a screen of its own, and uses only the curves. */
+/* Sets up the tables. The demo has its own view, and uses only the curves. */
 void dash_init(struct dash *d, const struct tui_config *cfg);
 void dash_fini(struct dash *d);
 /* Switches to the snapshot in `m`, which must stay valid until the next call. */
@@ -37,7 +37,7 @@ void dash_focus_sideways(struct dash *d, int step);
 void dash_validate_focus(struct dash *d, const struct draw_context *m);
 /* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
 bool dash_has_pane(const struct dash *d, enum pane p, const struct draw_context *m);
-/* Is the pane in focus the only one that this dashboard has? */
+/* Is the focused pane the dashboard's only pane? */
 bool dash_has_one_pane(const struct dash *d, const struct draw_context *m);
 /*
  * Draws the dashboard, with `message` at the bottom. If `message` is NULL, a server error is shown

@@ -5,7 +5,7 @@
 #include "curves.h"
 #include "p2pdi/ui/widget/keys.h"
 
-/* The state of the demo's screen. Zero-initialise it. */
+/* The state of the demo view. Zero-initialise it. */
 struct demo {
     bool can_continue; /* Enter ends the demo and starts a peer for the user */
     int top_line;      /* the first visible line of the table or, at the end, of the comparison */
@@ -13,7 +13,6 @@ struct demo {
     bool is_finished;
 };
 
-/* Handles a scrolling key. */
 void demo_handle_key(struct demo *d, enum key_action action);
 void demo_draw(struct demo *d, struct rect area, const struct curves *c,
                const struct draw_context *m);

@@ -1,7 +1,7 @@
 /*
- * Draws the results of a full-text search. A hit has a row for the RFC, one for its best section,
- * up to two for the snippet, one for the updates of that section, one for each further section, and
- * an empty one. UI thread only.
+ * Draws the results of a full-text search. Each hit has one row for the RFC, one for its best
+ * section, up to two for the snippet, one for the RFCs that update that section, one per further
+ * section, and an empty row. UI thread only.
  */
 #include "hits.h"
 
@@ -158,7 +158,7 @@ static int draw_section(const struct search_page *h, int y, int x, const struct 
     return text_width_cells(text);
 }
 
-/* Draws which RFCs update the section. Returns the width used, including a gap. */
+/* Draws the list of RFCs that update the section. Returns the width used, including a gap. */
 static int draw_updating_rfcs(const struct search_page *h, int y, int x,
                               const struct hit_section *s)
 {

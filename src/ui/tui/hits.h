@@ -24,7 +24,7 @@ const struct search_hit *hits_selected(const struct search_page *h);
 bool hits_handle_key(struct search_page *h, enum key_action action);
 /* Selects the hit and the section on screen row y. Returns false if there is none. */
 bool hits_handle_click(struct search_page *h, int y);
-/* Draws the page. has_peer: a peer is running, which can download the hits and ask other peers. */
+/* Draws the page. `has_peer` is set if a running peer can download hits and query other peers. */
 void hits_draw(struct search_page *h, struct rect area, const struct draw_context *m,
                const struct briefs *b, bool has_peer);
 

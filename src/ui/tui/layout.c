@@ -9,11 +9,11 @@
 #define MULTI_PANE_MIN_COLS 60
 #define MULTI_PANE_MIN_ROWS 20
 #define LOAD_LINE_MIN_ROWS 12
-/* From these sizes on, a peer's log and plot are shown below the tables, or beside them. */
+/* Minimum sizes for showing a peer's log and plot below the tables, or beside them. */
 #define LOG_BELOW_MIN_ROWS 32
 #define LOG_AND_PLOT_MIN_COLS 120
 #define LOG_BESIDE_MIN_COLS 180
-#define LOG_BESIDE_LOW_MIN_COLS 130 /* used instead if there is no room below the tables */
+#define LOG_BESIDE_LOW_MIN_COLS 130 /* applies if there is no room below the tables */
 #define TABLES_COLS 80
 #define PLOT_COLS 60 /* minimum width of the plot beside the log */
 #define LOG_ALWAYS_MIN_ROWS                                                                        \
@@ -93,8 +93,8 @@ static int table_height(size_t rows, int limit)
 
 /*
  * Divides the lines among the three tables. Each gets its share if it has enough rows; spare lines
- * go to the focused table first. Finished downloads keep their rows, so the borders do not move
- * while downloading.
+ * go to the focused table first. Finished downloads keep their rows, so the borders stay put during
+ * a download.
  */
 static void place_tables(struct layout *l, struct rect area, const struct layout_params *n)
 {
@@ -188,7 +188,7 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_params 
 
     if (log || n->focus == PANE_REQUESTS)
         l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, usual);
-    else if (spare >= REQUEST_ROWS) /* the peers do not need these lines */
+    else if (spare >= REQUEST_ROWS) /* use lines that the peer table leaves free */
         l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, DI_MIN(spare, usual));
     l->pane[PANE_RATES] = rect_cut_bottom(&body, RATES_ROWS);
     l->pane[PANE_PEERS] = body;
@@ -206,7 +206,7 @@ void layout_remote(struct layout *l, int rows, int cols, const struct layout_par
     }
     if (n->has_log && (rows >= LOG_ALWAYS_MIN_ROWS || n->focus == PANE_LOG))
         l->pane[PANE_LOG] = rect_cut_bottom(&body, LOG_ROWS);
-    if (n->focus == PANE_REQUESTS) /* that pane shows the record of one peer */
+    if (n->focus == PANE_REQUESTS) /* here the pane shows only one peer's record */
         l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
     if (has_index && n->peer_count > 0)
         place_peers_and_index(l, body, n);

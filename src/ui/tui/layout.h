@@ -18,7 +18,7 @@ enum pane {
     PANE_LOG,
     PANE_PLOT,
     PANE_COUNT,
-    /* An RS has two other panes between its peers and its log. */
+    /* An RS uses positions 2 and 3 for different panes. */
     PANE_RATES = PANE_INDEX,
     PANE_REQUESTS = PANE_TRANSFERS,
     PANE_FIRST = PANE_PEERS
@@ -29,7 +29,7 @@ struct layout {
     struct rect header, footer;
     struct rect load_line;        /* the line with threads and rates; h == 0: none */
     struct rect status_line;      /* the line for a message or the last request; h == 0: none */
-    struct rect download_summary; /* download summary while their pane is hidden; h == 0: none */
+    struct rect download_summary; /* shown if the transfers pane is hidden; h == 0: none */
     struct rect pane[PANE_COUNT]; /* including frames; h == 0: hidden */
     struct rect message;          /* the rows reserved by layout_params.message_rows */
     bool has_frames;              /* there is room for frames and titles */
@@ -53,7 +53,7 @@ struct rect rect_cut_top(struct rect *from, int h);
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_params *n);
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_params *n);
-/* Lays out a library, or a remote peer or RS. has_index: pane 2 lists documents. */
+/* Lays out a library, or a remote peer or RS. `has_index` is set if pane 2 lists documents. */
 void layout_remote(struct layout *l, int rows, int cols, const struct layout_params *n,
                    bool has_index);
 

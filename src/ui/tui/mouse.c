@@ -42,10 +42,10 @@ static void handle_wheel(struct app *a, struct grid *hovered, bool up)
 static bool is_double_click(struct app *a, const struct mouse_press *ev)
 {
     int64_t now_us = clock_mono_us();
-    bool is_double =
-        now_us - a->click_us < DOUBLE_CLICK_US && ev->y == a->click_y && ev->x == a->click_x;
+    bool is_double = now_us - a->last_click_at_us < DOUBLE_CLICK_US && ev->y == a->click_y &&
+                     ev->x == a->click_x;
 
-    a->click_us = is_double ? 0 : now_us;
+    a->last_click_at_us = is_double ? 0 : now_us;
     a->click_y = ev->y;
     a->click_x = ev->x;
     return is_double;
@@ -83,10 +83,7 @@ void mouse_handle_press(struct app *a)
         a->dash.focus = p;
         if (grid_sort_by_clicked_heading(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
             return;
-        /*
-         * A double click opens the row that its first click selected, since the rows may have
-         * moved.
-         */
+        /* A double click opens the row selected by its first click, as the rows may have moved. */
         if (is_double_click(a, &ev))
             navigate_to_selected_row(a);
         else

@@ -19,8 +19,8 @@
 #define DOWNLOAD_PAGE_DELAY_US (200 * CLOCK_US_PER_MS)
 
 /*
- * Reads an RFC with its notes. DI_NOT_FOUND: it is not in the library. Other errors: it is
- * unreadable.
+ * Reads an RFC with its notes. Returns DI_NOT_FOUND if it is not in the library, or another error
+ * if it is unreadable.
  */
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_location *at,
                                  struct document **out)
@@ -38,7 +38,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     doc.shown_text = (*out)->text;
     if (a->cfg->look_up_notes != NULL)
         a->cfg->look_up_notes(a->cfg->lookup_ctx, LOOKUP_FINDINGS, &doc);
-    /* The last warning gives the date of a stale index, which the reader shows anyway. */
+    /* Skip the stale-index warning, which is always last: the reader shows that date itself. */
     if (doc.gaps.warning_count > (doc.gaps.old_index_date[0] != '\0' ? 1U : 0U))
         app_show_message(a, "%s", doc.gaps.warnings[0]);
     memcpy((*out)->stale_index_date, doc.gaps.old_index_date, RFC_INDEX_DATE_SIZE);
@@ -54,7 +54,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     return err;
 }
 
-/* Shows the document instead of the open one, taking ownership. */
+/* Replaces the open document with `d`, taking ownership. */
 static void show_document(struct app *a, struct document *d, const struct reader_location *at)
 {
     const struct search_hit *hit = hits_selected(&a->hits);
@@ -84,8 +84,8 @@ bool navigate_is_awaiting_download(const struct app *a)
 }
 
 /*
- * Looks for the title in the index, then in the references of the document that is open. Returns
- * whether another peer offers the document.
+ * Sets the pending document's title from the index, or else from the open document's references.
+ * Returns true if another peer offers the RFC.
  */
 static bool find_title_and_offer(struct app *a, uint32_t rfc)
 {
@@ -100,7 +100,7 @@ static bool find_title_and_offer(struct app *a, uint32_t rfc)
     return r != NULL && r->holder_count > 0;
 }
 
-/* Is the RFC known to have no text at all? If so, shows the reason as a message. */
+/* If the RFC is known to have no text version, shows the reason and returns true. */
 static bool report_if_no_text_exists(struct app *a, uint32_t rfc)
 {
     struct lookup_rfc doc = {.rfc = rfc};
@@ -138,7 +138,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc,
         app_show_message(a, "out of memory");
         return NULL;
     }
-    a->pending_document.since_us = clock_mono_us();
+    a->pending_document.started_at_us = clock_mono_us();
     a->pending_document.location = *at;
     a->pending_document.has_failed = false;
     a->pending_document.background_rfc = 0;
@@ -152,7 +152,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     struct document *d = NULL;
     enum di_err err = read_document(a, rfc, at, &d);
 
-    /* DI_IN_USE: a process is writing the file, so the reader waits as for a download. */
+    /* On DI_IN_USE, another process is writing the file, so wait for it like a download. */
     if (err == DI_NOT_FOUND || err == DI_IN_USE)
         return fetch_document(a, rfc, at);
     if (err != DI_OK)
@@ -257,7 +257,7 @@ static enum di_err refresh_download_page(struct app *a, struct tui_fetch_status 
     else if (f->is_done && f->why[0] == '\0')
         snprintf(f->why, sizeof(f->why), "Cannot read this RFC: %s.", di_err_text(why));
     return download_page_new(f, a->pending_document.title,
-                             clock_mono_us() - a->pending_document.since_us,
+                             clock_mono_us() - a->pending_document.started_at_us,
                              &a->draw_ctx.content->peers, terminal_width(), out);
 }
 
@@ -283,7 +283,8 @@ bool navigate_poll_download(struct app *a)
     enum di_err err = read_document(a, rfc, &at, &d);
 
     if (err != DI_OK) {
-        if (!f.is_done && clock_mono_us() - a->pending_document.since_us < DOWNLOAD_PAGE_DELAY_US)
+        if (!f.is_done &&
+            clock_mono_us() - a->pending_document.started_at_us < DOWNLOAD_PAGE_DELAY_US)
             return false;
         at = a->reader.location;
         err = refresh_download_page(a, &f, err, &d);
@@ -312,12 +313,12 @@ bool navigate_handle_download_key(struct app *a, enum key_action action)
     switch (action) {
     case KEY_DO_FOLLOW:
         if (a->pending_document.has_failed) {
-            a->pending_document.since_us = clock_mono_us();
+            a->pending_document.started_at_us = clock_mono_us();
             a->cfg->start_fetch(a->cfg->ctx, rfc);
         }
         a->pending_document.has_failed = false;
         return true;
-    case KEY_DO_PAGER: /* there is no text yet, so P means what it does on the dashboard */
+    case KEY_DO_PAGER: /* nothing to page yet, so P pauses, as on the dashboard */
         return command_handle_key(a, KEY_DO_PAUSE);
     case KEY_DO_CANCEL:
         (void)a->cfg->cancel_downloads(a->cfg->ctx, &(struct rfc_range){rfc, rfc}, 1);
@@ -335,7 +336,9 @@ bool navigate_handle_download_key(struct app *a, enum key_action action)
 
 /* ---- help, pager and server view ------------------------------------------------------------- */
 
-/* Returns the table that the help explains; NULL while a document or the hits cover the panes. */
+/*
+ * Returns the table that the help describes, or NULL while a document or search results are open.
+ */
 static const struct table_type *table_for_help(struct app *a)
 {
     const struct grid *t = dash_focused_table(&a->dash);
@@ -389,13 +392,13 @@ void navigate_to_server_dashboard(struct app *a)
 
 /* ---- full-text search ------------------------------------------------------------------------ */
 
-static const struct search_page no_hits = {
+static const struct search_page empty_search_page = {
     .is_open = true, .is_typing = true, .status.is_done = true};
 
 void navigate_to_text_search(struct app *a)
 {
     a->previous_hits = a->hits;
-    a->hits = no_hits;
+    a->hits = empty_search_page;
     prompt_open(&a->prompt, PROMPT_FIND, "full-text search: ");
 }
 
@@ -411,12 +414,12 @@ void navigate_update_search(struct app *a, enum prompt_outcome outcome)
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
         app_show_message(a, "the query must contain letters or digits");
     /*
-     * While the user types, the previous query's hits stay visible. They are cleared before the
-     * user can select one.
+     * Keep the previous query's hits visible during typing, but clear them before one can be
+     * selected.
      */
     if (!has_words || (outcome == PROMPT_DONE && !h->status.is_done)) {
         hits_close(h);
-        *h = no_hits;
+        *h = empty_search_page;
         h->status.is_done = !has_words;
     }
     if (has_words) {

@@ -16,7 +16,7 @@ bool navigate_follow_link(struct app *a);
 /* Toggles the display of unverified errata. */
 void navigate_toggle_errata(struct app *a);
 /*
- * Handles a key on the download page. Returns false if that page is not open, or ignores the key.
+ * Handles a key on the download page. Returns false if that page is not open or the key is unused.
  */
 bool navigate_handle_download_key(struct app *a, enum key_action action);
 /*
@@ -34,8 +34,8 @@ bool navigate_back(struct app *a);
 /* Shows an empty page of search results, with the prompt for the query. */
 void navigate_to_text_search(struct app *a);
 /*
- * Searches for the prompt's text after each key. Queries other peers only when the user closes the
- * prompt.
+ * Reruns the search after each key press at the prompt. Other peers are queried only when the query
+ * is submitted.
  */
 void navigate_update_search(struct app *a, enum prompt_outcome outcome);
 /* Opens the selected hit at the matching sentence. */

@@ -19,7 +19,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t,
 void header_draw_peer(struct rect r, const struct draw_context *m);
 void header_draw_library(struct rect r, const char *title);
 void header_draw_rs(struct rect r, const struct draw_context *m, bool is_nested);
-/* Draws the second line: connections, threads, rates and their limits. */
+/* Draws the second header line: connections, threads, rates and rate limits. */
 void header_draw_load(struct rect r, const struct stats_load *load);
 
 #endif

@@ -46,7 +46,7 @@ void app_show_message(struct app *a, const char *fmt, ...)
     a->message_level = SNAP_RESULT;
     a->is_message_provisional = false;
     a->message_duration_us = MESSAGE_US;
-    a->message_drawn_us = 0;
+    a->message_drawn_at_us = 0;
     a->needs_redraw = true;
 }
 
@@ -83,22 +83,22 @@ void app_confirm(struct app *a, const char *lines, const char *message, const ch
 static bool has_message(const struct app *a)
 {
     return a->message[0] != '\0' &&
-           (a->message_drawn_us == 0 ||
-            a->draw_ctx.now_us - a->message_drawn_us < a->message_duration_us);
+           (a->message_drawn_at_us == 0 ||
+            a->draw_ctx.now_us - a->message_drawn_at_us < a->message_duration_us);
 }
 
 /*
  * May a log line replace the current message? Only if it is more severe, or if it is equally severe
  * and the message is provisional.
  */
-static bool replaces_message(const struct app *a, enum snap_level level)
+static bool should_replace_message(const struct app *a, enum snap_level level)
 {
     if (!has_message(a) || level < a->message_level)
         return true;
     return a->is_message_provisional && level == a->message_level;
 }
 
-/* Does the log have the focus, and does it show each new line? */
+/* Is the log pane focused, unfiltered and scrolling with each new line? */
 static bool is_following_log(const struct app *a)
 {
     const struct grid *log = &a->dash.table[PANE_LOG];
@@ -107,15 +107,15 @@ static bool is_following_log(const struct app *a)
 }
 
 /*
- * Shows new warnings, errors and command results at the bottom, unless the user is following the
- * log. In the log pane, other lines may scroll them out of sight immediately.
+ * Shows new warnings, errors and command results at the bottom, since they could quickly scroll out
+ * of the log pane. Does nothing while the user is following the log.
  */
 static void show_new_log_lines(struct app *a)
 {
     const struct rows *log = &a->draw_ctx.content->log;
     const uint64_t end = log->first_row_number + log->count;
     const uint64_t seen = a->log_examined_count > 0 ? a->log_examined_count - 1 : 0;
-    /* Of the lines logged before the dashboard started, only problems are of interest. */
+    /* Show only warnings and errors from before start-up, and on dashboards other than a peer's. */
     bool quiet = a->cfg->kind != TUI_PEER || a->log_examined_count == 0;
     const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_RESULT;
     const struct snap_log_line *worst = NULL;
@@ -131,7 +131,7 @@ static void show_new_log_lines(struct app *a)
         if (line->level <= mildest && (worst == NULL || line->level <= worst->level))
             worst = line;
     }
-    if (worst == NULL || !replaces_message(a, worst->level))
+    if (worst == NULL || !should_replace_message(a, worst->level))
         return;
     app_show_provisional_message(a, shared_text_str(worst->text));
     a->message_level = worst->level;
@@ -169,8 +169,8 @@ void app_draw(struct app *a)
     const char *message = a->prompt.kind == PROMPT_CLOSED && has_message(a) ? a->message : NULL;
     const unsigned style = message_style(a->message_level);
 
-    if (message != NULL && a->message_drawn_us == 0)
-        a->message_drawn_us = a->draw_ctx.now_us;
+    if (message != NULL && a->message_drawn_at_us == 0)
+        a->message_drawn_at_us = a->draw_ctx.now_us;
     if (document != NULL) {
         reader_draw(document, all);
         size_t line = cursor_row(document);

@@ -1,6 +1,6 @@
 /*
- * Loads and saves the user's dashboard settings. Names and values are words, so that a later
- * version with different columns can read them. UI thread only.
+ * Loads and saves the user's dashboard settings. They are stored by name, not by index, so that a
+ * later version with different columns can read them. UI thread only.
  */
 #include "settings.h"
 
@@ -13,7 +13,10 @@
 
 #define REVERSED_SUFFIX " reversed"
 
-/* The saved settings. Each applies only to dashboards with its table. An empty value is the default. */
+/*
+ * The saved settings. Each applies only to dashboards that have `table`. An empty value means the
+ * default.
+ */
 static const struct {
     const char *name;
     const struct table_type *table;
@@ -83,7 +86,10 @@ static void apply_sort_order(struct grid *t, const char *value)
     }
 }
 
-/* Offers a saved filter at the prompt. Applying it would hide rows, and limit what `D` downloads. */
+/*
+ * Puts a saved filter in the prompt history. Applying it would hide rows, and limit what `D`
+ * downloads.
+ */
 static void add_filter_to_history(struct app *a, const struct grid *t, const char *value)
 {
     char clean[sizeof(t->criteria.filter)];
@@ -124,14 +130,14 @@ void settings_load(struct app *a)
         a->cfg->load_setting(a->cfg->settings_ctx, settings[i].name, value);
         if (value[0] != '\0')
             apply_setting(a, t, i, value);
-        format_setting(a, t, i, value); /* keeps an ignored value from being overwritten */
+        format_setting(a, t, i, value); /* so an ignored value is not overwritten */
     }
 }
 
 void settings_save(struct app *a)
 {
     if (a->prompt.kind != PROMPT_CLOSED)
-        return; /* a filter is saved only when the user has finished typing it */
+        return; /* do not save a half-typed filter */
     for (size_t i = 0; i < SETTING_COUNT && a->cfg->save_setting != NULL; i++) {
         struct grid *t = dash_find_table(&a->dash, settings[i].table);
         char value[TUI_SETTING_SIZE];

@@ -7,7 +7,6 @@
 
 #include "app.h"
 
-/* Restores the saved settings. */
 void settings_load(struct app *a);
 /* Saves the changed settings through tui_config.save_setting. Cheap if none has changed. */
 void settings_save(struct app *a);

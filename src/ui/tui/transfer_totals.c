@@ -13,8 +13,8 @@
 #include <string.h>
 
 #define LIST_PROGRESS_MIN_BYTES                                                                    \
-    65536               /* progress is shown for peers' indexes of at least this many bytes */
-#define DOWNLOAD_ROWS 5 /* the downloads keep this many lines, and half of the remaining ones */
+    65536               /* minimum size of peers' indexes for showing their progress */
+#define DOWNLOAD_ROWS 5 /* lines reserved for downloads, plus half of the rest */
 
 void transfer_totals_format_eta(uint64_t seconds, char out[TOTALS_TEXT_SIZE])
 {
@@ -38,7 +38,7 @@ void transfer_totals_format_eta(uint64_t seconds, char out[TOTALS_TEXT_SIZE])
 
 /* ---- all downloads --------------------------------------------------------------------------- */
 
-/* Adds the progress of the documents that are still outstanding. */
+/* Adds the progress of an unfinished download job. */
 static void add_download_progress(struct fitted_line *p, const struct draw_context *m,
                                   const char *dot)
 {
@@ -53,7 +53,7 @@ static void add_download_progress(struct fitted_line *p, const struct draw_conte
     if (s->job_cancelled_count > 0)
         fitted_line_add(p, 82, STYLE_BUSY, "%s%zu cancelled", dot, s->job_cancelled_count);
     if (s->job_start_us != 0 && s->job_end_us == 0) {
-        format_duration(text, curves_total_us(m));
+        format_duration(text, curves_job_duration_us(m));
         fitted_line_add(p, 85, STYLE_TEXT, "%s%s", dot, text);
     }
     if (s->remaining_bytes > 0) {
@@ -67,7 +67,7 @@ static void add_download_progress(struct fitted_line *p, const struct draw_conte
     }
 }
 
-/* Adds the result of the last downloads. */
+/* Adds the result of the last download job. */
 static void add_download_result(struct fitted_line *p, const struct snap_peer_status *s,
                                 const char *dot)
 {
@@ -87,7 +87,7 @@ static void add_download_result(struct fitted_line *p, const struct snap_peer_st
         fitted_line_add(p, 70, STYLE_TEXT, "%s%s in %s", dot, size, time);
 }
 
-/* Adds how much of the other peers' indexes, lists and dictionaries has arrived. */
+/* Adds the download progress of other peers' indexes, lists and dictionaries. */
 static void add_metadata_progress(struct fitted_line *p, const struct snap_peer_status *s,
                                   const char *dot)
 {
@@ -123,7 +123,7 @@ void transfer_totals_draw_summary(struct rect line, const struct draw_context *m
         add_download_progress(&p, m, dot);
     else if (s->job_total_count + s->job_cancelled_count > 0)
         add_download_result(&p, s, dot);
-    if (s->companion_name != NULL) /* a relayed companion also counts in list_bytes */
+    if (s->companion_name != NULL) /* takes precedence: list_bytes also counts relayed companions */
         add_companion_progress(&p, s, p.count > 0 ? dot : "");
     else if (s->list_bytes >= LIST_PROGRESS_MIN_BYTES)
         add_metadata_progress(&p, s, p.count > 0 ? dot : "");
@@ -139,13 +139,13 @@ static void format_rfc_cell(const struct draw_context *m, const void *row, char 
     snprintf(out, CELL_SIZE, "%s%5.0u", cells_glyphs()->up, ((const struct snap_upload *)row)->rfc);
 }
 
-/* Writes the title of the only document, or else the number of documents that the row sums up. */
+/* Formats the document's title, or the document count if the row covers several. */
 static void format_title_cell(const struct draw_context *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_upload *u = row;
 
     (void)m;
-    if (u->rfc == 0 && u->document_count > 0) /* the title is that of a companion */
+    if (u->rfc == 0 && u->document_count > 0) /* the title names a companion file */
         snprintf(out, CELL_SIZE, "%u RFC%s and %s", u->document_count,
                  u->document_count == 1 ? "" : "s", shared_text_str(u->title));
     else if (u->document_count > 1)
@@ -185,14 +185,14 @@ static void format_empty_cell(const struct draw_context *m, const void *row, cha
     out[0] = '\0';
 }
 
-/* The uploads' cells under the headings of the downloads. The other columns stay empty. */
+/* The upload columns, matched by title to the download columns. Unmatched columns stay empty. */
 static const struct column upload_cells[] = {
     {"rfc", .format = format_rfc_cell},      {"title", .format = format_title_cell},
     {"progress", .draw = draw_client},       {"size", FIELD(BYTES, snap_upload, sent_bytes)},
     {"rate", FIELD(RATE, snap_upload, bps)}, {"time", .format = format_time_cell},
 };
 
-/* Returns the uploads' column that lines up with this column of the downloads. */
+/* Returns the upload column that lines up with the download column `above`. */
 static struct column matching_upload_column(const struct column *above)
 {
     struct column c = {above->title, .format = format_empty_cell};

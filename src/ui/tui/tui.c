@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
-/* A background job polls for the terminal at this interval, since `fg` need not send a signal. */
+/* How often a background job checks for the foreground, since `fg` may not send a signal. */
 #define BACKGROUND_POLL_US (250 * CLOCK_US_PER_MS)
 /* A pause of this length ends a paste whose end marker is missing. */
 #define PASTE_PAUSE_US CLOCK_US_PER_S
@@ -66,12 +66,12 @@ static bool refresh_snapshot(struct app *a)
     a->snapshot = s;
     a->draw_ctx.content = &s->content;
     dash_update(&a->dash, &a->draw_ctx);
-    if (old == NULL) /* the first snapshot determines the columns */
+    if (old == NULL) /* load settings once the columns are known */
         settings_load(a);
     if (a->cfg->should_ring_bell && old != NULL &&
         has_long_download_ended(&old->content.peer, &s->content.peer))
         terminal_beep();
-    snapshot_unref(old); /* the tables point into the new snapshot */
+    snapshot_unref(old); /* safe: the tables now use the new snapshot */
     return true;
 }
 
@@ -98,7 +98,7 @@ static bool collect_lookup_results(struct app *a)
     return true;
 }
 
-/* Other threads block these signals, so their handler runs in this one. */
+/* Other threads block these signals, so the handler runs on the UI thread. */
 static const int caught_signals[] = {SIGTSTP, SIGCONT, SIGWINCH};
 #define CAUGHT_COUNT (sizeof(caught_signals) / sizeof(caught_signals[0]))
 static atomic_bool is_signal_pending[CAUGHT_COUNT];
@@ -135,8 +135,8 @@ static void handle_pending_signals(struct app *a)
     }
 }
 
-/* Is showing the dashboard the only work that the process has left? */
-static bool is_only_displaying(const struct tui_config *cfg)
+/* Is the process only displaying data, with no work of its own left to do? */
+static bool is_display_only(const struct tui_config *cfg)
 {
     if (cfg->kind != TUI_DEMO)
         return cfg->is_attached;
@@ -154,7 +154,7 @@ static bool is_only_displaying(const struct tui_config *cfg)
 static bool await_foreground(const struct tui_config *cfg)
 {
     while (terminal_is_in_background(cfg->out_fd)) {
-        if (cfg->should_stop(cfg->ctx) || (isatty(cfg->out_fd) != 1 && is_only_displaying(cfg)))
+        if (cfg->should_stop(cfg->ctx) || (isatty(cfg->out_fd) != 1 && is_display_only(cfg)))
             return false;
         (void)system_poll(NULL, 0, BACKGROUND_POLL_US);
     }
@@ -162,7 +162,7 @@ static bool await_foreground(const struct tui_config *cfg)
 }
 
 /*
- * If another job has the terminal, waits and then takes it back. Returns false if the UI should
+ * If another job owns the terminal, waits and then reacquires it. Returns false if the UI should
  * exit.
  */
 static bool reclaim_terminal(struct app *a)
@@ -196,13 +196,13 @@ static bool handle_pending_keys(struct app *a)
     uint32_t ch;
     int key;
 
-    a->is_pasting = a->is_pasting && a->draw_ctx.now_us - a->last_key_us < PASTE_PAUSE_US;
+    a->is_pasting = a->is_pasting && a->draw_ctx.now_us - a->last_key_at_us < PASTE_PAUSE_US;
     while (!should_exit(a) && terminal_is_owned() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_handle_key(a, key, ch);
     }
-    a->last_key_us = now_us(a);
+    a->last_key_at_us = now_us(a);
     return true;
 }
 
@@ -264,7 +264,7 @@ static enum di_err event_loop(struct app *a)
         struct pollfd fds[SOURCES] = {
             [FROM_KEYS] = {.fd = a->snapshot == NULL ? -1 : a->cfg->in_fd, .events = POLLIN},
             [FROM_SIGNALS] = {.fd = signal_wake.fd, .events = POLLIN},
-            /* While a new snapshot is pending, further wake-ups add nothing. */
+            /* Ignore further wake-ups while a snapshot is already due. */
             [FROM_WAKE] = {.fd = has_changes ? -1 : a->cfg->wake_fd, .events = POLLIN},
         };
 
@@ -320,7 +320,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     reader_init(&a->help);
     prompt_init(&a->prompt, command_complete, a);
     a->draw_ctx.now_us = now_us(a);
-    /* A peer or RS in this process logs the TERM warning; other dashboards show it here. */
+    /* Show any TERM warning here, unless an in-process peer or RS has already logged it. */
     if (why[0] != '\0' && (cfg->is_attached || cfg->kind == TUI_DEMO))
         app_show_message(a, "%s", why);
     if (cfg->initial_rfc != 0 && cfg->kind == TUI_LIBRARY)

@@ -8,7 +8,7 @@ extern const struct table_type view_peers, view_index, view_transfers; /* a peer
 extern const struct table_type view_records, view_requests;            /* the RS's tables */
 extern const struct table_type view_library; /* the list of RFCs when no peer is running */
 extern const struct table_type view_log;
-extern const struct table_type view_rates; /* only the legend for the RS's pane of rates */
+extern const struct table_type view_rates; /* no rows; only the legend of the RS's rates pane */
 /* The tables of a remote peer or RS, limited to the columns that its responses reveal. */
 extern const struct table_type view_remote_peers, view_remote_records;
 

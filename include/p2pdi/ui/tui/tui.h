@@ -19,11 +19,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* TUI_LIBRARY has the list of RFCs, the search and the reader, but no peer. */
+/* TUI_LIBRARY offers the RFC list, search and the reader without running a peer. */
 enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
 
 #define TUI_TRIED_MAX 64
-/* The download of a document that the user wants to read. */
+/* The status of a download started from the reader. */
 struct tui_fetch_status {
     uint32_t rfc;
     bool is_done;      /* `why` is empty if the download succeeded */
@@ -59,7 +59,7 @@ struct tui_search_status {
     char note[LOOKUP_SENTENCE_SIZE]; /* what the search is doing, or what may be missing */
 };
 
-#define TUI_BELL_US INT64_C(10000000) /* ring the bell after downloads that took this long */
+#define TUI_BELL_US INT64_C(10000000) /* minimum download duration that rings the bell */
 
 /* All callbacks are called on the UI thread. */
 struct tui_config {
@@ -92,7 +92,9 @@ struct tui_config {
     /* Cancels the downloads of the RFCs in all ranges. */
     struct tui_cancel_result (*cancel_downloads)(void *ctx, const struct rfc_range *ranges,
                                                  size_t count);
-    /* The user is viewing this peer's documents, so snapshots must list it among the holders. */
+    /*
+     * Called when the user views a peer's documents, so that snapshots list it among the holders.
+     */
     void (*select_peer)(void *ctx, uint32_t peer);
     /*
      * Reads a document. The caller frees *bytes. Returns DI_NOT_FOUND if it is not in the library.
@@ -123,8 +125,8 @@ struct tui_config {
     bool (*poll_search)(void *library, struct tui_search_status *out);
     void *lookup_ctx; /* passed to the four callbacks above */
     /*
-     * The reader opens at this RFC and section ("": the top), unless initial_rfc is 0. When the user
-     * closes the reader, a library shows its list, and any other dashboard exits.
+     * Unless initial_rfc is 0, the reader opens at this RFC and section ("" for the top). When the
+     * user closes the reader, TUI_LIBRARY shows its list; any other dashboard exits.
      */
     uint32_t initial_rfc;
     const char *initial_section;
