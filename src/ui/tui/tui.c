@@ -185,7 +185,7 @@ static bool should_exit(const struct app *a)
 
 static int next_key(const struct app *a, uint32_t *ch)
 {
-    if (prompt_takes_text(&a->prompt) && !a->is_pasting)
+    if (prompt_accepts_text(&a->prompt) && !a->is_pasting)
         return terminal_read_editing_key(ch);
     return terminal_read_key(ch);
 }

@@ -114,7 +114,7 @@ void format_peer_label(uint32_t id, const struct shared_text *name, const struct
         snprintf(out, CELL_SIZE, "%u", id);
 }
 
-/* Reads an unsigned number of any size. */
+/* Reads the column's unsigned field of 1, 2, 4 or 8 bytes. */
 static uint64_t read_numeric_field(const struct column *c, const void *row)
 {
     const void *field = (const char *)row + c->offset;
@@ -144,8 +144,8 @@ static uint64_t addr_sort_key(const struct addr *a)
 
 uint64_t column_sort_key(const struct column *c, const void *row)
 {
-    if (c->key != NULL)
-        return c->key(row);
+    if (c->sort_key != NULL)
+        return c->sort_key(row);
     if (c->kind == KIND_ADDR)
         return addr_sort_key((const void *)((const char *)row + c->offset));
     return c->kind == KIND_TEXT ? 0 : read_numeric_field(c, row);
@@ -155,7 +155,7 @@ const char *column_sort_text(const struct column *c, const void *row)
 {
     const struct shared_text *text;
 
-    if (c->key != NULL || c->kind != KIND_TEXT)
+    if (c->sort_key != NULL || c->kind != KIND_TEXT)
         return NULL;
     memcpy(&text, (const char *)row + c->offset, sizeof(text));
     return shared_text_str(text);
@@ -254,7 +254,7 @@ bool column_is_unused(const struct column *c)
 bool columns_fit(const struct table_type *type, int shift, int w, int widths[COLUMNS_MAX])
 {
     const struct column *columns = type->columns;
-    int needed = -1; /* there is a gap between two columns, not after the last one */
+    int needed = -1; /* start at -1: there is no gap after the last column */
     size_t shown = 0;
     bool narrow = false;
 

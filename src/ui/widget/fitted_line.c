@@ -28,7 +28,7 @@ void fitted_line_highlight(struct fitted_line *p, struct highlight h)
     p->parts[p->count - 1].highlight = h;
 }
 
-/* Draws a part in at most w cells, and returns how many it took. */
+/* Draws a part in at most `w` cells, and returns the number of cells used. */
 static int draw_part(int y, int x, int w, const struct line_part *part)
 {
     const struct highlight *h = &part->highlight;

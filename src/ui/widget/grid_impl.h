@@ -4,7 +4,7 @@
 
 #include "p2pdi/ui/widget/grid.h"
 
-/* Returns the index in the snapshot of the row at a position. */
+/* Maps a display position to the row's index in the snapshot. */
 static inline size_t grid_row_index(const struct grid *t, size_t position)
 {
     return t->order != NULL ? t->order[position] : position;

@@ -72,7 +72,7 @@ static const struct hint {
     {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "suspend"},
     {KEY_DO_OPEN, 0, HINTS_DEMO_CONTINUE, 95, "run a peer yourself"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
-    /* low priority, since the header shows this key too */
+    /* Help has low priority on a peer's tables, since the header shows this key too. */
     {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"},
     {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | READER_VIEWS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
     {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
@@ -93,7 +93,7 @@ static void add_hint(struct fitted_line *p, const struct hint *h, int priority, 
     const int also_len = first_key_label(h->second_action, &also);
     const char *gap = key_len > 1 && also_len > 0 ? " " : "";
 
-    /* "[d]ownload": where possible, the key replaces the first letter. */
+    /* If the key is the label's first letter, merge them: "[d]ownload". */
     if (key_len == 1 && also_len == 0 && key[0] == word[0])
         word++;
     fitted_line_add(p, priority, STYLE_TEXT, "[%.*s%s%.*s]%s", key_len, key, gap, also_len, also,

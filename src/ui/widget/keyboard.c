@@ -19,7 +19,7 @@
 #define SEQUENCE_DELAY_MS 1000 /* a slow connection may split an escape sequence */
 #define LOOKAHEAD_MAX 64
 #define EXTENDED_KEYS_MAX 512
-#define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in a button number */
+#define MODIFIER_BITS 28 /* Shift, Alt and Ctrl bits of a mouse button code */
 
 static struct {
     WINDOW *window;
@@ -103,7 +103,7 @@ bool terminal_set_mouse(bool on)
 void keyboard_reenable_mouse(void)
 {
     if (self.has_mouse) {
-        terminal_set_mouse(false); /* curses sends only changes */
+        terminal_set_mouse(false); /* toggle, since curses sends only changes */
         terminal_set_mouse(true);
     }
 }
@@ -172,10 +172,10 @@ static void consume_keys(size_t count)
     memmove(self.lookahead, self.lookahead + count, self.count * sizeof(self.lookahead[0]));
 }
 
-/* Does `key` end an escape sequence that began with Esc and `kind`? `last` is the key before. */
+/* Does `key` end an escape sequence that began with Esc and `kind`? `last` is the previous key. */
 static bool ends_sequence(int kind, int last, int key)
 {
-    if (kind == '[' || kind == 'O') /* Linux sends "Esc [ [ A" */
+    if (kind == '[' || kind == 'O') /* in the Linux console's "Esc [ [ A", "[" is not final */
         return key >= '@' && key <= '~' && !(key == '[' && last == '[');
     return key == '\a' || (last == KEY_ESC && key == '\\');
 }
@@ -192,14 +192,14 @@ static bool continues_sequence(int kind, int last, int key)
 /* Returns the length of the next escape sequence if it is complete, or else 0. */
 static size_t measure_sequence(void)
 {
-    /* After Esc, curses has already waited for the next byte. */
+    /* Do not wait for the byte after Esc: curses has already done so. */
     const int kind = peek_key(0, 0) == KEY_ESC ? peek_key(1, 0) : -1;
     int last = kind;
 
     if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
         return 0;
     for (size_t at = 2;; at++) {
-        if (at == LOOKAHEAD_MAX) /* too long to be typed text, so only its end matters */
+        if (at == LOOKAHEAD_MAX) /* too long to be typed text: keep only its end */
             at = --self.count;
         const int key =
             peek_key(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
@@ -213,8 +213,8 @@ static size_t measure_sequence(void)
 }
 
 /*
- * Is the next sequence a mouse press? If so, sets self.press. xterm has two encodings for the
- * button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with one byte per number.
+ * Is the next sequence a mouse press? If so, sets self.last_mouse_press. xterm has two encodings
+ * for the button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with one byte per number.
  */
 static bool read_mouse_press(size_t length)
 {
@@ -249,10 +249,7 @@ static bool read_mouse_press(size_t length)
            (button == MOUSE_LEFT || button == MOUSE_WHEEL_UP || button == MOUSE_WHEEL_DOWN);
 }
 
-/*
- * Returns the key for the next sequence, which may have arrived too slowly for curses; 0 if
- * unknown.
- */
+/* Decodes a buffered sequence that may have arrived too slowly for curses. Returns 0 if unknown. */
 static int decode_sequence(size_t length)
 {
     char bytes[LOOKAHEAD_MAX + 1] = "";
@@ -268,7 +265,7 @@ int terminal_read_key(uint32_t *ch)
 
     *ch = key != 0 ? self.after_esc_ch : 0;
     self.key_after_esc = 0;
-    while (key == 0) { /* NUL is only padding */
+    while (key == 0) { /* skip NUL padding and unknown sequences */
         if (peek_key(0, 0) < 0)
             return feof(self.in) || ferror(self.in) ? -2 : -1;
         const size_t length = measure_sequence();

@@ -1,4 +1,4 @@
-/* Stores the marked rows of a table as a sorted array of their identities. Pure. */
+/* Stores the marked rows of a table as a sorted array of row IDs. Pure. */
 #include "p2pdi/ui/widget/marks.h"
 
 #include "p2pdi/common/base/array.h"

@@ -66,7 +66,10 @@ static bool monitor_pager(void *arg)
 {
     struct pager *p = arg;
 
-    /* This process never stopped, so the shell sees a running job, and `fg` sends no SIGCONT. */
+    /*
+     * Resume the pager here: this process never stopped, so `fg` sees a running job and sends no
+     * SIGCONT.
+     */
     if (is_stopped_by_terminal() && !terminal_is_in_background(STDOUT_FILENO))
         (void)kill(0, SIGCONT);
     if (!p->should_stop(p->arg))
@@ -88,7 +91,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
 
     if (text == NULL)
         return DI_IO;
-    /* With exec, our signals reach the pager itself. */
+    /* Use exec, so that signals reach the pager rather than the shell. */
     if (pager == NULL || pager[0] == '\0') {
         snprintf(command, sizeof(command),
                  "command -v less >/dev/null && exec less +%zu; exec more +%zu", line + 1,

@@ -63,7 +63,7 @@ static struct {
     int null_fd;
     const char *type;
     locale_t locale, saved_locale;
-    /* For the crash handler; set before it is installed. */
+    /* Used by the crash handler; set before the handler is installed. */
     struct termios saved_termios;
     int saved_flags;
     struct control_sequence restore_sequence;
@@ -78,7 +78,7 @@ static struct {
     _Atomic(enum terminal_state) state;
     _Atomic(bool) is_exiting;
     struct sigaction old[CRASH_SIGNALS];
-    /* The saved action; between terminal_release and terminal_reacquire, SIGTSTP has its default action. */
+    /* SIGTSTP's action, saved while terminal_release has reset it to the default. */
     struct sigaction saved_sigtstp;
     stack_t saved_stack;
 } self;
@@ -87,7 +87,9 @@ bool terminal_is_in_background(int fd)
 {
     const pid_t group = tcgetpgrp(fd);
 
-    /* A job stays in the background when its shell exits and the terminal disappears. */
+    /*
+     * If the shell has exited and the terminal is gone, a background job remains in the background.
+     */
     if (group < 0)
         return self.state == TERMINAL_BACKGROUND;
     return group != getpgrp();
@@ -100,13 +102,13 @@ static void set_state(enum terminal_state state)
     if (old != TERMINAL_ABANDONED && atomic_compare_exchange_strong(&self.state, &old, state) &&
         state == TERMINAL_SHOWN)
         (void)system_replace_fd(self.out_fd, self.curses_fd);
-    if (self.state != TERMINAL_SHOWN) /* terminal_restore may have run just now */
+    if (self.state != TERMINAL_SHOWN) /* recheck: terminal_restore may have raced with us */
         (void)system_replace_fd(self.null_fd, self.curses_fd);
 }
 
 /*
- * Discards unread output if there is no room, so that a stalled terminal is restored once it reads
- * again.
+ * Sends the restore sequence. If the output queue is full, discards it to make room, so that a
+ * stalled terminal is restored once it resumes reading.
  */
 static void send_restore_bytes(void)
 {
@@ -178,8 +180,8 @@ void terminal_send_control(const char *bytes)
 }
 
 /*
- * curses itself enables keypad mode only when it reads, which is after the first key has arrived.
- * That key would then have a code that curses does not know.
+ * Enables keypad mode and bracketed paste. curses would enable keypad mode only on its first read,
+ * too late for the first key, which would arrive with an unknown code.
  */
 static void send_modes(void)
 {
@@ -204,7 +206,7 @@ static void capture_restore_sequences(void)
 {
     self.restore_sequence.len = self.reenter_sequence.len = 0;
     self.capture_target = &self.reenter_sequence;
-    capture_capability(exit_ca_mode); /* entering twice would lose the shell's cursor */
+    capture_capability(exit_ca_mode); /* exit first: entering twice loses the saved cursor */
     capture_capability(enter_ca_mode);
     self.capture_target = &self.restore_sequence;
     capture_capability(keypad_local);
@@ -268,7 +270,7 @@ static void block_tty_stop_signals(void)
 
 static void use_locale(void)
 {
-    /* For this thread alone: functions in other threads keep the C locale. */
+    /* Change only this thread's locale; other threads keep the C locale. */
     self.locale = terminal_type_new_locale();
     if (self.locale != (locale_t)0)
         self.saved_locale = uselocale(self.locale);
@@ -283,7 +285,7 @@ static void drop_locale(void)
     }
 }
 
-static void start_cells(void)
+static void init_styles_and_glyphs(void)
 {
     const char *no_color = getenv("NO_COLOR");
     bool colours = has_colors() && (no_color == NULL || no_color[0] == '\0');
@@ -336,11 +338,11 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     block_tty_stop_signals();
     keyboard_start(self.input, self.in);
     leaveok(stdscr, FALSE);
-    start_cells();
+    init_styles_and_glyphs();
     curs_set(0);
     /*
-     * After newterm, curses 6.4 flushes on every cursor movement: dozens of writes per frame.
-     * Leaving and returning stops that.
+     * After newterm, curses 6.4 flushes on every cursor movement, causing dozens of writes per
+     * frame. Releasing and reacquiring the terminal stops that.
      */
     terminal_release();
     terminal_reacquire();
@@ -370,7 +372,7 @@ void terminal_end(void)
         terminal_release();
     terminal_set_mouse(false);
     curs_set(1);
-    /* Without an alternate screen, later output continues in the last line. */
+    /* Clear the last line: without an alternate screen, later output continues there. */
     move(LINES - 1, 0);
     clrtoeol();
     refresh();
@@ -408,7 +410,8 @@ void terminal_reacquire(void)
     if (self.state != TERMINAL_SHOWN)
         return;
     /*
-     * Write first: if another program's write is blocked, no signal interrupts tcsetattr on Linux.
+     * Write before restoring the modes: on Linux, tcsetattr cannot be interrupted while another
+     * program's write is blocked.
      */
     send_modes();
     reset_prog_mode();
@@ -443,7 +446,7 @@ void terminal_repaint(void)
     (void)!write(self.curses_fd, self.reenter_sequence.bytes, self.reenter_sequence.len);
     send_modes();
     keyboard_reenable_mouse();
-    curs_set(1); /* a new window shows its cursor, and curses sends only changes */
+    curs_set(1); /* force a resend: a new window shows its cursor */
     clearok(curscr, TRUE);
 }
 

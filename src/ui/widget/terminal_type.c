@@ -1,6 +1,6 @@
 /*
  * Chooses the terminfo entry and the locale of the terminal. Over ssh, the environment often names
- * ones that only the other computer has. UI thread only.
+ * entries and locales that exist only on the client. UI thread only.
  */
 #include "terminal_type.h"
 

@@ -32,7 +32,7 @@ static uint64_t first_letter(const void *row)
 
 static const struct column columns[] = {
     {"number", 8, FIELD(NUMBER, line, number)},
-    {"letter", 8, .key = first_letter},
+    {"letter", 8, .sort_key = first_letter},
     {"id", 8, FIELD(NUMBER, line, id)},
 };
 

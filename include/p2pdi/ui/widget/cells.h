@@ -13,7 +13,7 @@ struct rect {
     int y, x, h, w;
 };
 
-/* The role of a text. Its colour and weight depend on the role and on the terminal. */
+/* Semantic text styles. The actual colour and weight depend on the terminal. */
 enum style {
     STYLE_TEXT,
     STYLE_DIM,
@@ -52,9 +52,9 @@ struct glyphs {
     /* Does the terminal's font also have blocks, braille, circles and combining accents? */
     bool has_rich_glyphs;
     const char *ellipsis, *held, *wanted, *known, *mark;
-    const char *busy, *idle; /* the cells of a meter */
-    const char *bar[9];      /* eighths of a cell, empty to full */
-    const char *spark[8];    /* the bars of a sparkline, from low to high */
+    const char *busy, *idle;  /* the cells of a meter */
+    const char *bar[9];       /* eighths of a cell, empty to full */
+    const char *sparkline[8]; /* the bars of a sparkline, from low to high */
 };
 
 /* Sets up styles and glyphs. The caller has started curses. */
@@ -79,7 +79,8 @@ int draw_text(int y, int x, int w, unsigned style, const char *utf8);
 void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool is_right_aligned,
                 const char *needle);
 /*
- * Returns how many bytes fit into a line of w cells: up to a newline, or the last space that fits.
+ * Returns how many bytes fit into `w` cells, breaking at a newline or after the last space that
+ * fits.
  */
 size_t text_fitting_len(const char *utf8, int w);
 /*
@@ -87,9 +88,9 @@ size_t text_fitting_len(const char *utf8, int w);
  * lines.
  */
 int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip);
-/* Draws a wrapped text at the bottom of a screen of `rows` rows. It takes at most half of them. */
+/* Draws wrapped text at the bottom of a screen `rows` high, using at most half of the rows. */
 void draw_at_bottom(int rows, int w, unsigned style, const char *utf8);
-/* Returns how many lines of w cells a wrapped text needs. */
+/* Returns the number of lines that the text needs when wrapped to `w` cells. */
 int text_wrapped_line_count(const char *utf8, int w);
 void draw_blank(int y, int x, int w, unsigned style);
 /* Draws a frame with a title in its top border. */

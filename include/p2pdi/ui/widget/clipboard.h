@@ -3,7 +3,7 @@
 #define P2PDI_WIDGET_CLIPBOARD_H
 
 /*
- * Sends sanitised text to the clipboards of the terminal, tmux and the desktop. None of them
+ * Sends sanitised text to the terminal, tmux and desktop clipboards. Best effort: none of them
  * reports success.
  */
 void clipboard_copy(const char *text);

@@ -30,7 +30,7 @@ void fitted_line_add(struct fitted_line *p, int priority, unsigned style, const 
     DI_PRINTF(4, 5);
 /* Highlights a range of bytes in the part that was added last. */
 void fitted_line_highlight(struct fitted_line *p, struct highlight h);
-/* Draws the parts that fit into r, with gaps of `gap` cells. Empties the others. */
+/* Draws the parts that fit into `r`, `gap` cells apart, and clears the text of the others. */
 void fitted_line_draw(struct fitted_line *p, struct rect r, int gap);
 /* Draws the parts with gaps of one cell, erasing the frame's border around and between them. */
 void fitted_line_draw_on_border(struct fitted_line *p, struct rect r);

@@ -1,8 +1,8 @@
 /*
- * A scrolling table over the rows of a snapshot: cursor, marks, search, sorting, filter. The cursor
- * follows its row from snapshot to snapshot. Only visible rows cost time to draw. Sorting and
- * filtering are repeated only when rows have changed, and take at most a tenth of the time. UI
- * thread only.
+ * A scrolling table over the rows of a snapshot: cursor, marks, search, sorting and filtering. The
+ * cursor follows its row from snapshot to snapshot. Drawing time depends only on the visible rows.
+ * Sorting and filtering are repeated only when rows have changed, and use at most a tenth of the
+ * elapsed time. UI thread only.
  */
 #ifndef P2PDI_WIDGET_GRID_H
 #define P2PDI_WIDGET_GRID_H
@@ -18,24 +18,24 @@ struct grid {
     uint32_t *order;
     size_t shown_count;
     /* The state of the snapshot's rows when `order` was computed. */
-    uint64_t ordered_version, ordered_first;
+    uint64_t ordered_version, ordered_first_row_number;
     size_t ordered_count;
     int64_t ordered_at_us, sort_cost_us;
     bool is_order_stale; /* the sort order or filter has changed: recompute `order` */
 
     size_t cursor,
         top_position;      /* the positions of the selected row and of the first visible row */
-    uint64_t cursor_id;    /* the identity of the row at the cursor */
+    uint64_t cursor_id;    /* ID of the row at the cursor */
     bool is_cursor_pinned; /* the cursor stays at the top (or end, with follows_tail) */
     int page_lines;        /* lines available for rows at the last draw */
-    int expanded_lines;    /* extra lines that the selected row took */
+    int expanded_lines;    /* extra lines used by the selected row */
     struct rect area;      /* where the table was last drawn */
     int column_widths[COLUMNS_MAX];
 
     char search_text[128];
     struct marks marks;
     /* While a range is being marked: how it was started, its first row, and the previous marks. */
-    enum grid_toggle_range_marking { RANGE_NONE, RANGE_BY_KEY, RANGE_BY_SHIFT } range_mode;
+    enum grid_range_mode { RANGE_NONE, RANGE_BY_KEY, RANGE_BY_SHIFT } range_mode;
     uint64_t range_start_id;
     struct marks marks_before_range;
     int column_offset;       /* columns after the first that are scrolled out of view */
@@ -60,8 +60,8 @@ bool grid_scroll_columns(struct grid *t, int step);
 /* Sorts by the next column to the right (step > 0) or left. */
 void grid_cycle_sort_column(struct grid *t, int step);
 /*
- * Sorts by the column whose heading is at y, x, or reverses its order. Returns false if there is
- * none.
+ * Sorts by the column whose heading is at (y, x), or reverses the order if already sorted by it.
+ * Returns false if there is no heading there.
  */
 bool grid_sort_by_clicked_heading(struct grid *t, int y, int x);
 void grid_sort_reverse(struct grid *t);
@@ -74,8 +74,8 @@ void grid_set_peer_filter(struct grid *t, uint64_t peer_id);
  */
 bool grid_search(struct grid *t, bool forward, bool from_here);
 /*
- * Sets *total to the number of rows that match t->search_text, and *current to the number of those
- * up to the cursor.
+ * Sets *total to the number of rows that match t->search_text, and *current to the number of
+ * matches up to and including the cursor.
  */
 void grid_count_matches(const struct grid *t, size_t *current, size_t *total);
 
@@ -84,7 +84,9 @@ void grid_toggle_mark(struct grid *t);
 void grid_marks_clear(struct grid *t);
 /* Marks all shown rows, or unmarks them if all are marked. */
 void grid_toggle_shown_marks(struct grid *t);
-/* Begins or ends a range. While it is open, moving marks all rows from its start to the cursor. */
+/*
+ * Starts or ends range marking, during which all rows between the start and the cursor are marked.
+ */
 void grid_toggle_range_marking(struct grid *t);
 /* Moves the cursor by a row, and marks the old and the new row. Any other move ends this range. */
 void grid_extend_marked_range(struct grid *t, int step);

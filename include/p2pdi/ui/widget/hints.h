@@ -25,8 +25,8 @@ enum hints_flag {
     HINTS_HITS = 1 << 15,
     HINTS_DOWNLOAD = 1 << 16, /* the search results can be downloaded */
     HINTS_LIBRARY = 1 << 17,
-    HINTS_FIND = 1 << 18,       /* the texts of the library can be searched */
-    HINTS_INDEX_FIND = 1 << 21, /* the same, in a peer's RFC index */
+    HINTS_FIND = 1 << 18,       /* full-text search is available in a library */
+    HINTS_INDEX_FIND = 1 << 21, /* full-text search is available in a peer's RFC index */
     HINTS_SERVER = 1 << 22,     /* the server's dashboard can be opened */
     HINTS_ZOOM = 1 << 23,       /* zooming changes the layout */
     HINTS_NESTED = 1 << 25,     /* quitting returns to a peer's dashboard */

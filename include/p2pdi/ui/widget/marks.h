@@ -1,4 +1,6 @@
-/* The set of a table's marked rows, by identity. If memory runs out, a mark is lost. Pure. */
+/*
+ * The set of a table's marked rows, stored by row ID. A mark is dropped if memory runs out. Pure.
+ */
 #ifndef P2PDI_WIDGET_MARKS_H
 #define P2PDI_WIDGET_MARKS_H
 

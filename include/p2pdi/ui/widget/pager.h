@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 /*
- * Runs $PAGER (or less) until it exits or should_stop returns true. A known pager starts at `line`.
- * Call terminal_release first. Returns DI_IO if no pager could be run.
+ * Runs $PAGER (or less) until it exits or should_stop returns true. Pagers known to accept "+LINE"
+ * start at `line`. Call terminal_release first. Returns DI_IO if no pager could be run.
  */
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
                       void *arg) DI_MUST_CHECK;

@@ -19,7 +19,7 @@ struct plot_curve {
 void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t min_us);
 /* Draws the letter and label of as many curves as fit. The line may overlay a frame's border. */
 void plot_draw_legend(struct rect line, const struct plot_curve *curves, size_t count);
-/* Draws the last samples of h as the columns of r, scaled to the largest of them. */
+/* Draws the latest samples of `h`, one per column of `r`, scaled to their maximum. */
 void draw_sparkline(struct rect r, unsigned style, const struct snap_history *h);
 /* Draws the fraction part/whole as a bar, in eighths of a cell. */
 void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole);

@@ -48,10 +48,10 @@ struct prompt {
 void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
 void prompt_fini(struct prompt *p);
 void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
-/* Copies the text into the history of that kind of prompt, where Up finds it. */
+/* Adds a copy of `text` to the history for `kind`, which the Up key recalls. */
 void prompt_add_history(struct prompt *p, enum prompt_kind kind, const char *text);
 /* Is the prompt open for typing? A yes/no question does not count. */
-bool prompt_takes_text(const struct prompt *p);
+bool prompt_accepts_text(const struct prompt *p);
 /* Handles a key, as returned by terminal_read_key or terminal_read_editing_key. */
 enum prompt_outcome prompt_handle_key(struct prompt *p, int key, uint32_t ch);
 /* Draws the prompt in row y, with its hint above, and sets the cursor. */

@@ -39,7 +39,7 @@ bool terminal_is_in_background(int fd);
  */
 enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void terminal_end(void);
-/* These hand the terminal to a shell or a pager, and take it back unless in the background. */
+/* Release the terminal to a shell or pager, and reacquire it (unless in the background). */
 void terminal_release(void);
 void terminal_reacquire(void);
 /* May the UI draw and read keys? */
@@ -49,8 +49,8 @@ const char *terminal_type(void);
 /* Queries the terminal's size, and resizes curses to match. */
 void terminal_update_size(void);
 /*
- * Sends the terminal modes again, and makes the next terminal_show_frame send every cell. A newly attached
- * window needs both.
+ * Resends the terminal modes, and makes the next terminal_show_frame redraw every cell. A newly
+ * attached terminal window needs both.
  */
 void terminal_repaint(void);
 /* Begins a frame: clears the screen, hides the cursor and returns the size. */
@@ -62,7 +62,7 @@ void terminal_beep(void);
 void terminal_send_control(const char *bytes);
 /* Turns the mouse on or off. Returns whether it is on. */
 bool terminal_set_mouse(bool on);
-/* Places the cursor at the next terminal_show_frame. The last call wins. */
+/* Sets the cursor position for the next terminal_show_frame. The last call wins. */
 void terminal_set_cursor(int y, int x);
 
 #define KEY_CHARACTER 0x200000
@@ -80,14 +80,14 @@ void terminal_set_cursor(int y, int x);
  */
 int terminal_read_key(uint32_t *ch);
 /*
- * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
- * that arrives together with b, f, d, Left, Right, Backspace or Delete gives one of the KEY_WORD_ codes.
+ * Like terminal_read_key, for line editing. Terminals send Alt as an Esc prefix, so Esc followed at
+ * once by b, f, d, Left, Right, Backspace or Delete is returned as a KEY_WORD_ code.
  */
 int terminal_read_editing_key(uint32_t *ch);
 
 /*
- * The escape sequences for each key, regardless of TERM. Each list ends with NULL, the table with
- * key 0.
+ * The escape sequences for each key, regardless of TERM. Each list is NULL-terminated; the table
+ * ends with key 0.
  */
 struct key_sequences {
     int key;
@@ -95,7 +95,7 @@ struct key_sequences {
 };
 extern const struct key_sequences terminal_key_sequences[];
 
-enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
+enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm button codes */
 struct mouse_press {
     int button; /* MOUSE_LEFT, MOUSE_WHEEL_UP or MOUSE_WHEEL_DOWN */
     int y, x;
@@ -106,8 +106,8 @@ struct mouse_press terminal_mouse_press(void);
 /* Shows why a callback of tui_run is blocking. The next redraw removes the message. */
 void terminal_show_wait_message(const char *message);
 /*
- * Has the user pressed Esc, q or ^C, or is the terminal gone? Discards other keys. For blocking
- * callbacks.
+ * Has the user pressed Esc, q or ^C, or is the terminal gone? Blocking callbacks poll this; it
+ * discards other keys.
  */
 bool terminal_is_wait_cancelled(void);
 
