@@ -3,7 +3,7 @@
 
 #include "../sched_help.h"
 
-#include "p2pdi/peer/sched/slots.h"
+#include "p2pdi/peer/sched/upload_slots.h"
 
 /* A try that fails for that reason: to connect, or after a request. */
 static void fail_once(struct sched *s, struct opened o, enum sched_why why, int64_t now_us)

@@ -2,7 +2,7 @@
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
 #include "../../support/test.h"
 
-#include "p2pdi/peer/sched/slots.h"
+#include "p2pdi/peer/sched/upload_slots.h"
 
 #include "../../support/failing_alloc.h"
 

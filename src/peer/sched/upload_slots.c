@@ -2,7 +2,7 @@
  * Assigns upload slots, and tracks which documents have been sent, for super-seeding. Pure, under
  * the caller's lock.
  */
-#include "p2pdi/peer/sched/slots.h"
+#include "p2pdi/peer/sched/upload_slots.h"
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/minmax.h"

@@ -21,8 +21,8 @@
  * Pure: time is an argument, and the caller serialises the calls. The simulator runs the same
  * policy.
  */
-#ifndef P2PDI_SCHED_SLOTS_H
-#define P2PDI_SCHED_SLOTS_H
+#ifndef P2PDI_SCHED_UPLOAD_SLOTS_H
+#define P2PDI_SCHED_UPLOAD_SLOTS_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
