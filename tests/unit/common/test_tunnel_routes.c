@@ -120,7 +120,7 @@ TEST(attempts_beyond_the_limit_are_closed_and_the_others_stay_with_their_peers)
         const bool is_taken = route_pending_take(&name, &race, &addresses);
 
         if (is_taken != (i < kept))
-            fail_msg("route_pending_keep left %d of %d attempts open, but attempt %d is %s", kept,
+            fail_msg("route_pending_add left %d of %d attempts open, but attempt %d is %s", kept,
                      ATTEMPTS, i + 1, is_taken ? "in its table" : "not in its table (PENDING_MAX)");
         if (!is_taken)
             continue;
@@ -137,5 +137,5 @@ TEST(attempts_beyond_the_limit_are_closed_and_the_others_stay_with_their_peers)
     route_pending_poll(&first);
     for (int i = 0; i < kept; i++)
         if (is_open(fds[i]))
-            fail_msg("route_pending_look left expired attempt %d of %d open", i + 1, kept);
+            fail_msg("route_pending_poll left expired attempt %d of %d open", i + 1, kept);
 }

@@ -387,7 +387,7 @@ TEST_WITH(each_of_many_updaters_is_downloaded_once_and_compared, shelf_setup, sh
     assert_int_equal(doc.notes.updated_by.count, UPDATERS);
     for (int i = 0; i < UPDATERS; i++)
         if (updater_downloads[i] != 1)
-            fail_msg("consult_fetch_many downloaded text %d of %d %d times (TEXTS_AT_ONCE)", i + 1,
+            fail_msg("lookup_fetch_texts downloaded text %d of %d %d times (PARALLEL_TEXTS)", i + 1,
                      UPDATERS, updater_downloads[i]);
     assert_int_equal(doc.notes.finding_count, UPDATERS);
     for (int i = 0; i < UPDATERS; i++) {

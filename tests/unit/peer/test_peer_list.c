@@ -262,7 +262,7 @@ LIST_TEST(the_peers_that_left_last_are_no_newcomers_when_they_return)
     for (int i = 0; i < LEAVERS; i++)
         if (is_new[i] != (i < LEAVERS - ROSTER_DEPARTED_MAX))
             fail_msg("leaver %d of %d returns as %s, but newcomers.c should remember the last %d "
-                     "(ROSTER_LEFT_MAX)",
+                     "(ROSTER_DEPARTED_MAX)",
                      i + 1, LEAVERS, is_new[i] ? "a newcomer" : "a known peer",
                      ROSTER_DEPARTED_MAX);
     assert_true(is_new[LEAVERS]);
