@@ -281,6 +281,8 @@ static enum frame_status frame_message(void *ctx, struct server_frame *f, const 
     if (end == NULL)
         return FRAME_INCOMPLETE;
     f->message_len = (size_t)(end - data) + 1;
+    if (f->message_len > EXPERIMENT_MSG_LINE_MAX)
+        return FRAME_MALFORMED;
     if (f->message_len <= sizeof(line) && parse_message(data, f->message_len, line, &m) &&
         m.kind == EXPERIMENT_MSG_PUSH)
         f->discard_len = m.numbers[1];

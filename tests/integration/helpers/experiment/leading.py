@@ -47,6 +47,7 @@ def test_a_line_beyond_the_protocol_ends_its_connection():
         served = [longest, f"probed {token} 0 {2**53}", f"push {token} {2**26}\n" + "x" * (2**26 - 1),
                   f"pull {token} {2**26 + 1}"]
         closed = [longest + "x", f"probed {token} 0 {2**53 + 1}", f"push {token} {2**26 + 1}", f"fetch {token} 3",
+                  f"alive {token}\n{longest}x",  # the read that exceeds the limit also brings the end of the line
                   f"alive  {token}", f"fetch {token}", f"fetch {token} -1", f"hello {token}", f"register {token}",
                   *(f"{word} {token ^ 1} 1 1" for word in ("alive", "next", "stay", "fetch", "pull", "leave", "event"))]
         for lines, answer in (served, "refused the leader is running an incompatible version of p2pdi"), (closed, None):
