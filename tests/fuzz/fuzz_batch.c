@@ -26,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const char *hint = NULL;
         check(text.n > 0 && text.p >= all.p && text.p + text.n <= all.p + all.n);
         enum di_err err = batch_command_parse(text, &c, why, &hint);
-        check(err == DI_OK || (why[0] != '\0' && hint != NULL));
+        check(err == DI_OK || (why[0] != '\0' && (hint == NULL || hint[0] != '\0')));
         for (size_t i = 0; i < c.count; i++)
             check(c.ranges[i].first >= 1 && c.ranges[i].first <= c.ranges[i].last &&
                   c.ranges[i].last <= WIRE_RFC_MAX);
