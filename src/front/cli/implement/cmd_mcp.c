@@ -118,6 +118,9 @@ static void handle_call(struct mcp_server *s, const struct options *o)
         buf_append_str(&s->response, "\nNotes on this answer:\n");
     buf_append(&s->response, buf_bytes(&s->diagnostics), s->diagnostics.len);
     pump_io(s, false); /* handle any cancellation that arrived as the call ended */
+    /* A signal interrupts the call a moment before signals_fd becomes readable. */
+    if (signals_exit_code() != 0)
+        s->should_exit = true;
     if (!s->should_exit)
         mcp_session_finish_call(&s->session, &s->response, code != CLI_EXIT_OK);
     pump_io(s, false);
