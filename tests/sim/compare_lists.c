@@ -33,7 +33,7 @@ static void fetch_together(int host, const char *const *requests, size_t count, 
         const char *response = scene_receive(socks[i]);
 
         scene_expect(scene_has(response, " 200 OK\r\n"), requests[i], __FILE__, __LINE__);
-        bodies[i] = strstr(response, "\r\n\r\n") + strlen("\r\n\r\n");
+        bodies[i] = must(strdup(strstr(response, "\r\n\r\n") + strlen("\r\n\r\n")));
         sock_close(socks[i]);
     }
 }
