@@ -1,5 +1,5 @@
 /*
- * Registers drafts: text files given on the command line in place of an RFC. Also formats the names
+ * Registers drafts: text files given on the command line instead of an RFC. Also formats the names
  * of drafts and RFCs.
  *
  * A draft gets a number above RFC_NUMBER_MAX. No parser of requests, links or file names accepts
