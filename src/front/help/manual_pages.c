@@ -58,17 +58,17 @@ const struct manual_section manual_sections[] = {
      "compared with the source's copy. The exit status is 1 if such an RFC is still missing "
      "afterwards, or if you specify a range and the source has none of the requested RFCs.\n"
      "By default, `p2pdi update` uses `rsync` to download from "
-     "`rsync.rfc-editor.org::rfcs-text-only`, and `curl` to download `errata.json` from "
-     "`https://www.rfc-editor.org/`. If rsync cannot connect, `curl` also downloads "
-     "`rfc-index.txt` and any missing RFCs from the website, using the proxy in `https_proxy` if "
+     "`rsync.rfc-editor.org::rfcs-text-only`. If `rfc-index.txt` or `errata.json` is missing "
+     "there, `curl` downloads it from `https://www.rfc-editor.org/`. If rsync cannot connect, "
+     "`curl` also downloads any missing RFCs from the website, using the proxy in `https_proxy` if "
      "it is set. p2pdi has not been tested against these servers, because its tests have no "
      "Internet access.\n"
      "With `--from`, p2pdi contacts only the given source, which can be a directory, an rsync URL, "
-     "or an `https://` site with the same layout as the RFC Editor's. To use a different SSH port, "
-     "set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
+     "or an `https://` site with the same layout as the RFC Editor's. A site's redirects are "
+     "followed. To use a different SSH port, set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
      "If any files are still missing at the end, `update` lists them and exits with status 1. "
-     "Replaced files are moved to `.p2pdi/replaced` in the library. It is safe to run a peer "
-     "during an update.",
+     "A file that would be overwritten is moved to `.p2pdi/replaced` in the library. It is safe to "
+     "run a peer during an update.",
      MANUAL_NO_LIST},
     {"SHARING WITH A TEAM",
      "A registration server tracks which peers are active. Each peer serves its library, and "
