@@ -4,14 +4,15 @@
 
 #include "stage.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Starts a server, a holder with three RFCs of 50 kB, and a taker that knows them. */
-static void start_network(void)
+/* Starts a server, a holder with three RFCs of that size, and a taker that knows them. */
+static void start_network_with(int size_bytes)
 {
     for (int rfc = 90001; rfc <= 90003; rfc++)
-        stage_document(HOLDER, rfc, 50000);
+        stage_document(HOLDER, rfc, size_bytes);
     stage_play((const struct stage_step[]){
         {SERVER, START, ""},
         {HOLDER, START, "--manual --compress never"},
@@ -24,6 +25,11 @@ static void start_network(void)
         {AT(1)},
         {0},
     });
+}
+
+static void start_network(void)
+{
+    start_network_with(50000);
 }
 
 STAGE_TEST(a_restored_download_counts_in_the_one_summary_at_the_end)
@@ -56,6 +62,33 @@ STAGE_TEST(downloads_that_are_cancelled_before_they_begin_have_a_summary)
         {TAKER, PRESS, "X"},
         {TAKER, SEE, " 0 done, 2 cancelled ─"},
         {TAKER, SEE, "\ndownloads cancelled (press d to undo)"}, /* only the border has a count */
+        {0},
+    });
+}
+
+/* The frozen holder has the request when it is cancelled, and then sends the RFC in one piece. */
+STAGE_TEST(a_download_stays_cancelled_when_its_last_bytes_arrive)
+{
+    start_network_with(1000);
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SOON, " 1 file, 1.0 kB, in "},
+        {AT(2)},
+        {HOLDER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90002" ENTER},
+        {TAKER, SOON, "90002 Sample *requested"},
+        {TAKER, PRESS, "X"},
+        {TAKER, SEE, " 0 done, 1 cancelled "},
+        {0},
+    });
+    assert_int_equal(kill(stage_screen(HOLDER)->child, SIGCONT), 0);
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90003" ENTER},
+        {TAKER, SOON, "90003 Sample * done "},
+        {TAKER, SEE, "90002 Sample *cancelled"},
+        {TAKER, SOON, "(3 known, 2 here)"},
+        {TAKER, PRESS, ":get 90002" ENTER},
+        {TAKER, SOON, "(3 known, 3 here)"},
         {0},
     });
 }
