@@ -93,6 +93,21 @@ STAGE_TEST(a_download_stays_cancelled_when_its_last_bytes_arrive)
     });
 }
 
+STAGE_TEST(the_rfc_index_marks_a_holder_that_does_not_respond)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, SEE, " held by peer 1 "},
+        {TAKER, MISS, "(no response)"},
+        {HOLDER, KILL, ""},
+        {TAKER, PRESS, "i"},
+        {TAKER, SOON, "0 of 1 peer responded"},
+        {TAKER, CELLS, "id=1;rfcs=error"},
+        {TAKER, SEE, " held by peer 1 * (no response)"},
+        {0},
+    });
+}
+
 /* The order in which the peers are asked varies, so the taker asks for several RFCs. */
 STAGE_TEST(a_failed_row_names_the_peer_that_has_refused)
 {
