@@ -263,6 +263,25 @@ STAGE_TEST(the_error_of_one_of_two_servers_stays_visible)
     });
 }
 
+STAGE_TEST(a_missing_signed_list_stays_visible)
+{
+    stage_document(HOLDER, 90001, 1000);
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual"},
+        {HOLDER, PRESS, "rK"},
+        {HOLDER, SEE, "registration renewed"},
+        {HOLDER, MISS, "no signed list"},
+        {TAKER, START, "--manual --trust SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"},
+        {TAKER, PRESS, "rKD"},
+        {TAKER, HURRY, "\nnothing was downloaded: "},
+        {TAKER, PRESS, "\t"},
+        {TAKER, MISS, "\nnothing was downloaded: "},
+        {TAKER, SEE, "P2P-DI * no signed list "},
+        {0},
+    });
+}
+
 STAGE_TEST(the_message_says_why_downloads_could_not_be_saved)
 {
     start_network();

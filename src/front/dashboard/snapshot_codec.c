@@ -55,6 +55,7 @@ union any_row {
     X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, serves_by_tunnel, 1)                                \
     X(snap_peer_status_type, snap_peer_status, is_syncing, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, needs_signed_list, 1)                               \
     X(snap_peer_status_type, snap_peer_status, is_sending, 1)                                      \
     X(snap_peer_status_type, snap_peer_status, is_total_growing, 1)                                \
     X(snap_peer_status_type, snap_peer_status, has_unknown_sizes, 1)                               \
