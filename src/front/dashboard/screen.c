@@ -90,8 +90,7 @@ void screen_on_event(void *arg, const struct peer_event *ev)
      */
     if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
         return;
-    if (has_screen && ev->kind == PEER_EV_COMPLETE &&
-        !peer_view_summarise_downloads(s->view, &shown))
+    if (ev->kind == PEER_EV_COMPLETE && !peer_view_summarise_downloads(s->view, &shown))
         return;
     events_on_peer_event(s->is_hidden ? &s->viewer_events : s->events, &shown);
 }
