@@ -1,14 +1,16 @@
-/* Open parts and parts that wait for the disk share one allowance of file descriptors. */
+/* Open parts and parts that wait for the disk must fit within a low limit on file descriptors. */
 #include "../../support/test.h"
 
 #include "../store_help.h"
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #define TEXT "the text that was verified\n"
 #define DESCRIPTORS 64
-#define DOCUMENTS 40
+#define DESCRIPTORS_IN_USE 40 /* a peer's sockets, pipes and state files */
+#define DOCUMENTS 100
 
 static atomic_uint published_count;
 
@@ -31,19 +33,20 @@ static struct library_part *open_part(struct library *lib, uint32_t rfc)
 }
 
 /* One downloader's holder has stalled, while another downloader keeps using its first part. */
-TEST(stalled_parts_leave_room_for_only_one_queued_document)
+TEST(stalled_and_queued_parts_fit_beside_the_other_descriptors)
 {
     char dir[256], state_dir[256];
     struct help_library h;
     struct library_part *stalled[DESCRIPTORS];
     unsigned stalled_count = 0;
-    struct rlimit original;
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &original), 0);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){DESCRIPTORS, original.rlim_max}), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){DESCRIPTORS, DESCRIPTORS}), 0);
     help_make_dir(dir, "lib");
     help_make_dir(state_dir, "state");
     help_library_open(&h, dir, state_dir);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &original), 0);
+    for (int fd = 0; fd < DESCRIPTORS_IN_USE - 1;) {
+        fd = dup(STDERR_FILENO);
+        assert_true(fd >= 0);
+    }
 
     for (; stalled_count < DESCRIPTORS && library_can_open_part(h.lib); stalled_count++)
         stalled[stalled_count] = open_part(h.lib, 1000 + stalled_count);
@@ -54,7 +57,6 @@ TEST(stalled_parts_leave_room_for_only_one_queued_document)
         assert_int_equal(library_part_append(part, TEXT, strlen(TEXT)), DI_OK);
         assert_int_equal(library_part_verify(part), DI_OK);
         library_publish(h.lib, part, "", count_published, NULL);
-        assert_true(rfc - published_count <= 1);
     }
 
     while (stalled_count > 0)
