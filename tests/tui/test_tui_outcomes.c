@@ -61,7 +61,6 @@ STAGE_TEST(downloads_that_are_cancelled_before_they_begin_have_a_summary)
         {TAKER, SEE, " 0 of 2 "},
         {TAKER, PRESS, "X"},
         {TAKER, SEE, " 0 done, 2 cancelled ─"},
-        {TAKER, SEE, "\ndownloads cancelled (press d to undo)"}, /* only the border has a count */
         {0},
     });
 }

@@ -268,7 +268,7 @@ static const struct bar_key {
     {"[?]help", "?", "P2P-DI: help", .back = "q"},
     {"[P]ause", "2P", "downloads paused ↓", .back = "P", .is_last = true},
     {"[P]resume", "2P", "downloads resumed", .is_last = true},
-    {"[x]cancel", "3gx", "download cancelled (press d to undo)", .needs = A_QUEUE,
+    {"[x]cancel", "3gx", "1 download cancelled (press d to undo)", .needs = A_QUEUE,
      .otherwise = "nothing to cancel", .is_last = true},
     {"[D]all", "2D", "downloading {1-5} document|looking for missing RFCs|5 of 5 RFCs failed",
      .needs = A_KNOWN_PEER, .otherwise = "cannot join the network: ", .is_last = true},
