@@ -50,6 +50,29 @@ STAGE_TEST(a_restored_download_counts_in_the_one_summary_at_the_end)
     });
 }
 
+STAGE_TEST(a_download_that_awaits_a_holder_does_not_hold_back_a_later_summary)
+{
+    stage_document(OTHER, 90004, 1000);
+    start_network();
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "rK"},
+        {OTHER, SEE, "1 here"},
+        {OTHER, SEE, "registration renewed"},
+        {TAKER, PRESS, "pi"},
+        {TAKER, SEE, "2 of 2 peers answered"},
+        {OTHER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90004" ENTER},
+        {TAKER, SOON, "90004 Sample *requested"},
+        {OTHER, KILL, ""},
+        {TAKER, HURRY, "lost contact with peer 3"},
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SOON, " 1 file, 50 kB, in "},
+        {TAKER, SEE, "90004 Sample *awaiting a holder"},
+        {0},
+    });
+}
+
 STAGE_TEST(downloads_that_are_cancelled_before_they_begin_have_a_summary)
 {
     start_network();

@@ -110,6 +110,35 @@ TEST_WITH(a_queue_goes_on_only_with_its_key, programs_prepare, NULL)
     end_all();
 }
 
+/* One of the two RFCs cannot arrive, because its only holder is frozen. */
+TEST_WITH(quitting_reports_what_has_been_downloaded_so_far, programs_prepare, NULL)
+{
+    struct vt frozen;
+
+    program_library("full", 1);
+    program_document("other", 90002, "Another Title", "text", 1);
+    program_rs(&rs);
+    start_holder("full", "");
+    program_peer(&frozen, 24, 100, "other", "");
+    vt_wait(&frozen, "  reachable  ");
+    program_peer(&v, 40, 200, "mine", "2>&1");
+    vt_wait(&v, "2 known");
+    assert_int_equal(kill(frozen.child, SIGSTOP), 0);
+    vt_send(&v, ":get 90001 90002" ENTER);
+    vt_wait(&v, " 1 of 2 ");
+    vt_send(&v, "q");
+    vt_wait(&v, "(y/n)");
+    vt_send(&v, "y");
+    assert_int_equal(vt_wait_end(&v), 0);
+    vt_wait(&v, "1 file, ");
+    vt_wait(&v, "; not complete");
+    vt_stop(&v);
+    assert_int_equal(kill(frozen.child, SIGCONT), 0);
+    program_quit(&frozen);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
 TEST_WITH(top_saves_no_queue, programs_prepare, NULL)
 {
     struct vt service;

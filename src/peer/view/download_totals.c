@@ -104,9 +104,10 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
 {
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
-    bool is_due = !has_unfinished_downloads(v);
+    const bool is_run_over = !has_unfinished_downloads(v);
+    bool is_due = is_run_over || !complete->is_another_job_due;
     /* Keep the event's own totals if the view missed downloads while no dashboard was attached. */
-    if (is_due && has_ended_downloads(v, complete) &&
+    if (is_run_over && has_ended_downloads(v, complete) &&
         (size_t)v->run_done_count >= complete->files) {
         /*
          * If the run completed more files than this command, ignore the command's own `ok`: it may
