@@ -73,6 +73,31 @@ STAGE_TEST(a_download_that_awaits_a_holder_does_not_hold_back_a_later_summary)
     });
 }
 
+/* Two commands begin after the first download, and at least one of them is not the first to end. */
+STAGE_TEST(commands_that_are_cancelled_together_share_a_summary)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {HOLDER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SOON, "90001 Sample *requested"},
+        {TAKER, PRESS, "P"},
+        {TAKER, SEE, "downloads paused"},
+        {AT(3)},
+        {TAKER, PRESS, ":get 90002" ENTER},
+        {TAKER, SEE, " 0 of 2 "},
+        {TAKER, PRESS, ":get 90003" ENTER},
+        {TAKER, SEE, " 0 of 3 "},
+        {AT(4)},
+        {TAKER, PRESS, "X"},
+        {TAKER, SEE, "3 downloads cancelled"},
+        {AT(5)},
+        {AT(6)},
+        {TAKER, SEE, " 0 done, 3 cancelled "},
+        {0},
+    });
+}
+
 STAGE_TEST(downloads_that_are_cancelled_before_they_begin_have_a_summary)
 {
     start_network();

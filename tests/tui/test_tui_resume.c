@@ -124,7 +124,9 @@ TEST_WITH(quitting_reports_what_has_been_downloaded_so_far, programs_prepare, NU
     program_peer(&v, 40, 200, "mine", "2>&1");
     vt_wait(&v, "2 known");
     assert_int_equal(kill(frozen.child, SIGSTOP), 0);
-    vt_send(&v, ":get 90001 90002" ENTER);
+    vt_send(&v, ":get 90002" ENTER);
+    vt_wait(&v, " 0 of 1 ");
+    vt_send(&v, ":get 90001" ENTER);
     vt_wait(&v, " 1 of 2 ");
     vt_send(&v, "q");
     vt_wait(&v, "(y/n)");

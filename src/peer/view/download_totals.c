@@ -7,6 +7,12 @@
 
 #include "p2pdi/common/base/minmax.h"
 
+/* Do further downloads still belong to the current run? */
+static bool is_run_open(const struct peer_view *v)
+{
+    return view_has_active_run(v) && !v->is_run_summarised;
+}
+
 void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *t, int sign)
 {
     struct snap_peer_status *s = &v->board.content.peer;
@@ -15,6 +21,8 @@ void view_adjust_totals_locked(struct peer_view *v, const struct snap_transfer *
     bool in_run = s->job_start_us != 0 && t->end_us >= s->job_start_us;
     v->state_counts[t->state] += sign;
     v->last_ended_us = DI_MAX(v->last_ended_us, t->end_us);
+    if (is_run_open(v))
+        v->run_last_ended_us = DI_MAX(v->run_last_ended_us, t->end_us);
     if (snap_transfer_is_receiving(t))
         v->receiving_count += sign;
     if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
@@ -47,7 +55,7 @@ static void set_run_start_locked(struct peer_view *v, int64_t start_us)
 
 void view_begin_run_locked(struct peer_view *v, int64_t start_us)
 {
-    if (view_has_active_run(v) && !v->is_run_summarised)
+    if (is_run_open(v))
         return;
     number_set_fini(&v->cancelled_queued_rfcs);
     v->is_run_summarised = v->is_summary_logged = false;
@@ -84,9 +92,8 @@ void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
     const int64_t command_start_us = ev->at_us - ev->elapsed_us;
     if (!has_ended_downloads(v, ev))
         return;
-    const bool was_running = view_has_active_run(v) && !v->is_run_summarised;
-    if (!was_running &&
-        view_run_end_us(v) < command_start_us) /* none of the command's downloads has started */
+    /* If the last run was over before the command began, its downloads failed without starting. */
+    if (DI_MAX(view_run_end_us(v), v->run_last_ended_us) < command_start_us)
         view_begin_run_locked(v, ev->at_us);
     int64_t start_us = c->peer.job_start_us;
     for (size_t i = 0; i < c->transfers.count; i++) {
@@ -105,10 +112,11 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
     const bool is_run_over = !has_unfinished_downloads(v);
+    const bool covers_run = is_run_over ? has_ended_downloads(v, complete)
+                                        : complete->is_peer_stopping && is_run_open(v);
     bool is_due = is_run_over || !complete->is_another_job_due;
     /* Keep the event's own totals if the view missed downloads while no dashboard was attached. */
-    if (is_run_over && has_ended_downloads(v, complete) &&
-        (size_t)v->run_done_count >= complete->files) {
+    if (covers_run && (size_t)v->run_done_count >= complete->files) {
         /*
          * If the run completed more files than this command, ignore the command's own `ok`: it may
          * count a download as cancelled that a later command has requeued.
@@ -119,8 +127,8 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
         complete->cancelled_count = view_run_cancelled_count(v);
         complete->bytes = s->job_bytes;
         complete->transfer_us = view_run_end_us(v) - s->job_start_us;
-        complete->ok =
-            (complete->ok || is_part) && complete->failed_count + complete->cancelled_count == 0;
+        complete->ok = is_run_over && (complete->ok || is_part) &&
+                       complete->failed_count + complete->cancelled_count == 0;
         /*
          * Several commands may end together. After the first summary, log another only if its
          * command has something to report about local copies.

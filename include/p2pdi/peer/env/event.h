@@ -76,8 +76,8 @@ enum peer_event_kind {
     PEER_EV_LIST,
     /*
      * A job has ended. Sets files, bytes, elapsed_us, voted_count, differing_count, replaced_count,
-     * dead_peer_count, has_stale_peer_list, is_another_job_due and ok. `what` is the library's
-     * directory. A dashboard's summary also sets failed_count and cancelled_count.
+     * dead_peer_count, has_stale_peer_list, is_peer_stopping, is_another_job_due and ok. `what` is
+     * the library's directory. A dashboard's summary also sets failed_count and cancelled_count.
      */
     PEER_EV_COMPLETE,
     /*
@@ -119,8 +119,8 @@ struct peer_event {
     bool ok;
     size_t voted_count, differing_count, replaced_count, dead_peer_count, failed_count,
         cancelled_count;
-    bool has_stale_peer_list;
-    bool is_another_job_due; /* another PEER_EV_COMPLETE will follow once the downloads are done */
+    bool has_stale_peer_list, is_peer_stopping;
+    bool is_another_job_due; /* another job is running, and will emit PEER_EV_COMPLETE */
     size_t documents, entries, files;
     const char *what, *why, *hint, *key_hint;
 };

@@ -28,8 +28,8 @@ void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 /*
  * Rewrites a PEER_EV_COMPLETE, which the view has already received, so that it describes the same
  * downloads as the dashboard's summary line. If some of those are unfinished, the event keeps its
- * own totals. Returns false if the event must not be logged, because another job's summary will
- * cover it or has done so already.
+ * own totals, unless the peer is stopping. Returns false if the event must not be logged, because
+ * another job's summary will cover it or has done so already.
  */
 bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *complete);
 void peer_view_on_queue_change(struct peer_view *v);
