@@ -3,13 +3,18 @@
 # shellcheck source=tests/integration/helpers/student.sh
 source "$(dirname "$0")/../helpers/student.sh"
 
+# stop_retrying NAME: ends that program, which might otherwise still use its state when `student` removes it.
+stop_retrying() {
+    kill -KILL "${pid[$1]}" 2>/dev/null || true
+    wait "${pid[$1]}" 2>/dev/null || true
+}
+
 # explained TEXT PATTERN REPLACEMENT...
 explained() {
     student "${@:2}"
     start a peer --search=no "${asked[@]}" -c 'register; keepalive; pquery; rfcquery; get all'
     says a.err "bad response from $at: "
-    kill -KILL "${pid[a]}" 2>/dev/null || true # it may try again for long
-    wait "${pid[a]}" 2>/dev/null || true
+    stop_retrying a
     has a.err "$1"
 }
 
@@ -41,6 +46,7 @@ explained 'bytes of the body were received' 'LENGTH(\s+Internet.*)\n' 'MORE\r\nC
 student '(404 Not Found\r\n).*' '\1'
 with_factor 2 start b get 8009 "${asked[@]}"
 says b.err 'does not end with an empty line'
+stop_retrying b
 
 # Each command says it, and only once.
 for mistake in 'Title\t127.0.0.1' '\n127.0.0.1'; do
