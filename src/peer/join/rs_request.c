@@ -387,7 +387,9 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
      */
     if (is_reached && q.holds.n > 0)
         m->update_due_us = 0;
-    registrar_on_renewed_locked(m, ttl_s);
+    /* If a PQUERY has found this peer unlisted in the meantime, a REGISTER must remain due. */
+    if (m->is_registered)
+        registrar_on_renewed_locked(m, ttl_s);
     lock_release(&m->registrar->lock);
     return DI_OK;
 }
