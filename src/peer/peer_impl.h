@@ -41,7 +41,7 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/relay/relay.h"
 #include "p2pdi/peer/serve/serve.h"
-#include "p2pdi/peer/web/web.h"
+#include "p2pdi/web/web.h"
 
 struct peer {
     struct peer_env env;

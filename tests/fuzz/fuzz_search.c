@@ -1,5 +1,5 @@
 /* Any bytes as typed words, as the query of a page, and as each of a peer's answers. */
-#include "../../src/peer/web/routes.h"
+#include "../../src/web/routes.h"
 
 #include "p2pdi/lookup/results/search_json.h"
 

@@ -2,8 +2,8 @@
  * Reads arbitrary bytes as a request for a page, and as an RFC with an erratum. No markup of theirs
  * gets into the page, and no line end into a Location.
  */
-#include "../../src/peer/web/article.h"
-#include "../../src/peer/web/routes.h"
+#include "../../src/web/article.h"
+#include "../../src/web/routes.h"
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/rfc/cite/address.h"

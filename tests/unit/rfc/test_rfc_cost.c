@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/peer/web/article.h"
+#include "../../../src/web/article.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/library/companion/sums.h"
 #include "p2pdi/rfc/metadata/content_check.h"

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/peer/web/article.h"
+#include "../../../src/web/article.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/ui/reader/document.h"
 

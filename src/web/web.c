@@ -2,7 +2,7 @@
  * Queues, rate-limits and responds to page requests. Runs on the workers and on its own two
  * threads.
  */
-#include "p2pdi/peer/web/web.h"
+#include "p2pdi/web/web.h"
 
 #include "page_cache.h"
 #include "pages.h"

@@ -4,7 +4,7 @@
 
 #include "routes.h"
 
-#include "p2pdi/peer/web/web.h"
+#include "p2pdi/web/web.h"
 
 #include <stdatomic.h>
 
