@@ -5,7 +5,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/wire/rows.h"
@@ -101,31 +101,31 @@ static enum di_err write_rows(const struct record_copies *all, struct buf *b,
 
 static void write_json(const struct record_copies *all, struct buf *b)
 {
-    json_object_begin(b, NULL);
-    json_array_begin(b, "peers");
+    json_write_object_begin(b, NULL);
+    json_write_array_begin(b, "peers");
     for (size_t i = 0; i < all->count; i++) {
         const struct peer_record *r = &all->entries[i];
         char host[ADDR_HOST_SIZE];
         char when[TEXT_RFC3339_SIZE];
         addr_format_host(&r->addr, host);
         text_format_rfc3339(r->last_registered_s, when);
-        json_object_begin(b, NULL);
-        json_text(b, "host", host);
-        json_u64(b, "peer", r->peer_id);
-        json_bool(b, "active", r->is_active);
-        json_u64(b, "ttl", r->ttl_s);
-        json_u64(b, "port", r->addr.port);
-        json_u64(b, "registrations", r->registration_count);
-        json_text(b, "last_registered", when);
-        json_text(b, "reachable", wire_reachable_name(listed_reachability(r)));
-        json_text(b, "name", r->name);
-        json_text(b, "os", r->os);
-        json_text(b, "version", r->version);
-        json_bool(b, "dead", r->is_dead);
-        json_object_end(b);
+        json_write_object_begin(b, NULL);
+        json_write_text(b, "host", host);
+        json_write_u64(b, "peer", r->peer_id);
+        json_write_bool(b, "active", r->is_active);
+        json_write_u64(b, "ttl", r->ttl_s);
+        json_write_u64(b, "port", r->addr.port);
+        json_write_u64(b, "registrations", r->registration_count);
+        json_write_text(b, "last_registered", when);
+        json_write_text(b, "reachable", wire_reachable_name(listed_reachability(r)));
+        json_write_text(b, "name", r->name);
+        json_write_text(b, "os", r->os);
+        json_write_text(b, "version", r->version);
+        json_write_bool(b, "dead", r->is_dead);
+        json_write_object_end(b);
     }
-    json_array_end(b);
-    json_object_end(b);
+    json_write_array_end(b);
+    json_write_object_end(b);
     buf_append_char(b, '\n');
 }
 

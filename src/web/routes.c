@@ -7,7 +7,7 @@
 #include "markup.h"
 #include "pages.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/html/site.h"
 
 #include <stdio.h>
@@ -20,16 +20,16 @@
 
 static void end_object(struct buf *out)
 {
-    json_object_end(out);
+    json_write_object_end(out);
     buf_append_char(out, '\n');
 }
 
 static void write_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
-    json_array_begin(out, "gaps");
+    json_write_array_begin(out, "gaps");
     for (size_t i = 0; i < gaps->warning_count; i++)
-        json_text(out, NULL, gaps->warnings[i]);
-    json_array_end(out);
+        json_write_text(out, NULL, gaps->warnings[i]);
+    json_write_array_end(out);
 }
 
 static enum di_err write_holdings(const struct page_request *v, const struct render_context *source,
@@ -38,7 +38,7 @@ static enum di_err write_holdings(const struct page_request *v, const struct ren
     struct holdings held = {0};
     (void)v;
     const enum di_err err = lookup_holdings(source->lookup, &held);
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     search_json_write_holdings(out, &held);
     end_object(out);
     holdings_fini(&held);
@@ -51,7 +51,7 @@ static enum di_err write_scores(const struct page_request *v, const struct rende
     struct scores scores = {0};
     const enum di_err err =
         lookup_scores(source->lookup, &v->search.query, v->accepts_spelling_proposals, &scores);
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     search_json_write_scores(out, &scores);
     end_object(out);
     scores_fini(&scores);
@@ -67,8 +67,8 @@ static enum di_err write_search(const struct page_request *v, const struct rende
         v->rfcs.count > 0
             ? lookup_describe_hits(source->lookup, &v->search.query, &v->rfcs, &results, &gaps)
             : lookup_search(source->lookup, &v->search, &results, &gaps);
-    json_object_begin(out, NULL);
-    json_bool(out, "indexing", gaps.is_indexing);
+    json_write_object_begin(out, NULL);
+    json_write_bool(out, "indexing", gaps.is_indexing);
     search_json_write_results(out, &v->search.query, &results);
     write_gaps(out, &gaps);
     end_object(out);
@@ -81,7 +81,7 @@ static enum di_err write_info(const struct page_request *v, const struct render_
 {
     const struct lookup_rfc *doc = source->doc;
     const enum di_err err = lookup_open(source->lookup, LOOKUP_CONTENTS, source->doc);
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     search_json_write_info(out, &doc->info);
     write_gaps(out, &doc->gaps);
     end_object(out);
@@ -103,7 +103,7 @@ static enum di_err write_cards(const struct page_request *v, const struct render
     struct briefs briefs = {0};
     struct lookup_gaps gaps;
     const enum di_err err = lookup_briefs(source->lookup, &q, &briefs, &gaps);
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     search_json_write_briefs(out, &briefs);
     end_object(out);
     briefs_fini(&briefs);
@@ -115,7 +115,7 @@ static enum di_err write_notes(const struct page_request *v, const struct render
 {
     const enum di_err err = lookup_open(source->lookup, LOOKUP_NOTES, source->doc);
     (void)v;
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     search_json_write_notes(out, &source->doc->notes);
     end_object(out);
     return err;

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/sha256.h"
 
 #include <dirent.h>
@@ -27,15 +27,15 @@ static bool fault(const char *name)
 static void begin(struct buf *b, const char *event)
 {
     buf_init(b, 1u << 16);
-    json_object_begin(b, NULL);
-    json_u64(b, "v", 1);
-    json_text(b, "event", event);
-    json_seconds(b, "t", clock_mono_us() - start_us);
+    json_write_object_begin(b, NULL);
+    json_write_u64(b, "v", 1);
+    json_write_text(b, "event", event);
+    json_write_seconds(b, "t", clock_mono_us() - start_us);
 }
 
 static void end(struct buf *b)
 {
-    json_object_end(b);
+    json_write_object_end(b);
     printf("%.*s\n", (int)b->len, buf_bytes(b));
     fflush(stdout);
     buf_fini(b);
@@ -46,7 +46,7 @@ static void say_number(const char *event, const char *key, uint64_t n)
     struct buf b;
 
     begin(&b, event);
-    json_u64(&b, key, n);
+    json_write_u64(&b, key, n);
     end(&b);
 }
 
@@ -55,8 +55,8 @@ static void say_listening(unsigned port)
     struct buf b;
 
     begin(&b, "listening");
-    json_text(&b, "host", "127.0.0.1");
-    json_u64(&b, "port", port);
+    json_write_text(&b, "host", "127.0.0.1");
+    json_write_u64(&b, "port", port);
     end(&b);
 }
 
@@ -112,8 +112,8 @@ static void say_start(unsigned rfc, unsigned holder)
 
     snprintf(from, sizeof(from), "127.0.0.1:%u", 40000 + holder);
     begin(&b, "start");
-    json_u64(&b, "rfc", rfc);
-    json_text(&b, "from", from);
+    json_write_u64(&b, "rfc", rfc);
+    json_write_text(&b, "from", from);
     end(&b);
 }
 
@@ -129,12 +129,12 @@ static void say_done(unsigned rfc, unsigned holder, const struct buf *document)
     sha256_format(&d, hex);
     snprintf(from, sizeof(from), "127.0.0.1:%u", 40000 + holder);
     begin(&b, "done");
-    json_u64(&b, "rfc", rfc);
-    json_text(&b, "from", from);
-    json_u64(&b, "bytes", document->len);
-    json_u64(&b, "wire_bytes", document->len / 3);
-    json_u64(&b, "us", 100 + rfc % 7);
-    json_text(&b, "sha256", hex);
+    json_write_u64(&b, "rfc", rfc);
+    json_write_text(&b, "from", from);
+    json_write_u64(&b, "bytes", document->len);
+    json_write_u64(&b, "wire_bytes", document->len / 3);
+    json_write_u64(&b, "us", 100 + rfc % 7);
+    json_write_text(&b, "sha256", hex);
     end(&b);
 }
 
@@ -170,9 +170,9 @@ static void get(char *words)
             struct buf b;
 
             begin(&b, "failed");
-            json_u64(&b, "rfc", rfcs[i]);
-            json_array_begin(&b, "tried");
-            json_array_end(&b);
+            json_write_u64(&b, "rfc", rfcs[i]);
+            json_write_array_begin(&b, "tried");
+            json_write_array_end(&b);
             end(&b);
             continue;
         }

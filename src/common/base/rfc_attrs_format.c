@@ -4,7 +4,7 @@
  */
 #include "p2pdi/common/base/rfc_attrs.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 
 void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f)
 {
@@ -33,7 +33,7 @@ void rfc_attrs_write_json(struct buf *out, const struct rfc_attrs *f)
 {
     char hex[SHA256_HEX_SIZE];
 
-    json_u64(out, "size", f->size_bytes);
+    json_write_u64(out, "size", f->size_bytes);
     sha256_format(&f->sha256, hex);
-    json_text(out, "sha256", hex);
+    json_write_text(out, "sha256", hex);
 }

@@ -3,7 +3,7 @@
  */
 #include "p2pdi/common/wire/rows.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -101,14 +101,14 @@ void wire_index_row_write_json(struct buf *out, const struct wire_index_row *row
     char host[ADDR_HOST_SIZE];
 
     addr_format_host(&row->holder, host);
-    json_object_begin(out, NULL);
-    json_u64(out, "rfc", row->rfc);
-    json_text(out, "title", row->title);
-    json_text(out, "host", host);
-    json_u64(out, "port", row->holder.port);
-    json_u64(out, "ttl", row->ttl_s);
+    json_write_object_begin(out, NULL);
+    json_write_u64(out, "rfc", row->rfc);
+    json_write_text(out, "title", row->title);
+    json_write_text(out, "host", host);
+    json_write_u64(out, "port", row->holder.port);
+    json_write_u64(out, "ttl", row->ttl_s);
     rfc_attrs_write_json(out, &row->attrs);
-    json_object_end(out);
+    json_write_object_end(out);
 }
 
 /* ---- parsing --------------------------------------------------------------------------------- */

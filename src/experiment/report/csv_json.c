@@ -1,7 +1,7 @@
 /* Writes the experiment's results as CSV and JSON. Pure. */
 #include "internal.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/experiment/report/report.h"
 
 #include <stdio.h>
@@ -69,80 +69,80 @@ static void put_peer_name(struct buf *out, const char *key, size_t peer)
     char name[24];
 
     snprintf(name, sizeof(name), "P%zu", peer);
-    json_text(out, key, name);
+    json_write_text(out, key, name);
 }
 
 static void put_peer(struct buf *out, const struct experiment_peer *p, size_t index)
 {
-    json_object_begin(out, NULL);
+    json_write_object_begin(out, NULL);
     put_peer_name(out, "peer", index);
-    json_i64(out, "elapsed_us", p->elapsed_us);
-    json_i64(out, "sum_us", peer_time_sums(p, ALL_HOLDERS).duration_us);
-    json_array_begin(out, "files");
+    json_write_i64(out, "elapsed_us", p->elapsed_us);
+    json_write_i64(out, "sum_us", peer_time_sums(p, ALL_HOLDERS).duration_us);
+    json_write_array_begin(out, "files");
     for (size_t k = 0; k < p->file_count; k++) {
         const struct experiment_file *f = &p->files[k];
 
-        json_object_begin(out, NULL);
-        json_u64(out, "rfc", f->rfc);
+        json_write_object_begin(out, NULL);
+        json_write_u64(out, "rfc", f->rfc);
         put_peer_name(out, "from", f->holder_index);
-        json_u64(out, "bytes", f->bytes);
-        json_u64(out, "wire_bytes", f->wire_bytes);
-        json_i64(out, "us", f->duration_us);
-        json_i64(out, "at_us", f->verified_at_us);
-        json_i64(out, "published_us", f->published_at_us);
-        json_i64(out, "own_us", f->individual_us);
-        json_object_end(out);
+        json_write_u64(out, "bytes", f->bytes);
+        json_write_u64(out, "wire_bytes", f->wire_bytes);
+        json_write_i64(out, "us", f->duration_us);
+        json_write_i64(out, "at_us", f->verified_at_us);
+        json_write_i64(out, "published_us", f->published_at_us);
+        json_write_i64(out, "own_us", f->individual_us);
+        json_write_object_end(out);
     }
-    json_array_end(out);
-    json_i64(out, "own_sum_us", peer_time_sums(p, ALL_HOLDERS).own_us);
-    json_object_end(out);
+    json_write_array_end(out);
+    json_write_i64(out, "own_sum_us", peer_time_sums(p, ALL_HOLDERS).own_us);
+    json_write_object_end(out);
 }
 
 static void put_run(struct buf *out, const struct experiment *e, enum experiment_task task)
 {
     struct run_totals totals = run_totals(e, task);
 
-    json_object_begin(out, NULL);
-    json_text(out, "task", experiment_task_name(task));
-    json_text(out, "title", experiment_task_title(task));
+    json_write_object_begin(out, NULL);
+    json_write_text(out, "task", experiment_task_name(task));
+    json_write_text(out, "title", experiment_task_title(task));
     put_peer_name(out, "slowest_peer", totals.slowest_peer);
-    json_i64(out, "slowest_us", totals.slowest_us);
-    json_i64(out, "sum_us", totals.sums.duration_us);
-    json_u64(out, "files", totals.file_count);
-    json_u64(out, "bytes", totals.bytes);
-    json_u64(out, "wire_bytes", totals.wire_bytes);
-    json_i64(out, "bound_us", e->runs[task]->lower_bound_us); /* 0 if no bound is known */
-    json_i64(out, "skew_us", e->runs[task]->start_skew_us);
-    json_array_begin(out, "repeats_us");
+    json_write_i64(out, "slowest_us", totals.slowest_us);
+    json_write_i64(out, "sum_us", totals.sums.duration_us);
+    json_write_u64(out, "files", totals.file_count);
+    json_write_u64(out, "bytes", totals.bytes);
+    json_write_u64(out, "wire_bytes", totals.wire_bytes);
+    json_write_i64(out, "bound_us", e->runs[task]->lower_bound_us); /* 0 if no bound is known */
+    json_write_i64(out, "skew_us", e->runs[task]->start_skew_us);
+    json_write_array_begin(out, "repeats_us");
     for (size_t i = 0; i < e->repeat_counts[task]; i++)
-        json_i64(out, NULL, e->run_durations_us[task][i]);
-    json_array_end(out);
-    json_array_begin(out, "peers");
+        json_write_i64(out, NULL, e->run_durations_us[task][i]);
+    json_write_array_end(out);
+    json_write_array_begin(out, "peers");
     for (size_t i = 0; i < e->peer_count; i++) {
         if (e->runs[task]->peer[i].file_count > 0)
             put_peer(out, &e->runs[task]->peer[i], i);
     }
-    json_array_end(out);
-    json_i64(out, "own_sum_us", totals.sums.own_us);
+    json_write_array_end(out);
+    json_write_i64(out, "own_sum_us", totals.sums.own_us);
     if (experiment_relayed_bytes(e->runs[task]) > 0)
-        json_u64(out, "tunnel_bytes", experiment_relayed_bytes(e->runs[task]));
-    json_object_end(out);
+        json_write_u64(out, "tunnel_bytes", experiment_relayed_bytes(e->runs[task]));
+    json_write_object_end(out);
 }
 
 static void put_computer(struct buf *out, const struct experiment *e, size_t c)
 {
-    json_object_begin(out, NULL);
-    json_text(out, "name", e->computer[c].name);
-    json_text(out, "machine", e->computer[c].machine);
-    json_u64(out, "link_up_bytes_per_s", e->computer[c].up_bps);
-    json_u64(out, "link_down_bytes_per_s", e->computer[c].down_bps);
-    json_array_begin(out, "peers");
+    json_write_object_begin(out, NULL);
+    json_write_text(out, "name", e->computer[c].name);
+    json_write_text(out, "machine", e->computer[c].machine);
+    json_write_u64(out, "link_up_bytes_per_s", e->computer[c].up_bps);
+    json_write_u64(out, "link_down_bytes_per_s", e->computer[c].down_bps);
+    json_write_array_begin(out, "peers");
     for (size_t i = c; i < e->peer_count; i += e->computer_count)
         put_peer_name(out, NULL, i);
-    json_array_end(out);
+    json_write_array_end(out);
     if (e->computer[c].is_relayed)
-        json_bool(out, "tunnel", true);
-    json_object_end(out);
+        json_write_bool(out, "tunnel", true);
+    json_write_object_end(out);
 }
 
 void report_json_members(struct buf *out, const struct experiment *e)
@@ -150,42 +150,42 @@ void report_json_members(struct buf *out, const struct experiment *e)
     char when[TEXT_RFC3339_SIZE];
 
     text_format_rfc3339(e->started_at_s, when);
-    json_text(out, "started", when);
-    json_text(out, "version", e->version);
-    json_text(out, "machine", e->machine);
-    json_text(out, "documents", e->documents_description);
-    json_u64(out, "seed", e->seed);
-    json_u64(out, "peers", e->peer_count);
-    json_u64(out, "files", e->files_per_peer);
-    json_u64(out, "up_bytes_per_s", e->up_bps); /* 0: no limit */
-    json_array_begin(out, "runs");
+    json_write_text(out, "started", when);
+    json_write_text(out, "version", e->version);
+    json_write_text(out, "machine", e->machine);
+    json_write_text(out, "documents", e->documents_description);
+    json_write_u64(out, "seed", e->seed);
+    json_write_u64(out, "peers", e->peer_count);
+    json_write_u64(out, "files", e->files_per_peer);
+    json_write_u64(out, "up_bytes_per_s", e->up_bps); /* 0: no limit */
+    json_write_array_begin(out, "runs");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             put_run(out, e, t);
     }
-    json_array_end(out);
-    json_array_begin(out, "computers");
+    json_write_array_end(out);
+    json_write_array_begin(out, "computers");
     for (size_t c = 0; c < e->computer_count; c++)
         put_computer(out, e, c);
-    json_array_end(out);
+    json_write_array_end(out);
     if (experiment_fair_up_bps(e) != 0)
-        json_u64(out, "fair_up_bytes_per_s", experiment_fair_up_bps(e));
+        json_write_u64(out, "fair_up_bytes_per_s", experiment_fair_up_bps(e));
     if (e->fair_repeat.size_bytes != 0)
-        json_u64(out, "fair_size_bytes", e->fair_repeat.size_bytes);
+        json_write_u64(out, "fair_size_bytes", e->fair_repeat.size_bytes);
     if (e->fair_repeat.min_duration_us != 0)
-        json_i64(out, "fair_bound_us", e->fair_repeat.min_duration_us);
+        json_write_i64(out, "fair_bound_us", e->fair_repeat.min_duration_us);
     if (e->shares_channel)
-        json_bool(out, "shared_channel", true);
+        json_write_bool(out, "shared_channel", true);
     if (e->failure[0] != '\0')
-        json_text(out, "incomplete", e->failure);
+        json_write_text(out, "incomplete", e->failure);
 }
 
 void report_json(struct buf *out, const struct experiment *e)
 {
-    json_object_begin(out, NULL);
-    json_u64(out, "v", 1);
-    json_text(out, "event", "experiment");
+    json_write_object_begin(out, NULL);
+    json_write_u64(out, "v", 1);
+    json_write_text(out, "event", "experiment");
     report_json_members(out, e);
-    json_object_end(out);
+    json_write_object_end(out);
     buf_append_char(out, '\n');
 }

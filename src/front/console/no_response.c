@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/event_format.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 
 #include <stdio.h>
 
@@ -15,8 +15,8 @@ void no_response_print_event(struct events *e, const char *role, const char *nam
         return;
     buf_init(&out, EVENTS_RESULT_MAX);
     event_json_begin(&out, "unheard", events_since_start_us(e));
-    json_text(&out, "role", role);
-    json_text(&out, "address", name);
+    json_write_text(&out, "role", role);
+    json_write_text(&out, "address", name);
     event_json_end(&out);
     (void)!events_print_table(e, &out, true);
     buf_fini(&out);

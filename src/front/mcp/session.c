@@ -6,7 +6,7 @@
  */
 #include "p2pdi/front/mcp/session.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/version.h"
 
 #include <jansson.h>
@@ -73,67 +73,67 @@ static bool is_supported_revision(const json_t *revision)
 static void write_id(struct buf *out, const char *key, const json_t *id)
 {
     if (json_is_string(id))
-        json_slice(out, key, string_slice(id));
+        json_write_slice(out, key, string_slice(id));
     else if (json_is_integer(id))
-        json_i64(out, key, json_integer_value(id));
+        json_write_i64(out, key, json_integer_value(id));
 }
 
 static void begin_response(struct buf *out, const json_t *request, const char *member)
 {
-    json_object_begin(out, NULL);
-    json_text(out, "jsonrpc", "2.0");
+    json_write_object_begin(out, NULL);
+    json_write_text(out, "jsonrpc", "2.0");
     write_id(out, "id", json_object_get(request, "id"));
-    json_object_begin(out, member);
+    json_write_object_begin(out, member);
 }
 
 static void write_revisions(struct buf *out, const char *key)
 {
-    json_array_begin(out, key);
+    json_write_array_begin(out, key);
     for (const char *const *r = revisions; *r != NULL; r++)
-        json_text(out, NULL, *r);
-    json_array_end(out);
+        json_write_text(out, NULL, *r);
+    json_write_array_end(out);
 }
 
 static void write_error(struct buf *out, const json_t *request, enum error code,
                         const char *message)
 {
     begin_response(out, request, "error");
-    json_i64(out, "code", code);
-    json_text(out, "message", message);
+    json_write_i64(out, "code", code);
+    json_write_text(out, "message", message);
     if (code == UNSUPPORTED_VERSION) {
-        json_object_begin(out, "data");
+        json_write_object_begin(out, "data");
         write_revisions(out, "supported");
-        json_slice(out, "requested", string_slice(request_revision(request)));
-        json_object_end(out);
+        json_write_slice(out, "requested", string_slice(request_revision(request)));
+        json_write_object_end(out);
     }
     buf_append_str(out, "}}\n");
 }
 
 static void write_server_info(struct buf *out, const char *key)
 {
-    json_object_begin(out, key);
-    json_text(out, "name", "p2pdi");
-    json_text(out, "version", p2pdi_version());
-    json_object_end(out);
+    json_write_object_begin(out, key);
+    json_write_text(out, "name", "p2pdi");
+    json_write_text(out, "version", p2pdi_version());
+    json_write_object_end(out);
 }
 
 static void write_capabilities(struct buf *out)
 {
-    json_text(out, "instructions", INSTRUCTIONS);
+    json_write_text(out, "instructions", INSTRUCTIONS);
     buf_append_str(out, ",\"capabilities\":{\"tools\":{}}");
 }
 
 static void end_result(struct buf *out, const json_t *request, bool may_be_cached)
 {
     if (string_equals(request_revision(request), MODERN)) {
-        json_text(out, "resultType", "complete");
+        json_write_text(out, "resultType", "complete");
         if (may_be_cached) {
-            json_u64(out, "ttlMs", CACHE_MS);
-            json_text(out, "cacheScope", "public");
+            json_write_u64(out, "ttlMs", CACHE_MS);
+            json_write_text(out, "cacheScope", "public");
         }
-        json_object_begin(out, "_meta");
+        json_write_object_begin(out, "_meta");
         write_server_info(out, META "serverInfo");
-        json_object_end(out);
+        json_write_object_end(out);
     }
     buf_append_str(out, "}}\n");
 }
@@ -178,10 +178,10 @@ static void respond(struct buf *out, const json_t *request, const json_t *method
     } else if (!is_modern && string_equals(method, "initialize")) {
         const json_t *requested = request_param(request, "protocolVersion");
         begin_response(out, request, "result");
-        json_slice(out, "protocolVersion",
-                   is_supported_revision(requested) && !string_equals(requested, MODERN)
-                       ? string_slice(requested)
-                       : SLICE(LEGACY));
+        json_write_slice(out, "protocolVersion",
+                         is_supported_revision(requested) && !string_equals(requested, MODERN)
+                             ? string_slice(requested)
+                             : SLICE(LEGACY));
         write_server_info(out, "serverInfo");
         write_capabilities(out);
     } else if (!is_modern && string_equals(method, "ping")) {
@@ -368,9 +368,10 @@ void mcp_session_report_progress(struct mcp_session *s, size_t done, size_t tota
     buf_append_str(&s->out,
                    "{\"jsonrpc\":\"2.0\",\"method\":\"notifications/progress\",\"params\":{");
     write_id(&s->out, "progressToken", token);
-    json_u64(&s->out, "progress", done);
-    json_u64(&s->out, "total", total);
-    json_text(&s->out, "message", "Indexing the library; later searches will reuse the index");
+    json_write_u64(&s->out, "progress", done);
+    json_write_u64(&s->out, "total", total);
+    json_write_text(&s->out, "message",
+                    "Indexing the library; later searches will reuse the index");
     buf_append_str(&s->out, "}}\n");
 }
 
@@ -385,9 +386,9 @@ void mcp_session_finish_call(struct mcp_session *s, struct buf *text, bool is_er
     } else if (s->current_call != NULL) {
         begin_response(out, s->current_call, "result");
         buf_append_str(out, "\"content\":[{\"type\":\"text\"");
-        json_slice(out, "text", buf_slice(text));
+        json_write_slice(out, "text", buf_slice(text));
         buf_append_str(out, "}]");
-        json_bool(out, "isError", is_error);
+        json_write_bool(out, "isError", is_error);
         end_result(out, s->current_call, false);
     }
     json_decref(s->current_call);

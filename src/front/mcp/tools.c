@@ -4,7 +4,7 @@
  */
 #include "p2pdi/front/mcp/tools.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/rfc/cite/location.h"
 
 #include <jansson.h>
@@ -81,45 +81,45 @@ static bool accepts_argument(enum mcp_tool tool, enum argument a)
 
 static void write_schema(struct buf *out, enum mcp_tool tool)
 {
-    json_object_begin(out, "inputSchema");
-    json_text(out, "type", "object");
-    json_object_begin(out, "properties");
+    json_write_object_begin(out, "inputSchema");
+    json_write_text(out, "type", "object");
+    json_write_object_begin(out, "properties");
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++) {
         if (!accepts_argument(tool, a))
             continue;
-        json_object_begin(out, arguments[a].name);
-        json_text(out, "type", arguments[a].type);
-        json_text(out, "description", arguments[a].description);
-        json_object_end(out);
+        json_write_object_begin(out, arguments[a].name);
+        json_write_text(out, "type", arguments[a].type);
+        json_write_text(out, "description", arguments[a].description);
+        json_write_object_end(out);
     }
-    json_object_end(out);
-    json_array_begin(out, "required");
+    json_write_object_end(out);
+    json_write_array_begin(out, "required");
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (accepts_argument(tool, a) && arguments[a].is_required)
-            json_text(out, NULL, arguments[a].name);
-    json_array_end(out);
-    json_object_end(out);
+            json_write_text(out, NULL, arguments[a].name);
+    json_write_array_end(out);
+    json_write_object_end(out);
 }
 
 void mcp_tools_list(struct buf *out)
 {
-    json_array_begin(out, "tools");
+    json_write_array_begin(out, "tools");
     for (enum mcp_tool tool = 0; tool < MCP_TOOL_COUNT; tool++) {
         char description[512];
         (void)snprintf(description, sizeof description, "%s This tool is read-only.",
                        tools[tool].description);
-        json_object_begin(out, NULL);
-        json_text(out, "name", tools[tool].name);
-        json_text(out, "title", tools[tool].title);
-        json_text(out, "description", description);
+        json_write_object_begin(out, NULL);
+        json_write_text(out, "name", tools[tool].name);
+        json_write_text(out, "title", tools[tool].title);
+        json_write_text(out, "description", description);
         write_schema(out, tool);
-        json_object_begin(out, "annotations");
-        json_bool(out, "readOnlyHint", true);
-        json_bool(out, "openWorldHint", false);
-        json_object_end(out);
-        json_object_end(out);
+        json_write_object_begin(out, "annotations");
+        json_write_bool(out, "readOnlyHint", true);
+        json_write_bool(out, "openWorldHint", false);
+        json_write_object_end(out);
+        json_write_object_end(out);
     }
-    json_array_end(out);
+    json_write_array_end(out);
 }
 
 enum mcp_tool mcp_tool_find(struct slice name)

@@ -10,7 +10,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/text/text.h"
 
@@ -283,10 +283,10 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
     buf_init(&out, EVENTS_RESULT_MAX);
     if (e->json) {
         event_json_begin(&out, "obsolete", events_since_start_us(e));
-        json_u64(&out, "rfc", rfc);
-        json_numbers(&out, "current", current->numbers, current->count);
+        json_write_u64(&out, "rfc", rfc);
+        json_write_numbers(&out, "current", current->numbers, current->count);
         if (is_unchecked)
-            json_bool(&out, "unchecked", true);
+            json_write_bool(&out, "unchecked", true);
         event_json_end(&out);
         /* Ignore output errors: this is only a hint, and must not fail the download. */
         (void)!events_print_table(e, &out, true);

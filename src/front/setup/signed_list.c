@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/survey.h"
@@ -82,10 +82,10 @@ void signed_list_print_file_state(struct events *e, const char *state, uint32_t 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (e->json) {
         event_json_begin(&out, "file", events_since_start_us(e));
-        json_text(&out, "file", name);
-        json_text(&out, "state", state);
+        json_write_text(&out, "file", name);
+        json_write_text(&out, "state", state);
         if (why != NULL)
-            json_text(&out, "why", why);
+            json_write_text(&out, "why", why);
         event_json_end(&out);
     } else if (why != NULL) {
         buf_printf(&out, "%-9s %s: %s\n", state, name, why);

@@ -2,7 +2,7 @@
 #ifndef P2PDI_RESULTS_JSON_MEMBERS_H
 #define P2PDI_RESULTS_JSON_MEMBERS_H
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/lookup/results/search_json.h"
 
 #include <jansson.h>
@@ -48,7 +48,7 @@ static inline void write_index_date(struct buf *out, int64_t date_s)
     char date[TEXT_RFC3339_SIZE];
     text_format_rfc3339(date_s, date);
     if (date_s > 0)
-        json_text(out, "index_date", date);
+        json_write_text(out, "index_date", date);
 }
 
 /* Replaces the given date if the response has a newer index date. */
@@ -61,12 +61,12 @@ static inline void read_index_date(const json_t *root, int64_t *date_s)
 
 static inline void write_successors(struct buf *out, const struct lineage *lineage)
 {
-    json_array_begin(out, "successors");
+    json_write_array_begin(out, "successors");
     for (size_t i = 0; i < lineage->count; i++) {
         const struct lineage_step *step = &lineage->steps[LINEAGE_LATER][i];
-        json_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
+        json_write_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
     }
-    json_array_end(out);
+    json_write_array_end(out);
 }
 
 static inline void read_successors(const json_t *steps, struct lineage *lineage)

@@ -20,12 +20,12 @@ static const char *const list_keys[] = {
 static void write_card(struct buf *out, const struct rfc_card *card)
 {
     rfc_name_json(out, card->rfc);
-    json_text(out, "title", card->title);
-    json_text(out, "authors", card->authors);
-    json_u64(out, "year", card->year);
-    json_u64(out, "month", card->month);
-    json_u64(out, "day", card->day);
-    json_text(out, "status", rfc_status_text(card->status));
+    json_write_text(out, "title", card->title);
+    json_write_text(out, "authors", card->authors);
+    json_write_u64(out, "year", card->year);
+    json_write_u64(out, "month", card->month);
+    json_write_u64(out, "day", card->day);
+    json_write_text(out, "status", rfc_status_text(card->status));
     if (card->series != RFC_SERIES_NONE)
         buf_printf(out, ",\"also\":\"%s%u\"", rfc_series_text(card->series), card->series_number);
 }
@@ -46,39 +46,40 @@ void search_json_write_info(struct buf *out, const struct rfc_info *info)
 {
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        json_numbers(out, list_keys[l], info->related_rfcs[l].numbers, info->related_rfcs[l].count);
-    json_text(out, "standing", rfc_standing_word(info->standing));
+        json_write_numbers(out, list_keys[l], info->related_rfcs[l].numbers,
+                           info->related_rfcs[l].count);
+    json_write_text(out, "standing", rfc_standing_word(info->standing));
     if (info->is_unchecked)
-        json_bool(out, "unchecked", true);
+        json_write_bool(out, "unchecked", true);
     if (info->changes.count > 0) {
-        json_array_begin(out, "changes");
+        json_write_array_begin(out, "changes");
         for (size_t i = 0; i < info->changes.count; i++)
             rfc_finding_json(out, NULL, &info->changes.items[i]);
-        json_array_end(out);
+        json_write_array_end(out);
     }
-    json_bool(out, "text_known", info->has_text);
-    json_array_begin(out, "sections");
+    json_write_bool(out, "text_known", info->has_text);
+    json_write_array_begin(out, "sections");
     for (size_t i = 0; i < info->section_count; i++) {
-        json_object_begin(out, NULL);
-        json_text(out, "number", info->sections[i].number);
-        json_text(out, "title", info->sections[i].title);
-        json_object_end(out);
+        json_write_object_begin(out, NULL);
+        json_write_text(out, "number", info->sections[i].number);
+        json_write_text(out, "title", info->sections[i].title);
+        json_write_object_end(out);
     }
-    json_array_end(out);
-    json_bool(out, "errata_known", info->has_errata);
+    json_write_array_end(out);
+    json_write_bool(out, "errata_known", info->has_errata);
     if (info->absence != RFC_NOT_ABSENT)
-        json_bool(out, info->absence == RFC_NOT_ISSUED ? "not_issued" : "no_text", true);
-    json_array_begin(out, "errata");
+        json_write_bool(out, info->absence == RFC_NOT_ISSUED ? "not_issued" : "no_text", true);
+    json_write_array_begin(out, "errata");
     for (size_t i = 0; i < info->erratum_count; i++) {
         const struct info_erratum *e = &info->errata[i];
-        json_object_begin(out, NULL);
-        json_u64(out, "id", e->id);
-        json_text(out, "state", rfc_erratum_state_word(e->state));
-        json_text(out, "type", e->is_technical ? "technical" : "editorial");
-        json_text(out, "section", e->section);
-        json_object_end(out);
+        json_write_object_begin(out, NULL);
+        json_write_u64(out, "id", e->id);
+        json_write_text(out, "state", rfc_erratum_state_word(e->state));
+        json_write_text(out, "type", e->is_technical ? "technical" : "editorial");
+        json_write_text(out, "section", e->section);
+        json_write_object_end(out);
     }
-    json_array_end(out);
+    json_write_array_end(out);
 }
 
 static void read_sections(const json_t *list, struct rfc_info *info)
@@ -153,15 +154,15 @@ void rfc_info_fini(struct rfc_info *info)
 
 void search_json_write_briefs(struct buf *out, const struct briefs *b)
 {
-    json_array_begin(out, "cards");
+    json_write_array_begin(out, "cards");
     for (const struct brief *c = b->items; c != NULL && c < b->items + b->count; c++) {
-        json_array_begin(out, NULL);
-        json_u64(out, NULL, c->rfc);
-        json_u64(out, NULL, c->year);
-        json_text(out, NULL, rfc_status_abbreviation(c->status));
-        json_array_end(out);
+        json_write_array_begin(out, NULL);
+        json_write_u64(out, NULL, c->rfc);
+        json_write_u64(out, NULL, c->year);
+        json_write_text(out, NULL, rfc_status_abbreviation(c->status));
+        json_write_array_end(out);
     }
-    json_array_end(out);
+    json_write_array_end(out);
     write_successors(out, &b->lineage);
     write_index_date(out, b->index_date_s);
     buf_append_str(out, ",\"updated\":\"");
@@ -198,28 +199,28 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
 
 void search_json_write_notes(struct buf *out, const struct rfc_notes *n)
 {
-    json_u64(out, "year", n->year);
-    json_text(out, "status", rfc_status_text(n->status));
-    json_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
-    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
-    json_bool(out, "index_known", n->has_index);
+    json_write_u64(out, "year", n->year);
+    json_write_text(out, "status", rfc_status_text(n->status));
+    json_write_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
+    json_write_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_write_bool(out, "index_known", n->has_index);
     write_index_date(out, n->index_date_s);
-    json_bool(out, "errata_known", n->has_errata);
-    json_array_begin(out, "errata");
+    json_write_bool(out, "errata_known", n->has_errata);
+    json_write_array_begin(out, "errata");
     for (const struct rfc_erratum *e = n->errata; e < n->errata + n->errata_count; e++) {
-        json_object_begin(out, NULL);
-        json_u64(out, "id", e->id);
-        json_text(out, "state", rfc_erratum_state_word(e->state));
-        json_text(out, "type", e->is_technical ? "technical" : "editorial");
-        json_text(out, "section", e->section);
-        json_text(out, "original", e->original_text);
-        json_text(out, "corrected", e->corrected_text);
-        json_text(out, "notes", e->notes);
-        json_text(out, "submitted", e->submit_date);
-        json_text(out, "submitter", e->submitter);
-        json_object_end(out);
+        json_write_object_begin(out, NULL);
+        json_write_u64(out, "id", e->id);
+        json_write_text(out, "state", rfc_erratum_state_word(e->state));
+        json_write_text(out, "type", e->is_technical ? "technical" : "editorial");
+        json_write_text(out, "section", e->section);
+        json_write_text(out, "original", e->original_text);
+        json_write_text(out, "corrected", e->corrected_text);
+        json_write_text(out, "notes", e->notes);
+        json_write_text(out, "submitted", e->submit_date);
+        json_write_text(out, "submitter", e->submitter);
+        json_write_object_end(out);
     }
-    json_array_end(out);
+    json_write_array_end(out);
 }
 
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)

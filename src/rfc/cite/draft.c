@@ -4,7 +4,7 @@
  */
 #include "p2pdi/rfc/cite/draft.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,7 +77,7 @@ struct rfc_name rfc_short_name(uint32_t number)
 
 void rfc_name_json(struct buf *out, uint32_t number)
 {
-    json_u64(out, "rfc", draft_text(number) == NULL ? number : 0);
+    json_write_u64(out, "rfc", draft_text(number) == NULL ? number : 0);
     if (draft_text(number) != NULL)
-        json_text(out, "file", drafts[number - FIRST_DRAFT_NUMBER].path);
+        json_write_text(out, "file", drafts[number - FIRST_DRAFT_NUMBER].path);
 }

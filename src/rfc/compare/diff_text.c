@@ -1,7 +1,7 @@
 /* Writes the items of a diff as lines of text, and as JSON. Pure. */
 #include "p2pdi/rfc/compare/diff.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 
@@ -161,27 +161,27 @@ void rfc_diff_json(struct buf *out, const struct rfc_diff_item *item)
 #undef X
     static const char *const marks[] = {"text", "went", "came", "text"};
 
-    json_text(out, "kind", kinds[item->kind]);
+    json_write_text(out, "kind", kinds[item->kind]);
     if (item->change_type[0] != '\0')
-        json_text(out, "change", item->change_type);
+        json_write_text(out, "change", item->change_type);
     if (item->old_location.rfc != 0)
         rfc_finding_json(out, "old", &item->old_location);
-    json_array_begin(out, "later");
+    json_write_array_begin(out, "later");
     for (size_t i = 0; i < item->later_count; i++)
         rfc_finding_json(out, NULL, &item->later_locations[i]);
-    json_array_end(out);
-    json_text(out, "summary", item->summary);
-    json_array_begin(out, "pieces");
+    json_write_array_end(out);
+    json_write_text(out, "summary", item->summary);
+    json_write_array_begin(out, "pieces");
     for (const char *s = item->text; s != NULL && *s != '\0';) {
         const size_t mark = (uint8_t)*s <= RFC_DIFF_END ? (size_t)*s++ : 0;
         const size_t n = strcspn(s, RFC_DIFF_MARKS);
 
         if (n > 0) {
-            json_object_begin(out, NULL);
-            json_slice(out, marks[mark], (struct slice){s, n});
-            json_object_end(out);
+            json_write_object_begin(out, NULL);
+            json_write_slice(out, marks[mark], (struct slice){s, n});
+            json_write_object_end(out);
         }
         s += n;
     }
-    json_array_end(out);
+    json_write_array_end(out);
 }

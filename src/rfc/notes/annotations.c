@@ -2,7 +2,7 @@
 #include "p2pdi/rfc/notes/annotations.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/notes/word_diff.h"
@@ -97,9 +97,9 @@ void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_not
 
 void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n)
 {
-    json_text(out, "standing", rfc_standing_word(rfc_notes_standing(n)));
-    json_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
-    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_write_text(out, "standing", rfc_standing_word(rfc_notes_standing(n)));
+    json_write_numbers(out, "current", n->current_replacements.rfcs, n->current_replacements.count);
+    json_write_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
 }
 
 /* ---- findings -------------------------------------------------------------------------------- */
@@ -162,11 +162,11 @@ size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, siz
 
 void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f)
 {
-    json_object_begin(out, key);
+    json_write_object_begin(out, key);
     rfc_name_json(out, f->rfc);
-    json_text(out, "section", f->section);
-    json_text(out, "title", f->title);
-    json_object_end(out);
+    json_write_text(out, "section", f->section);
+    json_write_text(out, "title", f->title);
+    json_write_object_end(out);
 }
 
 void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_t from)
@@ -176,10 +176,10 @@ void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_
 
     if (rfc_notes_successor(n, from) == NULL)
         return;
-    json_array_begin(out, "successors");
+    json_write_array_begin(out, "successors");
     for (size_t i = 0; i < count && f[i].kind == RFC_FINDING_SUCCESSOR; i++)
         rfc_finding_json(out, NULL, &f[i]);
-    json_array_end(out);
+    json_write_array_end(out);
     rfc_finding_json(out, "successor", f);
 }
 

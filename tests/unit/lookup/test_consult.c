@@ -1,7 +1,7 @@
 #include "../../support/test.h"
 #include "../search_help.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/doc_probe.h"
 #include "p2pdi/common/client/oneshot.h"
@@ -321,10 +321,10 @@ enum di_err __wrap_oneshot_page(struct oneshot *a, const struct addr *peer, stru
         buf_append_str(out, "{\"rfcs\":\"5\",\"successors\":[],\"indexing\":false}");
     if (slice_equal(path, SLICE("/notes/1.json"))) {
         struct rfc_erratum e = {88, 1, RFC_ERRATUM_VERIFIED, true, "1", "Carp", "Pike", "", "", ""};
-        json_object_begin(out, NULL);
+        json_write_object_begin(out, NULL);
         search_json_write_notes(
             out, &(struct rfc_notes){.has_errata = true, .errata = &e, .errata_count = 1});
-        json_object_end(out);
+        json_write_object_end(out);
     }
     return out->len > 0 ? DI_OK : DI_NOT_FOUND;
 }

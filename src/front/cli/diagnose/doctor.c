@@ -1,7 +1,7 @@
 /* Prints the results of the checks of `p2pdi doctor`. Main thread. */
 #include "doctor.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/output.h"
@@ -37,10 +37,10 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
     buf_init(&out, EVENTS_RESULT_MAX);
     if (d->events->json) {
         event_json_begin(&out, "check", events_since_start_us(d->events));
-        json_text(&out, "name", name);
-        json_text(&out, "result", word);
-        json_text(&out, "what", finding);
-        json_text(&out, "hint", full_hint.text);
+        json_write_text(&out, "name", name);
+        json_write_text(&out, "result", word);
+        json_write_text(&out, "what", finding);
+        json_write_text(&out, "hint", full_hint.text);
         event_json_end(&out);
     } else {
         struct buf clean;

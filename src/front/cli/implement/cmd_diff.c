@@ -1,5 +1,5 @@
 /* `p2pdi diff`: compares an RFC or section with its successor, or with a given one. Main thread. */
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -46,7 +46,7 @@ static enum cli_exit print_diff(struct events *e, const struct lookup_rfc *doc)
         event_json_begin(&out, "difference", events_since_start_us(e));
         rfc_diff_json(&out, &doc->diff.items[i]);
         if (doc->gaps.is_unchecked)
-            json_bool(&out, "unchecked", true);
+            json_write_bool(&out, "unchecked", true);
         event_json_end(&out);
     }
 

@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/event_format.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/html/html.h"
 
@@ -75,18 +75,18 @@ void finding_append_line(struct buf *out, const struct finding *f)
 void finding_append_event(struct buf *out, const struct finding *f, int64_t since_start_us)
 {
     event_json_begin(out, "finding", since_start_us);
-    json_text(out, "file", f->path);
-    json_u64(out, "line", f->line);
-    json_u64(out, "rfc", f->rfc);
-    json_text(out, "section", f->section);
-    json_text(out, "kind", finding_kinds[f->kind].name);
-    json_numbers(out, "current", f->notes->current_replacements.rfcs,
-                 f->notes->current_replacements.count);
+    json_write_text(out, "file", f->path);
+    json_write_u64(out, "line", f->line);
+    json_write_u64(out, "rfc", f->rfc);
+    json_write_text(out, "section", f->section);
+    json_write_text(out, "kind", finding_kinds[f->kind].name);
+    json_write_numbers(out, "current", f->notes->current_replacements.rfcs,
+                       f->notes->current_replacements.count);
     if (f->successor != NULL)
         rfc_notes_successors_json(out, f->notes, f->successor->old_section);
-    json_numbers(out, "errata", f->errata.numbers, f->errata.count);
+    json_write_numbers(out, "errata", f->errata.numbers, f->errata.count);
     if (f->is_unchecked)
-        json_bool(out, "unchecked", true);
+        json_write_bool(out, "unchecked", true);
     event_json_end(out);
 }
 
@@ -94,9 +94,9 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
 
 static void write_sarif_message(struct buf *out, const char *key, struct slice text)
 {
-    json_object_begin(out, key);
-    json_slice(out, "text", text);
-    json_object_end(out);
+    json_write_object_begin(out, key);
+    json_write_slice(out, "text", text);
+    json_write_object_end(out);
 }
 
 void finding_begin_sarif(struct buf *out)
@@ -104,17 +104,17 @@ void finding_begin_sarif(struct buf *out)
     buf_append_str(out,
                    "{\"version\":\"2.1.0\",\"$schema\":\"https://docs.oasis-open.org/sarif/sarif/"
                    "v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json\",\"runs\":[{\"tool\":{");
-    json_object_begin(out, "driver");
-    json_text(out, "name", "p2pdi");
-    json_text(out, "version", p2pdi_version());
-    json_array_begin(out, "rules");
+    json_write_object_begin(out, "driver");
+    json_write_text(out, "name", "p2pdi");
+    json_write_text(out, "version", p2pdi_version());
+    json_write_array_begin(out, "rules");
     for (enum finding_kind k = 0; k < FINDING_NONE; k++) {
-        json_object_begin(out, NULL);
-        json_text(out, "id", finding_kinds[k].name);
+        json_write_object_begin(out, NULL);
+        json_write_text(out, "id", finding_kinds[k].name);
         write_sarif_message(out, "shortDescription", slice_of(finding_kinds[k].meaning));
         write_sarif_message(out, "fullDescription", slice_of(finding_kinds[k].meaning));
         write_sarif_message(out, "help", slice_of(FINDING_HELP));
-        json_object_end(out);
+        json_write_object_end(out);
     }
     buf_append_str(out, "]}},\"results\":[\n");
 }
@@ -126,8 +126,8 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
     buf_init(&sentence, SENTENCE_MAX);
     append_description(&sentence, f);
     buf_append_char(out, '{');
-    json_text(out, "ruleId", finding_kinds[f->kind].name);
-    json_text(out, "level", finding_kinds[f->kind].level);
+    json_write_text(out, "ruleId", finding_kinds[f->kind].name);
+    json_write_text(out, "level", finding_kinds[f->kind].level);
     write_sarif_message(out, "message", buf_slice(&sentence));
     buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
     finding_append_uri(out, f->relative_path);
@@ -138,6 +138,6 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
 void finding_end_sarif(struct buf *out, bool is_complete)
 {
     buf_append_str(out, "],\"invocations\":[{");
-    json_bool(out, "executionSuccessful", is_complete);
+    json_write_bool(out, "executionSuccessful", is_complete);
     buf_append_str(out, "}]}]}\n");
 }

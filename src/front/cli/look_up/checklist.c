@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/event_format.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/extract/requirements.h"
 
@@ -26,13 +26,13 @@ static void add_requirement(void *arg, const struct rfc_requirement *r)
     }
     event_json_begin(&c->out, "requirement", events_since_start_us(c->events));
     rfc_name_json(&c->out, r->rfc);
-    json_text(&c->out, "section", r->section == NULL ? "" : r->section->number);
-    json_text(&c->out, "level", r->level);
-    json_text(&c->out, "text", r->text);
-    json_numbers(&c->out, "errata", r->errata, r->erratum_count);
+    json_write_text(&c->out, "section", r->section == NULL ? "" : r->section->number);
+    json_write_text(&c->out, "level", r->level);
+    json_write_text(&c->out, "text", r->text);
+    json_write_numbers(&c->out, "errata", r->errata, r->erratum_count);
     rfc_notes_standing_json(&c->out, c->notes);
     if (c->is_unchecked)
-        json_bool(&c->out, "unchecked", true);
+        json_write_bool(&c->out, "unchecked", true);
     event_json_end(&c->out);
 }
 

@@ -5,7 +5,7 @@
 #include "p2pdi/front/top/daemons.h"
 #include "p2pdi/front/top/top.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -20,12 +20,12 @@ static void format_daemon_json(struct buf *out, const struct events *e, const st
     event_json_begin(out, "service", events_since_start_us(e));
     if (d->is_compatible) {
         addr_format_host(&d->addr, host);
-        json_text(out, "kind", d->is_rs ? "rs" : "peer");
-        json_text(out, "host", host);
-        json_u64(out, "port", d->addr.port);
-        json_text(out, "directory", d->directory);
+        json_write_text(out, "kind", d->is_rs ? "rs" : "peer");
+        json_write_text(out, "host", host);
+        json_write_u64(out, "port", d->addr.port);
+        json_write_text(out, "directory", d->directory);
     }
-    json_text(out, "version", d->version);
+    json_write_text(out, "version", d->version);
     event_json_end(out);
 }
 

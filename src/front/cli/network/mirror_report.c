@@ -9,7 +9,7 @@
 #include "p2pdi/front/setup/user_library.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/library/companion/sums.h"
 #include "p2pdi/peer/mirror_status.h"
 
@@ -121,10 +121,10 @@ static void print_status(const struct mirror_report *r, const struct mirror_stat
     }
     buf_init(&line, EVENTS_RESULT_MAX);
     event_json_begin(&line, "mirror", events_since_start_us(r->events));
-    json_bool(&line, "has_all", phase == PHASE_COMPLETE);
-    json_u64(&line, "held", s->held_count);
-    json_u64(&line, "lacking", s->pending_count + s->missing_count);
-    json_text(&line, "what", sentence);
+    json_write_bool(&line, "has_all", phase == PHASE_COMPLETE);
+    json_write_u64(&line, "held", s->held_count);
+    json_write_u64(&line, "lacking", s->pending_count + s->missing_count);
+    json_write_text(&line, "what", sentence);
     event_json_end(&line);
     events_print_result(r->events, &line);
     buf_fini(&line);

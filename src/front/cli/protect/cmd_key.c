@@ -5,7 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/network_key.h"
 
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/disk.h"
@@ -144,9 +144,9 @@ static void print_keys(struct events *e, const struct key_list *list, enum key_o
         if (e->json) {
             key_format(&list->key[i], text);
             event_json_begin(&out, "key", events_since_start_us(e));
-            json_text(&out, "name", list->key[i].name);
+            json_write_text(&out, "name", list->key[i].name);
             if (output == KEY_OUTPUT_SECRETS)
-                json_text(&out, "key", text);
+                json_write_text(&out, "key", text);
             event_json_end(&out);
         } else if (output == KEY_OUTPUT_NAMES) {
             buf_printf(&out, "%s\n", list->key[i].name);

@@ -2,7 +2,7 @@
 #include "classroom.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 #include "p2pdi/front/console/event_format.h"
 
 #include <string.h>
@@ -74,7 +74,7 @@ static void print_invitation(struct experiment_runner *runner, size_t machines, 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (e->json) {
         event_json_begin(&out, "invitation", events_since_start_us(e));
-        json_text(&out, "join", experiment_invitation(runner));
+        json_write_text(&out, "join", experiment_invitation(runner));
         event_json_end(&out);
     } else {
         buf_printf(&out,

@@ -2,7 +2,7 @@
  * Writes JSON. It needs no state: the last byte of the buffer shows whether a comma is needed. No
  * value ends in an opening bracket, a comma, a colon or a newline.
  */
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/json_write.h"
 
 #include <string.h>
 
@@ -11,29 +11,29 @@ static void begin_value(struct buf *b, const char *key)
     if (b->len > 0 && strchr("{[,:\n", buf_bytes(b)[b->len - 1]) == NULL)
         buf_append_char(b, ',');
     if (key != NULL) {
-        json_text(b, NULL, key);
+        json_write_text(b, NULL, key);
         buf_append_char(b, ':');
     }
 }
 
-void json_object_begin(struct buf *b, const char *key)
+void json_write_object_begin(struct buf *b, const char *key)
 {
     begin_value(b, key);
     buf_append_char(b, '{');
 }
 
-void json_object_end(struct buf *b)
+void json_write_object_end(struct buf *b)
 {
     buf_append_char(b, '}');
 }
 
-void json_array_begin(struct buf *b, const char *key)
+void json_write_array_begin(struct buf *b, const char *key)
 {
     begin_value(b, key);
     buf_append_char(b, '[');
 }
 
-void json_array_end(struct buf *b)
+void json_write_array_end(struct buf *b)
 {
     buf_append_char(b, ']');
 }
@@ -48,7 +48,7 @@ static size_t unescaped_length(struct slice s)
 }
 
 /* Invalid UTF-8 becomes U+FFFD, so that the JSON can always be parsed. */
-void json_slice(struct buf *b, const char *key, struct slice value)
+void json_write_slice(struct buf *b, const char *key, struct slice value)
 {
     begin_value(b, key);
     buf_append_char(b, '"');
@@ -76,18 +76,18 @@ void json_slice(struct buf *b, const char *key, struct slice value)
     buf_append_char(b, '"');
 }
 
-void json_text(struct buf *b, const char *key, const char *value)
+void json_write_text(struct buf *b, const char *key, const char *value)
 {
-    json_slice(b, key, slice_of(value));
+    json_write_slice(b, key, slice_of(value));
 }
 
-void json_u64(struct buf *b, const char *key, uint64_t value)
+void json_write_u64(struct buf *b, const char *key, uint64_t value)
 {
     begin_value(b, key);
     buf_append_u64(b, value);
 }
 
-void json_i64(struct buf *b, const char *key, int64_t value)
+void json_write_i64(struct buf *b, const char *key, int64_t value)
 {
     begin_value(b, key);
     if (value < 0)
@@ -95,13 +95,13 @@ void json_i64(struct buf *b, const char *key, int64_t value)
     buf_append_u64(b, value < 0 ? 0 - (uint64_t)value : (uint64_t)value);
 }
 
-void json_bool(struct buf *b, const char *key, bool value)
+void json_write_bool(struct buf *b, const char *key, bool value)
 {
     begin_value(b, key);
     buf_append_str(b, value ? "true" : "false");
 }
 
-void json_seconds(struct buf *b, const char *key, int64_t us)
+void json_write_seconds(struct buf *b, const char *key, int64_t us)
 {
     uint64_t magnitude = us < 0 ? 0 - (uint64_t)us : (uint64_t)us;
 
@@ -112,10 +112,10 @@ void json_seconds(struct buf *b, const char *key, int64_t us)
     buf_printf(b, ".%06u", (unsigned)(magnitude % 1000000));
 }
 
-void json_numbers(struct buf *b, const char *key, const uint32_t *numbers, size_t count)
+void json_write_numbers(struct buf *b, const char *key, const uint32_t *numbers, size_t count)
 {
-    json_array_begin(b, key);
+    json_write_array_begin(b, key);
     for (size_t i = 0; i < count; i++)
-        json_u64(b, NULL, numbers[i]);
-    json_array_end(b);
+        json_write_u64(b, NULL, numbers[i]);
+    json_write_array_end(b);
 }
