@@ -179,7 +179,7 @@ TEST(at_most_200_definitions_count)
     struct buf json;
 
     buf_init(&json, 10000);
-    buf_append_str(&json, "{\"scores\":[],\"definitions\":[[1,1,0]");
+    buf_append_str(&json, "{\"terms\":[],\"scores\":[],\"definitions\":[[1,1,0]");
     for (unsigned rfc = 2; rfc <= 201; rfc++)
         buf_printf(&json, ",[%u,100,0]", rfc);
     buf_append_str(&json, "]}");
