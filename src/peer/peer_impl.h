@@ -25,7 +25,6 @@
 
 #include "p2pdi/library/compressed/compressed.h"
 #include "p2pdi/library/compressed/precompress.h"
-#include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/copies/copies.h"
@@ -34,6 +33,7 @@
 #include "p2pdi/peer/discover/seeker.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
+#include "p2pdi/peer/env/addon.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/get/get.h"
 #include "p2pdi/peer/join/registrar.h"
@@ -41,7 +41,6 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/relay/relay.h"
 #include "p2pdi/peer/serve/serve.h"
-#include "p2pdi/web/web.h"
 
 struct peer {
     struct peer_env env;
@@ -52,8 +51,7 @@ struct peer {
     struct serve *serve;
     struct relay_context relay;
     struct precompress *precompress; /* NULL if precompression is disabled */
-    struct indexer *indexer;         /* NULL if full-text indexing is disabled */
-    struct web *web;
+    void *addon;                     /* the object of env.cfg.addon, or NULL if there is none */
     struct rs_client *rs;
     struct registrar *registrar;
     struct waits *waits;

@@ -33,13 +33,13 @@ static bool check_peers_for_missing_rfcs(struct renderer *w)
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
     if (began_us >= w->refresh_due_us) {
-        w->deps->refresh_catalog(w->deps->arg);
+        w->host->refresh_catalog(w->host->arg);
         const int64_t now_us = clock_mono_us();
         const int64_t pause_us =
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
         w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
-    catalog_count(w->deps->catalog, &n);
+    catalog_count(w->host->catalog, &n);
     return n.document_count > n.held_count;
 }
 
@@ -58,7 +58,7 @@ static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct renderer *w = arg;
     if (should_query_peers(w, walk))
-        w->deps->walk_peers(w->deps->arg, walk->visit, walk->arg);
+        w->host->walk_peers(w->host->arg, walk->visit, walk->arg);
     return true;
 }
 
@@ -66,7 +66,7 @@ static bool walk_search_peers(void *arg, const struct lookup_peer_walk *walk)
 {
     const struct renderer *w = arg;
     return !should_query_peers(w, walk) ||
-           w->deps->walk_search_peers(w->deps->arg, walk->visit, walk->arg);
+           w->host->walk_search_peers(w->host->arg, walk->visit, walk->arg);
 }
 
 /* Lists the holders of an RFC from the catalog. The caller frees *rows. */
@@ -74,7 +74,7 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
 {
     const struct renderer *w = arg;
     struct holding *all = NULL;
-    enum di_err err = select_offers(w->deps->catalog,
+    enum di_err err = select_offers(w->host->catalog,
                                     &(struct rfc_numbers){.items = &rfc, .count = 1}, &all, count);
     if (err == DI_OK && (*rows = calloc(*count + 1, sizeof **rows)) == NULL)
         err = DI_NOMEM;
@@ -146,9 +146,9 @@ static enum di_err find_text(const struct render_context *source, struct rendere
  */
 static bool should_scan_for_texts(const struct renderer *w, const struct page_request *v)
 {
-    const bool is_listed = w->deps->indexer != NULL && !indexer_has_pending_work(w->deps->indexer);
-    return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->deps->env->library != NULL &&
-           library_count(w->deps->env->library) <= SMALL_LIBRARY_MAX;
+    const bool is_listed = w->indexer != NULL && !indexer_has_pending_work(w->indexer);
+    return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->host->env->library != NULL &&
+           library_count(w->host->env->library) <= SMALL_LIBRARY_MAX;
 }
 
 /*
@@ -158,14 +158,14 @@ static bool should_scan_for_texts(const struct renderer *w, const struct page_re
 static enum di_err new_page_lookup(struct renderer *w, const struct page_request *v,
                                    struct lookup **out)
 {
-    struct peer_env *env = w->deps->env;
+    struct peer_env *env = w->host->env;
     struct lookup_config cfg = {.library =
                                     env->cfg.search_state_dir != NULL ? env->cfg.library : NULL,
                                 .second_library = env->cfg.second_library,
                                 .state_dir = env->cfg.search_state_dir,
                                 .arg = w,
-                                .may_index = w->deps->indexer != NULL,
-                                .indexer = w->deps->indexer,
+                                .may_index = w->indexer != NULL,
+                                .indexer = w->indexer,
                                 .skips_library_scan = !should_scan_for_texts(w, v),
                                 /* Peers request cards only once, so they must not be stale. */
                                 .accepts_stale_cards = !(v->route->needs & NEEDS_ONLY_CARDS),
@@ -194,10 +194,10 @@ enum di_err renderer_render_page(struct renderer *w, const struct page_request *
 {
     struct lookup_rfc doc = {.rfc = v->rfc};
     struct render_context source = {.doc = &doc,
-                                    .has_second_library = w->deps->env->cfg.second_library != NULL,
+                                    .has_second_library = w->host->env->cfg.second_library != NULL,
                                     .cancel = {is_cancelled, w},
-                                    .library = w->deps->env->library,
-                                    .catalog = w->deps->catalog};
+                                    .library = w->host->env->library,
+                                    .catalog = w->host->catalog};
     w->deadline_us = deadline_us;
     enum di_err err = new_page_lookup(w, v, &source.lookup);
     if (err == DI_OK && (v->route->needs & NEEDS_TEXT))

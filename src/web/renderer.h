@@ -4,13 +4,15 @@
 
 #include "routes.h"
 
-#include "p2pdi/web/web.h"
+#include "p2pdi/peer/env/addon.h"
+#include "p2pdi/peer/env/env.h"
 
 #include <stdatomic.h>
 
-/* The state of one rendering thread. All but the first two members start as zero. */
+/* The state of one rendering thread. All but the first three members start as zero. */
 struct renderer {
-    const struct web_deps *deps;
+    const struct addon_host *host;
+    struct indexer *indexer; /* NULL if this peer has no full-text index */
     bool queries_peers;
     int64_t deadline_us;          /* deadline of the current page */
     int64_t refresh_due_us;       /* when to refresh the other peers' holdings */

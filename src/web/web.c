@@ -17,6 +17,7 @@
 #include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/lookup/fulltext/indexer.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -63,7 +64,8 @@ struct render_thread {
 enum { RENDER_LOCAL, RENDER_REMOTE, RENDER_THREAD_COUNT };
 
 struct web {
-    struct web_deps deps;
+    struct addon_host host;
+    struct indexer *indexer; /* NULL if this peer has no full-text index */
     struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
     struct render_thread threads[RENDER_THREAD_COUNT];
@@ -234,7 +236,7 @@ static void queue_job(struct render_thread *l, struct service_request *q, struct
 static struct render_thread *choose_thread(struct web *w, const struct page_request *v,
                                            bool has_text)
 {
-    const struct peer_config *cfg = &w->deps.env->cfg;
+    const struct peer_config *cfg = &w->host.env->cfg;
     const unsigned needs = v->route->needs;
     const bool needs_others = (needs & NEEDS_PEERS) && (!has_text || (needs & NEEDS_LATER_RFCS));
     if (!needs_others || v->is_from_peer)
@@ -247,7 +249,7 @@ static struct render_thread *choose_thread(struct web *w, const struct page_requ
 static void serve_page(struct web *w, struct service_request *q, struct page_request *v,
                        struct wire_fault *fault)
 {
-    struct library *lib = w->deps.env->library;
+    struct library *lib = w->host.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
     struct shared_body *page = NULL;
     if (doc != NULL && is_cacheable(v))
@@ -266,13 +268,14 @@ static void serve_page(struct web *w, struct service_request *q, struct page_req
 /* Does this peer have a search index, or can the request be served without one? */
 static bool can_serve(const struct web *w, const struct page_request *v)
 {
-    if (w->deps.indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
+    if (w->indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
         return true;
     return !(v->route->needs & NEEDS_INDEX) && v->rfcs.count == 0;
 }
 
-bool web_serve(struct web *w, struct service_request *q)
+static bool web_serve(void *self, struct service_request *q)
 {
+    struct web *w = self;
     struct wire_fault fault;
     struct page_request v;
     bool is_page = route_find(q->parsed->target, q->parsed->query, &v, &fault) && can_serve(w, &v);
@@ -296,28 +299,50 @@ bool web_serve(struct web *w, struct service_request *q)
 
 /* ---- start and stop -------------------------------------------------------------------------- */
 
-enum di_err web_new(const struct web_deps *deps, struct web **out)
+static enum di_err web_new(const struct addon_host *host, void **out)
 {
+    const struct peer_config *cfg = &host->env->cfg;
     struct web *w = calloc(1, sizeof *w);
     if (w == NULL)
         return DI_NOMEM;
-    w->deps = *deps;
+    const enum di_err err =
+        cfg->should_index ? indexer_new(cfg->search_state_dir, cfg->library, &w->indexer) : DI_OK;
+    if (err != DI_OK) {
+        free(w);
+        return err;
+    }
+    w->host = *host;
     page_cache_init(&w->cache);
     lock_init(&w->lock);
     for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
         l->web = w;
-        l->renderer =
-            (struct renderer){.deps = &w->deps, .queries_peers = l == &w->threads[RENDER_REMOTE]};
+        l->renderer = (struct renderer){.host = &w->host,
+                                        .indexer = w->indexer,
+                                        .queries_peers = l == &w->threads[RENDER_REMOTE]};
         cond_init(&l->wake);
     }
     *out = w;
     return DI_OK;
 }
 
-void web_stop(struct web *w)
+static void web_on_scanned(void *self)
 {
-    if (w == NULL)
-        return;
+    indexer_start(((struct web *)self)->indexer);
+}
+
+static void web_on_library_changed(void *self)
+{
+    indexer_on_change(((struct web *)self)->indexer);
+}
+
+static bool web_stop_indexer(void *self, int64_t until_us)
+{
+    return indexer_stop_by(((struct web *)self)->indexer, until_us);
+}
+
+static void web_stop(void *self)
+{
+    struct web *w = self;
     for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
         atomic_store(&l->renderer.is_stopping, true);
         lock_acquire(&w->lock);
@@ -328,13 +353,23 @@ void web_stop(struct web *w)
     }
 }
 
-void web_free(struct web *w)
+static void web_free(void *self)
 {
-    if (w == NULL)
-        return;
+    struct web *w = self;
+    indexer_free(w->indexer);
     for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++)
         cond_fini(&l->wake);
     page_cache_fini(&w->cache);
     lock_fini(&w->lock);
     free(w);
 }
+
+const struct addon web_addon = {
+    .create = web_new,
+    .on_scanned = web_on_scanned,
+    .on_library_changed = web_on_library_changed,
+    .serve_page = web_serve,
+    .stop = web_stop,
+    .stop_background = web_stop_indexer,
+    .destroy = web_free,
+};

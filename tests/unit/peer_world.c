@@ -151,6 +151,7 @@ void node_start(struct node *n, const struct world *w)
         .download_threads = n->downloads,
         .down_rate = n->down_rate,
         .is_download_only = n->only_downloads,
+        .addon = n->addon,
         .seed = 1,
         .on_event = on_event,
         .trace = on_trace,

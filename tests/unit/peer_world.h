@@ -37,6 +37,7 @@ struct node {
     enum peer_wifi wifi;
     uint64_t up_rate, down_rate;
     bool only_downloads;
+    const struct addon *addon;
     unsigned downloads;     /* threads; 0: the default */
     struct peer_view *view; /* gets the events, too; may be NULL */
 

@@ -62,6 +62,9 @@ expect_found src/service/x.c '#include <p2pdi/rs/rs.h>'
 # Sideways.
 expect_found src/rs/x.c '#include <p2pdi/peer/peer.h>'
 expect_found src/peer/x.c '#include <p2pdi/rs/rs.h>'
+expect_found src/peer/x.c '#include "p2pdi/lookup/fulltext/indexer.h"'
+expect_found src/peer/x.c '#include "p2pdi/lookup/lookup.h"'
+expect_found src/peer/serve/x.c '#include "p2pdi/web/web.h"'
 expect_found src/tui/x.c '#include <p2pdi/report/table.h>'
 expect_found src/report/x.c '#include <p2pdi/tui/view.h>'
 # Around the table.

@@ -7,6 +7,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/library/compressed/compressed.h"
+#include "p2pdi/web/web.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -22,6 +23,7 @@ static void start_holder(struct node *n, enum peer_compress compress)
 {
     node_init(n, "holder");
     n->compress = compress;
+    n->addon = &web_addon;
     node_write(n, 8609, 1, SIZE);
     for (uint32_t i = 1; i <= 20; i++)
         node_write(n, i, i, 1000 * i);
