@@ -72,6 +72,21 @@ bool waits_is_awaited(struct waits *s, const struct pool *pool, uint32_t rfc)
     return waits;
 }
 
+bool waits_is_only_resumed(struct waits *s, uint32_t rfc)
+{
+    bool is_resumed = false;
+    lock_acquire(&s->lock);
+    for (const struct get_wait *w = s->waiters; w != NULL; w = w->next) {
+        if (find_pending_flag_locked(s, w, rfc) == NULL)
+            continue;
+        is_resumed = w->is_resumed;
+        if (!is_resumed)
+            break;
+    }
+    lock_release(&s->lock);
+    return is_resumed;
+}
+
 /* Ends the wait of `w` for the RFC. Returns false if `w` was not waiting for that RFC. */
 static bool finish_rfc_wait_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
 {
@@ -144,7 +159,8 @@ void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc,
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->waiters; w != NULL; w = w->next) {
-        if ((pool == NULL || w->pool == pool) && finish_rfc_wait_locked(s, w, rfc)) {
+        if ((pool == NULL || w->pool == pool || w->is_resumed) &&
+            finish_rfc_wait_locked(s, w, rfc)) {
             w->result.failed_count++;
             numbers_add(&w->failed_rfcs, rfc);
             if (why.has_no_holder)
