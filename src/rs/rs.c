@@ -15,9 +15,10 @@
 static void on_http(struct service_request *q)
 {
     static const struct service_route lists[] = {
-        {"/", RS_LIST_HTML, "text/html; charset=utf-8"},
-        {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
-        {"/peers.json", RS_LIST_JSON, "application/json"},
+        {"/", RS_LIST_HTML, "text/html; charset=utf-8", .has_addresses = true},
+        {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8",
+         .has_addresses = true},
+        {"/peers.json", RS_LIST_JSON, "application/json", .has_addresses = true},
     };
     const bool is_library_request = rs_is_library_request(q->parsed);
     const bool needs_metrics = is_library_request || slice_equal(q->parsed->target, SLICE("/"));

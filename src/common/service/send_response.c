@@ -374,11 +374,17 @@ void service_serve_http_path(struct service_request *q, const struct service_rou
         err = copy_static_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {
-        if (slice_equal(q->parsed->target, slice_of(paths[i].path))) {
-            const struct list_key key = {.kind = paths[i].list_kind, .local_addr = *local};
-            type = paths[i].content_type;
-            err = list_cache_get(q->service->list_cache, &key, q->now_us, &page);
+        if (!slice_equal(q->parsed->target, slice_of(paths[i].path)))
+            continue;
+        const char *refusal =
+            paths[i].has_addresses ? gate_address_list_refusal_text(q->parsed) : NULL;
+        if (refusal != NULL) {
+            service_send_error(q, 403, refusal);
+            return;
         }
+        const struct list_key key = {.kind = paths[i].list_kind, .local_addr = *local};
+        type = paths[i].content_type;
+        err = list_cache_get(q->service->list_cache, &key, q->now_us, &page);
     }
     if (type == NULL && service_client_is_browser(q)) {
         type = SITE_CONTENT_TYPE;

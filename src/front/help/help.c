@@ -105,7 +105,7 @@ static const struct option_text default_texts[] = {
     {OPT_TUNNEL, ON(RS), "yes"},
     {OPT_TUNNEL, ON_ALL, "yes if a network key is set, otherwise no"},
     {OPT_KEY, ON_ALL, "~/.config/p2pdi/key"},
-    {OPT_WEB, ON_ALL, "local if a network key is set, otherwise all"},
+    {OPT_WEB, ON_ALL, "off if a network key is set, otherwise all"},
     {OPT_SEARCH, ON_ALL, "yes"},
     {OPT_REPEAT, ON_ALL, "1"},
     {OPT_RFCS, ON_ALL, "generate sample documents"},

@@ -109,9 +109,10 @@ static bool serve_page(struct service_request *q)
 void serve_http(struct service_request *q)
 {
     static const struct service_route lists[] = {
-        {"/rfc/", PEER_LIST_HTML, "text/html; charset=utf-8"},
-        {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
-        {"/index.json", PEER_LIST_JSON, "application/json"},
+        {"/rfc/", PEER_LIST_HTML, "text/html; charset=utf-8", .has_addresses = false},
+        {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8",
+         .has_addresses = true},
+        {"/index.json", PEER_LIST_JSON, "application/json", .has_addresses = true},
     };
     char room[PATH_SIZE]; /* the decoded path; document paths always fit */
     struct slice path;

@@ -19,7 +19,7 @@ expect 0 new key new --key old.key
 read -r _ _ _ old <old.key
 for who in rs b both; do cp old.key $who.key; done
 document b.rfcs 8601 60000 # more than the sockets take at once
-start_rs rs --key rs.key
+start_rs rs --key rs.key --web local
 start_peer b --key b.key --compress never --search=no # on a busy machine, indexing so long a text delays its end
 offer b 1
 eventually has_one_tether

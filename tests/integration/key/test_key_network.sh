@@ -53,7 +53,7 @@ for program in b rs; do
 done
 
 export P2PDI_KEY=$work/ours
-P2PDI_DISCOVER=yes offering_both b 8601
+P2PDI_DISCOVER=yes P2PDI_WEB=local offering_both b 8601
 has rs.err "key $name: only members can join; web pages are accessible only from this machine"
 session closed
 (($(stat -c %s closed.cable) > $(stat -c %s b.rfcs/rfc8601.txt))) || fail 'the capture lacks the document'
@@ -102,7 +102,7 @@ for counter in handshakes_failed_total outsiders_refused_total tethers_held; do
     grep -q "^p2pdi_$counter{role=\"rs\"} [1-9]" page || fail "$counter is 0"
 done
 while read -r web here there; do
-    start "$web" peer --json --manual --web "$web" --rs "$rs" --share b.rfcs --state "$work/$web.state"
+    P2PDI_WEB=${web#default} start "$web" peer --json --manual --rs "$rs" --share b.rfcs --state "$work/$web.state"
     event "$web" listening
     port=$(field port)
     got="$(status here "http://127.0.0.1:$port/metrics") $(status there "http://10.9.0.1:$port/metrics")"
@@ -111,5 +111,23 @@ while read -r web here there; do
     has join.err 'it requires a network key'
 done <<END
 all 200 200
+local 200 403
 off 403 403
+default 403 403
 END
+
+# By default even loopback gets no page, since a forwarded port would pass for it. Members still do.
+start_rs plain
+start_peer c --share b.rfcs
+offer c 1
+for url in "$rs/peers.tsv" "$at/rfc/8601.txt"; do
+    [[ $(status here "http://$url") == 403 ]] || fail "$url is served without the key"
+    has page '--web local'
+done
+searches() { "$P2PDI" search document --rs "$rs" --state far.state | grep -q 'RFC 8601'; }
+eventually searches
+expect 0 doctor doctor --rs "$rs" --share few.rfcs --state "$work/doctor.state"
+has doctor.log 'ok      tethers' 'web pages are disabled'
+start open open 8601 --json --share b.rfcs --state "$work/c.state"
+event open page
+[[ $(status here "$(field url)") == 200 ]] || fail 'open shows no page'

@@ -181,6 +181,7 @@ struct service_route {
     const char *path;
     unsigned list_kind; /* the list's `kind` in struct list_key */
     const char *content_type;
+    bool has_addresses; /* see gate_address_list_refusal_text */
 };
 /*
  * Handles an HTTP GET or HEAD for a list in `paths`, for /metrics, or for a static file. `local` is
