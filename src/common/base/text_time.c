@@ -8,6 +8,7 @@
 
 #define YEAR_0000_S INT64_C(-62167219200) /* 0000-01-01T00:00:00Z */
 #define YEAR_9999_S INT64_C(253402300799) /* 9999-12-31T23:59:59Z */
+#define YEAR_S INT64_C(31556952)          /* the average length of a year */
 
 static void write_digits(char *to, int value, size_t width)
 {
@@ -46,20 +47,50 @@ void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE])
     write_time_of_day(out + 11, &t);
 }
 
-/* Avoids strftime(), which names days and months in the user's language. */
+/* The names of days and months are English, because the program never sets LC_TIME. */
 void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
 {
-    static const char days[][4] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-    static const char months[][4] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                     "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    struct tm t = to_utc_date(wall_s);
+    const struct tm t = to_utc_date(wall_s);
 
-    memcpy(out, "Day, 00 Mon 0000 00:00:00 GMT", TEXT_HTTP_DATE_SIZE);
-    memcpy(out, days[t.tm_wday], 3);
-    write_digits(out + 5, t.tm_mday, 2);
-    memcpy(out + 8, months[t.tm_mon], 3);
+    /* %Y does not pad a year to four digits. */
+    (void)strftime(out, TEXT_HTTP_DATE_SIZE, "%a, %d %b 0000 %T GMT", &t);
     write_digits(out + 12, t.tm_year + 1900, 4);
-    write_time_of_day(out + 17, &t);
+}
+
+/* Puts a two-digit year into the latest century that is at most 50 years ahead. */
+static void complete_year(struct tm *t, int64_t now_s)
+{
+    const int this_year = (int)(1970 + now_s / YEAR_S);
+
+    t->tm_year += this_year - this_year % 100;
+    if (timegm(t) > now_s + 50 * YEAR_S)
+        t->tm_year -= 100;
+}
+
+bool text_parse_http_date(struct slice s, int64_t now_s, int64_t *out_s)
+{
+    /* RFC 9110, section 5.6.7 */
+    static const char *const formats[] = {
+        "%a, %d %b %Y %T GMT", /* Sun, 06 Nov 1994 08:49:37 GMT */
+        "%a, %d-%b-%Y %T GMT", /* Sunday, 06-Nov-94 08:49:37 GMT */
+        "%a %b %d %T %Y",      /* Sun Nov  6 08:49:37 1994 */
+    };
+    char text[64];
+
+    (void)text_sanitise(text, sizeof text, s);
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        struct tm t = {0};
+        const char *end = strptime(text, formats[i], &t);
+        const int day = t.tm_mday;
+
+        if (end == NULL || *end != '\0')
+            continue;
+        if (t.tm_year + 1900 < 100)
+            complete_year(&t, now_s);
+        *out_s = timegm(&t);
+        return t.tm_mday == day; /* timegm() turns 31 February into a day in March */
+    }
+    return false;
 }
 
 /* Is s a valid ending for a UTC time: an optional fraction of a second, then the zone? */

@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define CURL_ERROR_PREFIX SLICE("curl: (")
 #define STATUS_MAX 999
@@ -83,14 +82,11 @@ static const struct failure_cause curl_error_causes[] = {
 /* Retry-After contains either seconds or a date (RFC 9110, 10.2.3). */
 static int64_t parse_retry_after(struct slice value, int64_t now_s)
 {
-    char date[TEXT_HTTP_DATE_SIZE];
-    struct tm at = {0};
     uint32_t pause_s = 0;
+    int64_t at_s = 0;
     if (text_parse_u32(value, UINT32_MAX, &pause_s))
         return pause_s;
-    (void)text_sanitise(date, sizeof date, value);
-    const int64_t at_s = strptime(date, "%a, %d %b %Y %T GMT", &at) != NULL ? timegm(&at) : 0;
-    return at_s > now_s ? at_s - now_s : 0;
+    return text_parse_http_date(value, now_s, &at_s) && at_s > now_s ? at_s - now_s : 0;
 }
 
 static void parse_header_field(struct reply_head *h, struct slice name, struct slice value,

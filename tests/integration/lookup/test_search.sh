@@ -132,7 +132,7 @@ has page 'read/10?section=1&' 'read/10?section=2&'
 has_not page 'read/30'
 [[ $(get "http://$a/search?q=sheltr+%3Cb%3E") == 200 ]] || fail 'no page for a misspelt word'
 has page 'Searched for: shelter &lt;b&gt;' '<mark>shelter</mark>'
-# A peer of 59a7c775 takes no proposals, and knows no places.
+# Without propose=1, the peer corrects the word itself.
 for asked in 'sheltr [[30,' 'sheltr&propose=1 "meant":"shelter"}],"scores":[]'; do
     [[ $(get "http://$a/scores.json?q=${asked% *}") == 200 ]] || fail "no scores for $asked"
     has page "${asked#* }"

@@ -90,6 +90,8 @@ bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s);
 #define TEXT_HTTP_DATE_SIZE 30 /* "Sun, 06 Nov 1994 08:49:37 GMT" and NUL */
 
 void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
+/* Parses any of the three forms of an HTTP date. now_s decides the century of a two-digit year. */
+bool text_parse_http_date(struct slice s, int64_t now_s, int64_t *out_s);
 
 #define TEXT_HUMAN_SIZE 16
 /* Writes a size in at most six characters: "83 kB", "3.1 MB". Append "/s" for a rate. */
