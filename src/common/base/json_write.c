@@ -119,3 +119,11 @@ void json_write_numbers(struct buf *b, const char *key, const uint32_t *numbers,
         json_write_u64(b, NULL, numbers[i]);
     json_write_array_end(b);
 }
+
+void json_write_ranges(struct buf *b, const char *key, const struct number_set *set)
+{
+    begin_value(b, key);
+    buf_append_char(b, '"');
+    number_set_format(set, b);
+    buf_append_char(b, '"');
+}

@@ -106,7 +106,9 @@ static void write_error(struct buf *out, const json_t *request, enum error code,
         json_write_slice(out, "requested", string_slice(request_revision(request)));
         json_write_object_end(out);
     }
-    buf_append_str(out, "}}\n");
+    json_write_object_end(out);
+    json_write_object_end(out);
+    buf_append_char(out, '\n');
 }
 
 static void write_server_info(struct buf *out, const char *key)
@@ -120,7 +122,10 @@ static void write_server_info(struct buf *out, const char *key)
 static void write_capabilities(struct buf *out)
 {
     json_write_text(out, "instructions", INSTRUCTIONS);
-    buf_append_str(out, ",\"capabilities\":{\"tools\":{}}");
+    json_write_object_begin(out, "capabilities");
+    json_write_object_begin(out, "tools");
+    json_write_object_end(out);
+    json_write_object_end(out);
 }
 
 static void end_result(struct buf *out, const json_t *request, bool may_be_cached)
@@ -135,7 +140,9 @@ static void end_result(struct buf *out, const json_t *request, bool may_be_cache
         write_server_info(out, META "serverInfo");
         json_write_object_end(out);
     }
-    buf_append_str(out, "}}\n");
+    json_write_object_end(out);
+    json_write_object_end(out);
+    buf_append_char(out, '\n');
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -365,14 +372,18 @@ void mcp_session_report_progress(struct mcp_session *s, size_t done, size_t tota
     if (!is_wanted || done <= s->last_progress + total / 100)
         return;
     s->last_progress = done;
-    buf_append_str(&s->out,
-                   "{\"jsonrpc\":\"2.0\",\"method\":\"notifications/progress\",\"params\":{");
+    json_write_object_begin(&s->out, NULL);
+    json_write_text(&s->out, "jsonrpc", "2.0");
+    json_write_text(&s->out, "method", "notifications/progress");
+    json_write_object_begin(&s->out, "params");
     write_id(&s->out, "progressToken", token);
     json_write_u64(&s->out, "progress", done);
     json_write_u64(&s->out, "total", total);
     json_write_text(&s->out, "message",
                     "Indexing the library; later searches will reuse the index");
-    buf_append_str(&s->out, "}}\n");
+    json_write_object_end(&s->out);
+    json_write_object_end(&s->out);
+    buf_append_char(&s->out, '\n');
 }
 
 void mcp_session_finish_call(struct mcp_session *s, struct buf *text, bool is_error)
@@ -385,9 +396,12 @@ void mcp_session_finish_call(struct mcp_session *s, struct buf *text, bool is_er
         write_error(out, s->current_call, INTERNAL_ERROR, di_err_text(buf_status(text)));
     } else if (s->current_call != NULL) {
         begin_response(out, s->current_call, "result");
-        buf_append_str(out, "\"content\":[{\"type\":\"text\"");
+        json_write_array_begin(out, "content");
+        json_write_object_begin(out, NULL);
+        json_write_text(out, "type", "text");
         json_write_slice(out, "text", buf_slice(text));
-        buf_append_str(out, "}]");
+        json_write_object_end(out);
+        json_write_array_end(out);
         json_write_bool(out, "isError", is_error);
         end_result(out, s->current_call, false);
     }

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/cite/draft.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,8 +27,12 @@ static void write_card(struct buf *out, const struct rfc_card *card)
     json_write_u64(out, "month", card->month);
     json_write_u64(out, "day", card->day);
     json_write_text(out, "status", rfc_status_text(card->status));
-    if (card->series != RFC_SERIES_NONE)
-        buf_printf(out, ",\"also\":\"%s%u\"", rfc_series_text(card->series), card->series_number);
+    if (card->series != RFC_SERIES_NONE) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "%s%u", rfc_series_text(card->series),
+                       card->series_number);
+        json_write_text(out, "also", name);
+    }
 }
 
 static void read_card(const json_t *root, struct rfc_card *card)
@@ -165,9 +170,7 @@ void search_json_write_briefs(struct buf *out, const struct briefs *b)
     json_write_array_end(out);
     write_successors(out, &b->lineage);
     write_index_date(out, b->index_date_s);
-    buf_append_str(out, ",\"updated\":\"");
-    number_set_format(&b->updated_rfcs, out);
-    buf_append_char(out, '"');
+    json_write_ranges(out, "updated", &b->updated_rfcs);
 }
 
 bool search_json_read_briefs(struct slice json, struct briefs *to)

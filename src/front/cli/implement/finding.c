@@ -101,9 +101,14 @@ static void write_sarif_message(struct buf *out, const char *key, struct slice t
 
 void finding_begin_sarif(struct buf *out)
 {
-    buf_append_str(out,
-                   "{\"version\":\"2.1.0\",\"$schema\":\"https://docs.oasis-open.org/sarif/sarif/"
-                   "v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json\",\"runs\":[{\"tool\":{");
+    json_write_object_begin(out, NULL);
+    json_write_text(out, "version", "2.1.0");
+    json_write_text(out, "$schema",
+                    "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/"
+                    "sarif-schema-2.1.0.json");
+    json_write_array_begin(out, "runs");
+    json_write_object_begin(out, NULL);
+    json_write_object_begin(out, "tool");
     json_write_object_begin(out, "driver");
     json_write_text(out, "name", "p2pdi");
     json_write_text(out, "version", p2pdi_version());
@@ -116,7 +121,31 @@ void finding_begin_sarif(struct buf *out)
         write_sarif_message(out, "help", slice_of(FINDING_HELP));
         json_write_object_end(out);
     }
-    buf_append_str(out, "]}},\"results\":[\n");
+    json_write_array_end(out);
+    json_write_object_end(out);
+    json_write_object_end(out);
+    json_write_array_begin(out, "results");
+    buf_append_char(out, '\n');
+}
+
+static void write_sarif_location(struct buf *out, const struct finding *f)
+{
+    struct buf uri;
+
+    buf_init(&uri, SENTENCE_MAX);
+    finding_append_uri(&uri, f->relative_path);
+    json_write_object_begin(out, NULL);
+    json_write_object_begin(out, "physicalLocation");
+    json_write_object_begin(out, "artifactLocation");
+    json_write_slice(out, "uri", buf_slice(&uri));
+    json_write_object_end(out);
+    json_write_object_begin(out, "region");
+    json_write_u64(out, "startLine", f->line);
+    json_write_u64(out, "endLine", f->line);
+    json_write_object_end(out);
+    json_write_object_end(out);
+    json_write_object_end(out);
+    buf_fini(&uri);
 }
 
 void finding_append_sarif(struct buf *out, const struct finding *f)
@@ -125,19 +154,28 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
 
     buf_init(&sentence, SENTENCE_MAX);
     append_description(&sentence, f);
-    buf_append_char(out, '{');
+    json_write_object_begin(out, NULL);
     json_write_text(out, "ruleId", finding_kinds[f->kind].name);
     json_write_text(out, "level", finding_kinds[f->kind].level);
     write_sarif_message(out, "message", buf_slice(&sentence));
-    buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
-    finding_append_uri(out, f->relative_path);
-    buf_printf(out, "\"},\"region\":{\"startLine\":%zu,\"endLine\":%zu}}}]}\n", f->line, f->line);
+    json_write_array_begin(out, "locations");
+    write_sarif_location(out, f);
+    json_write_array_end(out);
+    json_write_object_end(out);
+    buf_append_char(out, '\n');
     buf_fini(&sentence);
 }
 
 void finding_end_sarif(struct buf *out, bool is_complete)
 {
-    buf_append_str(out, "],\"invocations\":[{");
+    json_write_array_end(out);
+    json_write_array_begin(out, "invocations");
+    json_write_object_begin(out, NULL);
     json_write_bool(out, "executionSuccessful", is_complete);
-    buf_append_str(out, "}]}]}\n");
+    json_write_object_end(out);
+    json_write_array_end(out);
+    json_write_object_end(out);
+    json_write_array_end(out);
+    json_write_object_end(out);
+    buf_append_char(out, '\n');
 }
