@@ -138,10 +138,7 @@ static enum di_err add_erratum_places(struct lookup *c, struct lookup_rfc *doc)
     (void)c;
     if (doc->shown_text == NULL)
         return DI_OK;
-    doc->erratum_places = calloc(n->errata_count + 1, sizeof *doc->erratum_places);
-    if (doc->erratum_places == NULL)
-        return DI_NOMEM;
-    return rfc_errata_place(doc->shown_text, n->errata, n->errata_count, doc->erratum_places);
+    return rfc_errata_place(doc->shown_text, n->errata, n->errata_count, &doc->erratum_places);
 }
 
 /* ---- the findings ---------------------------------------------------------------------------- */

@@ -270,17 +270,10 @@ static void put_preformatted(struct article *a, size_t line, size_t end, size_t 
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
-/* Returns the line that the next erratum precedes, or SIZE_MAX if none is left. */
-static size_t next_erratum_line(const struct article *a)
-{
-    return a->errata_written < a->errata_count ? a->errata[a->errata_written].insert_before
-                                               : SIZE_MAX;
-}
-
 static void put_errata_before(struct article *a, size_t line)
 {
-    while (next_erratum_line(a) <= line)
-        inline_notes_put_erratum(a->out, a->errata[a->errata_written++].erratum);
+    while (a->next_erratum->insert_before <= line)
+        inline_notes_put_erratum(a->out, a->next_erratum++);
 }
 
 /* ---- the whole article ----------------------------------------------------------------------- */
@@ -318,7 +311,7 @@ static void put_block(struct article *a, const struct rfc_block *b)
         put_pre(a, line, b->end, b->indent);
         html_printf(a->out, "</details>\n");
     } else {
-        for (size_t end; (end = next_erratum_line(a)) < b->end; line = end) {
+        for (size_t end; (end = a->next_erratum->insert_before) < b->end; line = end) {
             put_preformatted(a, line, end, b->indent);
             put_errata_before(a, end);
         }
@@ -394,15 +387,15 @@ enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_
                         .extras = extras,
                         .hit = extras->hit != NULL ? *extras->hit
                                                    : (struct rfc_phrase){.line = SIZE_MAX},
-                        .is_link_target = calloc(t->count + 1, sizeof(*a.is_link_target)),
-                        .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
-                        .errata_count = notes->errata_count};
+                        .is_link_target = calloc(t->count + 1, sizeof(*a.is_link_target))};
+    struct rfc_erratum_place *places = NULL;
     struct rfc_block *blocks = NULL;
     size_t count = 0;
     enum di_err err = DI_NOMEM;
 
-    if (a.is_link_target != NULL && a.errata != NULL)
-        err = rfc_errata_place(t, notes->errata, a.errata_count, a.errata);
+    if (a.is_link_target != NULL)
+        err = rfc_errata_place(t, notes->errata, notes->errata_count, &places);
+    a.next_erratum = places;
     if (err == DI_OK)
         err = rfc_blocks_find(t, &blocks, &count);
     if (err == DI_OK)
@@ -412,7 +405,7 @@ enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_
     if (err == DI_OK)
         err = put_article(&a, blocks, count);
     free(blocks);
-    free(a.errata);
+    free(places);
     free(a.is_link_target);
     free(a.anchors.items);
     return err;

@@ -19,10 +19,9 @@ struct article {
     struct rfc_phrase hit;   /* the search hit; its `line` is SIZE_MAX if there is none */
     struct rfc_anchors anchors;
     size_t anchors_written;
-    const char *heading_id;           /* id of the last heading; points into anchors */
-    bool *is_link_target;             /* per line: does it need the anchor "line-N"? */
-    struct rfc_erratum_place *errata; /* in the order of the text */
-    size_t errata_count, errata_written;
+    const char *heading_id; /* id of the last heading; points into anchors */
+    bool *is_link_target;   /* per line: does it need the anchor "line-N"? */
+    const struct rfc_erratum_place *next_erratum;
     bool is_prose;   /* the current block is not preformatted */
     unsigned margin; /* the indentation of ordinary paragraphs */
 };

@@ -72,8 +72,9 @@ static void put_quote(struct buf *out, const char *caption, struct slice quote, 
     html_printf(out, "</pre>");
 }
 
-void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
+void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum_place *place)
 {
+    const struct rfc_erratum *e = place->erratum;
     const struct slice before = trim_empty_lines(e->original_text),
                        after = trim_empty_lines(e->corrected_text);
     const struct slice notes = trim_empty_lines(e->notes);
@@ -82,7 +83,10 @@ void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum *e)
 
     if (marks != NULL)
         word_diff_mark_changes(before, after, marks, after_marks);
-    html_printf(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
+    if (place->is_repeated) /* an id must be unique */
+        html_printf(out, "<details class=\"erratum");
+    else
+        html_printf(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
     html_printf(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
     html_printf(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");
     html_printf(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),

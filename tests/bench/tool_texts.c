@@ -117,12 +117,17 @@ static void print_nothing(const struct rfc_text *t)
 static bool print_erratum(void *ctx, const struct rfc_erratum *e)
 {
     struct rfc_text *t = e->state == RFC_ERRATUM_VERIFIED ? read_rfc(e->rfc) : NULL;
-    struct rfc_erratum_place place;
+    struct rfc_erratum_place *places = NULL;
+    enum rfc_placement best = RFC_PLACED_AT_TOP;
 
     (void)ctx;
-    if (t != NULL && rfc_errata_place(t, e, 1, &place) == DI_OK)
-        printf("%u\t%u\t%s\n", e->rfc, e->id,
-               (const char *[]){"top", "section", "text"}[place.placement]);
+    if (t != NULL && rfc_errata_place(t, e, 1, &places) == DI_OK) {
+        for (const struct rfc_erratum_place *p = places; p->erratum != NULL; p++)
+            if (p->placement > best)
+                best = p->placement;
+        printf("%u\t%u\t%s\n", e->rfc, e->id, (const char *[]){"top", "section", "text"}[best]);
+    }
+    free(places);
     rfc_text_free(t);
     return true;
 }

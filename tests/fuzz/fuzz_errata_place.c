@@ -1,6 +1,6 @@
 /*
  * Places errata in a text. NUL bytes divide the input: the text, then the section and the old text
- * of each erratum. Each erratum gets one place within the text, and words that were copied from the
+ * of each erratum. Each erratum gets a place within the text, and words that were copied from the
  * text are found where they stand.
  */
 #include "p2pdi/rfc/notes/annotations.h"
@@ -21,18 +21,22 @@ static void must(bool holds)
 
 static void check_places(const struct rfc_text *t, const struct rfc_notes *n)
 {
-    struct rfc_erratum_place places[ERRATA_MAX];
+    struct rfc_erratum_place *places;
     unsigned seen = 0;
 
-    must(rfc_errata_place(t, n->errata, n->errata_count, places) == DI_OK);
-    for (size_t i = 0; i < n->errata_count; i++) {
+    must(rfc_errata_place(t, n->errata, n->errata_count, &places) == DI_OK);
+    for (size_t i = 0; places[i].erratum != NULL; i++) {
         const struct rfc_erratum_place *p = &places[i];
 
         must(p->placement == RFC_PLACED_AT_TOP ? p->insert_before == 0 : p->line < p->end);
         must(p->end <= p->insert_before && p->insert_before <= t->count);
         must(i == 0 || places[i - 1].insert_before <= p->insert_before);
-        seen |= 1U << p->erratum->id;
+        if (!p->is_repeated) {
+            must((seen & 1U << p->erratum->id) == 0);
+            seen |= 1U << p->erratum->id;
+        }
     }
+    free(places);
     must(seen == (1U << n->errata_count) - 1);
 }
 
@@ -42,12 +46,13 @@ static void check_copied_line(const struct rfc_text *t)
     for (size_t i = t->count; i-- > 0;) {
         const struct rfc_line *l = &t->lines[i];
         struct rfc_erratum e = {.section = "", .original_text = l->text};
-        struct rfc_erratum_place place;
+        struct rfc_erratum_place *place;
 
         if (l->len == 0 || strspn(l->text, " abcdefghijklmnopqrstuvwxyz") < l->len)
             continue;
         must(rfc_errata_place(t, &e, 1, &place) == DI_OK);
-        must(place.placement == RFC_PLACED_AT_TOP || (place.line == i && place.end == i + 1));
+        must(place->placement == RFC_PLACED_AT_TOP || (place->line == i && place->end == i + 1));
+        free(place);
         return;
     }
 }

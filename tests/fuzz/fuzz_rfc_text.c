@@ -94,7 +94,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .section = end, .original_text = end, .corrected_text = end, .notes = end};
     struct rfc_notes notes = {.errata = &erratum, .errata_count = 1};
     size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
-    struct rfc_erratum_place place;
+    struct rfc_erratum_place *place;
     struct rfc_phrase p;
     struct rfc_header_fields head;
     struct rfc_text *t;
@@ -120,8 +120,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (n > 0)
         memcpy(end, data + size - n, n);
     if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
-        CHECK(place.line <= place.end && place.end <= place.insert_before &&
-              place.insert_before <= t->count);
+        CHECK(place->line <= place->end && place->end <= place->insert_before &&
+              place->insert_before <= t->count);
+    free(place);
     (void)rfc_anchor_find(t, end);
     if (rfc_phrase_find_hit(t, 0, t->count, slice_of(end), &p))
         CHECK(p.line <= p.last_line && p.last_line < t->count && p.to <= t->lines[p.last_line].len);

@@ -46,17 +46,6 @@ static size_t count_verified_errata(const struct tool_result *a)
     return a->doc.notes.errata_count - rfc_notes_count_unverified(&a->doc.notes);
 }
 
-/* Returns the section that an erratum corrects, or NULL if unknown. */
-static const struct rfc_section *erratum_section(const struct tool_result *a,
-                                                 const struct rfc_erratum *e)
-{
-    const struct rfc_erratum_place *places = a->doc.erratum_places;
-    for (size_t i = 0; places != NULL && i < a->doc.notes.errata_count; i++)
-        if (places[i].erratum == e)
-            return places[i].section;
-    return NULL;
-}
-
 static void write_rfc_list(struct tool_result *a, const char *label, const uint32_t *rfcs,
                            size_t count)
 {
@@ -74,14 +63,26 @@ static bool is_within_section(const struct rfc_section *inner, const struct rfc_
     return inner->line >= outer->line && inner->line < outer->end;
 }
 
+/* Is the erratum in section s, or in no section if s is NULL? Sets *home to where it first appears. */
+static bool is_erratum_within(const struct tool_result *a, const struct rfc_erratum *e,
+                              const struct rfc_section *s, const struct rfc_section **home)
+{
+    const struct rfc_erratum_place *p = a->doc.erratum_places;
+    while (p != NULL && p->erratum != NULL &&
+           (p->erratum != e || !is_within_section(p->section, s)))
+        p++;
+    *home = p != NULL ? p->section : NULL;
+    return p != NULL ? p->erratum != NULL : s == NULL;
+}
+
 /* Lists the verified errata in section s. If s is NULL, lists the errata whose section is unknown. */
 static void write_errata(struct tool_result *a, const char *label, const struct rfc_section *s)
 {
     size_t count = 0;
     for (size_t i = 0; i < a->doc.notes.errata_count; i++) {
         const struct rfc_erratum *e = &a->doc.notes.errata[i];
-        const struct rfc_section *home = erratum_section(a, e);
-        if (e->state != RFC_ERRATUM_VERIFIED || !is_within_section(home, s))
+        const struct rfc_section *home = NULL;
+        if (e->state != RFC_ERRATUM_VERIFIED || !is_erratum_within(a, e, s, &home))
             continue;
         buf_append_str(a->out, count == 0 ? label : ", ");
         count++;

@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/extract/grammar.h"
 
 #include "grammar_collect.h"
+#include "p2pdi/common/base/number_set.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 
@@ -34,6 +35,23 @@ static bool erratum_corrects_rule(const struct grammar_source *s, const struct r
     return false;
 }
 
+static void write_rule_errata(struct grammar_collection *c, const struct grammar_source *s,
+                              const struct grammar_rule *r)
+{
+    struct number_set written = {0};
+    for (const struct rfc_erratum_place *p = s->errata_places; p->erratum != NULL; p++) {
+        const struct rfc_erratum *e = p->erratum;
+        if (e->state != RFC_ERRATUM_VERIFIED || number_set_has(&written, e->id) ||
+            !grammar_charge_work(c, s->rules.count + strlen(e->corrected_text)) ||
+            !erratum_corrects_rule(s, p, r->name))
+            continue;
+        buf_printf(c->out, "; verified erratum %u affects the next rule but has not been applied\n",
+                   e->id);
+        (void)number_set_add(&written, e->id);
+    }
+    number_set_fini(&written);
+}
+
 static void write_location(struct buf *out, const struct grammar_source *s,
                            const struct grammar_rule *r)
 {
@@ -52,14 +70,7 @@ static void write_rule(struct grammar_collection *c, const struct grammar_item *
         write_location(c->out, s, r);
     }
     c->last_printed = r;
-    for (const struct rfc_erratum_place *p = s->errata_places;
-         p < s->errata_places + s->notes->errata_count; p++)
-        if (p->erratum->state == RFC_ERRATUM_VERIFIED &&
-            grammar_charge_work(c, s->rules.count + strlen(p->erratum->corrected_text)) &&
-            erratum_corrects_rule(s, p, r->name))
-            buf_printf(c->out,
-                       "; verified erratum %u affects the next rule but has not been applied\n",
-                       p->erratum->id);
+    write_rule_errata(c, s, r);
     if (r->has_list_notation)
         buf_append_str(c->out, "; the \"#\" list notation in the next rule has been expanded\n");
     write_rule_name(c->out, it);

@@ -28,11 +28,10 @@ bool grammar_charge_work(struct grammar_collection *c, size_t steps)
 
 void grammar_prepare_source(struct grammar_collection *c, struct grammar_source *s)
 {
-    s->errata_places = calloc(s->notes->errata_count + 1, sizeof *s->errata_places);
-    c->err = s->errata_places == NULL ? DI_NOMEM : grammar_rules_find(s->text, &s->rules);
+    c->err = grammar_rules_find(s->text, &s->rules);
     if (c->err == DI_OK)
         c->err =
-            rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->errata_places);
+            rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, &s->errata_places);
     if (s->rfc == CORE_RFC &&
         s->preferred_section == NULL) /* the rules outside B.1 are only examples */
         s->preferred_section = rfc_text_find_section(s->text, CORE_SECTION);

@@ -36,7 +36,6 @@ struct requirement_scanner {
     const struct rfc_text *text;
     const struct rfc_block *block, *blocks_end;
     struct rfc_erratum_place *errata_places;
-    size_t errata_count;
     size_t line, end_line;      /* the lines of the current paragraph */
     char lead_in[LEAD_IN_SIZE]; /* the sentence that introduces the current list, or "" */
     size_t lead_in_indent;
@@ -140,8 +139,8 @@ static bool erratum_quotes(const struct rfc_erratum *e, const char *sentence)
  */
 static void add_errata(const struct requirement_scanner *f, size_t end, struct rfc_requirement *r)
 {
-    for (size_t i = 0; i < f->errata_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
-        const struct rfc_erratum_place *p = &f->errata_places[i];
+    for (const struct rfc_erratum_place *p = f->errata_places;
+         p->erratum != NULL && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; p++) {
         const bool is_near = p->placement == RFC_PLACED_BY_SECTION
                                  ? r->section != NULL && r->section->line == p->line
                                  : p->line < end && p->end > f->line;
@@ -367,23 +366,16 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
                                   void *arg)
 {
     struct rfc_text view = *t; /* gets its own copy of the lines, which hide_aside_bars changes */
-    struct requirement_scanner f = {.text = &view,
-                                    .errata_places =
-                                        calloc(notes->errata_count + 1, sizeof(*f.errata_places)),
-                                    .errata_count = notes->errata_count,
-                                    .callback = each,
-                                    .arg = arg};
+    struct requirement_scanner f = {.text = &view, .callback = each, .arg = arg};
     struct rfc_block *blocks = NULL;
     size_t count = 0;
 
     view.lines = calloc(t->count + 1, sizeof(*view.lines));
 
-    enum di_err err = f.errata_places == NULL || view.lines == NULL
-                          ? DI_NOMEM
-                          : rfc_blocks_find(t, &blocks, &count);
+    enum di_err err = view.lines == NULL ? DI_NOMEM : rfc_blocks_find(t, &blocks, &count);
 
     if (err == DI_OK)
-        err = rfc_errata_place(t, notes->errata, notes->errata_count, f.errata_places);
+        err = rfc_errata_place(t, notes->errata, notes->errata_count, &f.errata_places);
     if (view.lines != NULL && t->count > 0)
         memcpy(view.lines, t->lines, t->count * sizeof(*view.lines));
     for (size_t i = 0; i < count; i++)

@@ -340,7 +340,8 @@ static void add_erratum(struct note_writer *w, const struct rfc_erratum_place *p
     buf_init(&text, SIZE_MAX / 2);
     buf_printf(&text, "Erratum %u: %s, %s", e->id, rfc_erratum_state_text(e->state),
                e->is_technical ? "technical" : "editorial");
-    if (place->placement == RFC_PLACED_AT_TOP && *e->section != '\0')
+    if ((place->placement == RFC_PLACED_AT_TOP || place->listed_section != NULL) &&
+        *e->section != '\0')
         buf_printf(&text, ". Section: %s", e->section);
     add_and_free_text(w, &text);
     add_erratum_quotes(w, e);
@@ -374,9 +375,8 @@ static void add_section_notes(struct note_writer *w, const struct rfc_text *t,
 static enum di_err write_notes(struct note_writer *w, const struct rfc_text *t,
                                const struct rfc_notes *n, unsigned shown)
 {
-    struct rfc_erratum_place *places = calloc(n->errata_count + 1, sizeof(*places));
-    enum di_err err =
-        places == NULL ? DI_NOMEM : rfc_errata_place(t, n->errata, n->errata_count, places);
+    struct rfc_erratum_place *places;
+    const enum di_err err = rfc_errata_place(t, n->errata, n->errata_count, &places);
     size_t section = (shown & RFC_NOTES_SUCCESSORS) != 0 ? 0 : t->section_count;
 
     if ((shown & RFC_NOTES_SUCCESSORS) != 0) {
@@ -385,7 +385,7 @@ static enum di_err write_notes(struct note_writer *w, const struct rfc_text *t,
         if (w->count > 0)
             add_line(w, "", SLICE(""));
     }
-    for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
+    for (size_t i = 0; err == DI_OK && places[i].erratum != NULL; i++) {
         bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
 
         add_section_notes(w, t, n, &section, places[i].insert_before);

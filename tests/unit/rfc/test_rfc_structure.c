@@ -316,29 +316,85 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
     } cases[] = {
         {"9",
          "the next message to the\r\n|  receiver\r\n   ^^^^",
-         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL}},
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL, NULL, false}},
         {"",
          "message\n\nDoe   [Page 3]\n\f\nRFC 100  T  May 1999\n\nto",
-         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL}},
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL, NULL, false}},
         {"",
          "...\nlooks at each of them and keeps a copy\n...",
-         {RFC_PLACED_BY_TEXT, 7, 8, 9, NULL, NULL}},
-        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13, NULL, NULL}},
-        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL}},
-        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL}},
-        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0, NULL, NULL}},
+         {RFC_PLACED_BY_TEXT, 7, 8, 9, NULL, NULL, NULL, false}},
+        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13, NULL, NULL, NULL, false}},
+        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL, NULL, false}},
+        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL, NULL, false}},
+        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0, NULL, NULL, NULL, false}},
     };
 
     read_text("Top\n\n1.  One" WORDS PROSE "\n2.  Two" WORDS);
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct rfc_erratum e = {.section = cases[i].section, .original_text = cases[i].original};
-        struct rfc_erratum_place p;
+        struct rfc_erratum_place *places;
 
-        assert_int_equal(rfc_errata_place(t, &e, 1, &p), DI_OK);
+        assert_int_equal(rfc_errata_place(t, &e, 1, &places), DI_OK);
+        assert_null(places[1].erratum);
+
+        const struct rfc_erratum_place p = places[0];
+
+        free(places);
         if (p.placement != cases[i].place.placement || p.line != cases[i].place.line ||
             p.end != cases[i].place.end || p.insert_before != cases[i].place.insert_before)
             fail_msg("case %zu: %d, %zu..%zu, before %zu", i, p.placement, p.line, p.end,
                      p.insert_before);
+    }
+}
+
+TEXT_TEST(an_erratum_is_placed_in_each_section_that_it_lists)
+{
+    /* The field, the quotation, and each place's section, with "*" if the quotation is there. */
+    static const char *const cases[][3] = {
+        {"1; 2.2", "", "1 2.2 "},
+        {"2.2, 1", "Some words.", "1* 2.2* "},
+        {"Sections 1, 2.1, and 3 say:", "", "1 2.1 3 "},
+        {"2.1. and 2.2.", "", "2.1 2.2 "},
+        {"2 & 2.1", "the next message", "2 2.1* "},
+        {"1 and 2", "the next message", "1 2.1* "},
+        {"1/3", "the next message", "1 2.1* 3 "},
+        {"2.1 2.2 3", "", "2.1 2.2 3 "},
+        {"2.1-2.3", "", "2.1 2.2 2.3 "},
+        {"1 .. 3", "", "1 2 3 "},
+        {"2.1 + .3", "", "2.1 2.3 "},
+        {"1 & Appx B", "", "1 B "},
+        {"3, appA", "", "3 A "},
+        {"Appendix A,B", "", "A B "},
+        {"1, 1, 9", "", "1 "},
+        {"1, page 2; section 3, page 4", "", "1 3 "},
+        {"section-2.1", "", "2.1 "},
+        {"In Example 2.1", "", "2.1 "},
+        {"1, page 3", "", "1 "},
+        {"1, pg.2/3", "", "1 "},
+        {"1, 2nd para", "", "1 "},
+        {"1, tables 2-3", "", "1 "},
+        {"2.1 (2,3)", "", "2.1 "},
+        {"2.1-3", "", "2.1 "},
+        {"1. TLS 2.1", "", "1 "},
+        {"On p. 2 and 3, it says:", "", "top "},
+        {"Figure 2.1", "", "top "},
+        {"A number of details", "", "top "},
+    };
+
+    read_text("Top\n\n1.  One" WORDS "2.  Two" WORDS "2.1.  Sub" WORDS PROSE "\n2.2.  Next" WORDS
+              "2.3.  Last" WORDS "3.  Three" WORDS "Appendix A.  More" WORDS
+              "Appendix B.  Most" WORDS);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct rfc_erratum e = {.section = cases[i][0], .original_text = cases[i][1]};
+        struct rfc_erratum_place *places;
+
+        assert_int_equal(rfc_errata_place(t, &e, 1, &places), DI_OK);
+        for (const struct rfc_erratum_place *p = places; p->erratum != NULL; p++)
+            buf_printf(&seen, "%s%s ", p->section != NULL ? p->section->number : "top",
+                       p->placement == RFC_PLACED_BY_TEXT ? "*" : "");
+        free(places);
+        assert_seen(cases[i][2]);
+        buf_clear(&seen);
     }
 }
 

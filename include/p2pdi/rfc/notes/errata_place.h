@@ -18,14 +18,19 @@ struct rfc_erratum_place {
         insert_before; /* the erratum is shown before this line, after its paragraph; may be t->count */
     const struct rfc_erratum *erratum;
     const struct rfc_section *section; /* the section that contains `line`; NULL at the top */
+    /* If the erratum names several sections: the one that this place is for. Otherwise NULL. */
+    const struct rfc_section *listed_section;
+    bool is_repeated; /* true for all but one of an erratum's places */
 };
 
 /*
- * Fills in `places` with the location of each erratum, sorted by position. The search for the
- * quoted texts is limited to a fixed number of passes over the RFC; after that, errata are placed
- * by their section number. Errors: DI_NOMEM, DI_CANCELLED.
+ * Locates each erratum, once for each section that it names. The caller frees *out, an array that
+ * is sorted by position and ends with an entry whose `erratum` is NULL and whose `insert_before` is
+ * SIZE_MAX. The search for the quoted texts is limited to a fixed number of passes over the RFC;
+ * after that, errata are placed by their section numbers. Errors, after which *out is NULL:
+ * DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
-                             size_t count, struct rfc_erratum_place *places) DI_MUST_CHECK;
+                             size_t count, struct rfc_erratum_place **out) DI_MUST_CHECK;
 
 #endif

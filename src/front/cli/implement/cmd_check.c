@@ -167,12 +167,10 @@ static bool has_numbered_paragraph(const struct rfc_text *t, const char *number)
 static void collect_errata(const struct lookup_rfc *doc, const struct rfc_section *s,
                            struct number_set *out)
 {
-    for (size_t i = 0; i < doc->notes.errata_count; i++) {
-        const struct rfc_erratum_place *p = &doc->erratum_places[i];
-
+    for (const struct rfc_erratum_place *p = doc->erratum_places; p->erratum != NULL; p++) {
         if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->is_technical)
             continue;
-        if (p->placement != RFC_PLACED_AT_TOP && rfc_text_section_at(doc->text, p->line) == s)
+        if (p->section == s || p->listed_section == s)
             (void)number_set_add(out, p->erratum->id);
     }
 }
