@@ -247,8 +247,8 @@ static bool read_trace(const struct run *r, size_t document)
      * The trace omits the document body, so use the original, which the extra peer's copy matched.
      */
     bool is_complete = documents_read(&runner->docs, document, &text) == DI_OK &&
-                       text_file_read(runner->local_peers.child[EXTRA_PEER].log_path,
-                                      TRACE_BYTES_MAX, &trace) == DI_OK;
+                       text_file_read_bytes(runner->local_peers.child[EXTRA_PEER].log_path,
+                                            TRACE_BYTES_MAX, &trace, NULL) == DI_OK;
 
     for (enum experiment_exchange_kind i = 0; i < EXPERIMENT_EXCHANGES && is_complete; i++)
         is_complete = find_exchange(slice_of(trace), i, &out->exchange[i], &bodies[i]);

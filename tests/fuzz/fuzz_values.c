@@ -110,24 +110,14 @@ static void try_config(struct slice s)
     free(text);
 }
 
-/* A text says the same whether it comes at once or in two pieces. */
+/* Decoded text has no CR, and is not longer than its source. */
 static void try_text(struct slice s)
 {
-    struct text_decoder d = {0}, again = {0};
-    struct buf whole, pieces;
+    char *text = NULL;
 
-    buf_init(&whole, 2 * s.n);
-    buf_init(&pieces, 2 * s.n);
-    must(text_decode(&d, s, true, &whole) == s.n);
-    size_t taken = text_decode(&again, (struct slice){s.p, s.n / 2}, false, &pieces);
-    must(taken <= s.n / 2 && s.n / 2 - taken < 4);
-    taken += text_decode(&again, (struct slice){s.p + taken, s.n - taken}, true, &pieces);
-    must(taken == s.n && buf_status(&whole) == DI_OK && buf_status(&pieces) == DI_OK);
-    must(slice_equal((struct slice){buf_bytes(&whole), whole.len},
-                     (struct slice){buf_bytes(&pieces), pieces.len}));
-    must(memchr(buf_bytes(&whole), '\r', whole.len) == NULL);
-    buf_fini(&whole);
-    buf_fini(&pieces);
+    if (text_decode(s, &text) == DI_OK)
+        must(strchr(text, '\r') == NULL && strlen(text) <= s.n);
+    free(text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -239,9 +239,9 @@ enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_W
     enum di_err err = text_file_read(path, KEY_FILE_MAX, &text);
 
     if (err == DI_LIMIT && st.st_size > KEY_FILE_MAX)
-        err = DI_INVALID;
+        return fail_with_message(DI_INVALID, "it is not a key file", why);
     if (err != DI_OK)
-        return fail_with_message(err, err == DI_INVALID ? "it is not a key file" : NULL, why);
+        return fail_with_message(err, err == DI_INVALID ? TEXT_NOT_UTF8 : NULL, why);
     err = key_list_parse(slice_of(text), out, why);
     free(text);
     return err;

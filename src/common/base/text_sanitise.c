@@ -2,63 +2,18 @@
 #include "p2pdi/common/base/text.h"
 
 #include <string.h>
+#include <utf8proc.h>
 
 #define REPLACEMENT 0xfffd
 
-static bool is_continuation(char c)
-{
-    return ((uint8_t)c & 0xc0) == 0x80;
-}
-
-/*
- * Returns the length of the sequence that starts with this byte, or 0 if it is not a lead byte.
- * Also sets the valid range of the second byte, which excludes overlong forms, surrogates and
- * values past U+10FFFF (Unicode, table 3-7).
- */
-static size_t utf8_sequence_length(uint8_t first, uint8_t *second_min, uint8_t *second_max)
-{
-    *second_min = 0x80;
-    *second_max = 0xbf;
-    if (first < 0x80)
-        return 1;
-    if (first >= 0xc2 && first <= 0xdf)
-        return 2;
-    if (first >= 0xe0 && first <= 0xef) {
-        if (first == 0xe0)
-            *second_min = 0xa0;
-        else if (first == 0xed)
-            *second_max = 0x9f;
-        return 3;
-    }
-    if (first >= 0xf0 && first <= 0xf4) {
-        if (first == 0xf0)
-            *second_min = 0x90;
-        else if (first == 0xf4)
-            *second_max = 0x8f;
-        return 4;
-    }
-    return 0;
-}
-
 size_t text_utf8_next(struct slice s, uint32_t *cp)
 {
-    static const uint8_t first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
-    uint8_t second_min, second_max;
-    uint8_t first = (uint8_t)s.p[0];
-    size_t len = utf8_sequence_length(first, &second_min, &second_max);
-    uint32_t value = first & first_bits[len];
+    int32_t decoded = 0;
+    const utf8proc_ssize_t len =
+        utf8proc_iterate((const uint8_t *)s.p, (utf8proc_ssize_t)s.n, &decoded);
 
-    *cp = REPLACEMENT;
-    if (len == 0)
-        return 1;
-    for (size_t i = 1; i < len; i++) {
-        if (i == s.n || !is_continuation(s.p[i]) ||
-            (i == 1 && ((uint8_t)s.p[1] < second_min || (uint8_t)s.p[1] > second_max)))
-            return i;
-        value = value << 6 | ((uint8_t)s.p[i] & 0x3f);
-    }
-    *cp = value;
-    return len;
+    *cp = len > 0 ? (uint32_t)decoded : REPLACEMENT;
+    return len > 0 ? (size_t)len : 1;
 }
 
 /*

@@ -2,6 +2,7 @@
 #include "p2pdi/common/base/user_text.h"
 
 #include <string.h>
+#include <utf8proc.h>
 
 #define OTHER '\x7f'
 #define SEPARATORS USER_TEXT_SPACES ",;"
@@ -121,24 +122,51 @@ char user_text_latin_to_ascii(uint32_t cp)
 }
 
 /*
- * Characters that are missing from `latin`, or that need two ASCII letters. No replacement is
- * longer than the character's UTF-8 encoding.
+ * Overwrites a letter or digit of `size` bytes with its compatibility decomposition, if that is
+ * ASCII and fits. Returns the new size. The range of `latin` is left to that table.
  */
+static size_t decompose_to_ascii(uint32_t cp, utf8proc_option_t options, char *bytes, size_t size)
+{
+    const utf8proc_category_t category = utf8proc_category((int32_t)cp);
+    int32_t parts[4];
+
+    if (cp < 0x180 || (category != UTF8PROC_CATEGORY_LU && category != UTF8PROC_CATEGORY_LL &&
+                       category != UTF8PROC_CATEGORY_ND))
+        return size;
+    const utf8proc_ssize_t count = utf8proc_decompose_char(
+        (int32_t)cp, parts, 4, UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | options, NULL);
+    if (count <= 0 || (size_t)count > size)
+        return size;
+    for (int i = 0; i < count; i++)
+        if (parts[i] >= 0x80)
+            return size;
+    for (int i = 0; i < count; i++)
+        bytes[i] = (char)parts[i];
+    return (size_t)count;
+}
+
+void user_text_split_ligatures(char *text)
+{
+    size_t len = 0;
+
+    for (struct slice rest = slice_of(text); rest.n > 0;) {
+        uint32_t cp = 0;
+        const size_t taken = text_utf8_next(rest, &cp);
+
+        memmove(text + len, rest.p, taken);
+        len += decompose_to_ascii(cp, 0, text + len, taken);
+        rest = slice_after(rest, taken);
+    }
+    text[len] = '\0';
+}
+
+/* Characters that need two ASCII letters or none. No replacement is longer than the character. */
 static const struct {
     uint32_t first, last;
     const char *ascii;
 } spellings[] = {
-    /* clang-format off */
-    {0xC6, 0xC6, "ae"}, {0xE6, 0xE6, "ae"}, {0xDE, 0xDE, "th"}, {0xFE, 0xFE, "th"},
-    {0xDF, 0xDF, "ss"}, {0x132, 0x133, "ij"}, {0x152, 0x153, "oe"},
-    /* Romanian */
-    {0x218, 0x219, "s"}, {0x21A, 0x21B, "t"},
-    /* Vietnamese */
-    {0x1A0, 0x1A1, "o"}, {0x1AF, 0x1B0, "u"}, {0x1EA0, 0x1EB7, "a"}, {0x1EB8, 0x1EC7, "e"},
-    {0x1EC8, 0x1ECB, "i"}, {0x1ECC, 0x1EE3, "o"}, {0x1EE4, 0x1EF1, "u"}, {0x1EF2, 0x1EF9, "y"},
-    /* Combining accents */
-    {0x300, 0x36F, ""},
-    /* clang-format on */
+    {0xC6, 0xC6, "ae"}, {0xE6, 0xE6, "ae"},   {0xDE, 0xDE, "th"},   {0xFE, 0xFE, "th"},
+    {0xDF, 0xDF, "ss"}, {0x132, 0x133, "ij"}, {0x152, 0x153, "oe"}, {0x300, 0x36F, ""},
 };
 
 /* Writes the character c, whose code point is cp, without its accent. Returns the bytes written. */
@@ -153,7 +181,7 @@ static size_t write_unaccented(struct slice c, uint32_t cp, char *out)
         if (cp >= spellings[i].first && cp <= spellings[i].last)
             plain = slice_of(spellings[i].ascii);
     memcpy(out, plain.p, plain.n);
-    return plain.n;
+    return decompose_to_ascii(cp, UTF8PROC_STRIPMARK, out, plain.n);
 }
 
 struct slice user_text_unaccent(struct slice text, char buffer[USER_TEXT_PLAIN_SIZE])

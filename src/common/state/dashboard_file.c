@@ -65,12 +65,14 @@ static enum di_err settings_path(const char *root, char out[STATE_PATH_SIZE])
 enum di_err dashboard_file_read(const char *root, char **text)
 {
     char path[STATE_PATH_SIZE];
+    size_t size = 0;
     enum di_err err = settings_path(root, path);
 
     *text = NULL;
     if (err == DI_OK)
-        err = text_file_read(path, FILE_BYTES_MAX, text);
-    if (err == DI_INVALID || err == DI_LIMIT || (err == DI_OK && !is_complete(slice_of(*text))))
+        err = text_file_read_bytes(path, FILE_BYTES_MAX, text, &size);
+    if (err == DI_INVALID || err == DI_LIMIT ||
+        (err == DI_OK && (strlen(*text) != size || !is_complete(slice_of(*text)))))
         err = DI_CORRUPT;
     if (err != DI_OK) {
         free(*text);

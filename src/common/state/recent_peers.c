@@ -81,7 +81,7 @@ char *recent_peers_load(const struct recent_peers_cache *cache)
     if (cache->state_root == NULL)
         return NULL;
     peer_list_path(cache, path);
-    if (!is_recent(AT_FDCWD, path) || text_file_read(path, BYTES_MAX, &text) != DI_OK)
+    if (!is_recent(AT_FDCWD, path) || text_file_read_bytes(path, BYTES_MAX, &text, NULL) != DI_OK)
         return NULL;
     if (strncmp(text, FIRST_LINE, strlen(FIRST_LINE)) == 0)
         rows = strdup(text + strlen(FIRST_LINE));

@@ -93,11 +93,16 @@ enum cli_exit script_run_input(struct batch_session *s)
         enum input_event ev = input_line(s->input, &line);
         if (ev == INPUT_TOO_LONG)
             code = batch_report_input_too_long(s->events);
-        if (ev != INPUT_LINE)
+        if (ev == INPUT_NOT_UTF8) {
+            code = events_fail(s->events, CLI_EXIT_USAGE, "", TEXT_NOT_UTF8,
+                               "cannot read standard input");
+        } else if (ev == INPUT_LINE) {
+            buf_clear(&copy);
+            buf_append(&copy, line.p, line.n);
+            code = script_run_text(s, "standard input", number, buf_slice(&copy));
+        } else {
             break;
-        buf_clear(&copy);
-        buf_append(&copy, line.p, line.n);
-        code = script_run_text(s, "standard input", number, buf_slice(&copy));
+        }
         if (isatty(STDIN_FILENO) == 1) /* a user at a terminal can retype a failed command */
             code = CLI_EXIT_OK;
     }

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,17 +22,13 @@
 void input_init(struct input *in, bool should_buffer)
 {
     *in = (struct input){.should_buffer = should_buffer};
-    /* Skip encoding detection on a terminal: it needs two bytes, and a lone Enter is only one. */
-    if (isatty(STDIN_FILENO) == 1)
-        in->decoder.encoding = TEXT_ENCODING_BYTES;
     buf_init(&in->raw, INPUT_MAX);
-    buf_init(&in->decoded, INPUT_MAX);
 }
 
 void input_fini(struct input *in)
 {
     buf_fini(&in->raw);
-    buf_fini(&in->decoded);
+    free(in->line);
 }
 
 /* Waits for a signal, the deadline or, if `wants_input` is set, readable input (INPUT_LINE). */
@@ -83,32 +80,47 @@ static enum input_event read_more(struct input *in, int64_t deadline_us)
         return INPUT_LINE;
     in->is_eof = n <= 0;
     buf_commit(&in->raw, n > 0 ? (size_t)n : 0);
-    if (in->should_buffer)
-        buf_consume(&in->raw,
-                    text_decode(&in->decoder, buf_slice(&in->raw), in->is_eof, &in->decoded));
-    else
+    if (!in->should_buffer)
         buf_clear(&in->raw);
-    if (buf_status(&in->decoded) != DI_OK)
-        return INPUT_TOO_LONG;
     return in->is_eof ? INPUT_END : INPUT_LINE;
+}
+
+/* Has a whole line been read? If so, its length is in->scanned. */
+static bool has_line(struct input *in)
+{
+    if (in->is_after_cr && in->raw.len > 0) {
+        in->is_after_cr = false;
+        if (*buf_bytes(&in->raw) == '\n')
+            buf_consume(&in->raw, 1);
+    }
+    for (const char *raw = buf_bytes(&in->raw); in->scanned < in->raw.len; in->scanned++)
+        if (raw[in->scanned] == '\n' || raw[in->scanned] == '\r')
+            return true;
+    return in->is_eof && in->raw.len > 0;
 }
 
 static enum input_event next_line(struct input *in, int64_t deadline_us, struct slice *line)
 {
-    for (;;) {
-        struct slice decoded = {buf_bytes(&in->decoded), in->decoded.len};
-        const char *end = memchr(decoded.p, '\n', decoded.n);
-        if (end != NULL || (in->is_eof && decoded.n > 0)) {
-            *line = (struct slice){decoded.p, end == NULL ? decoded.n : (size_t)(end - decoded.p)};
-            buf_consume(&in->decoded, line->n + (end == NULL ? 0 : 1));
-            return INPUT_LINE;
-        }
+    while (!has_line(in)) {
         if (in->is_eof)
             return INPUT_END;
         enum input_event ev = read_more(in, deadline_us);
         if (ev != INPUT_LINE && ev != INPUT_END)
             return ev;
     }
+    free(in->line);
+    in->line = NULL;
+
+    const struct slice raw = {buf_bytes(&in->raw), in->scanned};
+    const enum di_err err = text_decode(raw, &in->line);
+
+    in->is_after_cr = raw.n < in->raw.len && raw.p[raw.n] == '\r';
+    in->scanned = 0;
+    buf_consume(&in->raw, DI_MIN(raw.n + 1, in->raw.len));
+    if (err != DI_OK)
+        return err == DI_INVALID ? INPUT_NOT_UTF8 : INPUT_TOO_LONG;
+    *line = slice_of(in->line);
+    return INPUT_LINE;
 }
 
 enum input_event input_line(struct input *in, struct slice *line)
@@ -153,7 +165,12 @@ bool input_confirm(bool by_default)
     bool agrees = by_default;
 
     input_init(&in, true);
-    if (input_line(&in, &line) == INPUT_LINE) {
+
+    const enum input_event ev = input_line(&in, &line);
+
+    if (ev == INPUT_NOT_UTF8) {
+        agrees = false;
+    } else if (ev == INPUT_LINE) {
         const struct slice word = user_text_next_word(&line);
 
         if (word.n > 0)

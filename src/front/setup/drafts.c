@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/lookup_session.h"
 #include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <errno.h>
@@ -14,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define NOT_TEXT "not a text file"
 #define DRAFT_BYTES_MAX ((size_t)16 << 20)
 
 /* Arguments naming a file that has an RFC's name but different contents. */
@@ -78,11 +80,44 @@ static void report_difference(struct lookup_session *session, const struct looku
     buf_fini(&b);
 }
 
-static const char *read_error_text(enum di_err err)
+/* Removes the CRs from `size` bytes in place, and returns the rest without a byte order mark. */
+static struct slice strip_conversion(char *bytes, size_t size)
 {
-    if (err == DI_INVALID)
-        return "not a text file";
-    return err == DI_LIMIT ? "file is larger than 16 MiB" : di_err_text(err);
+    size_t len = 0;
+
+    for (size_t i = 0; i < size; i++)
+        if (bytes[i] != '\r')
+            bytes[len++] = bytes[i];
+    return text_skip_bom((struct slice){bytes, len});
+}
+
+/* Reads a file like an RFC, into a string that the caller frees. Sets *why on failure. */
+static enum di_err read_draft(const char *path, char **text, const char **why)
+{
+    char *bytes = NULL;
+    size_t size = 0;
+    enum di_err err = text_file_read_bytes(path, DRAFT_BYTES_MAX, &bytes, &size);
+
+    if (err != DI_OK) {
+        *why = err == DI_LIMIT ? "file is larger than 16 MiB" : di_err_text(err);
+        return err;
+    }
+    err = DI_INVALID;
+    if (content_check_is_utf16((struct slice){bytes, size})) {
+        *why = CONTENT_CHECK_UTF16;
+    } else if (strlen(bytes) != size) {
+        *why = NOT_TEXT;
+    } else if (content_check_has_cr_endings((struct slice){bytes, size})) {
+        *why = CONTENT_CHECK_CR;
+    } else {
+        const struct slice plain = strip_conversion(bytes, size);
+
+        *text = strndup(plain.p, plain.n);
+        err = *text != NULL ? DI_OK : DI_NOMEM;
+        *why = di_err_text(err);
+    }
+    free(bytes);
+    return err;
 }
 
 /*
@@ -93,19 +128,18 @@ static enum di_err compare_file(struct lookup_session *session, void *argument)
 {
     char path[PATH_MAX] = "", *text = NULL;
     struct rfc_location location;
-    struct buf b;
+    const char *why = NOT_TEXT;
 
     memcpy(path, argument, drafts_path_length(argument));
     const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
     const bool may_be_text =
         rfc_location_parse(slice_of(argument), &location) == RFC_LOCATION_SURE &&
         (dot == NULL || scan_word(dot, ".htm|.xml|.json|.ps") == 0);
-    const enum di_err err = may_be_text ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_INVALID;
-    if (err != DI_OK) {
+    if (!may_be_text || read_draft(path, &text, &why) != DI_OK) {
         char sentence[160];
         (void)snprintf(sentence, sizeof sentence,
                        "cannot read the file (%s); using the RFC with the same number instead",
-                       read_error_text(err));
+                       why);
         events_notice(session->events, sentence);
         return DI_OK;
     }
@@ -114,14 +148,11 @@ static enum di_err compare_file(struct lookup_session *session, void *argument)
                          lookup_open(session->lookup, LOOKUP_BYTES, &doc) == DI_OK &&
                          doc.text_err == DI_OK;
 
-    buf_init(&b, SIZE_MAX / 2);
-    (void)text_decode(&(struct text_decoder){0}, buf_slice(&doc.bytes), true, &b);
-    if (!has_rfc || !slice_equal(slice_of(text), buf_slice(&b)))
+    if (!has_rfc || !slice_equal(slice_of(text), strip_conversion(doc.bytes.data, doc.bytes.len)))
         differing_args[differing_args[0] == NULL ? 0 : 1] = argument;
     if (drafts_is_file(argument) && scan_word(slash != NULL ? slash + 1 : path, "rfc") > 0 &&
         lookup_open(session->lookup, LOOKUP_NOTES, &doc) == DI_OK)
         report_difference(session, &doc);
-    buf_fini(&b);
     free(text);
     lookup_close(&doc);
     return DI_OK;
@@ -138,7 +169,8 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_loc
 {
     const size_t n = drafts_path_length(argument);
     char *path = strndup(argument, n), *text = NULL;
-    const enum di_err err = path != NULL ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_NOMEM;
+    const char *why = di_err_text(DI_NOMEM);
+    const enum di_err err = path != NULL ? read_draft(path, &text, &why) : DI_NOMEM;
 
     *out = (struct rfc_location){0};
     if (err == DI_OK && text[strspn(text, " \t\n")] != '\0') {
@@ -154,7 +186,8 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_loc
     free(text);
     const char *hint = err == DI_ACCESS ? "check the file's owner and permissions with `ls -l`"
                                         : "p2pdi read ./draft-x-04.txt";
-    const char *why = err == DI_OK ? "file is empty" : read_error_text(err);
+    if (err == DI_OK)
+        why = "file is empty";
     return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %.*s", (int)n, argument);
 }
 

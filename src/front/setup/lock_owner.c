@@ -88,7 +88,7 @@ static struct process_info read_process_info(pid_t id)
 
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)id);
     if (id == 0 || !is_proc_in_own_namespace() ||
-        text_file_read(path, STAT_BYTES_MAX, &text) != DI_OK)
+        text_file_read_bytes(path, STAT_BYTES_MAX, &text, NULL) != DI_OK)
         return info;
     const char *name_end = strrchr(text, ')');
 

@@ -191,72 +191,52 @@ bool sums_is_file_name(const char *name)
     return strcmp(name, SUMS_FILE) == 0 || strcmp(name, SUMS_SIGNATURE_FILE) == 0;
 }
 
-/*
- * Appends `bytes`, undoing any changes that Windows or an editor made to the encoding or to the
- * white space around lines.
- */
-static void append_normalised(struct slice bytes, struct buf *out)
-{
-    struct buf text;
-    buf_init(&text, SUMS_MAX);
-    (void)text_decode(&(struct text_decoder){0}, bytes, true, &text);
-    for (struct slice rest = buf_slice(&text); rest.p != NULL;) {
-        const struct slice line = slice_trim(slice_split(rest, '\n', &rest));
-        if (line.n > 0)
-            buf_printf(out, "%.*s\n", (int)line.n, line.p);
-    }
-    buf_fini(&text);
-}
-
-static const char *parse_signed_text(struct slice signature, struct slice text, bool should_restore,
-                                     struct sums **out)
+static const char *parse_signed_text(struct slice signature, struct slice text, struct sums **out)
 {
     struct buf body;
     buf_init(&body, SUMS_MAX);
-    if (should_restore) {
-        append_normalised(signature, &body);
-        append_normalised(text, &body);
-    } else {
-        buf_append(&body, signature.p, signature.n);
-        buf_append(&body, text.p, text.n);
-    }
+    buf_append(&body, signature.p, signature.n);
+    buf_append(&body, text.p, text.n);
     const char *why = buf_status(&body) == DI_OK ? sums_new(buf_slice(&body), out)
                                                  : di_err_text(buf_status(&body));
     buf_fini(&body);
     return why;
 }
 
-/* Describes how an editor has changed the encoding or line endings of s; NULL if it has not. */
-static const char *describe_alteration(struct slice s)
+/* Replaces `why` with the cause, if one of the files has clearly been copied badly. */
+static const char *explain_failure(struct slice signature, struct slice text, const char *why)
 {
-    if (memchr(s.p, '\0', s.n) != NULL)
-        return "as UTF-16";
-    if (memchr(s.p, '\r', s.n) != NULL)
-        return "with CRLF line endings";
-    return slice_starts_with(s, TEXT_BOM) ? "with a byte order mark" : NULL;
-}
-
-static const char *verify_signed_text(struct slice signature, struct slice text, struct sums **out)
-{
-    struct sums *restored = NULL;
-    if (parse_signed_text(signature, text, false, out) == NULL)
-        return NULL;
-    const char *why = parse_signed_text(signature, text, true, &restored);
-    if (restored != NULL) {
-        const char *how = describe_alteration(text) != NULL ? describe_alteration(text)
-                                                            : describe_alteration(signature);
-        restored->alteration = how != NULL ? how : "with altered whitespace";
-        *out = restored;
-        return NULL;
-    }
     if (content_check_bytes(text) != NULL)
         return content_check_bytes(text);
     if (signature.n == 0)
         return SUMS_SIGNATURE_FILE " is empty";
     if (content_check_bytes(signature) != NULL)
         return SUMS_SIGNATURE_FILE " is not a signature (it may be a web page)";
-    return text.p[text.n - 1] != '\n' && describe_alteration(text) == NULL ? "it is truncated"
-                                                                           : why;
+    return text.p[text.n - 1] != '\n' ? "it is truncated" : why;
+}
+
+/* Verifies the list as it is, or else without a byte order mark and with LF line endings. */
+static const char *verify_signed_text(struct slice signature, struct slice text, struct sums **out)
+{
+    char *plain_signature = NULL, *plain_text = NULL;
+    const char *why = NULL;
+    enum di_err err = DI_OK;
+
+    if (parse_signed_text(signature, text, out) == NULL)
+        return NULL;
+    if ((err = text_decode(text, &plain_text)) != DI_OK) {
+        why = err == DI_INVALID ? TEXT_NOT_UTF8 : di_err_text(err);
+    } else if ((err = text_decode(signature, &plain_signature)) != DI_OK) {
+        why = err == DI_INVALID ? SUMS_SIGNATURE_FILE ": " TEXT_NOT_UTF8 : di_err_text(err);
+    } else if ((why = parse_signed_text(slice_of(plain_signature), slice_of(plain_text), out)) !=
+               NULL) {
+        why = explain_failure(slice_of(plain_signature), slice_of(plain_text), why);
+    } else {
+        (*out)->is_converted = true;
+    }
+    free(plain_signature);
+    free(plain_text);
+    return why;
 }
 
 static const char *signature_error_text(int dir_fd, enum di_err err)
@@ -304,8 +284,7 @@ const char *sums_read(int dir_fd, struct sums **out)
 
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
 {
-    char head[2 * (sizeof HEAD + 20)]; /* large enough even for UTF-16 */
-    struct buf text;
+    char head[2 * (sizeof HEAD + 20)], *text = NULL;
     size_t len = 0;
     int fd = -1;
     enum di_err err = beneath_open(dir_fd, SUMS_FILE, &fd, NULL);
@@ -313,15 +292,12 @@ enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
         return err;
     err = file_read(fd, 0, head, sizeof head, &len);
     (void)close(fd);
-    buf_init(&text, SUMS_MAX);
-    append_normalised((struct slice){head, len}, &text);
     if (err == DI_OK)
-        err = buf_status(&text);
+        err = text_decode((struct slice){head, len}, &text);
     *serial = 0;
-    if (err == DI_OK && len > 0 &&
-        !parse_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
+    if (err == DI_OK && len > 0 && !parse_serial(&(struct slice){text, strlen(text)}, serial))
         err = DI_INVALID;
-    buf_fini(&text);
+    free(text);
     return err;
 }
 

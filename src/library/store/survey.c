@@ -15,18 +15,6 @@ struct survey {
     bool should_continue;
 };
 
-/*
- * Describes any conversion by a Windows editor, judging by the first line; NULL if there is none. A
- * UTF-8 byte order mark proves nothing: many real RFCs have one.
- */
-static const char *detect_windows_conversion(struct slice head)
-{
-    const char *end = memchr(head.p, '\n', head.n);
-    if (content_check_is_utf16(head))
-        return "it was saved as UTF-16";
-    return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line endings" : NULL;
-}
-
 /* Hashes and checks the file, starting at the offset `start`. */
 static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
 {
@@ -48,7 +36,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
         if (got > 0)
             s->seems_truncated = library_seems_truncated(at + got, bytes[got - 1]);
         if (at == 0)
-            from_windows = detect_windows_conversion((struct slice){bytes, got});
+            from_windows = content_check_conversion((struct slice){bytes, got}, false);
     }
     (void)close(fd);
     if (err != DI_OK)

@@ -26,7 +26,6 @@
 #define UNPACKED_MAX ((size_t)64 << 20)
 /* Up to this many files are synced one by one, since syncfs also waits for other programs' writes. */
 #define PER_FILE_SYNC_MAX 32
-#define WHY_UTF16 "was saved as UTF-16, probably on Windows"
 #define HINT_BINARY                                                                                \
     "copy the files to the source unmodified (in binary mode or as an archive), then run the "     \
     "same command again"
@@ -57,16 +56,6 @@ static enum di_err load_file(int dir_fd, const char *path, struct loaded_file *o
 
 /* ---- validating ------------------------------------------------------------------------------ */
 
-/* Describes how Windows or an editor appears to have altered a file, or returns NULL. */
-static const char *describe_windows_conversion(struct slice bytes)
-{
-    if (content_check_is_utf16(bytes))
-        return WHY_UTF16;
-    if (memmem(bytes.p, bytes.n, "\r\n", 2) != NULL)
-        return "has Windows (CRLF) line endings";
-    return NULL;
-}
-
 /*
  * Would the file match the signed list without its byte order mark? A BOM alone proves nothing,
  * since many published RFCs have one.
@@ -83,14 +72,12 @@ static bool has_added_bom(const struct update_item *item, struct slice bytes)
 static void refuse_hash_mismatch(struct update *u, struct update_item *item, struct slice theirs)
 {
     char why[200];
-    const char *how = has_added_bom(item, theirs) ? "was saved with a byte order mark"
-                                                  : describe_windows_conversion(theirs);
+    const char *how = content_check_conversion(theirs, has_added_bom(item, theirs));
     const char *cause = item_is_text(item) || theirs.n == 0 ? content_check_bytes(theirs) : NULL;
     if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
         cause = "it appears to be truncated";
     if (how != NULL) {
-        (void)snprintf(why, sizeof why, "its hash does not match the signed list: the file %s",
-                       how);
+        (void)snprintf(why, sizeof why, "its hash does not match the signed list: %s", how);
         item_refuse(u, item, why, HINT_BINARY);
     } else if (cause != NULL) {
         (void)snprintf(why, sizeof why, "its hash does not match the signed list (%s)", cause);
@@ -170,8 +157,6 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
         return "it is a truncated version of the library's copy";
     if (both[1].evidence.flaw == FLAW_CRLF)
         return "it is identical to the library's copy except for CRLF line endings";
-    if (content_check_is_utf16(theirs) && !content_check_is_utf16(ours) && item->is_intact)
-        return "it " WHY_UTF16;
     return NULL;
 }
 
@@ -207,8 +192,8 @@ static void validate_text(struct update *u, struct update_item *item, struct sli
     free(ours.allocation);
     if (why != NULL)
         item_refuse(u, item, why, HINT_COPY_AGAIN);
-    else if (describe_windows_conversion(theirs) != NULL)
-        u->cfg->on_warning(u->cfg->arg, item->name, describe_windows_conversion(theirs));
+    else if (content_check_conversion(theirs, false) != NULL) /* the others were refused above */
+        u->cfg->on_warning(u->cfg->arg, item->name, "has Windows (CRLF) line endings");
 }
 
 /*

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 
@@ -356,7 +357,7 @@ void pending_text_parse(void *new_text)
 {
     struct pending_text *n = new_text;
     n->err = rfc_text_new_cancellable(n->rfc, pending_text_bytes(n), n->cancel, &n->parsed);
-    n->plain_text = rfc_decode_text(pending_text_bytes(n), &n->decoded);
+    n->plain_text = text_skip_bom(pending_text_bytes(n));
     if (n->err == DI_OK)
         definitions_extract(n);
     if (n->err != DI_OK)
@@ -383,7 +384,6 @@ void pending_text_fini(struct pending_text *n)
     free(n->rows);
     rfc_text_free(n->parsed);
     buf_fini(&n->file);
-    buf_fini(&n->decoded);
     buf_fini(&n->definitions);
     buf_fini(&n->mentions);
 }

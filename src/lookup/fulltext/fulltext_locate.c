@@ -6,6 +6,7 @@
 #include "snippet.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/extract/definitions.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 
@@ -22,9 +23,9 @@ struct section_locator {
     uint32_t rfc;
     struct passages passages;
     struct buf headings;
-    int fd;                        /* the text's file; -1 if it must be read whole */
-    size_t text_offset;            /* the text's offset in the file, after a byte order mark */
-    struct buf file, decoded_file; /* the whole file, raw and decoded; read only when needed */
+    int fd;             /* the text's file; -1 if it must be read whole */
+    size_t text_offset; /* the text's offset in the file, after a byte order mark */
+    struct buf file;    /* the whole file; read only when needed */
     struct slice text;
 };
 
@@ -56,13 +57,13 @@ static struct slice read_whole_text(struct section_locator *l)
     if (l->text.p == NULL) {
         enum di_err err = cards_read_text(l->index->cards, l->rfc, &l->file);
         db_fail(&l->index->db, err == DI_NOMEM ? err : DI_OK);
-        l->text = rfc_decode_text(buf_slice(&l->file), &l->decoded_file);
+        l->text = text_skip_bom(buf_slice(&l->file));
     }
     return l->text;
 }
 
 /*
- * Reads one passage; falls back to the whole file if it is a link, has changed or needs decoding.
+ * Reads one passage; falls back to the whole file if it is a link or has changed.
  */
 static struct slice read_passage(struct section_locator *l, const struct passage *p,
                                  struct buf *room)
@@ -240,7 +241,6 @@ static void fill_sections(struct section_locator *l, const struct score *score,
     if (l->fd >= 0)
         (void)close(l->fd);
     buf_fini(&l->file);
-    buf_fini(&l->decoded_file);
     l->text = (struct slice){0};
 }
 

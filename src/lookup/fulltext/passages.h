@@ -1,7 +1,7 @@
 /*
  * The passages of a text: its sections, with long ones split into several. The index stores the
  * number of words and bytes in each, so a word's position identifies its passage, and a search need
- * not read whole texts. Byte offsets refer to the output of rfc_decode_text. Pure.
+ * not read whole texts. Byte offsets do not count a byte order mark. Pure.
  */
 #ifndef P2PDI_FULLTEXT_PASSAGES_H
 #define P2PDI_FULLTEXT_PASSAGES_H

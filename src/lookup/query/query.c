@@ -151,6 +151,7 @@ enum di_err query_parse(struct slice typed, struct search_query *out)
     memset(out, 0, sizeof *out);
     if (typed.n > QUERY_BYTES_MAX || text_sanitise(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
         return DI_LIMIT;
+    user_text_split_ligatures(clean); /* text copied from a PDF has them */
     memcpy(out->typed_text, clean, strlen(clean));
     for (struct slice rest = slice_of(out->typed_text); rest.n > 0 && count < PIECES_MAX;) {
         pieces[count] = next_piece(&rest);

@@ -34,7 +34,7 @@ static bool any_file_contains(const char *pattern, const char *needle)
     if (glob(pattern, GLOB_NOSORT, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc && !is_found; i++) {
             char *text = NULL;
-            is_found = text_file_read(found.gl_pathv[i], CONFIG_MAX, &text) == DI_OK &&
+            is_found = text_file_read_bytes(found.gl_pathv[i], CONFIG_MAX, &text, NULL) == DI_OK &&
                        strstr(text, needle) != NULL;
             free(text);
         }

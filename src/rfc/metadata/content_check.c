@@ -6,7 +6,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#define NUL_RUN_MAX 1023 /* longest allowed run of NULs; RFC 734 is padded with 611 */
+#define NUL_RUN_MAX 1023  /* longest allowed run of NULs; RFC 734 is padded with 611 */
+#define ALTERNATING_MIN 8 /* this many bytes, of which every second is a NUL, indicate UTF-16 */
 
 #define ARCHIVE_REASON "it is compressed or archived; unpack it first"
 #define SIGNATURE(bytes, why)                                                                      \
@@ -57,25 +58,43 @@ static const char error_phrases[] =
 
 bool content_check_is_utf16(struct slice bytes)
 {
-    return bytes.n >= 2 &&
-           (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
+    size_t alternating = 1; /* without a byte order mark, every second byte of ASCII is a NUL */
+
+    while (alternating < bytes.n &&
+           (bytes.p[alternating] == '\0') != (bytes.p[alternating - 1] == '\0'))
+        alternating++;
+    return alternating >= ALTERNATING_MIN || slice_starts_with(bytes, SLICE("\xff\xfe")) ||
+           slice_starts_with(bytes, SLICE("\xfe\xff"));
 }
 
-static bool is_byte_order_mark(struct slice s)
+bool content_check_has_cr_endings(struct slice bytes)
 {
-    return slice_equal(s, TEXT_BOM) || content_check_is_utf16(s);
+    /* A final CR may be the first half of a CRLF. */
+    return bytes.n > 0 && memchr(bytes.p, '\n', bytes.n) == NULL &&
+           memchr(bytes.p, '\r', bytes.n - 1) != NULL;
 }
 
-/*
- * Collects the file's first bytes. Dropping NULs turns ASCII that was saved as UTF-16 back into
- * ASCII.
- */
+const char *content_check_conversion(struct slice bytes, bool is_bom_added)
+{
+    const char *end = bytes.n > 0 ? memchr(bytes.p, '\n', bytes.n) : NULL;
+
+    if (content_check_is_utf16(bytes))
+        return "it was saved as UTF-16";
+    if (content_check_has_cr_endings(bytes))
+        return "it has CR line endings";
+    if (end != NULL && end > bytes.p && end[-1] == '\r')
+        return "it has CRLF line endings";
+    if (is_bom_added && slice_starts_with(bytes, TEXT_BOM))
+        return "it was saved with a byte order mark";
+    return NULL;
+}
+
 static void add_to_head(struct content_check *t, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.n && t->head_len < sizeof t->head; i++) {
-        if (bytes.p[i] != '\0' && (t->head_len > 0 || !isspace((unsigned char)bytes.p[i])))
+        if (t->head_len > 0 || !isspace((unsigned char)bytes.p[i]))
             t->head[t->head_len++] = bytes.p[i];
-        if (t->head_len <= 3 && is_byte_order_mark((struct slice){t->head, t->head_len}))
+        if (slice_equal((struct slice){t->head, t->head_len}, TEXT_BOM))
             t->head_len = 0;
     }
 }
@@ -135,10 +154,14 @@ const char *content_check_reject_reason(const struct content_check *t)
     if (t->longest_nul_run > NUL_RUN_MAX || t->longest_nul_run == t->size_bytes)
         return "it contains NUL bytes instead of text, probably because of a crash or an "
                "interrupted download";
+    if (content_check_is_utf16(head))
+        return CONTENT_CHECK_UTF16;
     if (head.n == 0)
         return "it contains only whitespace";
     if (scan_word(text, html_tags) > 0)
         return "it is a web page";
+    if (content_check_has_cr_endings(head))
+        return CONTENT_CHECK_CR;
     if (is_mhtml(text))
         return "it is a web page saved as MHTML";
     if (is_json(head))

@@ -7,6 +7,7 @@
 #include "p2pdi/rfc/metadata/first_page.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <ctype.h>
@@ -193,27 +194,20 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
     return len;
 }
 
-struct slice rfc_decode_text(struct slice text, struct buf *plain)
-{
-    return lines_decode(text, plain);
-}
-
-/* Returns the start of the text, decoded and without a byte order mark. */
-static struct slice decode_first_page(struct slice text, struct buf *plain)
+/* Returns the start of the text, without a byte order mark. */
+static struct slice first_page_of(struct slice text)
 {
     text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
-    return lines_decode(text, plain);
+    return text_skip_bom(text);
 }
 
 bool first_page_title(struct slice head, char out[RFC_TITLE_SIZE])
 {
     char title[RFC_TITLE_SIZE];
-    struct buf plain;
-    head = decode_first_page(head, &plain);
+    head = first_page_of(head);
     size_t len = head.n == 0 ? 0 : find_title(head, title);
     if (len > 1 && title[len - 1] == '.')
         len--;
-    buf_fini(&plain);
     return text_sanitise(out, RFC_TITLE_SIZE, (struct slice){title, len}) > 0;
 }
 
@@ -244,12 +238,10 @@ static uint32_t parse_rfc_number(struct slice line)
 
 bool first_page_is_rfc(struct slice head, uint32_t *number)
 {
-    struct line_block b; /* holds a copy of the lines, so it outlives `plain` */
-    struct buf plain;
+    struct line_block b;
     *number = 0;
-    head = decode_first_page(head, &plain);
+    head = first_page_of(head);
     bool is_rfc = next_block(&head, &b) && names_publisher(b.lines[0]);
-    buf_fini(&plain);
     for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)
         *number = parse_rfc_number(b.lines[i]);
     return is_rfc;

@@ -12,21 +12,6 @@
 #define EMPTY_RUN_MAX                                                                              \
     4 /* maximum consecutive empty lines; pages_remove_breaks would drop the rest anyway */
 
-struct slice lines_decode(struct slice bytes, struct buf *plain)
-{
-    struct text_decoder form = {0};
-
-    buf_init(plain, 2 * bytes.n);
-    if (bytes.n == 0)
-        return bytes;
-    if (memchr(bytes.p, '\n', bytes.n) == NULL || memchr(bytes.p, '\0', bytes.n) != NULL) {
-        (void)text_decode(&form, bytes, true, plain);
-        return buf_slice(plain);
-    }
-    size_t mark = slice_starts_with(bytes, TEXT_BOM) ? TEXT_BOM.n : 0;
-    return (struct slice){bytes.p + mark, bytes.n - mark};
-}
-
 /* ---- one line -------------------------------------------------------------------------------- */
 
 /* Decodes the first character of s. A byte that is not valid UTF-8 is read as Windows-1252. */
@@ -186,18 +171,16 @@ static enum di_err read_line(struct line_reader *r)
 
 enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
-    struct buf plain;
-    struct line_reader r = {.text = t, .unread = lines_decode(bytes, &plain), .source_line = 1};
+    struct line_reader r = {.text = t, .unread = text_skip_bom(bytes), .source_line = 1};
 
     t->size_bytes = bytes.n;
     r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* large enough for nearly all RFCs */
     t->bytes = malloc(r.bytes_cap);
 
-    enum di_err err = t->bytes != NULL && buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
+    enum di_err err = t->bytes != NULL ? DI_OK : DI_NOMEM;
 
     for (size_t step = 0; err == DI_OK && r.unread.n > 0; step++)
         err = rfc_text_is_cancelled(t, step) ? DI_CANCELLED : read_line(&r);
-    buf_fini(&plain);
 
     const char *at = t->bytes;
 

@@ -94,12 +94,26 @@ expect 0 file peer --batch script.txt "${asked[@]}"
 (($(grep -c 'registered: no' file.log) == 2)) || fail "status was not printed twice: $(<file.log)"
 has file.err "unknown peer '999'"
 # as editors save it
-for form in UTF-8 UTF-16 UTF-16BE; do
-    printf 'status\r\n\r\nquit\r\n' | iconv -t $form >saved.txt
+for form in 'status\r\n\r\nquit\r\n' '\xef\xbb\xbfstatus\nquit' '# caf\xc3\xa9\rstatus\rquit\r'; do
+    printf %b "$form" >saved.txt
     expect 0 saved peer --batch=saved.txt "${asked[@]}"
     has saved.log 'registered: no'
     "$P2PDI" peer --batch "${asked[@]}" <saved.txt >saved.log 2>saved.err || fail "$form on standard input"
     has saved.log 'registered: no'
+done
+for form in UTF-16 UTF-16LE UTF-16BE UTF-32 WINDOWS-1252; do
+    printf '# caf\xc3\xa9\r\n1\r\n' | iconv -f UTF-8 -t $form >saved.txt
+    chmod 600 saved.txt
+    for command in 'peer --batch=saved.txt' 'peer --batch' 'get -' 'get 1 --key saved.txt'; do
+        read -ra words <<<"$command"
+        ! "$P2PDI" "${words[@]}" "${asked[@]}" <saved.txt >saved.log 2>saved.err || fail "$command accepts $form"
+        has saved.err 'it is not UTF-8' 'save it as UTF-8'
+    done
+    ! "$P2PDI" key add --key new.key <saved.txt 2>saved.err || fail "key add accepts $form"
+    has saved.err 'it is not UTF-8'
+    install -D saved.txt converted/p2pdi/config
+    XDG_CONFIG_HOME=$work/converted expect 2 saved peer --print-config
+    has saved.err 'it is not UTF-8'
 done
 {
     printf 'get '

@@ -86,12 +86,12 @@ while read -r code file how says; do
 done <<END
 0 SHA256SUMS crlf CRLF
 0 SHA256SUMS mark byte order mark
-0 SHA256SUMS utf16 UTF-16
-0 SHA256SUMS blanks whitespace
+5 SHA256SUMS utf16 save it as UTF-8
+5 SHA256SUMS blanks modified
 5 SHA256SUMS cut truncated
 5 SHA256SUMS page web page
 0 SHA256SUMS.sig crlf CRLF
-0 SHA256SUMS.sig utf16 UTF-16
+5 SHA256SUMS.sig utf16 SHA256SUMS.sig: it is not UTF-8
 5 SHA256SUMS.sig cut damaged
 5 SHA256SUMS.sig page web page
 END
@@ -102,5 +102,8 @@ sed /rfc8604/d lib/SHA256SUMS | saved crlf >copy/SHA256SUMS
 expect 5 verify verify --share copy --state "$work/state" --trust "$signer"
 has verify.err 'modified after it was signed'
 saved utf16 <lib/SHA256SUMS >copy/SHA256SUMS
+expect 6 sign sign --with librarian --share copy
+has sign.err 'save it as UTF-8'
+saved crlf <lib/SHA256SUMS | saved mark >copy/SHA256SUMS
 expect 0 sign sign --with librarian --share copy
 (cd copy && sha256sum --quiet --strict -c SHA256SUMS)

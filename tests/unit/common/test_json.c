@@ -99,7 +99,7 @@ TEST_WITH(special_characters_are_escaped, set_up, tear_down)
     json_write_array_end(&out);
     assert_json("[\"\\\"\\\\/\\u0008\\u001f\\u007f\xc3\xb6\",\"a\\u0000b\","
                 "\"\xef\xbf\xbd"
-                "a\xef\xbf\xbd\"]");
+                "a\xef\xbf\xbd\xef\xbf\xbd\"]");
 }
 
 TEST_WITH(c1_controls_are_escaped, set_up, tear_down)

@@ -1,4 +1,4 @@
-/* Text files of other systems: which encodings and line ends are read, also piece by piece. */
+/* Text files of other systems: which encodings and line ends are read. */
 #include "../../support/test.h"
 
 #include <stdio.h>
@@ -24,15 +24,9 @@ static const struct {
     {"CR LF", BYTES("a\r\n\r\nb\r\n"), "a\n\nb\n"},
     {"CR", BYTES("a\r\rb"), "a\n\nb"},
     {"UTF-8 with a mark", BYTES("\xef\xbb\xbf\xc3\xa4\n"), "\xc3\xa4\n"},
-    {"Latin-1", BYTES("\xe4\n"), "\xe4\n"},
-    {"a mark alone", BYTES("\xff\xfe"), ""},
-    {"UTF-16 LE", BYTES("\xff\xfe\xe4\0\r\0\n\0\xac\x20"), "\xc3\xa4\n\xe2\x82\xac"},
-    {"UTF-16 BE", BYTES("\xfe\xff\0\xe4\0\r\0\n\x20\xac"), "\xc3\xa4\n\xe2\x82\xac"},
-    {"UTF-16 LE without a mark", BYTES("a\0\n\0"), "a\n"},
-    {"UTF-16 BE without a mark", BYTES("\0a\0\n"), "a\n"},
-    {"a pair of UTF-16", BYTES("\xff\xfe\x3d\xd8\0\xde!\0"), "\xf0\x9f\x98\x80!"},
-    {"half a pair", BYTES("\xff\xfe\x3d\xd8!\0\0\xde\x3d\xd8"),
-     "\xef\xbf\xbd!\xef\xbf\xbd\xef\xbf\xbd"},
+    {"a mark alone", BYTES("\xef\xbb\xbf"), ""},
+    {"a joiner, a selector and an accent", BYTES("\xe2\x80\x8d\xef\xb8\x8fo\xcc\x88"),
+     "\xe2\x80\x8d\xef\xb8\x8fo\xcc\x88"},
 };
 #define FILES (sizeof(files) / sizeof(files[0]))
 
@@ -58,22 +52,17 @@ TEST(files_of_all_editors_are_read)
     unlink(name);
 }
 
-TEST(a_text_may_come_in_pieces)
+TEST(other_encodings_are_refused)
 {
-    for (size_t i = 0; i < FILES; i++) {
-        struct text_decoder d = {0};
-        struct slice all = files[i].bytes;
-        struct buf out;
-        size_t taken = 0;
+    const struct slice others[] = {BYTES("\xe4\n"),      BYTES("\xff\xfeo\0"),
+                                   BYTES("\xfe\xff\0o"), BYTES("a\0\n\0"),
+                                   BYTES("\0a\0\n"),     BYTES("\0\0\xfe\xff\0\0\0o")};
 
-        buf_init(&out, 100);
-        for (size_t end = 1; end <= all.n; end++)
-            taken +=
-                text_decode(&d, (struct slice){all.p + taken, end - taken}, end == all.n, &out);
-        assert_int_equal(taken, all.n);
-        if (!slice_equal((struct slice){buf_bytes(&out), out.len}, slice_of(files[i].text)))
-            fail_msg("%s: read as '%.*s'", files[i].what, (int)out.len, buf_bytes(&out));
-        buf_fini(&out);
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        char *text = NULL;
+
+        assert_int_equal(text_decode(others[i], &text), DI_INVALID);
+        assert_null(text);
     }
 }
 

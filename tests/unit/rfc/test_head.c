@@ -43,31 +43,6 @@ TEST(old_and_new_heads_give_titles)
     assert_title(HEADER "\n\n                 Ends in a Stop.\n\nAbstract\n", "Ends in a Stop");
 }
 
-/* Editors on Windows and old Macs save texts so. */
-TEST(a_text_may_be_in_utf16_or_have_lines_that_end_with_cr)
-{
-    static const char text[] =
-        "\n\n\nNetwork Working Group                                          A. Author\n"
-        "Request for Comments: 7\n\n                A Plain Title\n\nAbstract\n";
-    char utf16[2 * sizeof text] = "\xFF\xFE", cr[sizeof text];
-    for (size_t i = 0; i < sizeof text - 1; i++) {
-        utf16[2 * i + 2] = text[i];
-        utf16[2 * i + 3] = '\0';
-        cr[i] = text[i];
-        if (text[i] == '\n')
-            cr[i] = '\r';
-    }
-    const struct slice heads[] = {{utf16, sizeof utf16}, {cr, sizeof text - 1}};
-    for (size_t i = 0; i < 2; i++) {
-        char title[RFC_TITLE_SIZE];
-        uint32_t number = 0;
-        assert_true(first_page_title(heads[i], title));
-        assert_string_equal(title, "A Plain Title");
-        assert_true(first_page_is_rfc(heads[i], &number));
-        assert_int_equal(number, 7);
-    }
-}
-
 TEST(a_header_may_have_several_blocks)
 {
     assert_title(HEADER "\n"

@@ -37,6 +37,7 @@ TEST(what_went_wrong_is_named)
         {"\x1f\x8b\x08", 5, "x", "gzip"},
         {"%PDF-1.7\n", 0, "", "PDF"},
         {" \n\n", 0, "", "whitespace"},
+        {"\r\rNetwork Working Group\rRequest for Comments: 7\r", 0, "", "CR line endings"},
         {"", 10, "", "NUL bytes"},
         {"Network Working Group\n", 4096, "", "NUL bytes"},
         {"Network Working Group\n", 4096, "[Page 9]\n", "NUL bytes"},
@@ -59,13 +60,13 @@ static const char *why_in_utf16(const char *mark, bool is_big_endian, const char
     return content_check_reject_reason(&t);
 }
 
-TEST(utf16_hides_no_page)
+TEST(utf16_is_refused_by_name)
 {
     static const char *const marks[] = {"\xff\xfe", "\xfe\xff", "", ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "\r\n<!DOCTYPE html>\r\n"));
-        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "404: Not Found\r\n"));
-        assert_null(why_in_utf16(marks[i], i % 2 == 1, "\r\nNetwork Working Group\r\n"));
+        const char *reason = why_in_utf16(marks[i], i % 2 == 1, "\r\nNetwork Working Group\r\n");
+        assert_non_null(reason);
+        assert_non_null(strstr(reason, "UTF-16"));
     }
 }
 

@@ -37,13 +37,15 @@ TEST(both_forms_are_read)
     assert_null(rfc_titles_find(NULL, 1));
 }
 
-TEST(an_index_may_have_lines_that_end_with_cr)
+TEST(a_converted_index_is_refused_by_name)
 {
-    struct rfc_titles *t = parse("1 Host Software. S. Crocker. April 1969. (Format: TXT)\r\r"
-                                 "2 Host\r     Software. B. Duvall. April 1969. (Format: TXT)\r");
-    assert_string_equal(rfc_titles_find(t, 1), "Host Software");
-    assert_string_equal(rfc_titles_find(t, 2), "Host Software");
-    rfc_titles_free(t);
+    assert_int_equal(
+        rfc_index_txt_read(SLICE("RFC INDEX\r\r1 Host Software.\r"), 0, NULL, NULL).verdict,
+        RFC_LIST_CR);
+    assert_int_equal(rfc_index_txt_read(SLICE("\xff\xfeR\0F\0C\0"), 0, NULL, NULL).verdict,
+                     RFC_LIST_UTF16);
+    assert_int_equal(rfc_index_txt_read(SLICE("R\0F\0C\0\r\0\n\0"), 0, NULL, NULL).verdict,
+                     RFC_LIST_UTF16);
 }
 
 TEST(titles_end_where_the_authors_begin)

@@ -23,10 +23,7 @@ TEST(every_encoding_and_line_end_gives_the_same_lines)
     const struct slice files[] = {
         SLICE("T\n\n1. \xc3\x84\n"),
         SLICE("\xef\xbb\xbfT\r\n\r\n1. \xc3\x84\r\n"),
-        SLICE("T\r\r1. \xc3\x84\r"),
         SLICE("T\n\n1. \xc4\n"),
-        SLICE("\xff\xfeT\0\n\0\n\0001\0.\0 \0\xc4\0\n\0"),
-        SLICE("\0T\0\r\0\n\0\r\0\n\0001\0.\0 \0\xc4"),
     };
 
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {

@@ -70,9 +70,9 @@ bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths);
 bool text_parse_size(struct slice s, uint64_t *out_bytes);
 
 /*
- * Decodes the first character of s (s.n > 0) into *cp, and returns its length in bytes. Invalid
- * UTF-8 yields U+FFFD, and consumes as many bytes as Unicode recommends for one replacement
- * character.
+ * Decodes the first character of s (s.n > 0) into *cp, and returns its length in bytes. Each
+ * byte that does not begin a valid UTF-8 sequence yields U+FFFD, the replacement character, with a
+ * length of 1.
  */
 size_t text_utf8_next(struct slice s, uint32_t *cp);
 /*

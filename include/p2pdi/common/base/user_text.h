@@ -37,6 +37,8 @@ bool user_text_consume(struct slice *s, const char *text);
 /* Does `word` equal `text`, ignoring case? */
 bool user_text_equals(struct slice word, const char *text);
 
+/* Replaces ligatures, and full-width or mathematical letters and digits, with ASCII, in place. */
+void user_text_split_ligatures(char *text);
 /* Maps U+00C0 to U+017F to a lower-case ASCII letter, or ' ' for a symbol. Returns 0 for others. */
 char user_text_latin_to_ascii(uint32_t cp);
 /*

@@ -11,9 +11,10 @@
 #define INPUT_MAX ((size_t)16 << 20)
 
 struct input {
-    struct buf raw;     /* bytes that are not decoded yet */
-    struct buf decoded; /* decoded text that the caller has not read yet */
-    struct text_decoder decoder;
+    struct buf raw;     /* bytes that the caller has not read yet */
+    size_t scanned;     /* this many of them are known to contain no line ending */
+    char *line;         /* the last line that was returned */
+    bool is_after_cr;   /* that line ended with a CR, which an LF may follow */
     bool should_buffer; /* buffer lines for the caller instead of discarding them */
     bool is_eof;
 };
@@ -23,7 +24,8 @@ enum input_event {
     INPUT_END,
     INPUT_SIGNAL,
     INPUT_TIMEOUT,
-    INPUT_TOO_LONG /* more than INPUT_MAX bytes are buffered */
+    INPUT_NOT_UTF8, /* the line is not UTF-8, and has been skipped */
+    INPUT_TOO_LONG  /* more than INPUT_MAX bytes are buffered */
 };
 
 void input_init(struct input *in, bool should_buffer);

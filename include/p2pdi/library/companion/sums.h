@@ -36,8 +36,7 @@ struct sums {
     struct slice body; /* the signature, then the text; lists are sent and cached in this form */
     struct slice text;
     struct sha256 sha256; /* digest of body */
-    /* The alteration that sums_read had to undo, such as "as UTF-16"; NULL if there was none. */
-    const char *alteration;
+    bool is_converted;    /* sums_read had to remove a byte order mark or convert line endings */
 
     /* Private. */
     char *buffer;
@@ -71,7 +70,7 @@ bool sums_parse_field(struct slice value, uint64_t *serial, struct sha256 *signe
 
 bool sums_is_file_name(const char *name);
 /*
- * Reads SHA256SUMS and its signature, even if Windows has changed their encoding or line ends.
+ * Reads SHA256SUMS and its signature, even if they have gained a byte order mark or CRLFs.
  * Returns an error message, or NULL. Accepts any signer, and does not make the list trusted.
  */
 const char *sums_read(int dir_fd, struct sums **out);

@@ -9,10 +9,13 @@
 #include "p2pdi/common/base/text.h"
 
 #define CONTENT_CHECK_HEAD_BYTES 256
+/* Why an RFC, a draft or rfc-index.txt is refused after an editor has converted it. */
+#define CONTENT_CHECK_UTF16 "it was saved as UTF-16; save it as UTF-8"
+#define CONTENT_CHECK_CR "it has CR line endings; save it with LF line endings"
 
 /* Incremental state of the check. Zero-initialise before use. */
 struct content_check {
-    char head[CONTENT_CHECK_HEAD_BYTES]; /* the first bytes, without NULs and leading white space */
+    char head[CONTENT_CHECK_HEAD_BYTES]; /* the first bytes, without leading white space */
     size_t head_len;
     uint64_t size_bytes;
     uint64_t trailing_nul_count; /* consecutive NUL bytes at the end of the input so far */
@@ -27,7 +30,15 @@ void content_check_feed(struct content_check *t, struct slice bytes);
 const char *content_check_reject_reason(const struct content_check *t);
 /* Runs content_check_feed and content_check_reject_reason on a complete file in memory. */
 const char *content_check_bytes(struct slice bytes);
-/* Do the bytes begin with a UTF-16 byte order mark? */
+/* Do the bytes begin like UTF-16, with or without a byte order mark? */
 bool content_check_is_utf16(struct slice bytes);
+/* Do the lines end with a bare CR, as on old Macs? */
+bool content_check_has_cr_endings(struct slice bytes);
+/*
+ * Describes how Windows or an editor has converted a file that is hashed or signed ("it has CRLF
+ * line endings"), judging by its first line, or returns NULL. Many published RFCs have a byte order
+ * mark, so one counts only if the caller knows that the original has none.
+ */
+const char *content_check_conversion(struct slice bytes, bool is_bom_added);
 
 #endif

@@ -23,11 +23,6 @@ bool first_page_title(struct slice head, char out[RFC_TITLE_SIZE]);
 enum di_err rfc_card_from_first_page(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*
- * Converts UTF-16 text, or text with bare CR line endings, to plain text that is valid until
- * buf_fini(plain). Any other input, which is the usual case, is returned unchanged.
- */
-struct slice rfc_decode_text(struct slice text, struct buf *plain);
-/*
  * Does the document begin like an RFC, with a line that names a working group or another publisher?
  * A document that merely discusses an RFC does not. Sets *number to the RFC number in the following
  * lines, or to 0.

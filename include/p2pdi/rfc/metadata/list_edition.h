@@ -15,7 +15,8 @@ struct rfc_list_edition {
         RFC_LIST_UNRECOGNISED, /* the file is not the expected kind of list */
         RFC_LIST_TRUNCATED,    /* the list is truncated or damaged */
         RFC_LIST_FUTURE,       /* an index that is dated in the future */
-        RFC_LIST_UTF16         /* the file was saved as UTF-16, as Windows tools do */
+        RFC_LIST_UTF16,        /* the file was saved as UTF-16, as Windows tools do */
+        RFC_LIST_CR            /* an index whose lines end with a bare CR */
     } verdict;
     int64_t date_s;     /* Unix time; 0 if the list has no date */
     size_t entry_count; /* the number of complete entries */

@@ -6,13 +6,7 @@
 #include "p2pdi/rfc/text/text.h"
 
 /*
- * Strips a text's byte order mark, and decodes the text if it is UTF-16 or its lines end with a
- * bare CR. The result is valid until buf_fini(plain). buf_status(plain) reports an allocation
- * failure.
- */
-struct slice lines_decode(struct slice bytes, struct buf *plain);
-/*
- * Consumes the next line of a decoded text, sanitises it as for rfc_line.text, and returns its
+ * Consumes the next line of a text, sanitises it as for rfc_line.text, and returns its
  * length. Sets *page_ends if the line had a form feed.
  */
 size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends);
@@ -22,8 +16,8 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends);
 
 /*
  * Limits for the arrays of a parsed text. Real RFCs stay far below them. Peak memory, in multiples
- * of the file's size: 2 for the decoded file while it is read, 2 for the bytes of the lines, 2 for
- * the lines, 1 for the links and 0.5 for the references. The headings use at most 4 MB.
+ * of the file's size: 2 for the bytes of the lines, 2 for the lines, 1 for the links and 0.5 for
+ * the references. The headings use at most 4 MB.
  */
 #define BYTES_MAX(t) (size_for_limits(t) * 2)
 #define LINES_MAX(t) (size_for_limits(t) / 12)

@@ -137,7 +137,7 @@ struct rfc_text {
 };
 
 /*
- * Parses the untrusted bytes of a file: UTF-8, Windows-1252 or UTF-16, with any line ends. The
+ * Parses the untrusted bytes of a file: UTF-8 or Windows-1252, with LF or CRLF line ends. The
  * bytes are copied. Errors: DI_NOMEM.
  */
 enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;

@@ -2,22 +2,18 @@
 #include "source_text.h"
 
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <string.h>
 
 #define BINARY_NUL_RUN 8 /* this many consecutive NULs mark a file as binary, even in UTF-32 */
-#define UTF32_LE_BOM SLICE("\xff\xfe\0\0")
-#define UTF32_BE_BOM SLICE("\0\0\xfe\xff")
 
-/* Does the data look like the start of UTF-16 or UTF-32 text, which may contain any byte value? */
-static bool is_wide_encoding(struct slice s)
+/* Returns the size of a code unit: 4 for UTF-32, 2 for UTF-16, and 1 for everything else. */
+static size_t code_unit_size(struct slice s)
 {
-    size_t alternating = 1;
-
-    while (alternating < s.n && (s.p[alternating] == '\0') != (s.p[alternating - 1] == '\0'))
-        alternating++;
-    return alternating >= BINARY_NUL_RUN || slice_starts_with(s, SLICE("\xff\xfe")) ||
-           slice_starts_with(s, SLICE("\xfe\xff")) || slice_starts_with(s, UTF32_BE_BOM);
+    if (slice_starts_with(s, SLICE("\xff\xfe\0\0")) || slice_starts_with(s, SLICE("\0\0\xfe\xff")))
+        return 4;
+    return content_check_is_utf16(s) ? 2 : 1;
 }
 
 /*
@@ -26,7 +22,7 @@ static bool is_wide_encoding(struct slice s)
  */
 bool source_is_binary(struct slice s)
 {
-    const bool has_any_byte = is_wide_encoding(s);
+    const bool has_any_byte = code_unit_size(s) > 1;
     size_t nuls = 0;
 
     if (memchr(s.p, '\0', s.n) == NULL)
@@ -42,22 +38,24 @@ bool source_is_binary(struct slice s)
     return false;
 }
 
-static void decode_wide_text(struct slice s, struct buf *out)
+/*
+ * Dropping the NULs would not be enough: the bytes of other characters look like digits and
+ * newlines. No citation contains a surrogate, so pairs are not combined.
+ */
+static void append_without_nuls(struct slice s, struct buf *out)
 {
-    const bool is_big_endian = slice_starts_with(s, UTF32_BE_BOM);
+    const size_t size = code_unit_size(s);
+    const bool is_big_endian = s.p[0] == '\0' || s.p[0] == '\xfe';
 
-    if (is_big_endian || slice_starts_with(s, UTF32_LE_BOM)) {
-        for (size_t at = 4; at + 4 <= s.n; at += 4) {
-            uint32_t c = 0;
+    for (size_t at = 0; at + size <= s.n; at += size) {
+        uint32_t c = 0;
 
-            for (size_t i = 0; i < sizeof(c); i++)
-                c = c << 8 | (uint8_t)s.p[at + (is_big_endian ? i : sizeof(c) - 1 - i)];
+        for (size_t i = 0; i < size; i++)
+            c = c << 8 | (uint8_t)s.p[at + (is_big_endian ? i : size - 1 - i)];
+        if (c != 0 && size == 1)
+            buf_append_char(out, (char)c);
+        else if (c != 0)
             text_append_utf8(out, c % 0x110000);
-        }
-    } else if (is_wide_encoding(s)) {
-        (void)text_decode(&(struct text_decoder){0}, s, true, out);
-    } else {
-        buf_append(out, s.p, s.n);
     }
 }
 
@@ -66,15 +64,9 @@ const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
     struct buf *text = bytes;
 
     if (memchr(buf_bytes(bytes), '\0', bytes->len) != NULL) {
-        size_t len = 0;
-
         text = scratch;
         buf_clear(text);
-        decode_wide_text(buf_slice(bytes), text);
-        for (size_t i = 0; i < text->len; i++)
-            if (text->data[i] != '\0')
-                text->data[len++] = text->data[i];
-        text->len = len;
+        append_without_nuls(buf_slice(bytes), text);
     }
     buf_append_char(text, '\0');
     return text;

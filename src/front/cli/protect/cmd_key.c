@@ -228,10 +228,11 @@ static enum cli_exit run_new(struct key_command *k)
     return code;
 }
 
-/* Reads one line from a terminal, or everything from a pipe or file. */
-static void read_key_input(struct events *e, struct buf *out)
+/* Reads one line from a terminal, or everything from a pipe or file. Returns false if it is not UTF-8. */
+static bool read_key_input(struct events *e, struct buf *out)
 {
     const bool is_typed = isatty(STDIN_FILENO) == 1;
+    enum input_event ev = INPUT_END;
     struct input in;
     struct slice line;
 
@@ -240,11 +241,12 @@ static void read_key_input(struct events *e, struct buf *out)
             e, "enter the network key (run `p2pdi key show` on a member's machine to see it):");
     input_init(&in, true);
     while (buf_status(out) == DI_OK && !(is_typed && out->len > 0) &&
-           input_line(&in, &line) == INPUT_LINE) {
+           (ev = input_line(&in, &line)) == INPUT_LINE) {
         buf_append(out, line.p, line.n);
         buf_append_char(out, '\n');
     }
     input_fini(&in);
+    return ev != INPUT_NOT_UTF8;
 }
 
 static enum cli_exit run_add(struct key_command *k)
@@ -254,7 +256,11 @@ static enum cli_exit run_add(struct key_command *k)
     char why[KEY_WHY_SIZE] = "the input is too long";
 
     buf_init(&text, KEY_FILE_MAX);
-    read_key_input(k->events, &text);
+    if (!read_key_input(k->events, &text)) {
+        buf_fini(&text);
+        return events_fail(k->events, CLI_EXIT_USAGE, "", TEXT_NOT_UTF8,
+                           "cannot read standard input");
+    }
 
     enum di_err err = buf_status(&text);
 

@@ -89,7 +89,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
         (void)close(fd);
     content_check_feed(&seen, raw);
 
-    const struct slice head = {seen.head, seen.head_len}; /* readable even if the file is UTF-16 */
+    const struct slice head = {seen.head, seen.head_len};
+    const char *conversion = content_check_conversion(raw, true);
 
     if (S_ISDIR(st.st_mode))
         fail_with_fix_command(key, "it is a directory, but --with requires a key file", "ls", p);
@@ -100,6 +101,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
         set_key_problem(
             key, "it is a public key, and no SSH agent could sign with it",
             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
+    else if (content_check_is_utf16(raw))
+        fail_with_fix_command(key, conversion, "dos2unix", p);
     else if (strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
         fail_needs_other_key(key,
                              content_check_reject_reason(&seen) != NULL
@@ -108,12 +111,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
                              p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         fail_with_fix_command(key, "other users can read or modify it", "chmod 600", p);
-    else if (memchr(raw.p, '\0', raw.n) != NULL)
-        fail_with_fix_command(key, "it was saved as UTF-16", "dos2unix", p);
-    else if (slice_has_substring(raw, "\r"))
-        fail_with_fix_command(key, "it has CRLF line endings", "dos2unix", p);
-    else if (slice_has_substring(raw, "\xef\xbb\xbf"))
-        fail_with_fix_command(key, "it has a byte order mark", "dos2unix", p);
+    else if (conversion != NULL)
+        fail_with_fix_command(key, conversion, "dos2unix", p);
     else if (slice_has_substring(head, UNENCRYPTED_KEY_PREFIX))
         set_key_problem(
             key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",

@@ -98,7 +98,8 @@ bool classroom_wait_for_guests(struct experiment_runner *runner, size_t machines
     print_invitation(runner, machines, e);
     for (;;) {
         refresh_guests(runner, machines, &guests, e);
-        if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + guests.count == machines)
+        if (ev == INPUT_LINE || ev == INPUT_NOT_UTF8 || ev == INPUT_SIGNAL ||
+            1 + guests.count == machines)
             return ev != INPUT_SIGNAL;
         if (ev == INPUT_END || ev == INPUT_TOO_LONG)
             ev = input_sleep(POLL_INTERVAL_US);

@@ -334,8 +334,6 @@ static enum cli_exit lead_experiment(struct experiment_session *s, size_t machin
     struct input in;
 
     input_init(&in, true);
-    /* a bare newline is too short for encoding detection */
-    in.decoder.encoding = TEXT_ENCODING_BYTES;
 
     bool should_continue =
         machines <= 1 || classroom_wait_for_guests(s->runner, machines, s->events, &in);
