@@ -12,7 +12,7 @@
 static void add_change_section(const struct rfc_info *later, uint32_t old,
                                enum rfc_change_list_match min_grade, struct info_changes *to)
 {
-    struct rfc_change_search best = {.old_rfc = old};
+    struct rfc_change_search best = {.old_rfc = old, .own_rfc = later->card.rfc};
     struct rfc_finding found = {.rfc = later->card.rfc};
     for (size_t i = 0; i < later->section_count; i++)
         rfc_change_list_keep_best(&best, i, later->sections[i].title);

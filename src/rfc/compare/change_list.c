@@ -31,6 +31,9 @@ struct title_features {
     bool has_subject, has_leading_subject;
     bool has_digit, has_rfc_number;
     bool has_old_rfc, has_old_rfc_as_source;
+    /* Does it compare two RFCs, as "from RFC 1 to RFC 2" does and "from RFCs 1 and 2" does not? */
+    bool has_pair;
+    bool has_own_rfc; /* by its number, or as "this document" */
 };
 
 /* Consumes a run of letters or of digits, and writes it as "|word|". Returns false at the end. */
@@ -48,11 +51,11 @@ static bool next_word(const char **p, char out[RFC_TITLE_SIZE + 2])
     return n > 1;
 }
 
-static struct title_features classify_title(const char *title, uint32_t old)
+static struct title_features classify_title(const char *title, uint32_t old, uint32_t own)
 {
     struct title_features t = {0};
     char word[RFC_TITLE_SIZE + 2];
-    bool has_rfc_word = false;
+    bool has_rfc_word = false, expects_pair = false, follows_and = false;
 
     for (size_t i = 0; i < sizeof(change_phrases) / sizeof(change_phrases[0]); i++)
         t.has_change_word |= strcasestr(title, change_phrases[i]) != NULL;
@@ -64,6 +67,8 @@ static struct title_features classify_title(const char *title, uint32_t old)
             const bool is_old = is_rfc && (rfc == old || old == 0);
 
             t.has_digit = true;
+            t.has_pair |= is_rfc && t.has_rfc_number && expects_pair;
+            t.has_own_rfc |= is_rfc && rfc == own;
             t.has_rfc_number |= is_rfc;
             t.has_old_rfc |= is_old;
             t.has_old_rfc_as_source |= is_old && t.has_source_word;
@@ -76,16 +81,23 @@ static struct title_features classify_title(const char *title, uint32_t old)
             t.has_leading_subject |= !t.has_source_word && strstr(relation_words, word) == NULL;
         }
         t.has_relation_word |= strstr(relation_words, word) != NULL;
+        t.has_own_rfc |= strcmp(word, "|this|") == 0;
+        if (t.has_rfc_number && !follows_and)
+            expects_pair |= strcmp(word, "|to|") == 0 || strstr(source_words, word) != NULL;
+        expects_pair |= strcmp(word, "|between|") == 0;
+        follows_and = strcmp(word, "|and|") == 0;
         has_rfc_word |= strncmp(word, "|rfc", 4) == 0;
     }
     return t;
 }
 
-enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old)
+enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old, uint32_t own)
 {
-    const struct title_features t = classify_title(title, old);
+    const struct title_features t = classify_title(title, old, own);
     const bool is_plain = t.has_change_word && !t.has_subject;
 
+    if (old != 0 && t.has_pair && !t.has_own_rfc)
+        return RFC_CHANGES_NONE;
     if (t.has_old_rfc && is_plain)
         return t.has_old_rfc_as_source ? RFC_CHANGES_FROM_RFC : RFC_CHANGES_WITH_RFC;
     if (t.has_old_rfc && (t.has_change_word || (t.has_relation_word && !t.has_leading_subject)))
@@ -103,8 +115,9 @@ enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old
 
 void rfc_change_list_keep_best(struct rfc_change_search *best, size_t section, const char *title)
 {
-    const enum rfc_change_list_match grade = rfc_change_list_grade(title, best->old_rfc);
+    const enum rfc_change_list_match grade =
+        rfc_change_list_grade(title, best->old_rfc, best->own_rfc);
 
     if (grade > best->grade)
-        *best = (struct rfc_change_search){best->old_rfc, grade, section};
+        *best = (struct rfc_change_search){best->old_rfc, best->own_rfc, grade, section};
 }

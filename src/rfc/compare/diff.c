@@ -326,7 +326,7 @@ static bool add_change_list(struct diff *d, const struct diff_text *t,
                             enum rfc_change_list_match min_grade, bool has_text)
 {
     const struct rfc_text *later = t->text;
-    struct rfc_change_search best = {.old_rfc = d->texts[0].text->rfc};
+    struct rfc_change_search best = {.old_rfc = d->texts[0].text->rfc, .own_rfc = later->rfc};
     struct buf text;
 
     for (size_t i = 0; i < later->section_count; i++)

@@ -166,7 +166,7 @@ static void add_section(struct section_match *m, const struct rfc_text *t,
 {
     const size_t index = (size_t)(s - t->sections);
     const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
-    const enum rfc_change_list_match list = rfc_change_list_grade(s->title, 0);
+    const enum rfc_change_list_match list = rfc_change_list_grade(s->title, 0, 0);
     struct word_vectors *v = &m->text_vectors;
 
     m->sections[m->count] = rfc_finding_make(t, s, RFC_FINDING_SUCCESSOR, index);

@@ -210,12 +210,17 @@ TEST(the_list_of_changes_is_known_by_its_title)
         {{"Key Exchange", "Major Differences from TLS 1.2", "Routing Changes"}, 2},
         {{"Changes in RFC 7231 Relative to RFC 2616", "Differences from RFCs 7230 and 7231", ""},
          2},
+        {{"Changes between RFC 2616 and RFC 7231", "Changes Relative to RFC 7231", ""}, 2},
+        {{"Changes from RFC 2616 to RFC 7231", "Changes from RFC 7231 to RFC 9110", ""}, 2},
+        {{"Changes from RFC 7231 to RFC 8000", "Change History: RFC 2616 to 7231", ""}, 0},
+        {{"Changes between RFCs 7230 and 7231 and This Document", "", ""}, 1},
+        {{"Changes from RFC 7230 and from RFC 7231", "", ""}, 1},
         {{"Lofts", "Changes since the 1999 Version", ""}, 2},
         {{"Differences from OSPF", "Changes from RFC 72310", "Updates to Registries"}, 0},
     };
 
     for (size_t i = 0; i < COUNT(cases); i++) {
-        struct rfc_change_search best = {.old_rfc = 7231};
+        struct rfc_change_search best = {.old_rfc = 7231, .own_rfc = 9110};
 
         for (size_t k = 0; k < COUNT(cases[i].titles); k++)
             rfc_change_list_keep_best(&best, k + 1, cases[i].titles[k]);

@@ -14,17 +14,17 @@ enum rfc_change_list_match {
 };
 
 /*
- * Grades how likely a section title is to announce the changes from RFC `old`, or from any RFC if
- * `old` is 0.
+ * Grades how likely a section title in RFC `own` is to announce its changes from RFC `old`. If
+ * `old` is 0, a list of the changes between any RFCs counts.
  */
-enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old);
+enum rfc_change_list_match rfc_change_list_grade(const char *title, uint32_t old, uint32_t own);
 
 /*
  * The best change list that rfc_change_list_keep_best has seen; the first wins a tie. Initialise
- * only `old_rfc`.
+ * only `old_rfc` and `own_rfc`.
  */
 struct rfc_change_search {
-    uint32_t old_rfc;
+    uint32_t old_rfc, own_rfc;
     enum rfc_change_list_match grade;
     size_t section_index;
 };
