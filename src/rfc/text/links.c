@@ -2,6 +2,7 @@
  * Finds the links in a text. Pure. A citation may span lines, so a paragraph is scanned as one
  * string: the NULs between its lines are temporarily replaced with spaces.
  */
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -16,6 +17,7 @@
 #define NAME_WORDS_MAX 12
 #define TITLE_BYTES_MAX 100
 #define ITEM_BYTES_MAX 5
+#define CLAUSE_BYTES_MAX ((size_t)500)
 
 /* The target of a citation. */
 struct citation_target {
@@ -251,13 +253,15 @@ static enum section_owner read_section_owner(struct link_scanner *f, const char 
                                              struct citation_target *out)
 {
     const char *words = skip_title(skip_item_suffix(s));
-    size_t n = scan_word(words, "of |in |from ");
+    size_t n = scan_word(words, "of |in |within |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
     s = skip_spaces(n > 0 ? words + n : s);
     if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
     is_of = is_of || (n > 0 && begins_proper_name(s));
+    if (n > 0 && *s == '[' && !read_citation(f, s, out)) /* a label that is not in the references */
+        return OWNER_UNKNOWN;
     for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
         if (i > 0 && *s == '(')
             s++;
@@ -351,6 +355,18 @@ static const char *skip_further_sections(const char *s)
     return s;
 }
 
+/* Are both places in one clause of a MIB or YANG module: reference "RFC 9110: HTTP, Section 4"? */
+static bool is_in_reference_clause(const struct link_scanner *f, const char *cited, const char *s)
+{
+    const size_t n = DI_MIN((size_t)(s - f->paragraph_start), CLAUSE_BYTES_MAX);
+    const char *open = text_find_last(s - n, '"', n), *word = open;
+
+    while (word != NULL && word > s - n && word[-1] == ' ')
+        word--;
+    return open != NULL && open < cited && word - (s - n) >= 9 &&
+           scan_word(word - 9, "reference") > 0;
+}
+
 /* Determines from the surrounding words which document the section numbers in [s, end) refer to. */
 static enum section_owner find_section_owner(struct link_scanner *f, const char *s, const char *end,
                                              struct citation_target *out)
@@ -361,10 +377,11 @@ static enum section_owner find_section_owner(struct link_scanner *f, const char 
         return owner_kind;
     /* The citation may come first: "[HTTP], Section 4". */
     if (f->last_citation.end != NULL) {
-        const char *next =
-            skip_spaces(f->last_citation.end + scan_word(f->last_citation.end, "],|),|,|]|'s"));
+        const char *cited = f->last_citation.end;
+        const char *next = skip_spaces(cited + scan_word(cited, "],|),|]:|,|]|'s|:| :|-| -"));
 
-        if (next + scan_word(next, "(|in ") == s) {
+        if (next + scan_word(next, "(|in ") == s ||
+            (owner_kind == OWNER_UNSPECIFIED && is_in_reference_clause(f, cited, s))) {
             owner_kind = OWNER_CITED;
             *out = f->last_citation;
         }
@@ -568,21 +585,4 @@ enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchor
     }
     free(figures.items);
     return err == DI_LIMIT ? DI_OK : err;
-}
-
-const struct rfc_link *rfc_text_line_links(const struct rfc_text *t, size_t line, size_t *count)
-{
-    size_t low = 0, high = t->link_count;
-
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (t->links[middle].line < line)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    for (*count = 0; low + *count < t->link_count && t->links[low + *count].line == line;)
-        ++*count;
-    return *count > 0 ? &t->links[low] : NULL;
 }

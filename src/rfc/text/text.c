@@ -120,3 +120,20 @@ void rfc_text_free(struct rfc_text *t)
     free(t->note_marks);
     free(t);
 }
+
+const struct rfc_link *rfc_text_line_links(const struct rfc_text *t, size_t line, size_t *count)
+{
+    size_t low = 0, high = t->link_count;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+
+        if (t->links[middle].line < line)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (*count = 0; low + *count < t->link_count && t->links[low + *count].line == line;)
+        ++*count;
+    return *count > 0 ? &t->links[low] : NULL;
+}

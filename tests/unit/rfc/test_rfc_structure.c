@@ -205,6 +205,10 @@ TEXT_TEST(links_lead_to_documents_and_sections)
         {"[HTTP], Section 1 of this memo", "[HTTP]>200#;Section 1>0#1;"},
         {"Section 1 of [1], Section 1 of that book. RFC 5", "[1]>0#;RFC 5>5#;"},
         {"Section 1.e of the Loft Rules, Section 1(a) of them", ""},
+        {"RFC 5: Section 1; RFC 6-Section 2", "RFC 5>5#;Section 1>5#1;RFC 6>6#;Section 2>6#2;"},
+        {"reference \"RFC 5: Lofts, Section 1\"", "RFC 5>5#;Section 1>5#1;"},
+        {"reference \"RFC 5\"; see Section 1", "RFC 5>5#;Section 1>0#1;"},
+        {"Section 1 in [LOFT:5], Section 1 within [HTTP]", "Section 1>200#1;[HTTP]>200#1;"},
         {"Section 1 in the Loft Rules; [Other], Section 1", ""},
         {"Section 1.e; Section 1(a) of [HTTP]", "Section 1>0#1;Section 1>200#1;[HTTP]>200#1;"},
     };
