@@ -319,21 +319,6 @@ static void put_block(struct article *a, const struct rfc_block *b)
     }
 }
 
-static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
-{
-    size_t lines[16] = {0};
-    unsigned best = 0;
-
-    for (const struct rfc_block *b = blocks; count > 0 && b < blocks + count; b++) {
-        if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker_len > 0 || b->indent >= 16)
-            continue;
-        lines[b->indent] += b->end - b->line;
-        if (lines[b->indent] > lines[best])
-            best = b->indent;
-    }
-    return best;
-}
-
 static void put_table_of_contents(const struct article *a)
 {
     const struct rfc_text *t = a->text;
@@ -365,7 +350,7 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
 
     article_find_link_targets(a);
     a->blocks_end = count > 0 ? blocks + count : NULL;
-    a->margin = commonest_indent(blocks, count);
+    a->margin = rfc_blocks_margin(blocks, count);
     for (size_t i = 0; i < count && buf_status(a->out) == DI_OK; i++) {
         if (rfc_text_is_cancelled(t, i))
             return DI_CANCELLED;

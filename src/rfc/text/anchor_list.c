@@ -22,7 +22,8 @@
 #define NAME_LEN 32     /* a "name-..." anchor is truncated to this length */
 #define NAME_LEN_MAX 40 /* a duplicate name may grow to this length to become unique */
 #define NAME_REPEATS_MAX 99
-#define XML2RFC_INDENT 3 /* the indentation of xml2rfc's paragraphs */
+#define NOTE_LINES_MAX 12 /* of ordinary prose between a drawing and its caption */
+#define XML2RFC_INDENT 3  /* the indentation of xml2rfc's paragraphs */
 
 struct anchor_builder {
     const struct rfc_text *text;
@@ -30,6 +31,10 @@ struct anchor_builder {
     void *used_ids;             /* tsearch tree of ids; each id is the first member of its anchor */
     uint8_t
         *suffixes_tried; /* for each anchor: how many suffixes ("-2", "-3") were tried on its id */
+    const struct rfc_block *blocks, *blocks_end;
+    unsigned margin;  /* the indentation of ordinary paragraphs */
+    size_t free_line; /* the line after the last heading or caption; no figure begins before it */
+    bool has_caption_below; /* an earlier caption was below its drawing */
     enum di_err err;
 };
 
@@ -180,11 +185,66 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
     return *s == '\0' || scan_word(s, ":|.| -|  ") > 0 ? s : NULL;
 }
 
+/* Returns the first line of a block that has text and is not part of an earlier figure. */
+static size_t first_free_line(const struct anchor_builder *l, const struct rfc_block *b)
+{
+    size_t line = DI_MAX(b->line, l->free_line);
+
+    while (line < b->end && l->text->lines[line].len == 0)
+        line++;
+    return line;
+}
+
+/* Does a drawing follow the caption that ends at line `end` of block b? */
+static bool precedes_drawing(const struct anchor_builder *l, const struct rfc_block *b, size_t end)
+{
+    return b->kind == RFC_BLOCK_PREFORMATTED
+               ? end < b->end
+               : b + 1 < l->blocks_end && b[1].kind == RFC_BLOCK_PREFORMATTED;
+}
+
+static bool ends_with_one_of(const struct rfc_text *t, const struct rfc_block *b, const char *chars)
+{
+    const struct rfc_line *last = &t->lines[b->end - 1];
+
+    return last->len > 0 && strchr(chars, last->text[last->len - 1]) != NULL;
+}
+
 /*
- * Adds anchors for the captions in a block. Each points to *top, the first line of the drawing
- * above the caption.
+ * Returns the first line of the figure whose caption is at caption..end in block b. A figure may
+ * contain paragraphs that are indented or are not sentences, such as a legend, or may consist of
+ * them. A short note may precede the caption, too.
  */
-static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block *b, size_t *top)
+static size_t find_figure_top(struct anchor_builder *l, const struct rfc_block *b, size_t caption,
+                              size_t end)
+{
+    const bool may_be_above = precedes_drawing(l, b, end);
+    size_t top = first_free_line(l, b), note_lines = 0;
+    bool has_drawing = top < caption;
+
+    while (b > l->blocks && (--b)->end > l->free_line) {
+        const size_t first = first_free_line(l, b), lines = b->end - b->line;
+
+        if (b->kind == RFC_BLOCK_PREFORMATTED) {
+            top = first < b->end ? first : top;
+            has_drawing = true;
+        } else if (b->indent <= l->margin && ends_with_one_of(l->text, b, ".:")) {
+            note_lines += lines;
+            if (has_drawing || note_lines > NOTE_LINES_MAX ||
+                (may_be_above && !l->has_caption_below))
+                break;
+        } else if (has_drawing && (lines > 1 || ends_with_one_of(l->text, b, ":"))) {
+            break;
+        } else if (!has_drawing && note_lines == 0 && !may_be_above) {
+            top = first;
+        }
+    }
+    l->has_caption_below |= has_drawing;
+    return top;
+}
+
+/* Adds anchors for the captions in a block. Each points to the first line of its figure. */
+static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block *b)
 {
     const struct rfc_line *lines = l->text->lines;
     const size_t last = b->kind == RFC_BLOCK_PREFORMATTED ? b->end : b->line + 1;
@@ -194,18 +254,19 @@ static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block
         const char *rest = read_caption(&lines[i], number);
         size_t end = i + 1;
 
-        if (*top == SIZE_MAX && lines[i].len > 0)
-            *top = i;
         if (rest == NULL)
             continue;
         while (end < b->end && end < i + 4 && lines[end].len > 0)
             end++;
-        add_anchor(l, *top, end, "%s-%s", *line_after_indent(&lines[i]) == 'F' ? "figure" : "table",
+
+        const size_t top = find_figure_top(l, b, i, end);
+
+        add_anchor(l, top, end, "%s-%s", *line_after_indent(&lines[i]) == 'F' ? "figure" : "table",
                    number);
         join_lines(l->text, i, end, title, sizeof(title));
         if (*rest == ':')
-            add_name_anchor(l, *top, end, title + strcspn(title, ":"));
-        *top = SIZE_MAX;
+            add_name_anchor(l, top, end, title + strcspn(title, ":"));
+        l->free_line = b->kind == RFC_BLOCK_PREFORMATTED ? end : b->end;
         i = end - 1;
     }
 }
@@ -214,17 +275,15 @@ static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block
 static void add_titled_anchors(struct anchor_builder *l, const struct rfc_block *blocks,
                                size_t count)
 {
-    size_t top = SIZE_MAX; /* the first line of the drawings that have no caption yet */
-
     for (size_t i = 0; i < count && l->err == DI_OK; i++) {
-        if (rfc_text_is_cancelled(l->text, i))
+        if (rfc_text_is_cancelled(l->text, i)) {
             l->err = DI_CANCELLED;
-        else if (blocks[i].kind == RFC_BLOCK_HEADING)
+        } else if (blocks[i].kind == RFC_BLOCK_HEADING) {
             add_section_anchors(l, rfc_text_section_at(l->text, blocks[i].line));
-        else
-            add_caption_anchors(l, &blocks[i], &top);
-        if (blocks[i].kind != RFC_BLOCK_PREFORMATTED)
-            top = SIZE_MAX;
+            l->free_line = blocks[i].end;
+        } else {
+            add_caption_anchors(l, &blocks[i]);
+        }
     }
 }
 
@@ -363,6 +422,9 @@ enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *b
 {
     uint8_t repeats[ANCHORS_MAX] = {0};
     struct anchor_builder l = {.text = t,
+                               .blocks = blocks,
+                               .blocks_end = count > 0 ? blocks + count : blocks,
+                               .margin = rfc_blocks_margin(blocks, count),
                                .suffixes_tried = repeats,
                                .anchors.items = malloc(ANCHORS_MAX * sizeof(*l.anchors.items))};
 

@@ -369,3 +369,18 @@ enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, si
     *count = f.count;
     return DI_OK;
 }
+
+unsigned rfc_blocks_margin(const struct rfc_block *blocks, size_t count)
+{
+    size_t lines[16] = {0};
+    unsigned best = 0;
+
+    for (const struct rfc_block *b = blocks; count > 0 && b < blocks + count; b++) {
+        if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker_len > 0 || b->indent >= 16)
+            continue;
+        lines[b->indent] += b->end - b->line;
+        if (lines[b->indent] > lines[best])
+            best = b->indent;
+    }
+    return best;
+}

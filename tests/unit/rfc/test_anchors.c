@@ -78,6 +78,24 @@ TEST(names_follow_the_rule_of_xml2rfc)
           places, COUNT(places));
 }
 
+TEST(a_figure_begins_at_its_drawing_despite_notes_and_legends)
+{
+    static const struct place places[] = {
+        {"figure-1", "Figure 1", NULL},   {"figure-2", "+---", "Figure 2"},
+        {"figure-3", "+---", "Figure 3"}, {"figure-4", "GET /", "Figure 4"},
+        {"figure-5", "Figure 5", NULL},
+    };
+
+    check("Top\n\n1.  One\n\n" DRAWING WORDS "          Figure 1: Above\n\n" DRAWING
+          "2.  Two\n\n" DRAWING "   Note that each cell is sixteen bits wide.\n\n"
+          "          Figure 2: With a Note" WORDS DRAWING
+          "      *  This marks the fields that the sender may omit.\n\n"
+          "          Figure 3: With a Legend\n\n   A request for a widget looks like this:\n\n"
+          "   GET /widgets/1\n\n          Figure 4: Only Text" WORDS DRAWING "3.  Three" WORDS
+          "          Figure 5: Only in the PDF" WORDS,
+          places, COUNT(places));
+}
+
 TEST(figures_pages_and_references_have_anchors)
 {
     static const struct place places[] = {

@@ -30,5 +30,7 @@ struct rfc_block {
  */
 enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, size_t *count)
     DI_MUST_CHECK;
+/* Returns the indentation of ordinary paragraphs. */
+unsigned rfc_blocks_margin(const struct rfc_block *blocks, size_t count);
 
 #endif
