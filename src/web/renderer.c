@@ -32,12 +32,12 @@ static bool check_peers_for_missing_rfcs(struct renderer *w)
 {
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
-    if (began_us >= w->refresh_due_us) {
+    if (began_us >= *w->refresh_due_us) {
         w->host->refresh_catalog(w->host->arg);
         const int64_t now_us = clock_mono_us();
         const int64_t pause_us =
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
-        w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
+        *w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
     catalog_count(w->host->catalog, &n);
     return n.document_count > n.held_count;

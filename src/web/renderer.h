@@ -9,13 +9,13 @@
 
 #include <stdatomic.h>
 
-/* The state of one rendering thread. All but the first three members start as zero. */
+/* The state of one rendering thread. All but the first four members start as zero. */
 struct renderer {
     const struct addon_host *host;
-    struct indexer *indexer; /* NULL if this peer has no full-text index */
+    struct indexer *indexer;          /* NULL if this peer has no full-text index */
+    _Atomic(int64_t) *refresh_due_us; /* when to refresh the other peers' holdings; shared */
     bool queries_peers;
     int64_t deadline_us;          /* deadline of the current page */
-    int64_t refresh_due_us;       /* when to refresh the other peers' holdings */
     bool peers_have_missing_rfcs; /* recomputed for each page */
     _Atomic(bool)
         is_stopping; /* set by any thread; cancels this and all later pages (DI_CANCELLED) */

@@ -1,6 +1,5 @@
 /*
- * Queues, rate-limits and responds to page requests. Runs on the workers and on its own two
- * threads.
+ * Queues, rate-limits and responds to page requests. Runs on the workers and on its own threads.
  */
 #include "p2pdi/web/web.h"
 
@@ -24,6 +23,7 @@
 #include <string.h>
 
 #define QUEUE_MAX 16
+#define REMOTE_THREADS 4 /* so that a page that waits for a silent peer does not delay the others */
 #define PAGE_MAX ((size_t)16 << 20)
 #define UNSENT_MAX ((uint64_t)64 << 20)   /* maximum bytes of pages buffered for slow clients */
 #define TRIM_IDLE_US (2 * CLOCK_US_PER_S) /* idle time before memory is released */
@@ -49,26 +49,35 @@ struct page_job {
     char message[];
 };
 
-/* A thread that renders pages, with its queue of requests. */
 struct render_thread {
-    struct web *web;
+    struct render_lane *lane;
     struct renderer renderer;
+    struct thread thread; /* guarded by the lock of struct web */
+};
+
+/* A queue of requests, with the threads that render them. */
+struct render_lane {
+    struct web *web;
+    const char *thread_name;
+    size_t thread_max;
+    struct render_thread threads[REMOTE_THREADS];
     /* Guarded by the lock of struct web. */
     struct cond wake;
-    struct thread thread;
+    size_t thread_count, busy_count;
     struct page_job *queue[QUEUE_MAX];
     size_t queue_head, queue_len;
 };
 
-/* Only the RENDER_REMOTE thread queries other peers. */
-enum { RENDER_LOCAL, RENDER_REMOTE, RENDER_THREAD_COUNT };
+/* Only the RENDER_REMOTE lane queries other peers. */
+enum { RENDER_LOCAL, RENDER_REMOTE, RENDER_LANE_COUNT };
 
 struct web {
     struct addon_host host;
     struct indexer *indexer; /* NULL if this peer has no full-text index */
     struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
-    struct render_thread threads[RENDER_THREAD_COUNT];
+    _Atomic(int64_t) refresh_due_us; /* see struct renderer */
+    struct render_lane lanes[RENDER_LANE_COUNT];
 
     struct lock lock; /* guards the fields below */
     bool is_stopping;
@@ -117,29 +126,30 @@ static void respond_with_error(const struct page_job *job, enum di_err err)
     service_respond_parked(job->service, job->token, &job->remote, &response, NULL);
 }
 
-static void render_and_respond(struct render_thread *l, const struct page_job *job)
+static void render_and_respond(struct render_thread *t, const struct page_job *job)
 {
+    struct web *w = t->lane->web;
     const struct route *route = job->request.route;
     struct shared_body *page = NULL;
     struct rendered_page result = {0};
-    int64_t time_us = timeout_scaled(l->renderer.queries_peers ? WAIT_CALL : WAIT_PAGE);
+    int64_t time_us = timeout_scaled(t->renderer.queries_peers ? WAIT_CALL : WAIT_PAGE);
     buf_init(&result.page, PAGE_MAX);
     enum di_err err =
-        renderer_render_page(&l->renderer, &job->request, job->received_us + time_us, &result);
+        renderer_render_page(&t->renderer, &job->request, job->received_us + time_us, &result);
     /* Only the pages that show an RFC's text write their own body for a 404. */
     const bool has_own_404 =
         err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && result.page.len > 0;
     if (err == DI_OK || has_own_404) {
-        page = shared_body_new(&result.page, &l->web->unsent_bytes);
+        page = shared_body_new(&result.page, &w->unsent_bytes);
         if (page == NULL)
             err = DI_NOMEM;
     }
     if (page != NULL) {
         struct shared_body_meta *meta = shared_body_get_meta(page);
         shared_body_set_headers(meta, shared_body_text(page), HTML_POLICY);
-        meta->is_not_found = err == DI_NOT_FOUND;
+        meta->error_status = err == DI_NOT_FOUND ? 404 : 0;
         if (is_cacheable(&job->request) && result.has_local_text)
-            page_cache_put(&l->web->cache, job->request.rfc, &result.text_digest, page);
+            page_cache_put(&w->cache, job->request.rfc, &result.text_digest, page);
         service_respond_page(job->service, job->token, &job->remote, &job->wire_request,
                              route->content_type, page);
     } else {
@@ -151,7 +161,8 @@ static void render_and_respond(struct render_thread *l, const struct page_job *j
 
 static void render_thread_main(void *arg)
 {
-    struct render_thread *l = arg;
+    struct render_thread *t = arg;
+    struct render_lane *l = t->lane;
     struct web *w = l->web;
     int64_t trim_us = 0;
     lock_acquire(&w->lock);
@@ -160,12 +171,14 @@ static void render_thread_main(void *arg)
             struct page_job *job = l->queue[l->queue_head];
             l->queue_head = (l->queue_head + 1) % QUEUE_MAX;
             l->queue_len--;
+            l->busy_count++;
             lock_release(&w->lock);
             int64_t began_us = clock_mono_us();
-            render_and_respond(l, job);
+            render_and_respond(t, job);
             int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
             lock_acquire(&w->lock);
             *find_allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
+            l->busy_count--;
             free_job(job);
             trim_us = now_us + TRIM_IDLE_US;
         } else if (trim_us == 0) {
@@ -205,20 +218,28 @@ static struct page_job *new_job(const struct service_request *q, struct page_req
     return job;
 }
 
+/* Starts another thread if none is free for a new request. Returns whether the lane has any. */
+static bool ensure_thread_locked(struct render_lane *l)
+{
+    struct render_thread *t = &l->threads[l->thread_count];
+    if (l->busy_count + l->queue_len >= l->thread_count && l->thread_count < l->thread_max &&
+        thread_start(&t->thread, l->thread_name, render_thread_main, t) == DI_OK)
+        l->thread_count++;
+    return l->thread_count > 0;
+}
+
 /* Queues the request and parks its connection, or sets `fault`. Takes ownership of v->rfcs. */
-static void queue_job(struct render_thread *l, struct service_request *q, struct page_request *v,
+static void queue_job(struct render_lane *l, struct service_request *q, struct page_request *v,
                       struct wire_fault *fault)
 {
     struct web *w = l->web;
     struct page_job *job = new_job(q, v);
-    const char *name = l->renderer.queries_peers ? "web-others" : "web";
     lock_acquire(&w->lock);
     int64_t *full_us = find_allowance_locked(w, server_conn_remote(q->conn), q->now_us);
     if (l->queue_len == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many requests; try again in a second");
     } else if (job == NULL || w->is_stopping || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
-               (!l->thread.is_started &&
-                thread_start(&l->thread, name, render_thread_main, l) != DI_OK)) {
+               !ensure_thread_locked(l)) {
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += REQUEST_COST_US;
@@ -233,16 +254,15 @@ static void queue_job(struct render_thread *l, struct service_request *q, struct
         free_job(job);
 }
 
-static struct render_thread *choose_thread(struct web *w, const struct page_request *v,
-                                           bool has_text)
+static struct render_lane *choose_lane(struct web *w, const struct page_request *v, bool has_text)
 {
     const struct peer_config *cfg = &w->host.env->cfg;
     const unsigned needs = v->route->needs;
     const bool needs_others = (needs & NEEDS_PEERS) && (!has_text || (needs & NEEDS_LATER_RFCS));
     if (!needs_others || v->is_from_peer)
-        return &w->threads[RENDER_LOCAL];
+        return &w->lanes[RENDER_LOCAL];
     const bool has_server = cfg->rs_count > 0 || cfg->rs_names != NULL;
-    return &w->threads[has_server ? RENDER_REMOTE : RENDER_LOCAL];
+    return &w->lanes[has_server ? RENDER_REMOTE : RENDER_LOCAL];
 }
 
 /* Sends a cached page, or queues the request. Takes ownership of v->rfcs. */
@@ -254,7 +274,7 @@ static void serve_page(struct web *w, struct service_request *q, struct page_req
     struct shared_body *page = NULL;
     if (doc != NULL && is_cacheable(v))
         page = page_cache_get(&w->cache, v->rfc, &doc->sha256);
-    struct render_thread *lane = choose_thread(w, v, doc != NULL);
+    struct render_lane *lane = choose_lane(w, v, doc != NULL);
     library_doc_unref(doc);
     if (page == NULL) {
         queue_job(lane, q, v, fault);
@@ -292,12 +312,29 @@ static bool web_serve(void *self, struct service_request *q)
         return false;
     if (fault.status == 302)
         service_send_redirect(q, fault.text);
+    else if (fault.status == 400)
+        service_send_error_page(q, fault.status, "Invalid address", fault.text);
     else if (fault.status != 0)
         service_send_error(q, fault.status, fault.text);
     return true;
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
+
+static void init_lane(struct web *w, struct render_lane *l, bool queries_peers)
+{
+    l->web = w;
+    l->thread_name = queries_peers ? "web-others" : "web";
+    l->thread_max = queries_peers ? REMOTE_THREADS : 1;
+    cond_init(&l->wake);
+    for (struct render_thread *t = l->threads; t < l->threads + l->thread_max; t++) {
+        t->lane = l;
+        t->renderer = (struct renderer){.host = &w->host,
+                                        .indexer = w->indexer,
+                                        .refresh_due_us = &w->refresh_due_us,
+                                        .queries_peers = queries_peers};
+    }
+}
 
 static enum di_err web_new(const struct addon_host *host, void **out)
 {
@@ -314,13 +351,8 @@ static enum di_err web_new(const struct addon_host *host, void **out)
     w->host = *host;
     page_cache_init(&w->cache);
     lock_init(&w->lock);
-    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
-        l->web = w;
-        l->renderer = (struct renderer){.host = &w->host,
-                                        .indexer = w->indexer,
-                                        .queries_peers = l == &w->threads[RENDER_REMOTE]};
-        cond_init(&l->wake);
-    }
+    init_lane(w, &w->lanes[RENDER_LOCAL], false);
+    init_lane(w, &w->lanes[RENDER_REMOTE], true);
     *out = w;
     return DI_OK;
 }
@@ -343,13 +375,15 @@ static bool web_stop_indexer(void *self, int64_t until_us)
 static void web_stop(void *self)
 {
     struct web *w = self;
-    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++) {
-        atomic_store(&l->renderer.is_stopping, true);
+    for (struct render_lane *l = w->lanes; l < w->lanes + RENDER_LANE_COUNT; l++) {
+        for (size_t i = 0; i < l->thread_max; i++)
+            atomic_store(&l->threads[i].renderer.is_stopping, true);
         lock_acquire(&w->lock);
         w->is_stopping = true;
-        cond_signal(&l->wake);
+        cond_broadcast(&l->wake);
         lock_release(&w->lock);
-        thread_join(&l->thread);
+        for (size_t i = 0; i < l->thread_max; i++)
+            thread_join(&l->threads[i].thread);
     }
 }
 
@@ -357,7 +391,7 @@ static void web_free(void *self)
 {
     struct web *w = self;
     indexer_free(w->indexer);
-    for (struct render_thread *l = w->threads; l < w->threads + RENDER_THREAD_COUNT; l++)
+    for (struct render_lane *l = w->lanes; l < w->lanes + RENDER_LANE_COUNT; l++)
         cond_fini(&l->wake);
     page_cache_fini(&w->cache);
     lock_fini(&w->lock);

@@ -195,7 +195,7 @@ static const struct column peers_html[] = {
     {"Name", "Name"},
     {"Address", "Address"},
     {"State", "State"},
-    {"Reachable", "Reachable"},
+    {"Reached", "Reachable"},
     {"Registrations", "Registrations in 30 days"},
     {"Minute", "The last one (UTC)"},
     {"TTL", "TTL"},
@@ -215,6 +215,8 @@ static void derive_cells(json_t *row)
     (void)snprintf(text, sizeof(text), "%.10s %.5s", when, when + strlen("2026-01-02T"));
     set_cell(row, "Minute", text);
     set_cell(row, "State", is_dead ? "registered, but not running" : "active");
+    set_cell(row, "Reached",
+             is_dead || strcmp(shelf_text(row, "Reachable"), "yes") != 0 ? "no" : "yes");
     if (strcmp(shelf_text(row, "Version"), "unknown") == 0)
         set_cell(row, "Version", "");
 }

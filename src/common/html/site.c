@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/system/host.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 /* Embeds style.css in the binary, as the NUL-terminated string site_style. */
@@ -96,20 +97,16 @@ void site_write_root_path(struct buf *out, struct slice path)
         buf_append_str(out, "./");
 }
 
-void site_write_not_found(struct buf *out, const char *root, bool is_rs_page)
+void site_write_error(struct buf *out, const struct site_page *page, const char *text)
 {
-    const struct site_page page = {.title = "Page not found",
-                                   .root_path = root,
-                                   .is_front_page = true,
-                                   .is_rs_page = is_rs_page};
+    const char capital[] = {(char)toupper((unsigned char)text[0]), '\0'};
 
-    site_begin(out, &page);
-    html_printf(out,
-                "<main id=\"main\"><h1>Page not found</h1>\n<p>There is no page at this address. "
-                "To find an RFC, search by keyword or enter its number.</p>\n");
-    site_write_search_box(out, &page);
+    site_begin(out, page);
+    html_printf(out, "<main id=\"main\"><h1>%s</h1>\n<p>%s%s.</p>\n", page->title, capital,
+                text + 1);
+    site_write_search_box(out, page);
     html_printf(out, "</main>\n");
-    site_end(out, &page);
+    site_end(out, page);
 }
 
 void site_write_count(struct buf *out, size_t n, const char *noun)

@@ -275,32 +275,40 @@ static enum di_err copy_static_file(struct slice bytes, struct shared_body **out
     return DI_OK;
 }
 
-static enum di_err write_not_found_page(const struct service_request *q, struct shared_body **out)
+/* Returns NULL if out of memory. */
+static struct shared_body *new_error_page(const struct service_request *q, int status,
+                                          const char *title, const char *message)
 {
     const bool is_rs_page = strcmp(q->service->role->name, "rs") == 0;
+    struct shared_body *body = NULL;
     struct buf root, text;
     buf_init(&root, PAGE_MAX);
     buf_init(&text, PAGE_MAX);
     site_write_root_path(&root, q->parsed->target);
     buf_append_char(&root, '\0');
+    const struct site_page page = {.title = title,
+                                   .root_path = buf_bytes(&root),
+                                   .is_front_page = true,
+                                   .is_rs_page = is_rs_page};
     if (buf_status(&root) == DI_OK)
-        site_write_not_found(&text, buf_bytes(&root), is_rs_page);
-    *out = text.len > 0 && buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
+        site_write_error(&text, &page, message);
+    if (text.len > 0 && buf_status(&text) == DI_OK)
+        body = shared_body_new(&text, NULL);
     buf_fini(&text);
     buf_fini(&root);
-    if (*out == NULL)
-        return DI_NOMEM;
-    shared_body_get_meta(*out)->security_policy = is_rs_page ? HTML_POLICY_FORMS : HTML_POLICY;
-    shared_body_get_meta(*out)->is_not_found = true;
-    return DI_OK;
+    if (body != NULL) {
+        shared_body_get_meta(body)->security_policy = is_rs_page ? HTML_POLICY_FORMS : HTML_POLICY;
+        shared_body_get_meta(body)->error_status = status;
+    }
+    return body;
 }
 
 /* Evaluates the request's preconditions. Pages have no modification date. */
 static int page_http_status(struct wire_request r, const struct shared_body_meta *meta)
 {
     const struct wire_validators now = {.sha256 = &meta->etag};
-    if (meta->is_not_found)
-        return 404;
+    if (meta->error_status != 0)
+        return meta->error_status;
     r.if_modified_since = r.if_unmodified_since = (struct slice){0};
     return wire_check_conditions(&r, meta->has_etag ? &now : NULL);
 }
@@ -322,6 +330,8 @@ static struct service_body build_page_response(const struct service *s,
         return body;
     }
     service_head_begin(head, r, status);
+    if (status == 503)
+        wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S);
     if (meta->has_etag) {
         char hex[SHA256_HEX_SIZE];
         sha256_format(&meta->etag, hex);
@@ -346,6 +356,20 @@ void service_send_page(struct service_request *q, const char *type, struct share
     struct buf head;
     struct service_body body = build_page_response(q->service, q->parsed, type, page, &head);
     service_send(q, &head, &body);
+}
+
+void service_send_error_page(struct service_request *q, int status, const char *title,
+                             const char *text)
+{
+    struct shared_body *page =
+        service_client_is_browser(q) ? new_error_page(q, status, title, text) : NULL;
+    if (page == NULL) {
+        service_send_error(q, status, text);
+        return;
+    }
+    q->status = status;
+    service_send_page(q, SITE_CONTENT_TYPE, page);
+    shared_body_unref(page);
 }
 
 void service_send_redirect(struct service_request *q, const char *location)
@@ -386,12 +410,11 @@ void service_serve_http_path(struct service_request *q, const struct service_rou
         type = paths[i].content_type;
         err = list_cache_get(q->service->list_cache, &key, q->now_us, &page);
     }
-    if (type == NULL && service_client_is_browser(q)) {
-        type = SITE_CONTENT_TYPE;
-        q->status = 404;
-        err = write_not_found_page(q, &page);
-    }
-    if (type == NULL)
+    if (type == NULL && service_client_is_browser(q))
+        service_send_error_page(q, 404, "Page not found",
+                                "there is no page at this address. To find an RFC, search by "
+                                "keyword or enter its number");
+    else if (type == NULL)
         service_send_error(q, 404, "page not found; see / for the home page");
     else if (err != DI_OK)
         service_send_failure(q, err);

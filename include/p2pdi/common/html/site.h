@@ -26,8 +26,8 @@ void site_write_search_box(struct buf *out, const struct site_page *page);
 void site_end(struct buf *out, const struct site_page *page);
 /* Appends the relative link from the page at `path` to "/": "./", "../", "../../" and so on. */
 void site_write_root_path(struct buf *out, struct slice path);
-/* Writes the complete "Page not found" page. */
-void site_write_not_found(struct buf *out, const char *root, bool is_rs_page);
+/* Writes a complete error page: the title, a paragraph of plain text and the search box. */
+void site_write_error(struct buf *out, const struct site_page *page, const char *text);
 /* Writes a count and its noun, in the plural if needed: "9,823 RFCs" or "1 RFC". */
 void site_write_count(struct buf *out, size_t n, const char *noun);
 

@@ -171,6 +171,9 @@ void service_head_end(struct buf *head, bool close);
 
 /* Responds to an HTTP request with a page, honouring its preconditions and Accept-Encoding. */
 void service_send_page(struct service_request *q, const char *type, struct shared_body *page);
+/* Like service_send_error, but a browser gets a page with this title and the site's navigation. */
+void service_send_error_page(struct service_request *q, int status, const char *title,
+                             const char *text);
 /* Is the client a browser? As a side effect, the response's Vary field will include Accept. */
 bool service_client_is_browser(struct service_request *q);
 /* Responds to an HTTP request with 302. The location must not contain control characters. */
