@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/companion/companions.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include "scene.h"
@@ -170,6 +171,27 @@ TEST(a_holder_whose_hedges_were_given_up_takes_over_from_one_that_leaves)
     assert_int_equal(scene_play(first_holder_leaves, true, 1), 0);
 }
 
+enum failure { FALLS_SILENT, LEAVES };
+
+static int64_t first_holder_fails(int failure)
+{
+    struct companion_sync *sync = start_hedge(SLOW_RATE, 2);
+
+    scene_sleep(10 * SECOND); /* the hedge has lost */
+    if (failure == LEAVES)
+        scene_stop_peer(HOLDER);
+    w.cut[PEER][HOLDER] = w.cut[HOLDER][PEER] = failure == FALLS_SILENT;
+    (void)await_errata(sync);
+    return warnings;
+}
+
+TEST(a_failed_download_causes_no_warning_if_another_holder_delivers_the_file)
+{
+    test_needs_linux("the kernel that the world simulates");
+    assert_int_equal(scene_play(first_holder_fails, FALLS_SILENT, 1), 0);
+    assert_int_equal(scene_play(first_holder_fails, LEAVES, 1), 0);
+}
+
 struct get {
     struct peer *peer;
     struct get_request what;
@@ -182,6 +204,36 @@ static void run_get(void *arg)
     struct get *g = arg;
 
     EXPECT(peer_get(g->peer, &g->what, &g->result) == DI_OK);
+}
+
+/* Returns how long a get of everything takes after its holders have fallen silent. */
+static int64_t holders_fall_silent(int holder_count)
+{
+    scene_start_server();
+    for (int host = HOLDER; host < HOLDER + holder_count; host++) {
+        put_index(host);
+        start_holder(host, SLOW_RATE, 2);
+    }
+    struct peer *peer = scene_join(PEER, (struct peer_config){0});
+    struct get g = {.peer = peer, .what = {.wants_all = true, .origin = GET_SCRIPT}};
+
+    EXPECT(thread_start(&g.thread, "get", run_get, &g) == DI_OK);
+    while (companion_sync_progress(peer_modules(peer).companion_sync).name == NULL)
+        scene_sleep(10 * MS);
+    const int64_t begun_us = clock_mono_us();
+
+    for (int host = HOLDER; host < HOLDER + holder_count; host++)
+        w.cut[PEER][host] = w.cut[host][PEER] = true;
+    thread_join(&g.thread);
+    EXPECT(g.result.missing_companion_mask == (1U << COMPANION_COUNT) - 1);
+    return clock_mono_us() - begun_us;
+}
+
+TEST(a_second_silent_holder_does_not_double_the_wait_for_the_companions)
+{
+    test_needs_linux("the kernel that the world simulates");
+    assert_in_range(scene_play(holders_fall_silent, 1, 1), 40 * SECOND, 55 * SECOND);
+    assert_in_range(scene_play(holders_fall_silent, 2, 1), 40 * SECOND, 55 * SECOND);
 }
 
 enum latecomer { NONE, FAST, NEWER_AND_SLOW, NEWER_AND_GONE, FAST_BUT_FROM, FAST_BUT_MANUAL };

@@ -140,6 +140,16 @@ static bool on_bytes(void *arg, size_t count)
     return continues;
 }
 
+/* Is another holder sending the file that this thread has failed to get, or next in line? */
+static bool has_fallback_locked(const struct download_lane *l)
+{
+    const struct companion_offer *offers = l->sync->offers[l->companion];
+    for (const struct companion_offer *o = offers; o < offers + OFFERS_MAX; o++)
+        if (!companion_is_newer(l->edition, o->edition))
+            return true;
+    return l->other_lane->is_active;
+}
+
 /* Downloads and stores the file, and logs the result. last_err is the holder's previous result. */
 static enum di_err download_and_store(struct download_lane *l, bool is_hedge, enum di_err last_err)
 {
@@ -167,12 +177,41 @@ static enum di_err download_and_store(struct download_lane *l, bool is_hedge, en
         log_write(LOG_INFO, "downloaded %s (dated %.10s) from %s", name, date, from);
     } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
         lock_acquire(&t->lock);
-        const bool is_minor = l->is_hedge || !l->is_active || (is_refusal(err) && err == last_err);
+        const bool is_minor = l->is_hedge || !l->is_active ||
+                              (is_refusal(err) && err == last_err) ||
+                              (why == NULL && has_fallback_locked(l));
         lock_release(&t->lock);
         log_write(is_minor ? LOG_DEBUG : LOG_WARN, "cannot update %s from %s: %s", name, from,
                   why != NULL ? why : di_err_text(err));
     }
     return err;
+}
+
+/*
+ * Records a holder's timeout in its offers of the other companions too, so that each silent holder
+ * is awaited once. The only holder of a file is still asked, since the outage may be over by then.
+ */
+static void skip_silent_holder_locked(struct companion_sync *t,
+                                      const struct companion_offer *failed)
+{
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        struct companion_offer *untried = NULL;
+        struct companion_file local;
+        bool has_other_holder = false;
+        (void)companions_newest(library_companions(t->env->library), c, &local);
+        for (struct companion_offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+            const bool is_due = companion_is_newer(o->edition, local.edition);
+            if (addr_equal(&o->holder, &failed->holder))
+                untried = is_due ? o : NULL;
+            else if (is_due || companion_is_newer(o->tried_edition, local.edition))
+                has_other_holder = true;
+        }
+        if (untried != NULL && has_other_holder) {
+            const struct companion_edition edition = untried->edition;
+            *untried = *failed;
+            untried->tried_edition = edition;
+        }
+    }
 }
 
 /* Downloads the offer's edition, and records the result in the offer. Releases the lock meanwhile. */
@@ -224,6 +263,8 @@ static void download_offer_locked(struct download_lane *l, struct companion_offe
          */
         if (!is_refusal(err) || l->started_at_us >= taken.retry_at_us)
             o->failure_count = DI_MIN(taken.failure_count + 1, DOUBLINGS_MAX);
+        if (err == DI_TIMEOUT)
+            skip_silent_holder_locked(t, o);
     }
     if (err == DI_OK)
         t->last_holder = taken.holder;
