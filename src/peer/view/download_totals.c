@@ -59,6 +59,8 @@ void view_begin_run_locked(struct peer_view *v, int64_t start_us)
         return;
     number_set_fini(&v->cancelled_queued_rfcs);
     v->is_run_summarised = v->is_summary_logged = false;
+    v->run_logged_count = 0;
+    v->run_logged_bytes = 0;
     v->board.content.peer.job_end_us = 0;
     set_run_start_locked(v, start_us);
 }
@@ -116,16 +118,19 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
                                         : complete->is_peer_stopping && is_run_open(v);
     bool is_due = is_run_over || !complete->is_another_job_due;
     /* Keep the event's own totals if the view missed downloads while no dashboard was attached. */
-    if (covers_run && (size_t)v->run_done_count >= complete->files) {
+    const bool has_seen_all = (size_t)v->run_done_count >= complete->files;
+    const size_t unlogged_count = (size_t)DI_MAX(v->run_done_count - v->run_logged_count, 0);
+    const uint64_t unlogged_bytes = s->job_bytes - DI_MIN(v->run_logged_bytes, s->job_bytes);
+    if (has_seen_all && covers_run) {
         /*
          * If the run completed more files than this command, ignore the command's own `ok`: it may
          * count a download as cancelled that a later command has requeued.
          */
         const bool is_part = (size_t)v->run_done_count > complete->files;
-        complete->files = (size_t)v->run_done_count;
+        complete->files = unlogged_count;
         complete->failed_count = (size_t)v->run_failed_count;
         complete->cancelled_count = view_run_cancelled_count(v);
-        complete->bytes = s->job_bytes;
+        complete->bytes = unlogged_bytes;
         complete->transfer_us = view_run_end_us(v) - s->job_start_us;
         complete->ok = is_run_over && (complete->ok || is_part) &&
                        complete->failed_count + complete->cancelled_count == 0;
@@ -136,6 +141,12 @@ bool peer_view_summarise_downloads(struct peer_view *v, struct peer_event *compl
         is_due = !v->is_summary_logged ||
                  complete->voted_count + complete->replaced_count + complete->differing_count > 0;
         v->is_summary_logged = true;
+    } else if (has_seen_all && is_due) {
+        /* The run continues, because another command is waiting for a lost holder. */
+        complete->files = DI_MIN(complete->files, unlogged_count);
+        complete->bytes = DI_MIN(complete->bytes, unlogged_bytes);
+        v->run_logged_count += (int64_t)complete->files;
+        v->run_logged_bytes += complete->bytes;
     }
     lock_release(&v->lock);
     return is_due;
