@@ -69,6 +69,26 @@ STAGE_TEST(a_download_that_awaits_a_holder_does_not_hold_back_a_later_summary)
         {TAKER, PRESS, ":get 90001" ENTER},
         {TAKER, SOON, " 1 file, 50 kB, in "},
         {TAKER, SEE, "90004 Sample *awaiting a holder"},
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "r"},
+        {OTHER, SEE, "REGISTER 200 OK"},
+        {TAKER, PRESS, "pi"},
+        {TAKER, HURRY, " 1 file, 1.0 kB, in "},
+        {TAKER, MISS, "2 files,"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_download_names_the_chosen_peer_that_it_awaits)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {HOLDER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90001 from 1" ENTER},
+        {TAKER, SOON, "90001 Sample *requested"},
+        {HOLDER, KILL, ""},
+        {TAKER, HURRY, "lost contact with peer 1"},
+        {TAKER, SEE, "90001 Sample *awaiting this peer *peer 1"},
         {0},
     });
 }

@@ -171,7 +171,7 @@ static void resume_with_another_holder(void)
     start_holder("other", "--listen $HOLDER");
     program_peer(&v, 40, 100, "mine", "");
     vt_wait(&v, "3 known, 0 here");
-    vt_wait(&v, "awaiting a holder");
+    vt_wait(&v, "awaiting this peer");
 }
 
 TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepare, NULL)

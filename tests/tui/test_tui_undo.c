@@ -123,7 +123,7 @@ TEST_WITH(undo_keeps_the_chosen_holder, programs_prepare, NULL)
     cancel_and_undo();
     program_quit(&other);
     vt_send(&v, ":resume" ENTER);
-    vt_wait(&v, "awaiting a holder");
+    vt_wait(&v, "awaiting this peer");
     assert_false(program_same_file("full", "mine", "rfc90001.txt"));
     end_all();
 }

@@ -57,10 +57,12 @@ static struct sched_queue_entry describe_doc(const struct sched *s, const struct
             consider_holder(s, o->holder, now_us, &q);
     if (d->current_edition != NULL)
         q.stored_bytes = d->current_edition->stored_bytes;
-    if (d->is_parked)
+    if (d->is_parked) {
         q.wait_reason = SCHED_WAIT_RETURN;
-    else if (d->locked_file_changed_us != 0 && !d->is_exhausted)
+        q.holder = d->options.only_holder;
+    } else if (d->locked_file_changed_us != 0 && !d->is_exhausted) {
         q.wait_reason = SCHED_WAIT_LOCK;
+    }
     return q;
 }
 

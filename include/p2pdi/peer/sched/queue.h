@@ -23,7 +23,7 @@ struct sched_queue_entry {
     uint32_t rfc;
     enum sched_wait_reason wait_reason;
     uint32_t holder_count;   /* number of usable holders */
-    struct addr holder;      /* the holder that was asked, or else the best holder; port 0: none */
+    struct addr holder;      /* the holder that was asked, is best or must return; port 0: none */
     uint64_t stored_bytes;   /* bytes stored by earlier requests */
     int64_t silent_since_us; /* when the holder fell silent; 0: unknown, or not silent */
 };
