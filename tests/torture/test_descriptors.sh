@@ -1,7 +1,7 @@
 #!/bin/bash
 # A peer and a server have 64 descriptors, and 200 clients stay connected. Those who got a connection are served, the
 # others are told to come back. Neither program wastes processor time, and both recover when the clients leave.
-# A receiver with as few descriptors downloads hundreds of documents.
+# A receiver with as few descriptors downloads hundreds of documents from many holders.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -19,7 +19,8 @@ ticks() {
 documents=$(full 100 600)
 for ((i = 0; i < documents; i++)); do document b.rfcs $((91000 + i)) 40; done
 cat >few <<END
-#!/bin/sh
+#!/bin/bash
+for fd in {10..99}; do exec {fd}>&-; done # the pipes to the other programs
 ulimit -n $descriptors
 exec '$P2PDI' "\$@"
 END
@@ -56,9 +57,16 @@ for name in rs b; do
 done
 
 # The same few for one that downloads.
+for name in c{1..19}; do
+    cp -a b.rfcs "$name.rfcs"
+    start_peer "$name" --search=no
+    offer "$name" "$documents"
+done
 mkdir a.rfcs
 P2PDI=$work/few expect 0 a get all --rs "$rs" --share a.rfcs --state a.state --listen 127.0.0.1:0
 diff -r b.rfcs a.rfcs
 row "$clients clients, $descriptors descriptors: ${figures}$documents documents downloaded with as few"
-say b quit
-ended b 0
+for name in b c{1..19}; do
+    say "$name" quit
+    ended "$name" 0
+done

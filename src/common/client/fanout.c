@@ -7,6 +7,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/client/peer_limits.h"
+#include "p2pdi/common/net/connect.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -115,7 +116,7 @@ static bool wait_for_responses(struct fanout *a, bool *are_late)
 static void cancel_stragglers(struct fanout *a)
 {
     struct extra_pool r = {.next_check_us = clock_mono_us() + STALL_US,
-                           .last_started_count = INITIAL_THREADS};
+                           .last_started_count = connect_fd_share(INITIAL_THREADS)};
     bool are_late = false;
     while (wait_for_responses(a, &are_late)) {
         if (are_late || (a->is_cancelled != NULL && a->is_cancelled(a->cancelled_arg))) {
@@ -134,7 +135,8 @@ static void run_initial_threads(void *arg)
 {
     struct fanout *a = arg;
     struct thread threads[INITIAL_THREADS] = {0};
-    for (size_t i = 1; i < a->count && i < INITIAL_THREADS; i++)
+    const size_t count = connect_fd_share(DI_MIN(a->count, (size_t)INITIAL_THREADS));
+    for (size_t i = 1; i < count; i++)
         if (!start_thread(a, &threads[i], i))
             break;
     run_queries(a);

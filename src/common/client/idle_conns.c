@@ -1,6 +1,8 @@
 /* Keeps idle connections for reuse. Any thread that holds the owner's lock. */
 #include "p2pdi/common/client/idle_conns.h"
 
+#include "p2pdi/common/net/connect.h"
+
 #include <string.h>
 
 static struct client *remove_at(struct idle_conns *s, size_t at)
@@ -31,7 +33,7 @@ struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t no
 {
     if (c == NULL)
         return NULL;
-    struct client *evicted = s->count == IDLE_CONNS_MAX ? remove_at(s, 0) : NULL;
+    struct client *evicted = s->count >= connect_fd_share(IDLE_CONNS_MAX) ? remove_at(s, 0) : NULL;
     s->entries[s->count].client = c;
     s->entries[s->count++].expires_us = now_us + IDLE_CONNS_IDLE_US;
     return evicted;

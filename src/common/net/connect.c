@@ -5,6 +5,7 @@
 #include "p2pdi/common/net/connect.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/sockaddr.h"
 #include "p2pdi/common/net/waker.h"
 
@@ -13,12 +14,24 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdatomic.h>
+#include <sys/resource.h>
 #include <unistd.h>
+
+/* Queries, polls, downloads and idle connections together get a quarter of the descriptors. */
+#define FD_SHARES 16
 
 /* Source address from net_set_source_address. If it is the wildcard, the kernel chooses. */
 static struct addr source_address;
 /* The interface on which we last reached a link-local address. We try that interface first. */
 static _Atomic(uint16_t) last_interface;
+
+size_t connect_fd_share(size_t wanted)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return wanted;
+    return (size_t)DI_MIN(DI_MAX(limit.rlim_cur / FD_SHARES, 1U), wanted);
+}
 
 enum di_err socket_error(int errnum)
 {

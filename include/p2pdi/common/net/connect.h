@@ -94,6 +94,12 @@ void connect_keep_nat_mapping(int fd);
  */
 size_t connect_expand_zones(const struct addr *a, struct addr out[CONNECT_MAX]);
 
+/*
+ * Returns `wanted`, or less if the descriptor limit is low: how many connections one purpose, such
+ * as downloading or polling, may keep open.
+ */
+size_t connect_fd_share(size_t wanted);
+
 /* Waits until one of fds is ready. Returns DI_TIMEOUT at the deadline. */
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us) DI_MUST_CHECK;
 /* Translates the errno of a failed socket call. Never returns DI_OK. */
