@@ -21,7 +21,7 @@
 
 static const char *options; /* of the program that starts */
 static struct state_dir states[HOSTS_MAX];
-static struct sock *mute_ports[HOSTS_MAX];
+static struct sock *played_ports[HOSTS_MAX];
 
 static bool is_server(const struct host *h)
 {
@@ -197,12 +197,25 @@ static void start_peer(void *proc)
     EXPECT(p->host->at == PEER || peer_register(p->peer, MINUTE) == DI_OK);
 }
 
+/* The world drops what a crashed process sends, but a real system ends its connections. */
+static void end_connections(const struct host *h)
+{
+    for (struct sock *s = w.socks; s != NULL; s = s->next) {
+        if (s->host == h && s->other != NULL) {
+            s->other->got_fin = true;
+            sock_wake(s->other);
+        }
+    }
+}
+
 static void starts(struct host *h, const char *text)
 {
     EXPECT(h->proc == NULL);
-    if (mute_ports[h->at] != NULL)
-        sock_close(mute_ports[h->at]);
-    mute_ports[h->at] = NULL;
+    if (played_ports[h->at] != NULL) {
+        end_connections(h);
+        sock_close(played_ports[h->at]);
+    }
+    played_ports[h->at] = NULL;
     h->proc = must(malloc(sizeof(*h->proc)));
     *h->proc = (struct proc){.host = h, .disk = h->disk};
     options = text;
@@ -234,20 +247,14 @@ static void stops(struct host *h, const char *text)
 static void dies(struct host *h, const char *text)
 {
     (void)text;
-    /* The world drops what a crashed process sends, but a real system ends its connections. */
-    for (struct sock *s = w.socks; s != NULL; s = s->next) {
-        if (s->proc == h->proc && s->other != NULL) {
-            s->other->got_fin = true;
-            sock_wake(s->other);
-        }
-    }
+    end_connections(h);
     world_crash(h->proc, false);
 }
 
 static void hangs(struct host *h, const char *text)
 {
     dies(h, text);
-    mute_ports[h->at] = scene_listen((int)h->at, NULL);
+    played_ports[h->at] = scene_listen((int)h->at, NULL);
 }
 
 static const char *answers[HOSTS_MAX];
@@ -267,7 +274,7 @@ static void play_peer(struct host *h, const char *status, const char *body)
     EXPECT(asprintf(&answer, "P2P-DI/1.0 %s\r\nContent-Length: %zu\r\n\r\n%s", status, strlen(body),
                     body) > 0);
     answers[h->at] = answer;
-    (void)scene_listen((int)h->at, repeat_answer);
+    played_ports[h->at] = scene_listen((int)h->at, repeat_answer);
     if (states[h->at].path[0] == '\0') /* else it takes the place of a real peer that has died */
         (void)scene_register((int)h->at, "");
 }

@@ -58,7 +58,7 @@ static const struct scene {
     {"rfc-gaps-cut",        3.8,  1.15, .rfcs = 30, .has_gaps = true, .holders = {{.up = 200 * K, .cut_s = 1}, UP(200), UP(200)}},
     {"rfc-gaps-3-cut",      5.6,  1.20, .rfcs = 60, .has_gaps = true, .holders = {{.up = 200 * K, .cut_s = 1}, {.up = 200 * K, .cut_s = 1}, {.up = 200 * K, .cut_s = 1}, UP(200), UP(200), UP(200)}},
     {"rfc-gaps-slow",       2.2,  1.10, .rfcs = 30, .has_gaps = true, .holders = {UP(5), UP(400), UP(400)}},
-    {"index-equal",         0.3, 18.75, .rfcs = 400, .local_rfcs = 399, .rfc_bytes = 100, .line = 20 * K, .holders = {UP(5000), UP(5000), UP(5000), UP(5000)}},
+    {"index-equal",         0.3, 19,    .rfcs = 400, .local_rfcs = 399, .rfc_bytes = 100, .line = 20 * K, .holders = {UP(5000), UP(5000), UP(5000), UP(5000)}},
     {"index-slow",          1.0,  4.55, .rfcs = 400, .rfc_bytes = 100, .holders = {UP(1), UP(1), UP(5000)}},
     {"class-11",            9.2,  0.60, .rfcs = 60, .rfc_bytes = 10 * K, .errata = 200, .receivers = 11, .line = 125 * K, .compresses = true, .holders = {UP(5000)}},
     {"class-2-holders",    25.0,  0.85, ERRATA, .receivers = 10, .line = 60 * K, .compresses = true, .holders = {UP(5000), UP(5000)}},

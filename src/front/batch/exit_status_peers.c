@@ -90,11 +90,11 @@ static void check_servers(const struct exit_status_input *g, struct exit_status_
                            "run the same command again when the server is back online");
 }
 
-static struct phrase format_dead_peers(const struct addr *one, size_t count)
+static struct phrase format_skipped(const char *kind, const struct addr *one, size_t count)
 {
     if (count == 1)
-        return phrase("skipped 1 dead peer (%s)", format_peer(one).text);
-    return phrase("skipped %zu dead peers (%s and others)", count, format_peer(one).text);
+        return phrase("skipped 1 %s peer (%s)", kind, format_peer(one).text);
+    return phrase("skipped %zu %s peers (%s and others)", count, kind, format_peer(one).text);
 }
 
 /*
@@ -109,7 +109,7 @@ static void check_dead_peers(const struct exit_status_input *g, struct exit_stat
     if (count == 0)
         return;
     const bool are_named_as_failed = stranded->count <= g->snapshot->result.failed_count;
-    const struct phrase dead = format_dead_peers(&g->snapshot->unreached.dead_example, count);
+    const struct phrase dead = format_skipped("dead", &g->snapshot->unreached.dead_example, count);
     const struct phrase missing =
         phrase("%s (%s) because all known holders are dead", format_missing_count(stranded).text,
                format_rfcs(stranded).text);
@@ -194,6 +194,19 @@ static void check_unneeded_peers(const struct exit_status_input *g, struct exit_
             silent->unneeded.needs_tunnel);
 }
 
+/* Reports silent peers that first registered during the job. The guarantees do not cover them. */
+static void check_new_peers(const struct exit_status_input *g, struct exit_status_result *v)
+{
+    const struct silent_peers *silent = &g->snapshot->unreached.silent;
+
+    if (silent->skipped.count > 0 && !has_all_listed_files(g))
+        add_message(
+            v, EXIT_STATUS_NOTICE,
+            phrase("%s, which joined during the download and did not respond",
+                   format_skipped("new", &silent->skipped.example, silent->skipped.count).text)
+                .text);
+}
+
 /*
  * Warns about local copies that look truncated. This is not a failure, since some RFCs were
  * published that way.
@@ -224,6 +237,7 @@ void exit_status_check_peers(const struct exit_status_input *g, struct exit_stat
         check_dead_peers(g, v);
         check_firewalled_peers(g, v);
         check_unneeded_peers(g, v);
+        check_new_peers(g, v);
     } else if (g->snapshot->result.failed_count > 0) {
         report_unresponsive_servers(g, v);
     }

@@ -25,6 +25,8 @@ void polls_free(struct polls *p);
 void polls_maintain(struct polls *p, unsigned wait_s);
 /* If `on`, ends all polls, and blocks new ones until called with `on` false. Any thread. */
 void polls_suspend(struct polls *p, bool on);
+/* Interrupts the polls. Each partner's next poll asks for an immediate response. Any thread. */
+void polls_restart(struct polls *p);
 /* Ends all polls, and joins their threads. */
 void polls_end(struct polls *p);
 

@@ -151,6 +151,15 @@ void seeker_pause_polls(struct seeker *s, bool on)
     lock_release(&s->lock);
 }
 
+void seeker_restart_polls(struct seeker *s)
+{
+    lock_acquire(&s->lock);
+    polls_restart(s->polls);
+    s->has_polled = false;
+    wake_locked(s);
+    lock_release(&s->lock);
+}
+
 void seeker_on_downloads_stuck(struct seeker *s)
 {
     lock_acquire(&s->lock);

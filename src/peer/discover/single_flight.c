@@ -222,6 +222,8 @@ void neighbours_release_request(struct neighbours *n, const struct addr *a, enum
              */
             e->last_queried_at_us = claim->previous_sent_at_us;
         }
+        if (claim->has_merge_failed)
+            neighbour_doubt_index(e);
         has_left = !e->is_listed && !e->is_user_named;
         release_claim_locked(n, e, outcome, claim);
     }

@@ -85,6 +85,16 @@ static bool is_any_silent(const struct missed_peers *m,
     return false;
 }
 
+static bool is_busy(const struct missed_peer *peer)
+{
+    return peer->state.outcome == DI_BUSY;
+}
+
+bool missed_any_busy(const struct missed_peers *m)
+{
+    return is_any_silent(m, is_busy);
+}
+
 static void on_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
 {
     struct missed_peers *m = arg;
@@ -170,15 +180,27 @@ static void add_firewalled(struct silent_peers *s, const struct missed_peer *pee
     s->firewalled.count++;
 }
 
-struct silent_peers missed_summarise(struct get_context *g, const struct missed_peers *m)
+struct silent_peers missed_summarise(struct get_context *g, const struct get_request *request,
+                                     struct missed_peers *m, bool needs_evidence)
 {
     struct silent_peers s = {0};
 
     for (size_t i = 0; i < m->count; i++) {
-        const struct missed_peer *peer = &m->list[i];
+        struct missed_peer *peer = &m->list[i];
 
+        if (peer->stage == MISSED_ANSWERED)
+            peer->state.is_silent = false;
+        else if (needs_evidence)
+            peer->state.is_silent = !peer->state.is_new;
+        compare_holds(g, request, peer); /* files may have arrived since the server reported */
+        if (peer->state.is_new && peer->stage != MISSED_ANSWERED && !is_unneeded(peer)) {
+            s.skipped.count++;
+            s.skipped.example = peer->state.addr;
+        }
         if (!peer->state.is_silent)
             continue;
+        if (peer->state.outcome == DI_OK)
+            peer->state.outcome = DI_TIMEOUT;
         const bool needs_tunnel = neighbours_history(g->neighbours, &peer->state.addr).needs_tunnel;
 
         if (counts_as_firewalled(peer)) {
@@ -201,11 +223,11 @@ struct silent_peers missed_summarise(struct get_context *g, const struct missed_
 
 bool get_summarise_silent_peers(struct get_context *g, struct silent_peers *out)
 {
+    const struct get_request all = {.wants_all = true};
     struct missed_peers m = {0};
-    const enum di_err err =
-        missed_peers_collect(g, &(struct get_request){.wants_all = true}, 0, &m);
+    const enum di_err err = missed_peers_collect(g, &all, 0, &m);
 
-    *out = missed_summarise(g, &m);
+    *out = missed_summarise(g, &all, &m, false);
     missed_peers_fini(&m);
     return err == DI_OK;
 }

@@ -9,12 +9,15 @@
 
 #include "p2pdi/peer/discover/neighbours.h"
 
+/* A missed peer's progress through the job's roll call (roll_call.c). */
+enum missed_stage { MISSED_UNASKED, MISSED_SILENT, MISSED_ANSWERED };
+
 struct missed_peer {
     struct missed_neighbour state;
     /* The peer's library summary (holds.h); empty if no server has a valid one. */
     char holds[WIRE_HOLDS_MAX + 1];
     struct holds_surplus surplus; /* files that only this peer has; valid if `holds` is set */
-    bool is_retried;              /* already handled in this round of retries */
+    enum missed_stage stage;
 };
 
 struct missed_peers {
@@ -41,8 +44,14 @@ void missed_query_holds(struct get_context *g, const struct get_request *request
                         struct missed_peers *m, struct missed_peers *holds_cache);
 /* Could the peer have a missing file, judging by its library summary (Holds)? */
 bool missed_may_have_more(const struct missed_peer *peer);
-/* Summarises the silent peers for the exit status and the final messages. */
-struct silent_peers missed_summarise(struct get_context *g, const struct missed_peers *m);
+/* Did any of the peers report that it is busy? */
+bool missed_any_busy(const struct missed_peers *m);
+/*
+ * Summarises the peers for the exit status and the final messages. With needs_evidence, a peer
+ * counts as silent even if no request to it has failed, unless it is new or has answered.
+ */
+struct silent_peers missed_summarise(struct get_context *g, const struct get_request *request,
+                                     struct missed_peers *m, bool needs_evidence);
 
 /* Is there a silent firewalled peer that may have a missing file? */
 bool missed_needs_firewalled_peer(struct get_context *g, const struct get_request *request,

@@ -33,6 +33,8 @@ void seeker_set_watched(struct seeker *s, bool on);
 void seeker_start_round(struct seeker *s);
 /* While `on` is set, closes all long polls so that the user can query a neighbour. Calls nest. */
 void seeker_pause_polls(struct seeker *s, bool on);
+/* Makes each long-polled neighbour respond at once, since an open poll is not a response. */
+void seeker_restart_polls(struct seeker *s);
 /* Starts the next round of queries at once if the downloads have no holder left to try. */
 void seeker_on_downloads_stuck(struct seeker *s);
 
