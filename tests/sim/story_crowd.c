@@ -16,13 +16,18 @@ static bool names(const struct story_get *get, const char *words, unsigned peer)
     return found != NULL && found < line + strcspn(line, "\n");
 }
 
-/* Has the peer first started well after the get's first lists, while no server was out? */
+/*
+ * Has the peer first started well after the get's first lists, while no server was out?
+ * A peer that the user has named is known to the get from the start.
+ */
 static bool is_latecomer(const struct story_get *get, unsigned peer)
 {
     const struct story_history *h = &history[peer];
+    const struct story_request *r = &plot.machine[get->machine].request;
+    const bool is_named = peer == r->from || (r->past == PAST_ASKED_ONE && peer == plot.servers);
 
-    if (get->origin > BY_SCREEN || peer == plot.machine[get->machine].request.from ||
-        h->outage_count > 0 || story_had_lost_contact(get->machine, 0, w.now_us))
+    if (get->origin > BY_SCREEN || is_named || h->outage_count > 0 ||
+        story_had_lost_contact(get->machine, 0, w.now_us))
         return false;
     for (unsigned s = 0; s < plot.servers; s++) {
         const int64_t listed_us = history[get->machine].at[s].first_list_us;

@@ -86,6 +86,20 @@ int64_t story_first_probe_us(unsigned peer, int64_t ended_us)
     return since_us + DEAD_US;
 }
 
+bool story_is_on_last_list(const struct story_get *get, unsigned peer)
+{
+    for (unsigned s = 0; s < plot.servers; s++) {
+        const int64_t since_us = history[peer].at[s].returned_us;
+
+        if (since_us != 0 && since_us < history[get->machine].progress_us &&
+            !story_had_outage(peer, 1U << KILLED | 1U << STOPPED, since_us, w.now_us) &&
+            !story_had_outage(s, ANY_OUTAGE, since_us, w.now_us) &&
+            !story_had_outage(get->machine, ANY_OUTAGE, since_us, w.now_us))
+            return plot.machine[get->machine].request.from == 0;
+    }
+    return false;
+}
+
 int64_t story_last_change_us(const struct story_get *get)
 {
     const int64_t own_us = DI_MAX(get->begin_us, history[get->machine].progress_us);
@@ -113,7 +127,7 @@ static void note_request(struct story_membership *m, uint16_t port, const char *
     if (begins(text, "REGISTER ")) {
         m->told_us = m->left_us = 0;
     } else if (begins(text, "LEAVE ")) {
-        m->registered_us = 0;
+        m->registered_us = m->returned_us = 0;
         m->leaving_port = port;
     } else if (begins(text, "KEEP-ALIVE ") && strstr(text, "\nHolds") != NULL) {
         m->telling_port = port;
@@ -123,11 +137,17 @@ static void note_request(struct story_membership *m, uint16_t port, const char *
 }
 
 /* Only the answer to REGISTER has a cookie. */
-static void note_consent(struct story_membership *m, uint16_t port, const char *text)
+static void note_consent(unsigned peer, unsigned server, uint16_t port, const char *text)
 {
+    struct story_membership *m = &history[peer].at[server];
+
     if (strstr(text, "\nCookie:") != NULL) {
         m->told_us = m->left_us = 0;
         m->telling_port = 0;
+        if (m->first_registered_us == 0)
+            m->first_registered_us = w.now_us;
+        else if (m->first_registered_us < history[peer].started_us)
+            m->returned_us = w.now_us;
         if (m->registered_us == 0)
             m->registered_us = w.now_us;
     } else if (port == m->leaving_port) {
@@ -156,5 +176,5 @@ void story_note_segment(const struct sock *from, const char *text)
     if (from->remote.port == RS_PORT)
         note_request(&history[sender].at[receiver], from->local.port, text);
     if (from->local.port == RS_PORT && begins(text, "P2P-DI/1.0 200 "))
-        note_consent(&history[receiver].at[sender], from->remote.port, text);
+        note_consent(receiver, sender, from->remote.port, text);
 }
