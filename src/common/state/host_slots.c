@@ -156,6 +156,9 @@ const char *state_db_error_text(enum di_err err)
 {
     if (unsupported_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
         return "a local disk is required";
+    if (err == DI_MISMATCH)
+        return "it is read-only, and another version of p2pdi wrote its index; run one search with "
+               "write access to rebuild the index";
     return di_err_text(err);
 }
 

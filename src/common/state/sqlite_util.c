@@ -108,8 +108,10 @@ static enum di_err check_schema(sqlite3 *db, const struct sqlite_schema *schema)
     enum di_err err = sqlite_query_int(db, "PRAGMA application_id", &id);
     if (err == DI_OK)
         err = sqlite_query_int(db, "PRAGMA user_version", &version);
-    if (err == DI_OK && (id != schema->application_id || version != schema->version))
+    if (err == DI_OK && id != schema->application_id)
         err = DI_CORRUPT;
+    if (err == DI_OK && version != schema->version)
+        err = schema->is_shared ? DI_MISMATCH : DI_CORRUPT;
     return err;
 }
 

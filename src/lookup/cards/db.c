@@ -90,8 +90,7 @@ static ino_t inode_of(const char *path)
 
 static void delete_damaged_locked(const struct db *db)
 {
-    log_write(LOG_WARN, "rebuilding %s: it is damaged or was written by another version of p2pdi",
-              db->path);
+    log_write(LOG_WARN, "rebuilding %s: it is damaged", db->path);
     sqlite_delete(db->path);
 }
 
@@ -150,6 +149,8 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
 static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
 {
     db->err = sqlite_open_read_only(db->path, schema, is_frozen, &db->sqlite);
+    if (db->err == DI_MISMATCH)
+        return db->err;
     if (db_next_row(db, db_query(db, "SELECT 1 FROM sqlite_master", "")))
         return DI_OK;
     (void)sqlite3_finalize(db->prepared[0].stmt);
@@ -178,15 +179,19 @@ static enum di_err open_file(struct db *db, const char *name, const struct sqlit
 {
     enum di_err err = open_locks(db, name);
     if (db->why_unwritable != DI_OK)
-        return open_read_only(db, schema) == DI_OK ? DI_OK : err;
+        return open_read_only(db, schema);
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
     if (err == DI_OK) {
         err = sqlite_open_checked(db->path, schema, &db->sqlite);
         if (err == DI_CORRUPT) {
             delete_damaged_locked(db);
-            err = sqlite_open_checked(db->path, schema, &db->sqlite);
+        } else if (err == DI_MISMATCH) { /* expected after an upgrade, so not a warning */
+            log_write(LOG_INFO, "rebuilding %s: another version of p2pdi wrote it", db->path);
+            sqlite_delete(db->path);
         }
+        if (err == DI_CORRUPT || err == DI_MISMATCH)
+            err = sqlite_open_checked(db->path, schema, &db->sqlite);
         db->inode = inode_of(db->path);
         (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
     }

@@ -8,7 +8,6 @@
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/extract/definitions.h"
-#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdlib.h>
 #include <string.h>

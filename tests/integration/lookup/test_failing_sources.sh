@@ -65,3 +65,17 @@ ended holder 0
 expect 0 built search owls --share copy --rs "$rs"
 has built.err 'indexing 400 RFCs'
 has built.log 'RFC 300'
+
+# The caches of another version are rebuilt without a warning. If they are read-only, the message names the cure.
+for number in $(seq 8701 8760); do printf 'Birds\n\n1.  Voice\n\n   Doves coo.\n' | install -D /dev/stdin "many/rfc$number.txt"; done
+upgraded=(search doves --share many --rs "$rs" --state "$work/upgraded")
+expect 0 upgraded "${upgraded[@]}"
+for cache in upgraded/library-*/{cards,search}.db; do
+    python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).execute("PRAGMA user_version = 1")' "$cache"
+done
+chmod -R a-w upgraded
+P2PDI=$(respecting_modes) expect 6 upgraded "${upgraded[@]}"
+chmod -R u+w upgraded
+has upgraded.err 'run one search with write access'
+expect 0 upgraded "${upgraded[@]}"
+has_not upgraded.err warning

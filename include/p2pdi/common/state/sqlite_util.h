@@ -25,7 +25,7 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc);
  * Opens or creates the file in WAL mode, with permissions 0600. SQLite's mutex is disabled, so use
  * it from one thread at a time. Returns DI_CORRUPT if the file is not a database, is damaged or
  * empty, is missing although its log exists, or is not ours (a foreign application_id, or a newer
- * version).
+ * version). For a shared file that merely has another version, it returns DI_MISMATCH instead.
  */
 enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
     DI_MUST_CHECK;

@@ -30,7 +30,7 @@ struct db {
 
 /*
  * Opens the library's database file `name`, or a private in-memory database if name is NULL. Call
- * db_close even on failure.
+ * db_close even on failure. DI_MISMATCH: the file has another version, and is read-only.
  */
 void db_open(struct db *db, const struct search_context *context, const char *name,
              const struct sqlite_schema *schema);
