@@ -171,9 +171,9 @@ const struct manual_section manual_sections[] = {
      "To turn off an option that takes no value, append `=no`, as in `--quiet=no`. The values yes, "
      "on, true and 1 are equivalent, as are no, off, false and 0. They are not case-sensitive.\n"
      "Names such as `bcp14`, `std97` and `fyi36` refer to the RFCs that make up that BCP, STD or "
-     "FYI. `get -` reads numbers and ranges from standard input, where `#` starts a comment. "
-     "It rejects numbered lists, such as `1. RFC 791`, and quoted numbers with a thousands "
-     "separator.",
+     "FYI. `get -` reads a list from standard input, where `#` starts a comment. A line may have a "
+     "bullet or an ordinal, and a title after a single RFC. If the meaning of a line is uncertain, "
+     "`get` names the line and downloads nothing.",
      MANUAL_NO_LIST},
     {"DASHBOARDS",
      "When run in a terminal without batch commands, `p2pdi rs` and `p2pdi peer` show a "

@@ -10,13 +10,8 @@
 #define LEADING_CHARS USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/#()[]{}"
 #define TRAILING_CHARS USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/)]}"
 #define TRAILING_PUNCTUATION ".~:" /* punctuation that may trail an item of a list */
-#define DIGITS "0123456789"
-#define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
-/*
- * After one or two digits, these characters end a list marker. After a longer number, they separate
- * two RFCs.
- */
-#define SEPARATORS ";/&"
+#define MARKER_ENDS ".:)]}"        /* punctuation after the number of a list item */
+#define MARKER_MAX 99
 #define WORD_SHOWN_MAX 60
 #define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this limit */
 
@@ -69,13 +64,14 @@ static bool consume_range_separator(struct slice *s)
 {
     struct slice at = *s;
     bool has_space = user_text_skip(&at, USER_TEXT_SPACES) > 0;
-    bool dash = user_text_skip(&at, "-") > 0;
+    const size_t dashes = user_text_skip(&at, "-");
+    bool dash = dashes > 0;
     size_t dots = dash ? 0 : user_text_skip(&at, ".");
 
     /* "to" needs a space before it, since "6to4" is a word and not a range. */
     bool joins = dash || dots > 0 || user_text_skip(&at, "~") > 0 ||
                  (has_space && (user_text_consume(&at, "to") || user_text_consume(&at, "through")));
-    if (!joins || dots == 1)
+    if (!joins || dots == 1 || dashes > 2) /* a longer run of dashes is a rule */
         return false;
     struct slice number = at;
     user_text_skip(&number, USER_TEXT_SPACES);
@@ -99,6 +95,7 @@ static bool is_item_end(struct slice s)
 static bool consume_range(struct slice *s, uint32_t max, struct rfc_range *out)
 {
     *out = (struct rfc_range){1, max};
+    const bool is_bare = text_is_digit(peek(*s));
     bool has_first = consume_number(s, max, &out->first);
 
     struct slice after = *s;
@@ -112,6 +109,10 @@ static bool consume_range(struct slice *s, uint32_t max, struct rfc_range *out)
     }
     struct slice end = *s;
     user_text_skip(&end, USER_TEXT_SPACES);
+    /* The dash in "- RFC 8601" is a bullet, and the one in "1 - RFC 8601" follows an ordinal. */
+    if (!text_is_digit(peek(end)) && (!has_first || (is_bare && out->first <= MARKER_MAX)) &&
+        skip_rfc_prefix(&(struct slice){end.p, end.n}))
+        return false;
     if (consume_number(&end, max, &out->last))
         *s = end;
     else if (!has_first)
@@ -172,11 +173,25 @@ static bool consume_file_or_url(struct slice word, struct slice *rest, uint32_t 
     return true;
 }
 
+/* Does the text begin with a list marker or a year, as in "1. RFC 791", "[1]" or "(2022)"? */
+static bool is_marker_or_year(struct slice s, bool follows_bracket)
+{
+    uint32_t number = 0;
+
+    if (!text_is_digit(peek(s)) || !consume_number(&s, NUMBER_MAX, &number))
+        return false;
+    if (follows_bracket && strchr(")]", peek(s)) != NULL)
+        return number <= MARKER_MAX || rfc_set_is_year(number);
+    return number <= MARKER_MAX && user_text_skip(&s, MARKER_ENDS) == 1 &&
+           user_text_skip(&s, USER_TEXT_SPACES) > 0 && s.n > 0;
+}
+
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
                                struct slice *word)
 {
     for (;;) {
-        user_text_skip(rest, LEADING_CHARS);
+        const bool follows_bracket =
+            user_text_skip(rest, LEADING_CHARS) > 0 && strchr("([", rest->p[-1]) != NULL;
         struct slice s = *rest;
         bool digit = text_is_digit(peek(s));
         *word = s;
@@ -197,7 +212,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             return RFC_SET_ALL;
         }
         s = *rest;
-        bool found = consume_range(&s, max, out);
+        bool found = !is_marker_or_year(s, follows_bracket) && consume_range(&s, max, out);
         if (found) {
             word->n = (size_t)(s.p - word->p);
         } else {
@@ -216,38 +231,6 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
     }
 }
 
-struct slice rfc_set_skip_list_marker(struct slice line)
-{
-    user_text_skip(&line, USER_TEXT_SPACES);
-    const size_t digits = user_text_skip(&line, DIGITS);
-    const char *ends = digits <= 2 ? MARKER_ENDS SEPARATORS : MARKER_ENDS;
-    struct slice range = line;
-    if (digits > 0 && !consume_range_separator(&range) && user_text_skip(&line, ends) > 0 &&
-        user_text_skip(&line, USER_TEXT_SPACES) > 0)
-        return line;
-    return (struct slice){0};
-}
-
-bool rfc_set_has_thousands_separator(struct slice line)
-{
-    bool is_quoted = false, has_number = false;
-    for (size_t len = 0; line.n > 0; line = slice_after(line, len)) {
-        const size_t digits = user_text_skip(&line, DIGITS);
-        if (line.n == 0)
-            break;
-        const char c = user_text_peek_ascii(line, &len);
-        struct slice after = slice_after(line, len);
-        if (strchr(USER_TEXT_QUOTES, c) != NULL) {
-            if (has_number)
-                return true;
-            is_quoted = !is_quoted;
-        } else if (is_quoted && c == ',' && (digits == 1 || digits == 2)) {
-            has_number |= user_text_skip(&after, DIGITS) == 3;
-        }
-    }
-    return false;
-}
-
 /* Is the word a valid set by itself? Then the error is in what follows it, as in "all -8609". */
 static bool is_valid_alone(struct slice word)
 {
@@ -259,7 +242,7 @@ static bool is_valid_alone(struct slice word)
 
 bool rfc_set_explain_invalid(struct slice word, char why[RFC_SET_WHY_SIZE])
 {
-    struct slice s = word, rest = word, name = rfc_file_name(word);
+    struct slice s = word, rest = word, marker = word, name = rfc_file_name(word);
     struct rfc_range r = {0};
     uint32_t number = 0;
     char more[64];
@@ -270,6 +253,9 @@ bool rfc_set_explain_invalid(struct slice word, char why[RFC_SET_WHY_SIZE])
     else if (consume_range(&s, UINT32_MAX, &r) && r.last > 0 && expand_abbreviated_end(&r) > 0)
         snprintf(more, sizeof(more), "ambiguous; write %u-%ju or %u-%u", r.first,
                  (uintmax_t)expand_abbreviated_end(&r), r.last, r.first);
+    else if (user_text_skip(&marker, "0123456789") > 0 && marker.n == 1 &&
+             strchr(MARKER_ENDS, *marker.p) != NULL)
+        snprintf(more, sizeof(more), "a list marker or a year, not an RFC number");
     else if (is_valid_alone(word))
         snprintf(more, sizeof(more), "followed by a dash; list the RFCs you want, as in 1-4,6-9");
     else if (name.n > 0 && consume_number(&name, UINT32_MAX, &number) && peek(name) == '.')

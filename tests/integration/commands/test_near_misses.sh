@@ -41,10 +41,11 @@ while IFS='|' read -r want text message; do
     ((status == want)) || fail "'$text' gives status $status: see get.err"
     has get.err "$message"
 done <<'END'
-2|1. RFC 91003|line 2 begins with a list marker: 1. RFC 91003
-2|  12) 91003|line 2 begins with a list marker
-2|1.) BCP14|line 2 begins with a list marker
-2|1; RFC 91003|line 2 begins with a list marker
+0|1. RFC 91003|
+0|  12) 91003 Title (2022)|
+0|--------|
+2|RFC 91003 replaces RFC 91002|line 2 has a number that may or may not be an RFC: RFC 91003 replaces
+2|Reading list|line 2 does not begin with an RFC
 2|"2,616"|line 2 has a thousands separator
 2|91003,"RFC 10,001"|line 2 has a thousands separator
 0|"91003","91004"|
@@ -57,6 +58,9 @@ done <<'END'
 0|91003- 91004|
 0|91003.. 91004|
 END
+[[ $(echo listed/*.txt) == "$(echo listed/rfc9100{1,3,4}.txt)" ]] || fail "a list brings other documents"
+"$P2PDI" get - --share listed < <(head -c 17000000 /dev/zero | tr '\0' 1) 2>get.err && fail "a huge list is accepted"
+has get.err 'larger than 16 MiB'
 
 expect 0 mirror mirror --print-config
 has mirror.log 'precompress = no  # default'

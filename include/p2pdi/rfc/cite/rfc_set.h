@@ -26,13 +26,11 @@ enum rfc_set_part {
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
                                struct slice *word);
 
-/*
- * Returns the rest of a line that begins with a list marker, such as "1. " or "2) ". Returns an
- * empty slice if the line has no marker.
- */
-struct slice rfc_set_skip_list_marker(struct slice line);
-/* Does the line have a quoted number with a thousands separator, as in the CSV cell "2,616"? */
-bool rfc_set_has_thousands_separator(struct slice line);
+/* Could the number be a year in which an RFC was published? */
+static inline bool rfc_set_is_year(uint32_t number)
+{
+    return number >= 1968 && number < 2040;
+}
 
 #define RFC_SET_WHY_SIZE 160
 /*
