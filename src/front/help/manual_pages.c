@@ -75,8 +75,8 @@ const struct manual_section manual_sections[] = {
      "downloads from all the others in parallel. With `--tunnel`, a peer behind NAT or a firewall "
      "can serve files through the registration server.\n"
      "Commands that look up RFCs query the peers for any RFC that this machine does not have. The "
-     "files are verified but not saved; use `get` to save them. Your search terms are sent to "
-     "other peers only if their registration server runs on this machine, has your network key, or "
+     "files are verified but not saved; use `get` to save them. Other peers are "
+     "contacted only if their registration server runs on this machine, has your network key, or "
      "has been specified or approved by you.",
      MANUAL_NO_LIST},
     {"WEB PAGES",

@@ -20,7 +20,7 @@ static const struct cmd_needs needs_table[COMMAND_COUNT] = {
                                .has_separate_state = true,
                                .allows_read_only = true}},
 
-    [COMMAND_DOCTOR] = {.library = LIBRARY_CHECKED},
+    [COMMAND_DOCTOR] = {.library = LIBRARY_CHECKED, .may_ask_any_server = true},
     [COMMAND_LIBRARY] = {.library = LIBRARY_CHECKED},
     [COMMAND_VERIFY] = {.library = LIBRARY_CHECKED,
                         .needs_server = true,
@@ -45,7 +45,7 @@ static const struct cmd_needs needs_table[COMMAND_COUNT] = {
                         .needs_server = true,
                         .peer = {.is_long_lived = true, .is_main_peer = true, .is_mirror = true}},
 
-    [COMMAND_PEERS] = {.needs_server = true},
+    [COMMAND_PEERS] = {.needs_server = true, .may_ask_any_server = true},
     [COMMAND_RS] = {.is_server = true},
     [COMMAND_KEY] = {.edits_key_file = true},
 };
@@ -151,11 +151,7 @@ static void choose_servers(struct cmd_context *w, bool has_agreed)
                strcmp(f->running_peer.rs_list, w->servers) != 0) {
         w->servers = f->running_peer.rs_list;
         w->servers_source = SERVERS_CONFIGURED;
-    } else if (f->discovered_server[0] != '\0' &&
-               (has_agreed || !n->sends_search_terms || n->peer.is_long_lived)) {
-        /*
-         * A search uses a discovered server only if its terms may be sent to that server's peers.
-         */
+    } else if (f->discovered_server[0] != '\0' && (has_agreed || n->may_ask_any_server)) {
         w->servers = f->discovered_server;
         w->servers_source = SERVERS_DISCOVERED;
     }
@@ -173,7 +169,7 @@ struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct o
     w.accepts_discovered_server = is_discover_set ? options_flag(o, OPT_DISCOVER) : f->has_key;
     const bool accepts_found = w.accepts_discovered_server || f->has_approved_server;
     choose_servers(&w, accepts_found);
-    const bool is_chosen =
+    w.is_server_chosen =
         w.servers_source == SERVERS_DISCOVERED ? accepts_found : w.servers_source != SERVERS_NONE;
 
     w.may_discover_server = w.servers_source == SERVERS_DEFAULT && !is_classic &&
@@ -183,7 +179,7 @@ struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct o
      * With --classic, a short-lived command does not register: the original server never removes a
      * record, and the original peers crash on a long list.
      */
-    w.may_share_documents = is_chosen && effective_library_use(&w) != LIBRARY_READ &&
+    w.may_share_documents = w.is_server_chosen && effective_library_use(&w) != LIBRARY_READ &&
                             !n->peer.is_private && (n->peer.is_long_lived || !is_classic);
     /*
      * Without a key, anybody on the network can pose as a server, so tunnels through a discovered
@@ -193,7 +189,7 @@ struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct o
                    (w.servers_source != SERVERS_DISCOVERED || f->has_approved_server || f->has_key);
     w.wants_tunnels =
         options_text(o, OPT_TUNNEL) != NULL ? options_flag(o, OPT_TUNNEL) : f->has_key;
-    w.may_send_search_terms = is_chosen && n->sends_search_terms;
+    w.may_send_search_terms = w.is_server_chosen && n->sends_search_terms;
     /*
      * Remembered addresses may belong to strangers, so search terms are sent there only with a key.
      */

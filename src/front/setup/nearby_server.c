@@ -10,6 +10,7 @@
 #include "p2pdi/common/net/stream.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define DISCOVERED_MAX 8
 
@@ -34,25 +35,6 @@ static void run_discovery(struct discovered_servers *out)
     out->count = find_servers(waker, out->addrs, DISCOVERED_MAX);
     signals_set_exit_callback(NULL, NULL);
     net_waker_free(waker);
-}
-
-/* Asks whether search terms may be sent to a discovered server's peers, which may be strangers. */
-static bool confirm_sending_search_terms(const struct cmd_context *w, struct events *e,
-                                         const char *rs)
-{
-    if (!w->host->can_prompt) {
-        events_info(
-            e,
-            "found a registration server on the local network; use --rs %s or --discover to "
-            "search its peers (they will see your search terms)",
-            shell_word(rs, "HOST").text);
-        return false;
-    }
-    events_info(e,
-                "Found a registration server on the local network: %s\n"
-                "Send your search terms to its peers (--discover skips this question)? [y/N]",
-                rs);
-    return input_confirm(false);
 }
 
 static void list_other_servers(struct events *e, const struct discovered_servers *f)
@@ -90,34 +72,49 @@ bool nearby_is_standalone(const struct cmd_context *w)
             !is_local_server_running(w));
 }
 
-static bool confirm_sharing(const struct cmd_context *w, struct events *e, const char *rs)
+/* Describes what the command would do with the peers of a server. */
+static const char *describe_use(const struct cmd_context *w)
 {
-    const char *user_file = w->options->config_paths[0];
-
-    events_info(e,
-                "Found a registration server on the local network: %s\n"
-                "Share the documents in %s with everyone who uses this server? [y/N]",
-                rs, w->library);
-    if (!input_confirm(false)) {
-        events_info(e, "using the server for downloads only");
-        return false;
-    }
-    events_info(e, "to make this permanent, add the line `rs = %s` to %s", rs,
-                user_file != NULL ? user_file : "~/.config/p2pdi/config");
-    return true;
+    if (w->needs->library == LIBRARY_FILLED)
+        return "download from its peers, and share your library with them";
+    if (w->needs->library != LIBRARY_READ)
+        return "compare your library with its peers' copies";
+    if (w->needs->sends_search_terms)
+        return "send your search terms to its peers, and show their texts";
+    return "tell its peers which RFCs you look up, and show their texts";
 }
 
-static void confirm_or_announce_server(const struct cmd_context *w, struct events *e)
+/* The answer is not saved, since the same address may be a stranger's on another network. */
+static void explain_how_to_configure(struct events *e, const char *rs)
 {
-    struct host_state *f = w->host;
+    const char *xdg = getenv("XDG_CONFIG_HOME");
+    const struct shell_word dir =
+        xdg != NULL && xdg[0] == '/' ? shell_word(xdg, "DIR") : (struct shell_word){"~/.config"};
 
-    if (!w->accepts_discovered_server && w->needs->peer.is_main_peer)
-        f->has_approved_server = confirm_sharing(w, e, f->discovered_server);
-    else if (!w->accepts_discovered_server && w->needs->sends_search_terms)
-        f->has_approved_server = confirm_sending_search_terms(w, e, f->discovered_server);
-    else
-        events_info(e, "using the registration server %s, found on the local network",
-                    f->discovered_server);
+    events_info(e,
+                "to make this permanent, run: mkdir -p %s/p2pdi; printf '\\nrs = %%s\\n' %s "
+                ">>%s/p2pdi/config",
+                dir.text, shell_word(rs, "HOST").text, dir.text);
+}
+
+/* Asks whether the command may use a discovered server, whose peers may be strangers. */
+static bool confirm_server(const struct cmd_context *w, struct events *e, const char *rs)
+{
+    if (!w->host->can_prompt) {
+        events_info(e,
+                    "not using the registration server found on the local network; specify --rs %s "
+                    "or --discover to %s",
+                    shell_word(rs, "HOST").text, describe_use(w));
+        return false;
+    }
+    events_info(e, "Found a registration server on the local network: %s", rs);
+    if (w->needs->library == LIBRARY_FILLED)
+        events_info(e, "Your library is %s", w->library);
+    events_info(e, "Do you want to %s? [y/N]", describe_use(w));
+    if (!input_confirm(false))
+        return false;
+    explain_how_to_configure(e, rs);
+    return true;
 }
 
 void nearby_server_discover(struct cmd_context *w, struct events *e)
@@ -138,7 +135,11 @@ void nearby_server_discover(struct cmd_context *w, struct events *e)
     f->has_run_discovery = true;
     if (found.count > 0) {
         addr_format(&found.addrs[0], f->discovered_server);
-        confirm_or_announce_server(w, e);
+        if (w->accepts_discovered_server || w->needs->may_ask_any_server)
+            events_info(e, "using the registration server %s, found on the local network",
+                        f->discovered_server);
+        else
+            f->has_approved_server = confirm_server(w, e, f->discovered_server);
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
         events_info(e,
                     "no registration server found on this machine or the local network (tried %s "
@@ -152,6 +153,5 @@ void nearby_server_discover(struct cmd_context *w, struct events *e)
     if (w->needs->peer.is_main_peer && w->accepts_discovered_server)
         snprintf(f->discovered_server, sizeof(f->discovered_server), "%s", FIND_ANY);
     cmd_context_update(w);
-    if (w->servers_source == SERVERS_DISCOVERED)
-        list_other_servers(e, &found);
+    list_other_servers(e, &found);
 }

@@ -348,12 +348,8 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted,
 
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
-    if (r->env->cfg.is_download_only) {
-        log_write(LOG_WARN,
-                  "running in download-only mode because the server was discovered automatically; "
-                  "to register and share your documents, specify the server with --rs");
+    if (r->env->cfg.is_download_only)
         return DI_ACCESS;
-    }
     enum di_err err = request_and_wait(r, true, TARGET_REREGISTER, timeout_us,
                                        "registration failed (will retry)");
     return rs_report_error(r->rs, "registration failed", err);

@@ -49,7 +49,7 @@ document own.rfcs 8601
 # Nobody answers. A peer that may use any server goes on looking for one.
 on beta expect 3 nobody peers
 has nobody.err 'found on this machine or the local network' 'p2pdi rs'
-on gamma start willing peer --json --discover --share own.rfcs --state "$work/willing.state"
+on gamma start willing peer --json --trace --discover --share own.rfcs --state "$work/willing.state"
 event willing error
 
 # The server starts before its network is there.
@@ -60,32 +60,54 @@ at alpha ip addr add 10.9.0.1/24 dev eth0
 at alpha ip link set eth0 up
 event willing registered
 
-# Commands that ask use it, and name it. So do those on its own machine.
+on gamma expect 0 status status --json --state "$work/willing.state"
+has status.log '"rs":"10.9.0.1:7000"'
+
+# `peers` asks it, and names it. So it does on the server's own machine.
 for machine in alpha beta; do
     on $machine expect 0 peers peers
     has peers.err 'using the registration server 10.9.0.1:7000'
     has peers.log '10.9.0.3'
 done
-on beta expect 0 get get 8601 --share new.rfcs --state "$work/get.state"
-has get.err '10.9.0.1:7000'
-cmp own.rfcs/rfc8601.txt new.rfcs/rfc8601.txt
-on beta expect 0 inside get 8601 --json --share new.rfcs --state "$work/get.state"
-has inside.log '"event":"listening"' '"host":"127.0.0.1"' # nobody else can ask it
+
+# Without approval no other command uses it, and each says how to.
+echo 'See RFC 8601.' >cites.c
+document checked.rfcs 8601
+while read -r status command; do
+    # shellcheck disable=SC2086 # words
+    P2PDI_STATE=$work/get.state on beta expect "$status" refused $command
+    has refused.err '--rs 10.9.0.1:7000 or --discover'
+done <<END
+3 read 8601
+3 info 8601
+3 diff 8601 8602
+3 search document
+3 check cites.c
+3 ls
+4 open
+3 verify --repair --share checked.rfcs
+3 get all --share new.rfcs
+3 get 8601 --share new.rfcs
+END
+has refused.err 'try: add --rs 10.9.0.1:7000'
+[[ ! -e new.rfcs/rfc8601.txt ]] || fail 'get stores the text of a stranger'
 
 # The doctor names it.
 on beta expect 0 doctor doctor --state "$work/doctor.state" --share own.rfcs
 has doctor.log 'ok      server     10.9.0.1:7000' 'try: p2pdi doctor --rs 10.9.0.1:7000'
 
-# Neither of them offers anything there by itself, also if its state has a cookie.
+# None of them has registered, or contacted the peer.
 at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/ # the page lists inactive peers, too
 has records 10.9.0.3:
 has_not records 10.9.0.2:
-rm new.rfcs/rfc8601.txt
-on beta expect 0 again get --rs 10.9.0.1:7000 8601 --share new.rfcs --state "$work/get.state"
+at alpha curl -fsS --noproxy '*' -o /dev/null "http://10.9.0.3:$(grep -m1 '"listening"' willing.log | grep -oP '"port":\K\d+')/?last"
+has_not_yet willing.err '/?last' 10.9.0.2
+
+# --discover approves it.
+on beta expect 0 get get 8601 --discover --share new.rfcs --state "$work/get.state"
+has get.err '10.9.0.1:7000'
+cmp own.rfcs/rfc8601.txt new.rfcs/rfc8601.txt
 says rs.err 'peer 2 at 10.9.0.2:'
-rm new.rfcs/rfc8601.txt
-on beta expect 0 found get 8601 --share new.rfcs --state "$work/get.state"
-[[ $(grep -c "at 10.9.0.2:.* registered" rs.err) == 1 ]] || fail "it registers: $(<rs.err)"
 
 # A peer does not register there by itself.
 on beta start shy peer --json --share own.rfcs --state "$work/shy.state"
@@ -137,12 +159,11 @@ machine delta
 on delta expect 0 six peers
 has six.err '[fe80::' '%eth0]:7000'
 
-# A peer asks its user first.
-# answers NAME KEY COMMAND: what the user of beta says, and what the peer does then.
+# On a terminal, a command asks its user first.
+# answers NAME KEY COMMAND: what the user of beta says, and what the command does then.
 answers() {
     mkfifo "$1.keys"
-    TERM=xterm script -qec "./beta peer --share own.rfcs --state '$work/$1.state' -c '$3'" /dev/null \
-        <"$1.keys" >"$1.screen" &
+    TERM=xterm script -qec "./beta $3 --share own.rfcs --state '$work/$1.state'" /dev/null <"$1.keys" >"$1.screen" &
     pid[$1]=$!
     exec 9>"$1.keys"
     says "$1.screen" '[y/N]'
@@ -154,21 +175,27 @@ answers() {
 document away.rfcs 8602
 on gamma start holder peer --json --rs 10.9.0.1:7000 --share away.rfcs --state "$work/holder.state"
 event holder registered
-answers no n 'get 8602'
-cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
-answers none '' register # Enter alone
-says none.screen 'download-only mode'
+with_factor 1 answers no n "peer -c 'get 8602'"
+answers none '' 'get 8602' # Enter alone
+[[ ! -e own.rfcs/rfc8602.txt ]] || fail 'a server that was declined is used'
 at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/
 has records '<tr><td>3</td>'
 has_not records '<tr><td>4</td>'
-answers yes y register
+answers yes y 'get 8602'
+cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
 has rs.err 'peer 4 at 10.9.0.2:'
-has yes.screen 'permanent' 'rs = '
+has yes.screen 'share your library' 'Your library is own.rfcs'
+
+# The answer is not saved, but the printed command saves it.
+on beta expect 3 again get 8602 --share new.rfcs --state "$work/yes.state"
+sh -c "$(sed -n 's/.*permanent, run: //p' yes.screen | tr -d '\r')"
+on beta expect 0 again get 8602 --share new.rfcs --state "$work/yes.state"
+rm "$XDG_CONFIG_HOME/p2pdi/config"
 
 # The server for assistants asks nobody, even on a terminal, and sends no words there.
 call='{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"search","arguments":{"query":"document"}}}'
 printf '%s\n\4' "$call" | timeout "$patience" script -qec "./beta mcp --state '$work/mcp.state'" /dev/null >mcp.screen
-has mcp.screen '--discover to search its peers (they will see your search terms)' '"isError":true'
+has mcp.screen '--discover to send your search terms' '"isError":true'
 has_not mcp.screen '[y/N]'
 
 # The server moves to another machine. A peer that may use any finds it there.
@@ -179,3 +206,5 @@ ended hidden 143
 on beta start moved rs --listen :7001 --state "$work/moved.state" --json
 event willing registered
 has willing.err 'is responding again'
+on gamma expect 0 status status --state "$work/willing.state"
+has status.log 'using the server 10.9.0.2:7001' 'http://'

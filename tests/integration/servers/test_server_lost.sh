@@ -24,15 +24,30 @@ there 0 named get 8601 --rs server.test:7000 --share named.rfcs
 has named.err 'the last known peers'
 cmp a.rfcs/rfc8601.txt named.rfcs/rfc8601.txt
 
-P2PDI_DISCOVER='' there 0 found read 8601
+there 0 found read 8601 --discover
 kill -TERM "${pid[rs]}"
 ended rs 143
-P2PDI_DISCOVER='' there 0 found read 8601
+there 0 found read 8601 --discover
 has found.err 'the last known peers'
 there 3 off read 8601 --discover=no
+P2PDI_DISCOVER='' there 3 unapproved read 8601
+
+# A list is valid only while this machine reaches the peers from the same address. Other addresses do not matter.
+ip_there() { "${other[@]}" ip "$@"; }
+ip_there link add vpn type veth peer name far
+ip_there address add 10.7.0.2/24 dev vpn
+ip_there link set vpn up
+there 0 named read 8601 --rs server.test:7000
+ip_there address del 10.9.0.2/24 dev v1
+ip_there address add 10.9.0.77/24 dev v1
+there 3 moved get 8601 --rs server.test:7000 --share moved.rfcs --trace
+has_not moved.err 'the last known peers' 10.9.0.1:
+ip_there address del 10.9.0.77/24 dev v1
+ip_there address add 10.9.0.2/24 dev v1
+there 0 named read 8601 --rs server.test:7000
 
 # No server is named, so the machine is alone once these peers are gone.
 kill -TERM "${pid[a]}"
 ended a 143
-P2PDI_DISCOVER='' there 0 alone get 8601 --share named.rfcs
+there 0 alone get 8601 --share named.rfcs --discover
 has_not alone.err server

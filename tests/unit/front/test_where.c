@@ -161,7 +161,8 @@ static const struct {
     {COMMAND_READ, 0, HERE " look recall"},
     {COMMAND_READ, NO_DISCOVER | KEY, HERE " recall"},
     {COMMAND_READ, CLASSIC, HERE " recall"},
-    {COMMAND_READ, FOUND, "nearby recall"},
+    {COMMAND_READ, FOUND, HERE " recall"},
+    {COMMAND_READ, FOUND | AGREED, "nearby recall"},
     {COMMAND_READ, RUNNING, "joined recall"},
     {COMMAND_READ, RUNNING | RS_NAMED, "team recall"},
     {COMMAND_READ, RUNNING | SHARE_TYPED, HERE " look recall"},
@@ -176,19 +177,30 @@ static const struct {
     {COMMAND_SEARCH, FOUND | KEY, "nearby words recall"},
     {COMMAND_SEARCH, RS_NAMED | VARIABLE_MISSING, "none"},
     {COMMAND_OPEN, RS_NAMED, "team words"},
-    {COMMAND_OPEN, FOUND, "nearby"},
+    {COMMAND_OPEN, FOUND, HERE " words"},
 
     {COMMAND_PEER, RS_NAMED | CLASSIC, "team offer words"},
     {COMMAND_PEER, RS_NAMED | VARIABLE_MISSING, "team offer words"},
-    {COMMAND_PEER, FOUND, "nearby"},
+    {COMMAND_PEER, FOUND, HERE " offer words"},
     {COMMAND_MIRROR, FOUND | AGREED, "nearby offer words"},
     {COMMAND_GET, RUNNING, HERE " look offer recall"},
-    {COMMAND_GET, FOUND, "nearby recall"},
+    {COMMAND_GET, FOUND, HERE " offer recall"},
     {COMMAND_GET, FOUND | DISCOVER, "nearby offer recall"},
     {COMMAND_GET, RS_NAMED | CLASSIC, "team recall"},
     {COMMAND_VERIFY, RS_NAMED, "team recall"},
     {COMMAND_UPDATE, RS_NAMED, "none recall"},
 };
+
+TEST(only_peers_and_doctor_ask_a_server_that_the_user_has_not_approved)
+{
+    for (enum command c = 0; c < COMMAND_COUNT; c++) {
+        const struct cmd_context w = decide(c, FOUND);
+        const bool is_asked = w.servers_source == SERVERS_DISCOVERED;
+
+        assert_int_equal(is_asked, c == COMMAND_PEERS || c == COMMAND_DOCTOR);
+        assert_false(is_asked && (w.is_server_chosen || w.may_share_documents));
+    }
+}
 
 TEST(documents_and_words_go_only_to_a_server_that_the_user_has_chosen)
 {

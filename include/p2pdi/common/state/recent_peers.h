@@ -17,7 +17,7 @@ struct recent_peers_cache {
 };
 
 /*
- * Replaces the list with these peer rows, or removes it if rows is empty. Also removes expired
+ * Replaces the list with these lines, or removes it if rows is empty. Also removes expired
  * lists.
  */
 void recent_peers_save(const struct recent_peers_cache *cache, struct slice rows);

@@ -40,7 +40,8 @@ struct cmd_needs {
     bool needs_only_rfc_index;      /* needs only rfc-index.txt; the library need not exist */
     bool needs_complete_data; /* the result is pass or fail, so data from peers is essential */
     bool sends_search_terms;
-    bool needs_server; /* if false, a missing server is reported only when a lookup fails */
+    bool needs_server;       /* if false, a missing server is reported only when a lookup fails */
+    bool may_ask_any_server; /* may query a discovered server without approval, but not its peers */
     bool is_server;
     bool edits_key_file; /* the command must start even if the key file is invalid */
     struct peer_role peer;
@@ -111,6 +112,7 @@ struct cmd_context {
     enum servers_source servers_source;
     bool may_discover_server; /* may search the local network for a server, if none runs locally */
     bool accepts_discovered_server; /* the user has approved any discovered server in advance */
+    bool is_server_chosen; /* the user has chosen `servers`, so their peers may be contacted */
     bool may_share_documents;
     /* Values for the corresponding fields of struct peer_config. */
     bool may_tunnel, wants_tunnels;

@@ -7,8 +7,8 @@
 
 /*
  * Searches the local network for a server, at most once, if w allows it and no server runs on this
- * machine. Asks the user whether documents or search terms may be sent to that server, unless
- * already approved. Then updates w.
+ * machine. Asks the user whether that server and its peers may be used, unless already approved.
+ * Then updates w.
  */
 void nearby_server_discover(struct cmd_context *w, struct events *e);
 /* Is there no server at all: none configured, none discovered, and none running on this machine? */
