@@ -77,3 +77,13 @@ TEST(a_damaged_file_is_recognised_and_replaced)
         assert_string_equal(value_of("theme"), "light");
     }
 }
+
+TEST(a_stored_file_is_read)
+{
+    static const char stored[] = "peers.order = Peer reversed\ntheme = light\n";
+
+    begin();
+    write_file(stored, sizeof(stored) - 1);
+    assert_string_equal(value_of("peers.order"), "Peer reversed");
+    assert_string_equal(value_of("theme"), "light");
+}
