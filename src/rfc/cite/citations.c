@@ -5,6 +5,7 @@
 #include "p2pdi/rfc/cite/citations.h"
 
 #include "identifier_scanner.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
@@ -16,6 +17,21 @@
     "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
     "chapters|chapter|chap.|chap|ch.|ch|\xc2\xa7\xc2\xa7|\xc2\xa7|&sect;"
 #define URL_DELIMITERS " \t\r\n\"'`<>()[]{}|\\"
+
+#define ROFF_FONTS "\\fB|\\fI|\\fR|\\fP|\\f(CW|\\f(CR"
+
+/* How markup languages write a space, or something invisible between two words. */
+static const char *const spaces[] = {
+    " |\t|\r",
+    "\xc2\xa0|\xe2\x80\x87|\xe2\x80\x89|\xe2\x80\xaf|\xe2\x81\xa0",               /* Unicode */
+    "&nbsp;|&thinsp;|&#160;|&#xa0;|&#x00a0;|&#8239;|&#x202f;|</abbr>|</acronym>", /* HTML, XML */
+    "\\ |\\~|\\&|" ROFF_FONTS,                                                    /* roff */
+    "~|\\,|\\;",                                                                  /* TeX */
+    "{nbsp}|{sp}",                                                                /* AsciiDoc */
+    "@tie{}|@ ",                                                                  /* Texinfo */
+    "E<nbsp>",                                                                    /* POD */
+    "\\u00a0|\\u{a0}", /* string literals */
+};
 
 struct cited_sections {
     char numbers[SECTIONS_MAX][RFC_ANCHOR_SIZE];
@@ -36,16 +52,28 @@ struct citation_scanner {
     void *arg;
 };
 
+static size_t scan_space(const char *s)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < sizeof(spaces) / sizeof(spaces[0]) && n == 0; i++)
+        n = scan_word(s, spaces[i]);
+    return n;
+}
+
 /* Skips white space, including one line break and the comment leader on the next line. */
 static const char *skip_space(const char *s)
 {
-    for (size_t n; (n = scan_word(s, " |\t|\r|\xc2\xa0|&nbsp;")) > 0;)
+    for (size_t n; (n = scan_space(s)) > 0;)
         s += n;
 
     const char *end = s + scan_word(s, "*/");
 
     end += strspn(end, " \r");
-    return *end == '\n' ? end + 1 + strspn(end + 1, " \t*/#;%!>-") : s;
+    if (*end != '\n')
+        return s;
+    end += 1 + scan_word(end + 1, ".\\\"");
+    return end + strspn(end, " \t*/#;%!>-");
 }
 
 /* Returns the next item of a list such as "4, 5 and 6", or NULL if no separator follows. */
@@ -62,13 +90,13 @@ static const char *next_list_item(const char *s)
 static const char *parse_sections(const char *s, struct cited_sections *out)
 {
     const size_t word = scan_word(s, SECTION_WORDS);
-    const char *end = NULL, *first = skip_space(s + word);
-    const bool is_appendix = scan_word(s, "app") > 0;
+    const char *end = NULL, *first = word > 0 ? skip_space(s + word) : s;
 
     out->count = 0;
     if (word == 0 || (first == s + word && !text_is_digit(*first)))
         return NULL;
 
+    const bool is_appendix = scan_word(s, "app") > 0;
     const bool is_plural = text_lower(s[word - 1]) == 's' || scan_word(s, "\xc2\xa7\xc2\xa7") > 0;
 
     out->is_certain = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
@@ -119,7 +147,8 @@ static const char *skip_preposition(const char *s, const char *words)
         return NULL;
     s = skip_space(s + n);
     s = skip_space(s + scan_word(s, "the "));
-    return s + strspn(s, "[(<`*_\"");
+    s += scan_word(s, "\\cite{");
+    return s + strspn(s, "[(<{`*_\":@!?\\");
 }
 
 /* Finds "section 4 of" directly before a citation. Returns where these words begin, or NULL. */
@@ -145,8 +174,9 @@ static const char *find_sections_before(const struct citation_scanner *f, const 
 /* Parses the ", section 4.2" or " 4.2" after a citation. Returns the end of the match. */
 static const char *parse_sections_after(const char *s, struct cited_sections *out)
 {
-    const char *gap = s + strspn(s, "])>`*_"), *end;
+    const char *gap = s + scan_word(s, ROFF_FONTS), *end;
 
+    gap += strspn(gap, "])>}`*_");
     gap = skip_space(gap + scan_word(gap, ",|:|/|-|'s"));
     if (scan_word(skip_title(gap), SECTION_WORDS) > 0)
         gap = skip_title(gap);
@@ -304,16 +334,78 @@ static const char *report_further_rfcs(struct citation_scanner *f, const char *e
     return end;
 }
 
+/*
+ * Parses the role :rfc:`7231` of Sphinx or {rfc}`7231` of MyST, if it has a title, as in
+ * :rfc:`404 Not Found <7231#section-6.5.4>`. The title is left to be scanned like other text.
+ */
+static bool parse_titled_role(struct citation_scanner *f, const char *s)
+{
+    const char *title = s + scan_word(s, "rfc:`|rfc}`");
+    const char *close = title > s ? memchr(title, '`', strnlen(title, CONTEXT_BYTES)) : NULL;
+    const char *target = close != NULL ? text_find_last(title, '<', (size_t)(close - title)) : NULL;
+    struct cited_sections found = {0};
+    uint32_t rfc;
+    const size_t digits = target != NULL ? scan_rfc_number(target + 1, &rfc) : 0;
+
+    if (digits == 0 || parse_anchor(target + 1 + digits, &found) != close - 1)
+        return false;
+    report_citation(f, s, close, rfc, &found);
+    f->last_citation_end = title;
+    return true;
+}
+
+/* Parses the <xref target="RFC7231" section="6.5"/> of RFCXML. `s` points to its "RFC". */
+static bool parse_xref(struct citation_scanner *f, const char *s)
+{
+    const size_t before = DI_MIN((size_t)(s - f->last_citation_end), (size_t)CONTEXT_BYTES);
+    const size_t attribute = strlen("target='");
+    struct cited_sections found = {0};
+    uint32_t rfc;
+    const size_t digits = scan_rfc_number(s + 3, &rfc);
+
+    if (digits == 0 || before < attribute || scan_word(s - attribute, "target=\"|target='") == 0 ||
+        s[3 + digits] != s[-1])
+        return false;
+
+    const char *tag = text_find_last(s - before, '<', before);
+    const char *end = memchr(s, '>', strnlen(s, CONTEXT_BYTES));
+
+    if (tag == NULL || end == NULL || scan_word(tag, "<xref|<relref") == 0)
+        return false;
+
+    const char *begin = find_sections_before(f, tag + 1, &found);
+    const char *section = memmem(tag, (size_t)(++end - tag), "section=", strlen("section="));
+
+    if (section != NULL && scan_section(section + strlen("section='"), found.numbers[0]) > 0) {
+        found.count = 1;
+        found.is_certain = true;
+    }
+    if (found.count == 0)
+        end = parse_sections_after(end, &found);
+    report_citation(f, begin != NULL ? begin : s, end, rfc, &found);
+    f->last_citation_end = end;
+    return true;
+}
+
+/* Returns where the number begins after the "RFC" or "RFCs" at s. */
+static const char *find_number(const struct citation_scanner *f, const char *s)
+{
+    const bool is_macro = s > f->text && (s[-1] == '\\' || s[-1] == '@'); /* as in \rfc{7231} */
+    const size_t joiner = scan_word(s + 3, "-|\\-|\xe2\x80\x91|:`|}`|#| #|.");
+
+    if (joiner > 0)
+        return s + 3 + joiner;
+    return skip_space(s[3] == 's' || s[3] == ':' || (is_macro && s[3] == '{' && text_is_digit(s[4]))
+                          ? s + 4
+                          : s + 3);
+}
+
 static void parse_citation(struct citation_scanner *f, const char *s)
 {
     const bool is_plural = s[3] == 's';
-    const char *digits = is_plural ? s + 4 : s + 3 + scan_word(s + 3, "-|:`|:|#| #|.|~");
+    const char *digits = find_number(f, s);
     struct cited_sections found = {0};
     uint32_t rfc;
-
-    if (is_plural || digits == s + 3 || s[3] == ':')
-        digits = skip_space(digits);
-
     const char *end = digits + scan_rfc_number(digits, &rfc), *link = find_url_start(f, s);
 
     if (end == digits || is_alnum(*end) || (link == NULL && is_part_of_identifier(f, s, end)))
@@ -338,9 +430,12 @@ static void parse_citation(struct citation_scanner *f, const char *s)
     f->last_citation_end = end;
 }
 
-/* Does a word begin at s? It does in "_rfc822_", but not in "parse_rfc822". */
+/* Does a word begin at s? It does in "_rfc822_" and "\fBRFC 822", but not in "parse_rfc822". */
 static bool begins_word(const char *text, const char *s)
 {
+    for (size_t n = 2; n <= strlen("\\f(CW") && n <= (size_t)(s - text); n++)
+        if (scan_word(s - n, ROFF_FONTS "|\\n|\\t") == n)
+            return true;
     if (s > text && s[-1] == '_')
         s--;
     return s == text || !is_alnum(s[-1]);
@@ -358,7 +453,7 @@ void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
 
     next_ignore_mark(&f, text);
     for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL;) {
-        if (begins_word(text, s))
+        if (begins_word(text, s) && !parse_titled_role(&f, s) && !parse_xref(&f, s))
             parse_citation(&f, s);
         s = s < f.last_citation_end ? f.last_citation_end : s + 3;
     }

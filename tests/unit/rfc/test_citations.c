@@ -82,6 +82,33 @@ TEST(a_link_is_a_citation)
     expect_all(cases, COUNT(cases));
 }
 
+TEST(markup_may_stand_for_a_space_or_a_reference)
+{
+    static const char *const cases[][2] = {
+        {"RFC\\ 10, RFC\\~11, RFC\\-12, \\fBRFC\\fR 13", "1:10 1:11 1:12 1:13 "},
+        {"\\fIRFC\\ 10\\fP, Section\\ 4", "1:10#4 "},
+        {".\\\" see RFC\n.\\\" 10", "1:10 "},
+        {"RFC{nbsp}10 RFC&#160;11 RFC&#xA0;12 RFC@tie{}13 RFCE<nbsp>14",
+         "1:10 1:11 1:12 1:13 1:14 "},
+        {"RFC\xe2\x80\xaf"
+         "10, <abbr>RFC</abbr> 11, \"a\\nRFC 12\"",
+         "1:10 1:11 1:12 "},
+        {"Section~4 of RFC~10; \\rfc{11}; Section 5 of \\cite{RFC12}", "1:10#4 1:11 1:12#5 "},
+        {"Section 4 of {{!RFC10}}; {{RFC11}}, Section 5", "1:10#4 1:11#5 "},
+        {"<xref target=\"RFC10\"/> <xref format='title'\n target='RFC11'/>", "1:10 2:11 "},
+        {"<xref target=\"RFC10\" section=\"4.1\"/><xref section='A' target='RFC11'/>",
+         "1:10#4.1 1:11#A "},
+        {"Section 4 of <xref target=\"RFC10\"/>; <xref target=\"RFC11\"/>, Section 5",
+         "1:10#4 1:11#5 "},
+        {":rfc:`404 Not Found <10#section-4>` {rfc}`11` {rfc}`Mail\n<12>`",
+         "1:10#section-4 1:11 1:12 "},
+        {"Section 4 of :rfc:`10`; :rfc:`RFC 11, Section 5 <11>`", "1:10#4 1:11 1:11#5 "},
+        {"<a target=\"RFC10\">\ntarget=\"RFC11\"\n<xref target=\"RFC12-x\"/>\nrfc{13,14}", ""},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
 TEST(a_name_is_no_citation)
 {
     static const char *const cases[][2] = {
