@@ -104,11 +104,26 @@ static bool consume_rfc(struct slice *text, struct rfc_location *out, bool *is_b
     return true;
 }
 
+/* Cuts the "-sec14.html" off a link to the W3C's copy of an RFC, which has a page for each section. */
+static void cut_section_page(struct slice *text, char anchor[RFC_ANCHOR_SIZE])
+{
+    const char *dash =
+        ends_with(*text, SLICE(".html")) ? text_find_last(text->p, '-', text->n) : NULL;
+    struct slice number = dash != NULL ? slice_after(*text, (size_t)(dash - text->p)) : SLICE("");
+
+    if (!slice_strip_prefix(&number, SLICE("-sec")))
+        return;
+    number.n -= strlen(".html");
+    if (rfc_location_parse_section(number, true, anchor))
+        text->n = (size_t)(dash - text->p);
+}
+
 static bool parse_rfc(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
     text = rfc_location_trim(text);
+    cut_section_page(&text, out->anchor);
     return parse_series(text, out) || (consume_rfc(&text, out, &is_bare) && text.n == 0);
 }
 

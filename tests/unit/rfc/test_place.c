@@ -37,6 +37,8 @@ static const struct {
     {"§ 8.3, RFC 9110", 9110, "8.3"},
     {"Appendix A.1 of RFC 9110", 9110, "A.1"},
     {"https://www.rfc-editor.org/rfc/rfc9110.html#section-8.3", 9110, "section-8.3"},
+    {"https://www.w3.org/Protocols/rfc2616/rfc2616-sec14.html#sec14.9", 2616, "sec14.9"},
+    {"https://www.w3.org/Protocols/rfc2616/rfc2616-sec14.html", 2616, "14"},
     {"<https://example.org/doc/html/rfc9110#name-methods>.", 9110, "name-methods"},
 };
 
