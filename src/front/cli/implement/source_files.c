@@ -18,6 +18,8 @@
 #include <unistd.h>
 
 #define TEXT_MAX ((size_t)256 << 20)
+#define PROBE_BYTES                                                                                \
+    ((size_t)4 << 20) /* read from a file over TEXT_MAX, to see whether it is binary */
 #define READ_CHUNK_BYTES ((size_t)64 << 10)
 
 struct tree_walk {
@@ -86,6 +88,9 @@ static void read_open_file(struct tree_walk *w, const char *path, int fd)
 {
     /* bytes last checked for binary data; rechecked when the size doubles */
     size_t checked_len = 0;
+    struct stat st;
+    const bool is_too_large =
+        fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size >= (off_t)TEXT_MAX;
 
     buf_clear(&w->raw_bytes);
     for (ssize_t n = 1; n > 0;) {
@@ -105,6 +110,8 @@ static void read_open_file(struct tree_walk *w, const char *path, int fd)
             skip_path(w, path, "it is binary");
             return;
         }
+        if (is_too_large && checked_len >= PROBE_BYTES)
+            w->raw_bytes.err = DI_LIMIT;
     }
 
     const struct buf *text = buf_status(&w->raw_bytes) == DI_OK
