@@ -9,6 +9,7 @@
 
 #define PIECES_MAX (QUERY_BYTES_MAX / 2 + 1)
 #define QUESTION_WORDS_MIN 3
+#define EXCLUSIONS_SHOWN_SIZE 64
 #define PREFIX_MIN 2 /* letters; a shorter prefix would match most words of the library */
 
 /* Stop words, which carry no information about a query's subject. */
@@ -143,24 +144,36 @@ static void parse_terms(struct search_query *q, const struct query_piece *pieces
     }
 }
 
+static size_t split_pieces(const char *typed, struct query_piece pieces[PIECES_MAX])
+{
+    size_t count = 0;
+    for (struct slice rest = slice_of(typed); rest.n > 0 && count < PIECES_MAX;) {
+        pieces[count] = next_piece(&rest);
+        if (pieces[count].text.n > 0)
+            count++;
+    }
+    return count;
+}
+
 enum di_err query_parse(struct slice typed, struct search_query *out)
+{
+    return query_parse_within(typed, 0, out);
+}
+
+enum di_err query_parse_within(struct slice typed, uint32_t rfc, struct search_query *out)
 {
     char clean[3 * QUERY_BYTES_MAX + 1];
     struct query_piece pieces[PIECES_MAX];
-    size_t count = 0;
     memset(out, 0, sizeof *out);
     if (typed.n > QUERY_BYTES_MAX || text_sanitise(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
         return DI_LIMIT;
     user_text_split_ligatures(clean); /* text copied from a PDF has them */
     memcpy(out->typed_text, clean, strlen(clean));
-    for (struct slice rest = slice_of(out->typed_text); rest.n > 0 && count < PIECES_MAX;) {
-        pieces[count] = next_piece(&rest);
-        if (pieces[count].text.n > 0)
-            count++;
-    }
+    out->restricted_rfc = rfc;
+    const size_t count = split_pieces(out->typed_text, pieces);
     query_parse_references(out, pieces, count);
     parse_terms(out, pieces, count, false);
-    if (out->term_count == 0 && out->rfc_count == 0)
+    if (out->term_count == 0 && (out->rfc_count == 0 || rfc != 0))
         parse_terms(out, pieces, count, true);
     query_add_variants(out);
     return DI_OK;
@@ -201,7 +214,8 @@ static bool replace_spans(struct search_query *q, const struct query_span *spans
         }
     if (len < sizeof typed)
         len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed_text + from);
-    return len < sizeof typed && query_parse((struct slice){typed, len}, q) == DI_OK;
+    return len < sizeof typed &&
+           query_parse_within((struct slice){typed, len}, q->restricted_rfc, q) == DI_OK;
 }
 
 bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t count)
@@ -221,6 +235,78 @@ bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_T
     for (size_t i = 0; i < q->term_count; i++)
         spans[i] = q->terms[i].typed_span;
     return replace_spans(q, spans, texts, q->term_count);
+}
+
+static bool is_lower_case_word(struct slice text)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if (text_lower(text.p[i]) != text.p[i])
+            return false;
+    return text.n > 0 && words_is_letter(*text.p);
+}
+
+static bool is_operator(const struct query_piece *p, const char *name)
+{
+    return !p->is_quoted && slice_equal(p->text, slice_of(name));
+}
+
+static bool is_word_in_capitals(const struct query_piece *p)
+{
+    return !p->is_quoted && !text_is_digit(*p->text.p) && is_all_capitals(p->text, false);
+}
+
+/*
+ * Returns how many pieces from the i-th on are an exclusion. "pop3 -ERR", "404 NOT FOUND" and
+ * "SHOULD NOT retry" contain none.
+ */
+static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i, size_t count)
+{
+    const struct query_piece *p = &pieces[i];
+    struct slice word = p->text;
+    if (i + 1 < count && is_operator(p, "NOT") && (i == 0 || !is_word_in_capitals(p - 1)))
+        return !p[1].is_quoted && is_lower_case_word(p[1].text) ? 2 : 0;
+    if (i == 0 || word.p[-1] != ' ' || !slice_strip_prefix(&word, SLICE("-")))
+        return 0;
+    if (!slice_strip_prefix(&word, SLICE("\"")))
+        return is_lower_case_word(word) ? 1 : 0;
+    size_t used = 1; /* the pieces of -"a phrase" */
+    while (memchr(word.p, '"', word.n) == NULL && i + used < count && !pieces[i + used].is_quoted)
+        word = pieces[i + used++].text;
+    return used;
+}
+
+bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE])
+{
+    struct query_piece pieces[PIECES_MAX];
+    struct query_span spans[PIECES_MAX];
+    const char *texts[PIECES_MAX];
+    char dropped[QUERY_BYTES_MAX + 1] = "", shown[EXCLUSIONS_SHOWN_SIZE];
+    const size_t count = split_pieces(q->typed_text, pieces);
+    size_t span_count = 0, len = 0, kept = 0;
+    remark[0] = '\0';
+    for (size_t i = 0, used; i<count; i += used> 0 ? used : 1) {
+        used = count_excluding_pieces(pieces, i, count);
+        if (used == 0 && i > 0 && i + 1 < count && is_operator(&pieces[i], "OR"))
+            (void)snprintf(remark, QUERY_REMARK_SIZE, "OR is not supported, and counts as a word");
+        if (used == 0) {
+            kept++;
+            continue;
+        }
+        const char *first = pieces[i].text.p;
+        if (i > 0 && first[-1] == ' ')
+            first--;
+        const struct slice last = pieces[i + used - 1].text;
+        const int n = (int)(last.p + last.n - first);
+        len += (size_t)snprintf(dropped + len, sizeof dropped - len, "%.*s", n, first);
+        texts[span_count] = "";
+        spans[span_count++] = (struct query_span){(uint16_t)(first - q->typed_text), (uint16_t)n};
+    }
+    if (span_count == 0 || kept == 0)
+        return false;
+    (void)text_sanitise(shown, sizeof shown, slice_trim(slice_of(dropped)));
+    (void)snprintf(remark, QUERY_REMARK_SIZE,
+                   "cannot exclude words; left out '%s' (use quotes to search for it)", shown);
+    return replace_spans(q, spans, texts, span_count);
 }
 
 bool query_drop_word_ok(struct search_query *q)

@@ -40,5 +40,6 @@ bool query_asks_for_changes(const struct search_query *q, uint32_t *old, uint32_
     const bool is_swapped = count == 2 && rfcs[1] < rfcs[0];
     *old = rfcs[is_swapped ? 1 : 0];
     *later = rfcs[is_swapped ? 0 : 1];
-    return has_change && q->quoted_terms == 0 && (count == 1 || count == 2);
+    return has_change && q->quoted_terms == 0 && q->restricted_rfc == 0 &&
+           (count == 1 || count == 2);
 }

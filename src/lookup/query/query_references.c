@@ -55,6 +55,8 @@ static void add_location(struct search_query *q, const struct rfc_location *loca
 {
     if (q->rfc_count == 0)
         (void)text_sanitise(q->anchor, sizeof q->anchor, slice_of(location->anchor));
+    else if (location->anchor[0] != '\0')
+        q->names_more_sections = true;
     add_rfc(q, location->rfc);
 }
 
@@ -160,7 +162,15 @@ void query_parse_references(struct search_query *q, struct query_piece *pieces, 
 {
     const struct slice all = slice_of(q->typed_text);
     struct rfc_location location;
-    if (count == 0)
+    if (q->restricted_rfc != 0) {
+        add_rfc(q, q->restricted_rfc);
+        q->is_within_rfcs = true;
+        /* "4.2" alone is a section, but "42" is a term. */
+        if (count == 1 && has_byte(all, '.'))
+            mark_references(pieces, parse_section_name(pieces, count, true, q->anchor));
+        read_section_of_rfc(q, pieces, count);
+    }
+    if (count == 0 || q->restricted_rfc != 0)
         return;
     /* Words may follow "9110#8.3"; they are not part of the anchor. */
     if (!has_byte(all, '"') && !has_byte(all, '/') && parse_location(all, &location) &&

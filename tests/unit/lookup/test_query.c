@@ -108,6 +108,53 @@ TEST(rfcs_sections_and_series_are_named_as_for_read_and_info)
         assert_read_as(cases[i][0], cases[i][1]);
 }
 
+TEST(excluded_words_are_left_out_with_a_remark)
+{
+    /* The query, what is searched for, and a part of the remark. */
+    static const char *const cases[][3] = {
+        {"key exchange -tls -ssh", "key exchange", "'-tls -ssh'"},
+        {"key NOT tls exchange", "key exchange", "'NOT tls'"},
+        {"tcp -rfc793 -\"slow start\" \"fin\"", "tcp \"fin\"", "'-rfc793 -\"slow start\"'"},
+        {"quic OR sctp", NULL, "OR is not supported"},
+        {"pop3 -ERR", NULL, NULL},
+        {"404 NOT FOUND", NULL, NULL},
+        {"SHOULD NOT retry", NULL, NULL},
+        {"do not retry", NULL, NULL},
+        {"key \"-tls\" \"NOT ssh\"", NULL, NULL},
+        {"keep-alive - offset -1 --date", NULL, NULL},
+        {"-tls key", NULL, NULL},
+        {"NOT tls", NULL, NULL},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_query q;
+        char remark[QUERY_REMARK_SIZE];
+        assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
+        assert_int_equal(query_drop_exclusions(&q, remark), cases[i][1] != NULL);
+        assert_string_equal(q.typed_text, cases[i][cases[i][1] != NULL ? 1 : 0]);
+        assert_int_equal(q.rfc_count, 0);
+        assert_true(cases[i][2] != NULL ? strstr(remark, cases[i][2]) != NULL : remark[0] == '\0');
+    }
+}
+
+TEST(a_search_within_an_rfc_stays_there)
+{
+    static const struct {
+        const char *typed, *anchor;
+        size_t term_count;
+    } cases[] = {{"1006", "", 1},       {"20", "", 1},  {"rfc 2119", "", 1}, {"bcp14", "", 1},
+                 {"close -tls", "", 1}, {"the", "", 1}, {"7.4", "7.4", 0},   {"section 7", "7", 0}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_query q;
+        char remark[QUERY_REMARK_SIZE];
+        assert_int_equal(query_parse_within(slice_of(cases[i].typed), 6455, &q), DI_OK);
+        (void)query_drop_exclusions(&q, remark);
+        assert_true(q.is_within_rfcs && q.rfc_count == 1 && q.rfcs[0] == 6455);
+        assert_int_equal(q.series, RFC_SERIES_NONE);
+        assert_string_equal(q.anchor, cases[i].anchor);
+        assert_int_equal(q.term_count, cases[i].term_count);
+    }
+}
+
 TEST(a_series_gives_way_to_its_rfcs)
 {
     struct search_query q;

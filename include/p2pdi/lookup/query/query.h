@@ -18,6 +18,7 @@
 #define QUERY_PREFIXES_MAX 3
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
+#define QUERY_REMARK_SIZE 160
 
 /* A byte range in the typed query. */
 struct query_span {
@@ -58,6 +59,8 @@ struct search_query {
      * ranks first, followed by other hits.
      */
     bool is_within_rfcs;
+    uint32_t restricted_rfc;      /* the RFC given to query_parse_within, or 0 */
+    bool names_more_sections;     /* the query has a further location, whose anchor is not used */
     char anchor[RFC_ANCHOR_SIZE]; /* the named section of rfcs[0]; "": none */
     enum rfc_series
         series; /* the series that the query names, such as BCP; see query_expand_series */
@@ -67,6 +70,12 @@ struct search_query {
 
 /* DI_LIMIT: the text is longer than QUERY_BYTES_MAX. */
 enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
+/*
+ * As query_parse, but searches only in that RFC, unless it is 0. The text may then name a section,
+ * but the numbers and names of RFCs are ordinary terms.
+ */
+enum di_err query_parse_within(struct slice typed, uint32_t rfc, struct search_query *out)
+    DI_MUST_CHECK;
 
 /* Returns the words of a form, folded and separated by single spaces. */
 static inline const char *query_form_words(const struct search_query *q, size_t form)
@@ -104,6 +113,12 @@ bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_T
  * Drops the parameters after "text/html;". Returns false if the query has no such term.
  */
 bool query_split_log_terms(struct search_query *q);
+/*
+ * Drops the words that the user meant to exclude, as in "-tls" and "NOT tls", since searching for
+ * them would do the opposite. Writes a remark about such unsupported operators, or "". Returns
+ * whether words were dropped.
+ */
+bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE]);
 /* Drops the "ok" from a question such as "is it ok to". Returns false if there is no such word. */
 bool query_drop_word_ok(struct search_query *q);
 /*
