@@ -4,13 +4,6 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/rfc/metadata/verdict.h"
 
-#include <stdlib.h>
-
-struct downloaded_text {
-    char *bytes; /* owned; NULL until the text has arrived */
-    size_t len;
-};
-
 /*
  * Groups the offers by edition, and returns the number of candidates. all[0] is a dummy for the
  * local copy, which does not exist.
@@ -36,23 +29,18 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
 /* Tries each holder in turn. All but the last get half the remaining time, in case they stall. */
 static enum di_err try_holders(struct oneshot *client, uint32_t rfc,
                                const struct edition_candidate *c, int64_t deadline_us,
-                               struct downloaded_text *out)
+                               struct buf *out)
 {
     size_t count = c->holder_count < CANDIDATE_ADDRS_MAX ? c->holder_count : CANDIDATE_ADDRS_MAX;
     enum di_err err = DI_NOT_FOUND;
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
-        struct downloaded_text got = {0};
-        err =
-            oneshot_get_document(client, &c->holder_addrs[i], rfc, until_us, &got.bytes, &got.len);
-        if (err != DI_OK)
-            continue;
-        if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {
-            *out = got;
-        } else {
-            free(got.bytes);
+        buf_init(out, (size_t)c->size_bytes);
+        err = oneshot_get_document(client, &c->holder_addrs[i], rfc, until_us, out);
+        if (err == DI_OK && !candidate_has_text(c, buf_slice(out)))
             err = DI_MISMATCH;
-        }
+        if (err != DI_OK)
+            buf_fini(out);
     }
     return err;
 }
@@ -61,21 +49,22 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
                               size_t count, int64_t deadline_us, struct buf *out)
 {
     struct edition_candidate all[VERDICT_CANDIDATES_MAX];
-    struct downloaded_text texts[VERDICT_CANDIDATES_MAX] = {0};
+    struct buf texts[VERDICT_CANDIDATES_MAX] = {0};
+    bool has_arrived[VERDICT_CANDIDATES_MAX] = {false};
     size_t editions = list_editions(offers, count, all), chosen = 0;
     enum di_err err = DI_NOT_FOUND;
-    while ((chosen = verdict_choose(all, editions)) != 0 && texts[chosen].bytes == NULL) {
-        struct downloaded_text *text = &texts[chosen];
-        err = try_holders(client, offers->rfc, &all[chosen], deadline_us, text);
+    while ((chosen = verdict_choose(all, editions)) != 0 && !has_arrived[chosen]) {
+        err = try_holders(client, offers->rfc, &all[chosen], deadline_us, &texts[chosen]);
+        has_arrived[chosen] = err == DI_OK;
         if (err == DI_OK)
-            verdict_examine_text(all, editions, chosen, (struct slice){text->bytes, text->len});
+            verdict_examine_text(all, editions, chosen, buf_slice(&texts[chosen]));
         else
             all[chosen].holder_count = 0;
     }
     if (chosen != 0)
-        buf_append(out, texts[chosen].bytes, texts[chosen].len);
+        buf_append(out, buf_bytes(&texts[chosen]), texts[chosen].len);
     for (size_t i = 0; i < editions; i++)
-        free(texts[i].bytes);
+        buf_fini(&texts[i]);
     if (chosen != 0)
         return buf_status(out);
     return err == DI_OK ? DI_NOT_FOUND : err;

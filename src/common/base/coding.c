@@ -245,6 +245,15 @@ enum di_err coding_decode(const void *frame, size_t len, struct buf *out)
     return err;
 }
 
+enum di_err coding_decode_in_place(struct buf *body, size_t max)
+{
+    struct buf coded = *body;
+    buf_init(body, max);
+    const enum di_err err = coding_decode(buf_bytes(&coded), coded.len, body);
+    buf_fini(&coded);
+    return err;
+}
+
 enum di_err coding_gunzip(struct slice packed, struct buf *out)
 {
     Bytef piece[16384];

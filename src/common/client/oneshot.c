@@ -1,10 +1,13 @@
 /* Sends single requests without a running peer. Runs on the calling threads. */
 #include "p2pdi/common/client/oneshot.h"
 
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/conn_pool.h"
 #include "p2pdi/common/client/doc_probe.h"
 #include "p2pdi/common/client/holds_query.h"
+#include "p2pdi/common/client/http_pages.h"
 #include "p2pdi/common/client/index_race.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/net/route.h"
@@ -20,6 +23,7 @@
 struct oneshot {
     struct client_env env;
     struct net_waker *waker;
+    struct conn_pool *pool; /* may be NULL */
     bool is_classic;
     uint64_t peers_limit;
     struct index_race race;
@@ -92,6 +96,18 @@ void oneshot_track_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t co
     a->env.accepted_count = count;
 }
 
+static void close_idle_conns(void *pool)
+{
+    conn_pool_close_all(pool);
+}
+
+void oneshot_use_pool(struct oneshot *a, struct conn_pool *pool)
+{
+    a->pool = pool;
+    a->env.close_idle_tunnels = close_idle_conns;
+    a->env.tunnels_arg = pool;
+}
+
 const struct rtt *oneshot_rtt(const struct oneshot *a)
 {
     return &a->env.rtt;
@@ -102,17 +118,20 @@ void oneshot_cancel(struct oneshot *a)
     net_waker_wake(a->waker);
 }
 
-/* Sends a request. Every status is an error, except 200, 204, and 304 to a request with Since. */
+/*
+ * Sends a request. Every status is an error, except 200, 204, and 304 to a request with Since.
+ * `kept` is as for client_call.
+ */
 static enum di_err send_request(struct oneshot *a, const struct addr *to,
                                 struct wire_request *request, int64_t deadline_us,
-                                struct reply *reply)
+                                struct client **kept, struct reply *reply)
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(to, host);
     request->host = slice_of(host);
     request->should_close = !request->keep_alive;
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    enum di_err err = client_call(&a->env, to, request, &limits, NULL, reply);
+    enum di_err err = client_call(&a->env, to, request, &limits, kept, reply);
     if (err != DI_OK)
         return err;
     int status = reply->head.status;
@@ -144,12 +163,12 @@ static enum di_err request_list(struct oneshot *a, const struct addr *to,
         request->wait_s = seen->long_poll_s;
     }
     request->keep_alive = seen != NULL && seen->idle_conn != NULL;
-    enum di_err err = send_request(a, to, request, deadline_us, reply);
+    enum di_err err = send_request(a, to, request, deadline_us, NULL, reply);
     if (err == DI_OK && reply->head.is_delta) { /* got a delta, so request the full list */
         reply_fini(reply);
         request->since_version = (struct slice){0};
         request->wait_s = 0;
-        err = send_request(a, to, request, deadline_us, reply);
+        err = send_request(a, to, request, deadline_us, NULL, reply);
     }
     if (err != DI_OK || seen == NULL)
         return err;
@@ -205,7 +224,7 @@ enum di_err oneshot_get_holds(struct oneshot *a, const struct addr *rs, int64_t 
     struct wire_request request = holds_query_request();
     struct reply reply;
 
-    enum di_err err = send_request(a, rs, &request, deadline_us, &reply);
+    enum di_err err = send_request(a, rs, &request, deadline_us, NULL, &reply);
     if (err != DI_OK)
         return err;
     err = holds_query_read(&reply, rs, visit, arg);
@@ -360,46 +379,6 @@ enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *p
     return buf_status(out);
 }
 
-enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const struct doc_probe *probe,
-                          int64_t deadline_us)
-{
-    struct client *c = NULL;
-    size_t responses = 0;
-    if (originals_uses_line_form(a->env.originals, peer))
-        return DI_PROTOCOL;
-    enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
-    if (err == DI_OK)
-        err = client_probe_documents(c, probe, deadline_us, &responses);
-    client_close(c);
-    return err;
-}
-
-enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                 int64_t deadline_us, char **bytes, size_t *len)
-{
-    struct wire_request request = {.method = WIRE_GET_RFC, .rfc = rfc};
-    struct sha256 sha256;
-    struct reply reply;
-
-    enum di_err err = send_request(a, peer, &request, deadline_us, &reply);
-    if (err != DI_OK)
-        return err;
-    *len = reply.body.len;
-    *bytes = malloc(*len + 1);
-    err = *bytes == NULL ? DI_NOMEM : DI_OK;
-    sha256_of(buf_bytes(&reply.body), *len, &sha256);
-    if (err == DI_OK && (!reply.head.has_sha256 || !sha256_equal(&sha256, &reply.head.sha256)))
-        err = DI_MISMATCH;
-    if (err == DI_MISMATCH)
-        warn_bad_sha256(peer, rfc, reply.head.has_sha256);
-    if (err == DI_OK)
-        memcpy(*bytes, buf_bytes(&reply.body), *len);
-    else
-        free(*bytes);
-    reply_fini(&reply);
-    return err;
-}
-
 enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, const char *name,
                                   int64_t deadline_us, struct buf *out)
 {
@@ -411,58 +390,142 @@ enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, co
     return err;
 }
 
-/*
- * Strips the head from the complete HTTP response in b. Returns the status, or 0 if b is not HTTP.
- */
-static uint32_t strip_http_head(struct buf *b)
+/* ---- requests that can share a connection ---------------------------------------------------- */
+
+struct exchange {
+    struct oneshot *owner;
+    const struct addr *peer;
+    int64_t deadline_us;
+    struct client *client; /* an exchange_fn sets this to NULL if it closes the connection */
+    bool is_reusable;
+};
+
+/* Sends requests on x->client, and reads the responses. Must be safe to repeat. */
+typedef enum di_err exchange_fn(struct exchange *x, void *arg);
+
+static enum di_err run_on_connection(struct exchange *x, exchange_fn *run, void *arg)
 {
-    static const struct slice version = {"HTTP/1.1 ", 9};
-    const char *response = buf_bytes(b), *end = memmem(response, b->len, "\r\n\r\n", 4);
-    uint32_t status = 0;
-    if (end == NULL || (size_t)(end - response) < version.n + 3 ||
-        memcmp(response, version.p, version.n - 2) != 0 ||
-        !text_parse_u32((struct slice){response + version.n, 3}, 999, &status))
-        return 0;
-    buf_consume(b, (size_t)(end - response) + 4);
-    return status;
+    x->is_reusable = false;
+    const enum di_err err = run(x, arg);
+    if (x->is_reusable && x->owner->pool != NULL)
+        conn_pool_put(x->owner->pool, x->client);
+    else
+        client_close(x->client);
+    return err;
+}
+
+/* Uses a pooled connection. If there is none, or the peer has closed it, opens a new one. */
+static enum di_err run_exchange(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                                exchange_fn *run, void *arg)
+{
+    struct exchange x = {.owner = a, .peer = peer, .deadline_us = deadline_us};
+    enum di_err err = DI_CLOSED;
+    if (a->pool != NULL)
+        x.client = client_resume(conn_pool_take(a->pool, peer), &a->env, a->waker);
+    if (x.client != NULL) {
+        rtt_record(&a->env.rtt, client_rtt_us(x.client));
+        err = run_on_connection(&x, run, arg);
+    }
+    if (err != DI_CLOSED)
+        return err;
+    err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &x.client);
+    return err == DI_OK ? run_on_connection(&x, run, arg) : err;
+}
+
+static enum di_err exchange_probes(struct exchange *x, void *probe)
+{
+    size_t responses = 0;
+    const enum di_err err = client_probe_documents(x->client, probe, x->deadline_us, &responses);
+    x->is_reusable = err == DI_OK;
+    return err;
+}
+
+enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const struct doc_probe *probe,
+                          int64_t deadline_us)
+{
+    struct doc_probe copy = *probe;
+    if (originals_uses_line_form(a->env.originals, peer))
+        return DI_PROTOCOL;
+    return run_exchange(a, peer, deadline_us, exchange_probes, &copy);
+}
+
+struct document_request {
+    uint32_t rfc;
+    struct buf *text;
+};
+
+static enum di_err verify_document(const struct addr *peer, uint32_t rfc, size_t size_max,
+                                   struct reply *reply)
+{
+    struct sha256 sha256;
+    if (reply->head.encoding != WIRE_IDENTITY) {
+        const enum di_err err = coding_decode_in_place(&reply->body, size_max);
+        if (err != DI_OK)
+            return err == DI_NOMEM ? err : DI_MISMATCH;
+    }
+    sha256_of(buf_bytes(&reply->body), reply->body.len, &sha256);
+    if (reply->head.has_sha256 && sha256_equal(&sha256, &reply->head.sha256))
+        return reply->body.len <= size_max ? DI_OK : DI_MISMATCH;
+    warn_bad_sha256(peer, rfc, reply->head.has_sha256);
+    return DI_MISMATCH;
+}
+
+static enum di_err exchange_document(struct exchange *x, void *arg)
+{
+    const struct document_request *d = arg;
+    struct wire_request request = {
+        .method = WIRE_GET_RFC, .rfc = d->rfc, .keep_alive = x->owner->pool != NULL};
+    struct reply reply;
+
+    if (x->owner->env.tracer.trace == NULL) /* a trace can only show uncompressed bodies */
+        request.accepted_encodings = WIRE_ZSTD;
+    enum di_err err = send_request(x->owner, x->peer, &request, x->deadline_us, &x->client, &reply);
+    if (err != DI_OK)
+        return err;
+    err = verify_document(x->peer, d->rfc, d->text->max, &reply);
+    if (err == DI_OK) {
+        buf_append(d->text, buf_bytes(&reply.body), reply.body.len);
+        err = buf_status(d->text);
+    }
+    x->client = reply_take_client(&reply);
+    x->is_reusable = true;
+    reply_fini(&reply);
+    return err;
+}
+
+enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                 int64_t deadline_us, struct buf *out)
+{
+    return run_exchange(a, peer, deadline_us, exchange_document,
+                        &(struct document_request){rfc, out});
+}
+
+struct pages_request {
+    struct http_page *pages;
+    size_t count;
+};
+
+static enum di_err exchange_pages(struct exchange *x, void *arg)
+{
+    const struct pages_request *r = arg;
+    x->is_reusable =
+        client_get_pages(x->client, &x->owner->env, r->pages, r->count, x->deadline_us);
+    return r->pages[0].err;
+}
+
+enum di_err oneshot_pages(struct oneshot *a, const struct addr *peer, struct http_page *pages,
+                          size_t count, int64_t deadline_us)
+{
+    for (size_t i = 0; i < count; i++)
+        pages[i].err = DI_CLOSED;
+    return run_exchange(a, peer, deadline_us, exchange_pages,
+                        &(struct pages_request){pages, count});
 }
 
 enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
                          int64_t deadline_us, struct buf *out)
 {
-    char host[ADDR_TEXT_SIZE];
-    struct client *c = NULL;
-    struct buf request;
-    addr_format(peer, host);
-    buf_init(&request, WIRE_HEAD_MAX);
-    /* With HTTP/1.0 the response is not chunked, and ends when the connection closes. */
-    buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
-    enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
-    if (err == DI_OK)
-        err = client_send(c, &request, client_extend_deadline(c, deadline_us));
-    while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
-        const char *bytes = NULL;
-        size_t len = 0;
-        err =
-            client_read_some(c, CALL_BUFFER, &bytes, &len, client_extend_deadline(c, deadline_us));
-        if (err == DI_OK)
-            buf_append(out, bytes, len);
-    }
-    client_close(c);
-    buf_fini(&request);
-    if (err != DI_CLOSED)
-        return err;
-    client_env_trace(&a->env, true, peer, buf_bytes(out), out->len, NULL, 0);
-    if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
-        return DI_NOT_FOUND; /* a peer without HTTP support rejected the request */
-    uint32_t status = strip_http_head(out);
-    if (status == 200)
-        return DI_OK;
-    if (status == 404)
-        return DI_NOT_FOUND;
-    if (status == 401 || status == 403)
-        return DI_ACCESS;
-    return reply_status_error(&(struct reply){.head.status = (int)status});
+    return oneshot_pages(a, peer, &(struct http_page){.path = path, .body = out}, 1, deadline_us);
 }
 
 enum di_err oneshot_get_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,

@@ -292,22 +292,22 @@ enum di_err __wrap_oneshot_probe(struct oneshot *a, const struct addr *peer,
 }
 
 enum di_err __wrap_oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                        int64_t deadline_us, char **bytes, size_t *len);
+                                        int64_t deadline_us, struct buf *out);
 enum di_err __wrap_oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                        int64_t deadline_us, char **bytes, size_t *len)
+                                        int64_t deadline_us, struct buf *out)
 {
     (void)a, (void)peer, (void)deadline_us;
     if (rfc >= FIRST_UPDATER) {
         updater_downloads[rfc - FIRST_UPDATER]++;
-        *bytes = updater_text(rfc);
-        *len = strlen(*bytes);
-        return DI_OK;
+        char *text = updater_text(rfc);
+        buf_append_str(out, text);
+        free(text);
+        return buf_status(out);
     }
     if (++other_peer.downloads <= 2)
         return DI_BUSY;
-    *bytes = strdup(TEXT_OF_PEER);
-    *len = strlen(TEXT_OF_PEER);
-    return DI_OK;
+    buf_append_str(out, TEXT_OF_PEER);
+    return buf_status(out);
 }
 
 enum di_err __wrap_oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,

@@ -78,6 +78,8 @@ uint64_t coding_decoded_length(const void *frame, size_t len);
  * exceeds out's limit.
  */
 enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUST_CHECK;
+/* Like coding_decode, but replaces the frame in `body` with its contents, of at most max bytes. */
+enum di_err coding_decode_in_place(struct buf *body, size_t max) DI_MUST_CHECK;
 /* Like coding_decode, but for gzip. The stream must be complete, with no trailing data. */
 enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
 

@@ -16,7 +16,9 @@
 
 struct oneshot;
 struct client;
+struct conn_pool;
 struct doc_probe;
+struct http_page;
 
 #define ONESHOT_VERSION_SIZE 40
 
@@ -45,6 +47,11 @@ void oneshot_set_known_peers(struct oneshot *a, const struct wire_peer_row *rows
  * i < count.
  */
 void oneshot_track_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t count);
+/*
+ * Makes probes and requests for documents and pages share the pool's connections. A request is
+ * repeated once on a new connection if the peer has closed the old one. The pool must outlive `a`.
+ */
+void oneshot_use_pool(struct oneshot *a, struct conn_pool *pool);
 /* Returns the round-trip time measured while connecting. */
 const struct rtt *oneshot_rtt(const struct oneshot *a);
 /* Makes all current and future calls return DI_CANCELLED. Any thread. */
@@ -109,11 +116,12 @@ enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
 enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const struct doc_probe *probe,
                           int64_t deadline_us) DI_MUST_CHECK;
 /*
- * GET RFC: downloads a document; the caller frees *bytes. DI_NOT_FOUND: the peer does not hold it.
- * DI_BUSY: the peer is busy. DI_MISMATCH: the bytes do not have the announced SHA-256.
+ * GET RFC: downloads a document into the empty buffer out. DI_NOT_FOUND: the peer does not hold it.
+ * DI_BUSY: the peer is busy. DI_MISMATCH: the bytes do not have the announced SHA-256, or exceed
+ * the maximum of out.
  */
 enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                 int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
+                                 int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 /* Reads the peer's Companions header field, if it sends one, into the empty buffer out. */
 enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *peer,
                                          int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
@@ -123,12 +131,12 @@ enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *p
  */
 enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, const char *name,
                                   int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
-/*
- * Fetches a path over HTTP into the empty buffer out. DI_NOT_FOUND: 404. DI_ACCESS: 401 or 403.
- * DI_BUSY: 429 or 503. DI_LIMIT: the response exceeds the maximum of out.
- */
+/* Fetches a path over HTTP into the empty buffer out. Errors as for struct http_page. */
 enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
                          int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+/* Fetches several pages in one round trip (http_pages.h). Returns the result of the first. */
+enum di_err oneshot_pages(struct oneshot *a, const struct addr *peer, struct http_page *pages,
+                          size_t count, int64_t deadline_us) DI_MUST_CHECK;
 
 struct oneshot_metric {
     const char *name; /* the metric's name, including its labels */
