@@ -69,6 +69,7 @@ void lookup_free(struct lookup *c)
         return;
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         lookup_close_files(&c->libraries[i]);
+    lookup_release_peers(c);
     remote_peers_free(c->remote);
     free(c->peers);
     free(c);

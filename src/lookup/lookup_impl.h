@@ -33,6 +33,20 @@ struct lookup_library {
     struct number_set unindexed_rfcs; /* texts that are not indexed yet */
 };
 
+/* What the peers can be asked about several RFCs at once. */
+enum lookup_expectation {
+    LOOKUP_EXPECT_TEXT,
+    LOOKUP_EXPECT_INFO,
+    LOOKUP_EXPECT_NOTES,
+    LOOKUP_EXPECT_STANDING,
+    LOOKUP_EXPECTATIONS
+};
+
+struct stored_text {
+    uint32_t rfc;
+    struct buf bytes;
+};
+
 struct lookup {
     struct lookup_config cfg;
     struct lookup_library libraries[LOOKUP_LIBRARIES];
@@ -52,6 +66,11 @@ struct lookup {
     struct wire_peer_row *peers;  /* all listed peers; `remote` has the first PEER_SAMPLE_MAX */
     size_t peer_count, peer_cap;
     struct remote_peers *remote;
+
+    struct number_set expected_rfcs[LOOKUP_EXPECTATIONS]; /* not requested from the peers yet */
+    struct briefs peer_briefs;                            /* received for expected standings */
+    struct stored_text *texts;                            /* downloaded ahead of their use */
+    size_t text_count, text_cap;
 
     struct lookup_gap_flags *gap_flags;        /* collects the gaps of the current result */
     struct lookup_gap_flags ignored_gap_flags; /* used when the caller does not collect gaps */
@@ -109,6 +128,26 @@ void lookup_sample_add(struct lookup_rfc_sample *to, uint32_t rfc);
 /* Adds a warning. Call it only in or after lookup_end_gaps, which drops all earlier warnings. */
 void lookup_warn(struct lookup_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
+/* ---- lookup_expect.c ------------------------------------------------------------------------- */
+
+/* Records that these RFCs will be looked up. Sends nothing. */
+void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_t *rfcs,
+                   size_t count);
+/* Implements LOOKUP_ANNOUNCE. `parts` must include their dependencies. */
+enum di_err lookup_announce(struct lookup *c, unsigned parts, uint32_t rfc) DI_MUST_CHECK;
+/* Closes the connections to the peers, and forgets what was expected or requested ahead. */
+void lookup_release_peers(struct lookup *c);
+/*
+ * If `rfc` is expected, moves it and the next expected RFCs to `out`, at most max in all. Returns
+ * their number.
+ */
+size_t lookup_take_expected(struct lookup *c, enum lookup_expectation what, uint32_t rfc,
+                            uint32_t *out, size_t max);
+/* Writes the path of the page with an RFC's info or notes. */
+void lookup_write_page_path(enum lookup_expectation what, uint32_t rfc, char out[REMOTE_PATH_SIZE]);
+/* Makes the next request for that page include the expected ones. There must be peers. */
+void lookup_plan_pages(struct lookup *c, enum lookup_expectation what, uint32_t rfc);
+
 /* ---- lookup_library.c ----------------------------------------------------------------------- */
 
 bool lookup_has_rfc_index(const struct lookup_library *l);
@@ -153,11 +192,14 @@ enum di_err lookup_read_local_text(struct lookup *c, enum lookup_library_id firs
 /* Downloads a text into memory. Errors as for text_err in struct lookup_rfc. */
 enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /*
- * Downloads the texts in parallel, and does not wait for busy peers. out[i] is empty if text i did
- * not arrive.
+ * Downloads optional texts in parallel for lookup_fetch_text, and does not wait for busy peers.
+ * Adds those that are unavailable to `missing`.
  */
-enum di_err lookup_fetch_texts(struct lookup *c, const struct rfc_relatives *rfcs, struct buf *out)
-    DI_MUST_CHECK;
+enum di_err lookup_prefetch_texts(struct lookup *c, const struct rfc_relatives *rfcs,
+                                  struct rfc_relatives *missing) DI_MUST_CHECK;
+/* Would the text have to be downloaded, and could it share a batch with others? */
+bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc);
+void lookup_drop_texts(struct lookup *c);
 /*
  * Downloads a text, trying one holder after another until the deadline. All offers must be for the
  * same RFC. If they differ, the edition is chosen as for a download (rfc/metadata/verdict.h). The
@@ -180,6 +222,9 @@ enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
  */
 enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_longer,
                               struct rfc_notes *out) DI_MUST_CHECK;
+/* Like lookup_find_notes, but may leave out everything except the year and the replacements. */
+enum di_err lookup_find_standing(struct lookup *c, uint32_t rfc, struct rfc_notes *out)
+    DI_MUST_CHECK;
 enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
     DI_MUST_CHECK;
 /*

@@ -1,6 +1,7 @@
 /* Assembles one RFC: text, metadata, errata and findings. Runs on the calling thread. */
 #include "lookup_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 
 #include <stdlib.h>
@@ -96,6 +97,15 @@ static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
     return err;
 }
 
+static enum di_err add_brief_notes(struct lookup *c, struct lookup_rfc *doc)
+{
+    if (doc->loaded_parts & LOOKUP_NOTES)
+        return DI_OK;
+    const enum di_err err = lookup_find_standing(c, doc->rfc, &doc->notes);
+    lookup_record_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
+    return err;
+}
+
 static void add_relatives(struct number_set *to, const struct rfc_relatives *more)
 {
     for (size_t i = 0; i < more->count; i++)
@@ -145,9 +155,7 @@ static enum di_err add_erratum_places(struct lookup *c, struct lookup_rfc *doc)
 
 struct later_texts {
     struct lookup *lookup;
-    struct rfc_relatives missing_updaters; /* updating RFCs that are not held locally; optional */
-    /* The downloaded texts of missing_updaters; empty after a failure. */
-    struct buf texts[RFC_RELATIVES_MAX];
+    struct rfc_relatives missing_updaters; /* optional texts that could not be downloaded */
 };
 
 /*
@@ -156,43 +164,39 @@ struct later_texts {
  */
 static enum di_err download_updating_rfcs(struct later_texts *f, const struct rfc_notes *notes)
 {
+    struct rfc_relatives wanted = {0};
+    struct buf text;
+    buf_init(&text, LOOKUP_BORROW_MAX);
     for (size_t i = 0; i < notes->updated_by.count; i++) {
         const uint32_t rfc = notes->updated_by.rfcs[i];
-        struct buf *text = &f->texts[f->missing_updaters.count];
-        buf_init(text, LOOKUP_BORROW_MAX);
         if (!rfc_relatives_has(&notes->current_replacements, rfc) &&
-            lookup_read_local_text(f->lookup, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
-            f->missing_updaters.rfcs[f->missing_updaters.count++] = rfc;
-        else
-            buf_fini(text);
+            lookup_read_local_text(f->lookup, LOOKUP_FIRST, CARDS_ALL, rfc, &text) != DI_OK)
+            wanted.rfcs[wanted.count++] = rfc;
     }
-    return lookup_fetch_texts(f->lookup, &f->missing_updaters, f->texts);
+    buf_fini(&text);
+    return lookup_prefetch_texts(f->lookup, &wanted, &f->missing_updaters);
+}
+
+static void expect_later_texts(struct lookup *c, const struct rfc_relatives *later)
+{
+    if (later->count > 1)
+        lookup_expect(c, LOOKUP_EXPECT_TEXT, later->rfcs, later->count);
 }
 
 static enum di_err read_later_text(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
     struct lookup *c = f->lookup;
-    size_t at = 0;
-    while (at < f->missing_updaters.count && f->missing_updaters.rfcs[at] != rfc)
-        at++;
-    const bool is_needed = at == f->missing_updaters.count;
+    const bool is_needed = !rfc_relatives_has(&f->missing_updaters, rfc);
     if (draft_text(rfc) != NULL) {
         buf_append_str(out, draft_text(rfc));
         return buf_status(out);
     }
     enum di_err err = lookup_read_local_text(c, LOOKUP_FIRST, CARDS_ALL, rfc, out);
     const bool is_missing = err == DI_NOT_FOUND || err == DI_IO;
-    const bool is_downloaded = !is_needed && f->texts[at].len > 0;
-    if (is_missing && (is_needed || is_downloaded) &&
-        lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) != NULL) {
+    if (is_missing && is_needed && lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) != NULL) {
         buf_clear(out);
-        if (is_downloaded) {
-            buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
-            err = buf_status(out);
-        } else {
-            err = lookup_fetch_text(c, rfc, out);
-        }
+        err = lookup_fetch_text(c, rfc, out);
     }
     lookup_begin_step(c, NULL);
     if (err != DI_OK && is_needed)
@@ -213,11 +217,11 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
     doc->notes.finding_count = 0;
     if (doc->shown_text == NULL || doc->shown_text->section_count == 0)
         return DI_OK;
+    if (kinds & RFC_FINDING_SUCCESSOR)
+        expect_later_texts(c, &doc->notes.current_replacements);
     enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updating_rfcs(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
         err = rfc_findings_add(&doc->notes, doc->shown_text, kinds, read_later_text, &f);
-    for (size_t i = 0; i < f.missing_updaters.count; i++)
-        buf_fini(&f.texts[i]);
     return err;
 }
 
@@ -234,6 +238,12 @@ static enum di_err add_cached_findings(struct lookup *c, struct lookup_rfc *doc)
 
 static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
 {
+    const struct number_set *direct = &doc->info.related_rfcs[INFO_OBSOLETED_BY];
+    const struct number_set *current = &doc->info.related_rfcs[INFO_CURRENT];
+    lookup_expect(c, LOOKUP_EXPECT_INFO, direct->numbers,
+                  DI_MIN(direct->count, (size_t)INFO_CHANGES_MAX));
+    /* Callers show the titles of these. */
+    lookup_expect(c, LOOKUP_EXPECT_INFO, current->numbers, current->count);
     return lookup_add_changes(c, &doc->info);
 }
 
@@ -270,6 +280,8 @@ static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
     struct rfc_relatives replacers = {0};
     if (doc->shown_text == NULL)
         return DI_OK;
+    expect_later_texts(c, later);
+    lookup_expect(c, LOOKUP_EXPECT_NOTES, later->rfcs, later->count);
     enum di_err err = doc->notes.current_replacements.count > 0
                           ? find_direct_successors(c, doc->rfc, &replacers)
                           : DI_OK;
@@ -309,15 +321,52 @@ static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
 /* ---- the grammar ----------------------------------------------------------------------------- */
 
 /*
+ * Which RFCs a grammar imports from shows only while it is collected. A pass therefore skips the
+ * texts that would have to be downloaded, and the next pass downloads them together.
+ */
+#define GRAMMAR_PASSES 4 /* the last pass skips nothing */
+#define CORE_RULES_RFC 5234
+
+struct grammar_pass {
+    struct lookup *lookup;
+    bool may_skip;
+    struct number_set skipped_rfcs; /* by this pass */
+    struct number_set wanted_rfcs;  /* skipped by an earlier pass */
+    struct number_set failed_rfcs;
+};
+
+static bool should_skip_rfc(struct grammar_pass *p, uint32_t rfc)
+{
+    if (number_set_has(&p->failed_rfcs, rfc))
+        return true;
+    if (!p->may_skip || number_set_has(&p->wanted_rfcs, rfc) ||
+        !lookup_can_prefetch_text(p->lookup, rfc))
+        return false;
+    /* Without the core rules, the pass would look for DIGIT and its like in all cited RFCs. */
+    if (rfc == CORE_RULES_RFC) {
+        lookup_expect(p->lookup, LOOKUP_EXPECT_TEXT, &rfc, 1);
+        lookup_expect(p->lookup, LOOKUP_EXPECT_NOTES, &rfc, 1);
+        (void)number_set_add(&p->wanted_rfcs, rfc);
+        return false;
+    }
+    return number_set_add(&p->skipped_rfcs, rfc);
+}
+
+/*
  * Opens an RFC from which the grammar imports rules. A missing text is not an error: the grammar
  * reports it.
  */
 static enum di_err open_cited_rfc(void *arg, uint32_t rfc, struct rfc_text **text,
                                   struct rfc_notes *notes)
 {
-    struct lookup *c = arg;
+    struct grammar_pass *p = arg;
+    struct lookup *c = p->lookup;
     struct lookup_rfc doc = {.rfc = rfc, .loaded_parts = LOOKUP_NOTES};
+    if (should_skip_rfc(p, rfc))
+        return DI_OK;
     enum di_err err = add_bytes(c, &doc);
+    if (doc.text_err != DI_OK)
+        (void)number_set_add(&p->failed_rfcs, rfc);
     if (err == DI_OK)
         err = add_text(c, &doc);
     if (err == DI_OK && doc.text != NULL)
@@ -330,9 +379,25 @@ static enum di_err open_cited_rfc(void *arg, uint32_t rfc, struct rfc_text **tex
 
 static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
 {
-    if (doc->shown_text == NULL)
-        return DI_OK;
-    return rfc_grammar_make(doc->shown_text, &doc->notes, open_cited_rfc, c, &doc->grammar);
+    const struct rfc_grammar request = doc->grammar;
+    struct grammar_pass p = {.lookup = c};
+    enum di_err err = DI_OK;
+    for (int pass = 1; doc->shown_text != NULL; pass++) {
+        p.may_skip = pass < GRAMMAR_PASSES;
+        err = rfc_grammar_make(doc->shown_text, &doc->notes, open_cited_rfc, &p, &doc->grammar);
+        if (is_fatal(err) || p.skipped_rfcs.count == 0)
+            break;
+        rfc_grammar_fini(&doc->grammar);
+        doc->grammar = request;
+        lookup_expect(c, LOOKUP_EXPECT_TEXT, p.skipped_rfcs.numbers, p.skipped_rfcs.count);
+        lookup_expect(c, LOOKUP_EXPECT_NOTES, p.skipped_rfcs.numbers, p.skipped_rfcs.count);
+        number_set_add_all(&p.wanted_rfcs, &p.skipped_rfcs);
+        number_set_fini(&p.skipped_rfcs);
+    }
+    number_set_fini(&p.skipped_rfcs);
+    number_set_fini(&p.wanted_rfcs);
+    number_set_fini(&p.failed_rfcs);
+    return err;
 }
 
 /* ---- running the steps ----------------------------------------------------------------------- */
@@ -350,6 +415,7 @@ static const struct part_step {
     {LOOKUP_CITERS, LOOKUP_INFO, add_citers, NULL},
     {LOOKUP_ABSENCE, 0, add_absence, NULL},
     {LOOKUP_NOTES, 0, add_notes, add_draft_notes},
+    {LOOKUP_STANDING, 0, add_brief_notes, add_draft_notes},
     {LOOKUP_INFO | LOOKUP_CONTENTS, 0, add_standing, NULL},
     {LOOKUP_PLACES, LOOKUP_NOTES, add_erratum_places, add_erratum_places},
     {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
@@ -367,14 +433,18 @@ enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc
     for (const struct part_step *s = steps; s < steps + STEP_COUNT; s++)
         if (parts & s->parts)
             parts |= s->required_parts;
+    if (parts & LOOKUP_ANNOUNCE)
+        return lookup_announce(c, parts, doc->rfc);
     parts &= ~doc->loaded_parts;
-    doc->loaded_parts |= parts;
+    doc->loaded_parts |= parts & ~(unsigned)LOOKUP_THEN_IDLE;
     lookup_begin_gaps(c, &doc->gaps);
     for (const struct part_step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
         step_fn *add = is_draft ? s->add_for_draft : s->add;
         if ((parts & s->parts) != 0 && add != NULL)
             err = add(c, doc);
     }
+    if (parts & LOOKUP_THEN_IDLE)
+        lookup_release_peers(c);
     doc->info.is_unchecked |=
         !is_draft && doc->shown_text != NULL && !cards_is_in_signed_list(doc->rfc);
     return lookup_end_gaps(c, &doc->gaps, err);

@@ -4,7 +4,9 @@
  */
 #include "lookup_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/doc_probe.h"
 
@@ -12,15 +14,17 @@
 
 #define BUSY_RETRY_US (30 * CLOCK_US_PER_S) /* how long to keep retrying a busy holder */
 #define RETRY_NAPS 10
-#define PARALLEL_TEXTS 16
+#define PARALLEL_TEXTS 8
+#define BATCH_TEXTS 64                        /* expected texts that are downloaded together */
+#define STORED_BYTES_MAX ((uint64_t)32 << 20) /* total size of the texts downloaded ahead */
 
 struct text_request {
     struct lookup_round round;
     struct lookup *lookup;
     const uint32_t *rfcs;
     size_t rfc_count;
-    /* The texts are optional, so timeouts start immediately and busy peers are skipped. */
-    bool is_optional;
+    bool is_batch;    /* the texts are downloaded ahead of their use, so busy peers are skipped */
+    bool is_optional; /* timeouts start immediately */
     int64_t retry_until_us;
     /* The offers, indexed by [RFC index * peer_count + peer index]. A row with rfc 0 is empty. */
     struct wire_index_row *offers;
@@ -36,7 +40,7 @@ struct text_request {
 
 static bool wait_to_retry(const struct text_request *l, enum di_err err)
 {
-    if (err != DI_BUSY || l->is_optional || clock_mono_us() > l->retry_until_us)
+    if (err != DI_BUSY || l->is_batch || clock_mono_us() > l->retry_until_us)
         return false;
     for (int i = 0; i < RETRY_NAPS; i++)
         clock_retry_sleep();
@@ -183,51 +187,156 @@ static enum di_err fetch_from_peers(struct text_request *l)
     return err == DI_OK ? l->text_errs[0] : err;
 }
 
+/* ---- downloading ahead ----------------------------------------------------------------------- */
+
+void lookup_drop_texts(struct lookup *c)
+{
+    while (c->text_count > 0)
+        buf_fini(&c->texts[--c->text_count].bytes);
+    free(c->texts);
+    c->texts = NULL;
+    c->text_cap = 0;
+}
+
+static const struct buf *find_stored_text(const struct lookup *c, uint32_t rfc)
+{
+    for (size_t i = 0; i < c->text_count; i++)
+        if (c->texts[i].rfc == rfc)
+            return &c->texts[i].bytes;
+    return NULL;
+}
+
+/* Shortens the batch to STORED_BYTES_MAX, and drops the stored texts if it needs their room. */
+static void make_room(struct text_request *l)
+{
+    struct lookup *c = l->lookup;
+    uint64_t total = 0;
+    for (size_t i = 0; i < l->rfc_count; i++) {
+        uint64_t size = 0;
+        for (size_t k = 0; k < l->offer_counts[i]; k++)
+            size = DI_MAX(size, l->offers[i * c->peer_count + k].size_bytes);
+        size = DI_MIN(size, LOOKUP_BORROW_MAX);
+        if (total + size > STORED_BYTES_MAX)
+            l->rfc_count = i;
+        else
+            total += size;
+    }
+    for (size_t i = 0; i < c->text_count; i++)
+        total += c->texts[i].bytes.len;
+    if (total > STORED_BYTES_MAX)
+        lookup_drop_texts(c);
+}
+
+static void download_text_stripe(void *arg, size_t first)
+{
+    struct text_request *l = arg;
+    enum di_err err = DI_OK;
+    if (l->is_optional)
+        fanout_mark_enough(&l->round.fanout);
+    for (size_t i = first; i < l->rfc_count; i += PARALLEL_TEXTS) {
+        /* Wait for a stalled holder only once. Optional texts have a common deadline instead. */
+        if (err != DI_TIMEOUT || l->is_optional)
+            err = remote_text_fetch(l->round.client, l->offers + i * l->lookup->peer_count,
+                                    l->offer_counts[i],
+                                    clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
+        l->text_errs[i] = err;
+    }
+}
+
+/* Downloads and stores the first texts of l, and sets l->rfc_count to the number that it tried. */
+static enum di_err download_batch(struct text_request *l)
+{
+    struct lookup *c = l->lookup;
+    struct buf texts[RFC_RELATIVES_MAX];
+    l->is_batch = true;
+    l->texts = texts;
+    for (size_t i = 0; i < l->rfc_count; i++) {
+        buf_init(&texts[i], LOOKUP_BORROW_MAX);
+        l->text_errs[i] = DI_NOT_FOUND;
+    }
+    enum di_err err = find_offers(l);
+    if (err == DI_OK) {
+        make_room(l);
+        lookup_begin_step(c, "waiting for peers to send the RFCs");
+        l->round.fanout = (struct fanout){.count = DI_MIN(l->rfc_count, (size_t)PARALLEL_TEXTS),
+                                          .query = download_text_stripe,
+                                          .urgency = URGENCY_CORRECTNESS};
+        err = lookup_run_round(c, &l->round);
+    }
+    for (size_t i = 0; i < l->rfc_count; i++)
+        if (l->text_errs[i] == DI_OK && ARRAY_ROOM(c->texts, c->text_count, c->text_cap))
+            c->texts[c->text_count++] = (struct stored_text){l->rfcs[i], texts[i]};
+        else
+            buf_fini(&texts[i]);
+    l->texts = NULL;
+    free(l->peer_errs);
+    free(l->offers);
+    return err;
+}
+
+enum di_err lookup_prefetch_texts(struct lookup *c, const struct rfc_relatives *rfcs,
+                                  struct rfc_relatives *missing)
+{
+    struct text_request l = {
+        .lookup = c, .rfcs = rfcs->rfcs, .rfc_count = rfcs->count, .is_optional = true};
+    if (l.rfc_count == 0 || !c->cfg.may_fetch_text ||
+        lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) == NULL) {
+        *missing = *rfcs;
+        return DI_OK;
+    }
+    const enum di_err err = download_batch(&l);
+    for (size_t i = 0; i < l.rfc_count; i++) {
+        if (l.text_errs[i] != DI_OK)
+            missing->rfcs[missing->count++] = l.rfcs[i];
+        if (l.text_errs[i] != DI_OK && l.text_errs[i] != DI_NOT_FOUND)
+            lookup_sample_add(&c->gap_flags->uncompared_rfcs, l.rfcs[i]);
+    }
+    return err;
+}
+
+bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc)
+{
+    for (const struct lookup_library *l = c->libraries; l <= c->libraries + LOOKUP_SECOND; l++)
+        if (l->sources.cards != NULL && cards_has_text(l->sources.cards, rfc))
+            return false;
+    return c->cfg.may_fetch_text && c->cfg.list_offers == NULL && find_stored_text(c, rfc) == NULL;
+}
+
+/* If `rfc` is expected, downloads it together with the next expected texts. */
+static enum di_err download_expected(struct lookup *c, uint32_t rfc)
+{
+    uint32_t rfcs[BATCH_TEXTS];
+    const size_t taken = lookup_take_expected(c, LOOKUP_EXPECT_TEXT, rfc, rfcs, BATCH_TEXTS);
+    size_t count = 0;
+    for (size_t i = 0; i < taken; i++)
+        if (lookup_can_prefetch_text(c, rfcs[i]))
+            rfcs[count++] = rfcs[i];
+    if (count == 0)
+        return DI_OK;
+    struct text_request l = {.lookup = c, .rfcs = rfcs, .rfc_count = count};
+    const enum di_err err = download_batch(&l);
+    lookup_expect(c, LOOKUP_EXPECT_TEXT, rfcs + l.rfc_count, count - l.rfc_count);
+    return err;
+}
+
+/* A text that has failed in a batch is requested again on its own, with longer timeouts. */
 enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out)
 {
     struct text_request l = {.lookup = c, .rfcs = &rfc, .rfc_count = 1, .texts = out};
     enum di_err err = DI_NOT_FOUND;
     const bool has_peers =
         c->cfg.may_fetch_text && lookup_get_peers(c, LOOKUP_PEERS_REQUIRED) != NULL;
+    if (has_peers && find_stored_text(c, rfc) == NULL && download_expected(c, rfc) == DI_CANCELLED)
+        return DI_CANCELLED;
+    const struct buf *stored = find_stored_text(c, rfc);
+    if (stored != NULL) {
+        buf_append(out, buf_bytes(stored), stored->len);
+        return buf_status(out);
+    }
     if (c->cfg.may_fetch_text && c->cfg.list_offers != NULL)
         err = fetch_offered(&l);
     else if (has_peers)
         err = fetch_from_peers(&l);
-    free(l.peer_errs);
-    free(l.offers);
-    return err;
-}
-
-static void download_text_stripe(void *arg, size_t first)
-{
-    struct text_request *l = arg;
-    fanout_mark_enough(&l->round.fanout);
-    for (size_t i = first; i < l->rfc_count; i += PARALLEL_TEXTS)
-        l->text_errs[i] = remote_text_fetch(
-            l->round.client, l->offers + i * l->lookup->peer_count, l->offer_counts[i],
-            clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
-}
-
-enum di_err lookup_fetch_texts(struct lookup *c, const struct rfc_relatives *rfcs, struct buf *out)
-{
-    struct text_request l = {.lookup = c,
-                             .rfcs = rfcs->rfcs,
-                             .rfc_count = rfcs->count,
-                             .is_optional = true,
-                             .texts = out};
-    for (size_t i = 0; i < l.rfc_count; i++)
-        buf_clear(&out[i]);
-    if (l.rfc_count == 0 || !c->cfg.may_fetch_text ||
-        lookup_get_peers(c, LOOKUP_PEERS_OPTIONAL) == NULL)
-        return DI_OK;
-    enum di_err err = find_offers(&l);
-    l.round.fanout = (struct fanout){
-        .count = PARALLEL_TEXTS, .query = download_text_stripe, .urgency = URGENCY_CORRECTNESS};
-    if (err == DI_OK)
-        err = lookup_run_round(c, &l.round);
-    for (size_t i = 0; i < l.rfc_count; i++)
-        if (l.text_errs[i] != DI_OK && l.text_errs[i] != DI_NOT_FOUND)
-            lookup_sample_add(&c->gap_flags->uncompared_rfcs, l.rfcs[i]);
     free(l.peer_errs);
     free(l.offers);
     return err;

@@ -6,7 +6,6 @@
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNCLASSIFIED] = INFO_UNDIVIDED,
@@ -173,7 +172,7 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
     struct remote_peers *o = s->peers;
     struct number_set held = {0};
     uint32_t rfc = info->card.rfc;
-    char path[32];
+    char path[REMOTE_PATH_SIZE];
     const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
     const size_t local_items = count_known_items(info);
     /*
@@ -184,7 +183,7 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
         cards_list_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the local copy is unusable, so ask its other holders */
-    (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
+    lookup_write_page_path(LOOKUP_EXPECT_INFO, rfc, path);
     const bool has_local_result =
         info->card.title[0] != '\0' && (s->skips_text || !s->is_index_partial);
     remote_peers_query_needed(o, &held, has_local_result, slice_of(path));

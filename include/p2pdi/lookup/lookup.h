@@ -122,10 +122,20 @@ enum lookup_part {
     LOOKUP_SUCCESSORS = 1 << 8,
     LOOKUP_UPDATES = 1 << 9,
     LOOKUP_CACHED_FINDINGS = 1 << 10, /* the findings that this peer has stored; reads no text */
-    LOOKUP_CHANGES = 1 << 11, /* info.changes, from the section titles of the RFC's successors */
-    LOOKUP_DIFF = 1 << 12,    /* the comparison in diff_request; reads the later RFCs */
-    LOOKUP_GRAMMAR = 1 << 13, /* the ABNF rules; reads the RFCs that they are imported from */
-    LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES
+    LOOKUP_CHANGES = 1 << 11,  /* info.changes, from the section titles of the RFC's successors */
+    LOOKUP_DIFF = 1 << 12,     /* the comparison in diff_request; reads the later RFCs */
+    LOOKUP_GRAMMAR = 1 << 13,  /* the ABNF rules; reads the RFCs that they are imported from */
+    LOOKUP_STANDING = 1 << 14, /* in `notes`, at least the year and the current replacements */
+    LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES,
+
+    /*
+     * Only announces a later call for the same parts, and leaves the struct lookup_rfc unchanged.
+     * Once an announced RFC needs the peers, the same requests cover a batch of the others. To
+     * announce LOOKUP_SUCCESSORS, the standing is looked up, so announce that for all RFCs first.
+     */
+    LOOKUP_ANNOUNCE = 1 << 15,
+    /* The caller will wait for the user: close all connections, and forget the peers' responses. */
+    LOOKUP_THEN_IDLE = 1 << 16
 };
 
 /* Whether the signed list allows an RFC; set when its text could not be fetched. */

@@ -18,6 +18,8 @@
 #include <string.h>
 
 #define BASELINE_MAX ((size_t)64 << 20)
+/* The parts of an RFC that are needed to check a citation of a section. */
+#define SECTION_PARTS (LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS)
 
 struct citation_entry {
     struct rfc_citation citation;
@@ -259,9 +261,8 @@ static enum di_err check_rfc(struct lookup_session *session, struct check_state 
     for (const struct citation_entry *x = first; x < end; x++)
         needs_text |= x->citation.anchor[0] != '\0';
 
-    enum di_err err = lookup_open(
-        session->lookup,
-        needs_text ? LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS : LOOKUP_NOTES, doc);
+    enum di_err err =
+        lookup_open(session->lookup, needs_text ? SECTION_PARTS : LOOKUP_STANDING, doc);
 
     if (err == DI_OK && doc->notes.year == 0) {
         err = lookup_open(session->lookup, LOOKUP_ABSENCE, doc);
@@ -338,12 +339,35 @@ static void report_unknown_rfcs(struct lookup_session *session, struct check_sta
     }
 }
 
+/* Announces what check_rfc will look up, so that peers are asked about many RFCs at once. */
+static enum di_err announce_rfcs(struct lookup *lookup, const struct check_state *c)
+{
+    const struct citation_entry *end = c->citations + c->citation_count;
+    struct lookup_rfc doc = {0};
+    enum di_err err = DI_OK;
+
+    for (const struct citation_entry *x = c->citations; x < end && err == DI_OK; x++) {
+        doc.rfc = x->citation.rfc;
+        err = lookup_open(lookup, LOOKUP_STANDING | LOOKUP_ANNOUNCE, &doc);
+    }
+    doc.rfc = 0;
+    for (const struct citation_entry *x = c->citations; x < end && err == DI_OK; x++) {
+        if (x->citation.anchor[0] != '\0' && x->citation.rfc != doc.rfc) {
+            doc.rfc = x->citation.rfc;
+            err = lookup_open(lookup, SECTION_PARTS | LOOKUP_ANNOUNCE, &doc);
+        }
+    }
+    return err;
+}
+
 static enum di_err check_all_citations(struct lookup_session *session, void *arg)
 {
     struct check_state *c = arg;
-    enum di_err err = DI_OK;
 
     qsort(c->citations, c->citation_count, sizeof(*c->citations), compare_by_rfc);
+
+    enum di_err err = announce_rfcs(session->lookup, c);
+
     for (size_t i = 0, end = 0;
          i < c->citation_count && err == DI_OK && c->exit_code != CLI_EXIT_RS; i = end) {
         while (end < c->citation_count &&
