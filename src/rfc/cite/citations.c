@@ -13,6 +13,8 @@
 
 #define CONTEXT_BYTES 160 /* how far to search for a citation's section, title or URL start */
 #define SECTIONS_MAX 8
+#define RANGE_MAX 20 /* RFCs; a larger number after a dash is probably a year */
+#define DASHES "--|-|\\-|\xe2\x80\x93"
 #define SECTION_WORDS                                                                              \
     "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
     "chapters|chapter|chap.|chap|ch.|ch|\xc2\xa7\xc2\xa7|\xc2\xa7|&sect;"
@@ -86,6 +88,16 @@ static const char *next_list_item(const char *s)
     return n > 0 || has_separator ? skip_space(next + n) : NULL;
 }
 
+/* As next_list_item, but also returns the end of a range such as "4.1-4.3". */
+static const char *next_section_item(const char *end, const char *number)
+{
+    const size_t chapter = strcspn(number, ".") + 1, dash = scan_word(end, DASHES);
+    const bool is_range =
+        dash > 0 && number[chapter - 1] == '.' && strncmp(end + dash, number, chapter) == 0;
+
+    return is_range ? end + dash : next_list_item(end);
+}
+
 /* Parses "section 4.2" or "Appendices A and B". Returns the end of the match, or NULL. */
 static const char *parse_sections(const char *s, struct cited_sections *out)
 {
@@ -100,7 +112,8 @@ static const char *parse_sections(const char *s, struct cited_sections *out)
     const bool is_plural = text_lower(s[word - 1]) == 's' || scan_word(s, "\xc2\xa7\xc2\xa7") > 0;
 
     out->is_certain = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
-    for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_list_item(end)) {
+    for (s = first; s != NULL && out->count < SECTIONS_MAX;
+         s = next_section_item(end, out->numbers[out->count - 1])) {
         char *number = out->numbers[out->count];
         /* Skips a repeated word, as in "section 4 and section 5". */
         const char *again = skip_space(s + scan_word(s, SECTION_WORDS));
@@ -309,6 +322,20 @@ static void report_citation(struct citation_scanner *f, const char *begin, const
     }
 }
 
+/* Reports the rest of "RFC 7230-7235". Returns the end of the range. */
+static const char *report_range(struct citation_scanner *f, const char *end, uint32_t rfc)
+{
+    const char *next = end + scan_word(end, DASHES);
+    uint32_t last = 0;
+    const size_t digits = scan_rfc_number(next, &last);
+
+    if (digits < 3 || is_alnum(next[digits]) || last <= rfc || last - rfc >= RANGE_MAX)
+        return end;
+    while (rfc < last)
+        report_citation(f, next, next + digits, ++rfc, &(struct cited_sections){0});
+    return next + digits;
+}
+
 /*
  * Reports the remaining numbers of "RFCs 793 and 1122" or "RFC 1034/1035". Returns the end of the
  * list.
@@ -328,8 +355,8 @@ static const char *report_further_rfcs(struct citation_scanner *f, const char *e
 
         if (digits < 3 || is_alnum(next[digits]))
             break;
-        end = next + digits;
-        report_citation(f, next, end, rfc, &none);
+        report_citation(f, next, next + digits, rfc, &none);
+        end = report_range(f, next + digits, rfc);
     }
     return end;
 }
@@ -426,7 +453,7 @@ static void parse_citation(struct citation_scanner *f, const char *s)
         return;
     report_citation(f, begin != NULL ? begin : s, end, rfc, &found);
     if (found.count == 0)
-        end = report_further_rfcs(f, end, is_plural);
+        end = report_further_rfcs(f, report_range(f, end, rfc), is_plural);
     f->last_citation_end = end;
 }
 

@@ -14,6 +14,7 @@
 bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
 {
     char upper[RFC_SECTION_SIZE];
+    const bool may_name_item = scan_word(anchor, "section-|appendix-") > 0;
     size_t n;
 
     while ((n = scan_word(anchor, "rfc.|section|appendix|sec|\xc2\xa7|-|.| ")) > 0)
@@ -24,7 +25,12 @@ bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
     for (char *s = upper; *s != '\0'; s++)
         *s = (char)(is_lower(*s) ? *s - 'a' + 'A' : *s);
     n = scan_section(upper, out);
-    return n > 0 && anchor[n + strspn(anchor + n, ".-0123456789")] == '\0';
+
+    /* "section-8.3-8.4" is an item of a paragraph, but "8.3-8.4" and "8.3..8.5" are ranges. */
+    const char *rest = anchor + n, *dot = strchr(rest, '.');
+    const bool is_range = !may_name_item && dot != NULL && strpbrk(dot, "0123456789") != NULL;
+
+    return n > 0 && !is_range && rest[strspn(rest, ".-0123456789")] == '\0';
 }
 
 /* Does the anchor name match the title? Compares only letters and digits, ignoring case. */
