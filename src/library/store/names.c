@@ -188,10 +188,10 @@ static struct slice find_number(struct slice stem, bool *first)
 }
 
 /*
- * Parses a name other than the plain "rfc8609.txt". Sets *words to the name without "RFC", the
- * number and suffixes.
+ * Parses a name other than the plain "rfc8609.txt". Sets *has_words if the name has more than "RFC",
+ * the number and suffixes.
  */
-static bool parse_variant(const char *path, struct doc_name *out, struct slice *words)
+static bool parse_variant(const char *path, struct doc_name *out, bool *has_words)
 {
     struct slice stem = base_name(path);
     enum library_format inner = LIBRARY_TXT;
@@ -207,18 +207,18 @@ static bool parse_variant(const char *path, struct doc_name *out, struct slice *
     if (!parse_number((struct slice){rest.p, digits}, &out->rfc))
         return false;
     bool has_words_before = rest.p != stem.p && !first;
-    /* "rfc.1.txt" may be a second download of rfc.txt. */
-    bool is_dotted = rest.p != stem.p && rest.p[-1] == '.';
+    /* Many projects call their own papers "RFC-0042" or "RFC 42". */
+    bool is_separated = rest.p != stem.p && !isalpha((unsigned char)rest.p[-1]);
     rest = slice_after(rest, digits);
     if (rest.n > 0 && isalnum((unsigned char)rest.p[0])) /* "3com.txt" is not RFC 3 */
         return false;
-    *words = has_words_before ? stem : rest;
+    *has_words = has_words_before || rest.n > 0;
     if (!has_suffix) { /* "rfc8609", as wget saves some URLs */
         out->format = LIBRARY_TXT;
         out->rank = NAME_DOUBTFUL;
         return first && rest.n == 0;
     }
-    if (!first || is_dotted || (rest.n > 0 && !is_copy_suffix(rest)))
+    if (!first || is_separated || (rest.n > 0 && !is_copy_suffix(rest)))
         out->rank = NAME_DOUBTFUL;
     else
         out->rank = again || rest.n > 0 ? NAME_COPY : NAME_VARIANT;
@@ -227,15 +227,15 @@ static bool parse_variant(const char *path, struct doc_name *out, struct slice *
 
 bool name_parse_document(const char *path, struct doc_name *out)
 {
-    struct slice words;
-    return parse_plain(path, out) || parse_variant(path, out, &words);
+    bool has_words = false;
+    return parse_plain(path, out) || parse_variant(path, out, &has_words);
 }
 
-struct slice name_title_words(const char *path)
+bool name_has_words(const char *path)
 {
     struct doc_name name;
-    struct slice words = {NULL, 0};
-    return parse_variant(path, &name, &words) ? words : SLICE("");
+    bool has_words = false;
+    return parse_variant(path, &name, &has_words) && has_words;
 }
 
 uint32_t name_mentioned_rfc(const char *path)

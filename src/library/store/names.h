@@ -14,10 +14,10 @@
  */
 enum name_rank {
     NAME_PLAIN,   /* rfc10.txt in the top-level directory, as written by publishing */
-    NAME_VARIANT, /* RFC and a number, and nothing else: "RFC 10.TXT", "mirror/rfc10.txt" */
+    NAME_VARIANT, /* RFC and a number, and nothing else: "RFC010.TXT", "mirror/rfc10.txt" */
     NAME_COPY,    /* a repeated download: "rfc10 (1).txt", "rfc10.txt.1" */
     /*
-     * Names that need confirmation from the title or the content: "10.txt", "10_Title_words.txt",
+     * Names that the first page must confirm: "RFC-10.txt", "10.txt", "10_Title_words.txt",
      * "rfc10 notes.txt", "rfc10".
      */
     NAME_DOUBTFUL,
@@ -33,8 +33,8 @@ struct doc_name {
 bool name_parse_document(const char *path, struct doc_name *out);
 /* Returns the number that follows "RFC" in any file name, or 0 if there is none. */
 uint32_t name_mentioned_rfc(const char *path);
-/* Returns the file name without "RFC", the number and suffixes; what remains may be the title. */
-struct slice name_title_words(const char *path);
+/* Does the file name contain more than "RFC", the number and suffixes? */
+bool name_has_words(const char *path);
 void name_format_plain(uint32_t rfc, enum library_format f, char out[NAME_PLAIN_SIZE]);
 /* Returns the number of directories between the library and the file. */
 int name_depth(const char *path);

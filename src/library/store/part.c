@@ -58,7 +58,7 @@ enum di_err library_part_reset(struct library_part *p)
     p->is_verified = false;
     p->stored_bytes = 0;
     p->text.title[0] = '\0';
-    p->content_check = (struct content_check){0};
+    p->content_check = (struct content_check){.rfc = p->rfc};
     sha256_start(&p->hash);
     return ftruncate(p->fd, 0) == 0 ? DI_OK : di_err_from_errno(errno);
 }
@@ -106,7 +106,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     if (p == NULL)
         return DI_NOMEM;
     p->lib = lib;
-    p->rfc = rfc;
+    p->rfc = p->content_check.rfc = rfc;
     p->text.sha256 = *edition;
     p->size_bytes = size_bytes;
     p->fd = -1;

@@ -20,7 +20,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct survey_entry *s)
 {
     char bytes[1 << 16];
     struct sha256_stream hash;
-    struct content_check text = {0};
+    struct content_check text = {.rfc = s->file_number};
     struct file_id id;
     const char *from_windows = NULL;
     int fd = -1;

@@ -149,8 +149,8 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
     struct edition_candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
                                         {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
-    verdict_examine_text(both, 2, 0, ours);
-    verdict_examine_text(both, 2, 1, theirs);
+    verdict_examine_rfc(item->file_number, both, 2, 0, ours);
+    verdict_examine_rfc(item->file_number, both, 2, 1, theirs);
     const bool is_ours_listed = listed != NULL && sha256_equal(listed, &item->sha256);
     if (both[1].evidence.flaw == FLAW_CUT ||
         (is_ours_listed && theirs.n < ours.n && memcmp(theirs.p, ours.p, theirs.n) == 0))
@@ -166,7 +166,7 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
  */
 static const char *why_not_an_rfc(const struct update_item *item, struct slice theirs)
 {
-    const char *why = content_check_bytes(theirs);
+    const char *why = content_check_rfc(item->file_number, theirs);
     if (why != NULL || !item->is_requested_from_site)
         return why;
     struct slice rest = user_text_trim(theirs);

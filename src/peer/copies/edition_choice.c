@@ -103,7 +103,8 @@ static bool examine_candidate(struct edition_choice *t, struct peer_env *env,
                                        : texts_fetch(env, parts, t->rfc, c, text);
 
     if (err == DI_OK) {
-        verdict_examine_text(t->candidates, t->candidate_count, which, buf_slice(&text->body));
+        verdict_examine_rfc(t->rfc, t->candidates, t->candidate_count, which,
+                            buf_slice(&text->body));
         return true;
     }
     c->holder_count = 0;

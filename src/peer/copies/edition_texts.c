@@ -46,9 +46,10 @@ bool copies_seems_intact(struct peer_env *env, uint32_t rfc)
         doc != NULL && doc->size_bytes >= 2 && library_file_open(env->library, doc, &file) == DI_OK;
     if (is_open && !library_file_read(file, doc->size_bytes - 2, end, 2))
         end[1] = '\0';
+    const bool is_published = is_open && verdict_is_published_unterminated(rfc, doc->size_bytes);
     library_file_release(file);
     library_doc_unref(doc);
-    return end[0] != '\r' && (end[1] == '\n' || end[1] == '\f');
+    return is_published || (end[0] != '\r' && (end[1] == '\n' || end[1] == '\f'));
 }
 
 static enum di_err receive_text(struct client *conn, const struct edition_candidate *c,

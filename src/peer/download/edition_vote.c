@@ -29,7 +29,7 @@ static char *examine_document(const struct transfer *t, struct edition_candidate
     char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
 
     if (text != NULL && library_part_read(t->part, text) == DI_OK) {
-        verdict_examine_text(all, count, 0, (struct slice){text, len});
+        verdict_examine_rfc(t->request.rfc, all, count, 0, (struct slice){text, len});
     } else {
         all[0].evidence.text_state = TEXT_ENDS_PROPERLY;
         all[0].evidence.needs_rereading = false;

@@ -1,6 +1,7 @@
 /* Recognises files that are clearly not RFCs. Every published RFC passes these checks. Pure. */
 #include "p2pdi/rfc/metadata/content_check.h"
 
+#include "p2pdi/rfc/metadata/first_page.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <ctype.h>
@@ -140,6 +141,23 @@ static size_t count_lines(struct slice s)
     return n;
 }
 
+/*
+ * Does the header belong to another RFC? Generated documents may have any name, since students copy
+ * them to get more files. RFC 6312 was published with "6212" in its header.
+ */
+static bool has_other_number(const struct content_check *t)
+{
+    struct slice head = {t->head, t->head_len};
+    uint32_t number = 0;
+
+    /* A full buffer may end in the middle of the number. */
+    while (t->head_len == sizeof t->head && head.n > 0 && text_is_digit(head.p[head.n - 1]))
+        head.n--;
+    if (t->rfc == 0 || !first_page_is_rfc(head, &number) || number == 0)
+        return false;
+    return number != t->rfc && number < RFC_SAMPLE_FIRST && !(t->rfc == 6312 && number == 6212);
+}
+
 const char *content_check_reject_reason(const struct content_check *t)
 {
     const struct slice head = {t->head, t->head_len};
@@ -168,12 +186,19 @@ const char *content_check_reject_reason(const struct content_check *t)
         return "it is JSON, possibly an error message from a server";
     if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, error_phrases))
         return "it is an error message from a server";
+    if (has_other_number(t))
+        return "its header has a different RFC number; rename the file, or edit its header";
     return NULL;
+}
+
+const char *content_check_rfc(uint32_t rfc, struct slice bytes)
+{
+    struct content_check seen = {.rfc = rfc};
+    content_check_feed(&seen, bytes);
+    return content_check_reject_reason(&seen);
 }
 
 const char *content_check_bytes(struct slice bytes)
 {
-    struct content_check seen = {0};
-    content_check_feed(&seen, bytes);
-    return content_check_reject_reason(&seen);
+    return content_check_rfc(0, bytes);
 }

@@ -53,18 +53,18 @@ has page.log 'href="rfc8608.pdf"' 'href="rfc8607.txt"'
 has_not page.log rfc8612
 
 # What comes later is offered, too.
-save 8621 'new/one/rfc8621.txt'
-# Downloads that went wrong are not offered. A text is offered as its name says, with a warning.
+# Downloads that went wrong are not offered, and neither is an RFC under another number.
 gzip -c b.rfcs/RFC8601.TXT >b.rfcs/rfc8622.txt
 echo '<!doctype html><title>Not found</title>' >b.rfcs/rfc8623.txt
 cp b.rfcs/RFC8601.TXT b.rfcs/rfc8624.txt
-say b 'wait rfcs 10 timeout 60' quit
+save 8621 'new/one/rfc8621.txt'
+say b 'wait rfcs 9 timeout 60' quit
 ended b 0
 # A scan names such files only at the start.
 [[ ${SYSTEM-} == posix ]] ||
-    has b.err 'not sharing rfc8622.txt: it is compressed' 'not sharing rfc8623.txt: it is a web page'
-has b.err 'rfc8624.txt is shared as RFC 8624, but its header says RFC 8601'
-has_not b.err 'rfc8621.txt is shared'
+    has b.err 'not sharing rfc8622.txt: it is compressed' 'not sharing rfc8623.txt: it is a web page' \
+        'not sharing rfc8624.txt: its header has a different RFC number'
+has_not b.err 'not sharing new/one/rfc8621.txt'
 
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
@@ -77,4 +77,4 @@ mv d.rfcs/rfc{6212,6312}.txt
 start_peer d
 offer d 1
 ended d 0
-has_not d.err 'header says'
+has_not d.err 'not sharing'

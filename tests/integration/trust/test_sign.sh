@@ -35,7 +35,7 @@ expect 1 sign sign --with librarian --share lib
 has sign.log 'changed   rfc8601.txt' 'removed   rfc8602.txt' 'added     rfc8604.txt'
 cmp old/SHA256SUMS lib/SHA256SUMS
 sign lib
-sed 's/$/\r/' lib/rfc8603.txt >lib/rfc8605.txt
+document lib 8605 && sed -i 's/$/\r/' lib/rfc8605.txt
 echo '<!DOCTYPE html><html>Not found</html>' >lib/rfc8606.txt
 expect 1 sign sign --with librarian --share lib
 has sign.log 'rfc8605.txt: it has CRLF' 'rfc8606.txt: it is a web page'

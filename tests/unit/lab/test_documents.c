@@ -34,7 +34,7 @@ TEST_WITH(documents_are_the_texts_that_a_peer_would_offer, make_dir, NULL)
 {
     struct documents d;
     char why[512], name[512];
-    help_write_text(dir, "RFC 7.TXT", "seven");
+    help_write_text(dir, "RFC7.TXT", "seven");
     help_write_text(dir, "rfc0099999.txt", "large");
     help_write_text(dir, "rfc8.txt", "");
     help_write_text(dir, "rfc9.pdf", "%PDF-1.4 nine");

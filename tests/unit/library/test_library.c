@@ -68,7 +68,7 @@ TEST_WITH(rfcs_are_listed_under_many_names, make_dirs, NULL)
 {
     help_write_text(dir, "rfc8609.txt", "one");
     help_write_text(dir, "rfc0010.txt", "two");
-    help_write_text(dir, "RFC 11 (1).TXT", "three");
+    help_write_text(dir, "RFC11 (1).TXT", "three");
     help_write_text(dir, "rfc12.pdf", "four");
     help_write_text(dir, "rfc99999999.txt", "five");
     write_rfc("14.txt", 14);
@@ -117,18 +117,22 @@ TEST_WITH(private_files_are_not_listed, make_dirs, NULL)
         {"rfc2618 password.txt", "Request for change 2618"},
         {"2619 letter.txt", "Jane Doe          1 May 2027\nRequest for Comments: 2619\n"},
         {"2024 meeting.txt", "Hi all,\n\nDefinitions of Managed Objects\n\nwho has to go?\n"},
+        {"RFC-0042.txt", "RFC-0042: Pricing\n\nWe double the prices in March.\n"},
+        {"RFC 43.pdf", "%PDF-1.4 whom we buy next"},
+        {"rfc_44.html", "<html>The new office</html>"},
         {"2622.txt", "My comments\n\nNetwork Working Group\nRequest for Comments: 2622\n"},
     };
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
         help_write_text(dir, files[i].name, files[i].text);
     write_rfc("2620.txt", 2621); /* the number of another RFC */
+    write_rfc("rfc2623.txt", 2621);
     write_rfc("2621.pdf", 2621);
     /* There is an RFC of that number, but the file is none. */
     help_write_text(dir, "rfc-index.txt",
                     "2024 Definitions of Managed Objects. A. Author. May 1996. (Format: TXT)\n");
     help_library_open(&h, dir, state_dir);
     assert_int_equal(library_count(h.lib), 0);
-    assert_int_equal(help_event_at(&h, 0).left_out, sizeof files / sizeof files[0] + 2);
+    assert_int_equal(help_event_at(&h, 0).left_out, sizeof files / sizeof files[0] + 3);
     /* The same holds for files that change or come while the library is open. */
     help_write_text(dir, "2024.txt", "2024, changed");
     help_write_text(dir, "2026_diary.txt", "new");
@@ -156,7 +160,7 @@ TEST_WITH(the_index_confirms_a_document_by_its_title, make_dirs, NULL)
 }
 
 /* RFC 768 and others of its time have no heading with a working group. */
-TEST_WITH(the_index_confirms_a_title_in_the_name_or_without_heading, make_dirs, NULL)
+TEST_WITH(the_index_confirms_a_title_without_heading_but_not_in_the_name, make_dirs, NULL)
 {
     static const char text[] = "RFC 768             J. Postel\n\n"
                                "                         User Datagram Protocol\n"
@@ -172,36 +176,48 @@ TEST_WITH(the_index_confirms_a_title_in_the_name_or_without_heading, make_dirs, 
     (void)help_wait_event(&h, HELP_ADDED, 768, 0);
     help_library_close(&h);
     help_write_text(dir, "2024 Definitions-of-Things.pdf", "%PDF");
+    help_write_text(dir, "RFC 2024 Definitions of Things.txt", "my notes on it");
     help_library_open(&h, dir, state_dir);
-    assert_int_equal(library_count(h.lib), 2);
+    assert_int_equal(library_count(h.lib), 1);
     help_library_close(&h);
 }
 
-/* Hash caches of older versions have rows of such files. */
-TEST_WITH(a_cached_file_that_is_not_an_rfc_is_not_listed, make_dirs, NULL)
+/* Adds a row with a wrong hash, as a program that has other rules. */
+static void cache_file(const char *name)
 {
     char path[512], sql[400];
     struct stat st;
     sqlite3 *db = NULL;
-    help_write_text(dir, "2024_payslip.txt", "net pay 1234");
-    help_write_text(dir, "rfc1.txt", "first");
-    help_library_open(&h, dir, state_dir);
-    help_library_close(&h);
-    path_of(path, "2024_payslip.txt");
+    path_of(path, name);
     assert_int_equal(stat(path, &st), 0);
-    (void)snprintf(
-        sql, sizeof sql,
-        "INSERT INTO hash VALUES ('2024_payslip.txt', %ju, %jd, %jd, %jd, zeroblob(32), '')",
-        (uintmax_t)st.st_ino, (intmax_t)st.st_size,
-        (intmax_t)st.st_mtim.tv_sec * 1000000000 + st.st_mtim.tv_nsec,
-        (intmax_t)st.st_ctim.tv_sec * 1000000000 + st.st_ctim.tv_nsec);
+    (void)snprintf(sql, sizeof sql,
+                   "REPLACE INTO hash VALUES ('%s', %ju, %jd, %jd, %jd, zeroblob(32), '');"
+                   "CREATE TABLE IF NOT EXISTS rules_2 (unused)",
+                   name, (uintmax_t)st.st_ino, (intmax_t)st.st_size,
+                   (intmax_t)st.st_mtim.tv_sec * 1000000000 + st.st_mtim.tv_nsec,
+                   (intmax_t)st.st_ctim.tv_sec * 1000000000 + st.st_ctim.tv_nsec);
     (void)snprintf(path, sizeof path, "%s/hashes.db", state_dir);
     assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
     assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
+TEST_WITH(cached_files_that_are_not_rfcs_are_dropped_and_other_hashes_stay, make_dirs, NULL)
+{
+    help_write_text(dir, "2024_payslip.txt", "net pay 1234");
+    help_write_text(dir, "rfc1.txt", "first");
+    write_rfc("rfc2.txt", 3);
+    help_library_open(&h, dir, state_dir);
+    help_library_close(&h);
+    cache_file("2024_payslip.txt");
+    cache_file("rfc1.txt");
+    cache_file("rfc2.txt");
 
     help_library_open(&h, dir, state_dir);
     assert_int_equal(library_count(h.lib), 1);
+    const struct library_doc *doc = library_get(h.lib, 1, LIBRARY_TXT);
+    assert_true(sha256_equal(&doc->sha256, &(struct sha256){{0}}));
+    library_doc_unref(doc);
     help_library_close(&h);
     assert_cached("rfc1.txt");
 }
@@ -213,8 +229,8 @@ TEST_WITH(of_several_files_the_one_with_the_clearest_name_is_listed, make_dirs, 
     write_rfc("10_title.txt", 10);
     help_write_text(dir, "rfc0011.txt", "padded");
     write_rfc("11_title.txt", 11);
-    help_write_text(dir, "RFC 12.txt", "saved");
-    help_write_text(dir, "RFC 12 (1).txt", "saved once more");
+    help_write_text(dir, "RFC12.txt", "saved");
+    help_write_text(dir, "RFC12 (1).txt", "saved once more");
     help_write_text(dir, "13.txt", "private");
     write_rfc("13_title.txt", 13);
     help_library_open(&h, dir, state_dir);
@@ -254,7 +270,7 @@ TEST_WITH(titles_come_from_index_then_head, make_dirs, NULL)
     size_t len = 0;
     char *doc = help_document(5, "Title in the Head", 1, 3000, &len);
     help_write_file(dir, "rfc5.txt", doc, len);
-    help_write_file(dir, "rfc7.txt", doc, len);
+    write_rfc("rfc7.txt", 7);
     help_write_text(dir, "rfc8.txt", "nothing else");
     help_write_text(dir, "rfc9.pdf", "%PDF");
     help_write_text(dir, "rfc-index.txt",

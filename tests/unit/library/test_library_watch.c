@@ -210,7 +210,7 @@ WATCH_TEST(renaming_moves_the_document)
     (void)help_wait_event(&h, HELP_REMOVED, 1, 0);
     rename_file("rfc2.txt", "something-else");
     (void)help_wait_event(&h, HELP_REMOVED, 2, at);
-    rename_file("something-else", "RFC 3.TXT");
+    rename_file("something-else", "RFC3.TXT");
     (void)wait_content(3, "text", 0);
 }
 
@@ -384,6 +384,8 @@ WATCH_TEST(links_and_second_names_of_files_are_noticed)
     (void)snprintf(to, sizeof to, "%s/rfc1.txt", dir);
     assert_int_equal(symlink(from, to), 0);
     (void)help_wait_event(&h, HELP_ADDED, 1, 0);
+    help_write_text(top, "another", "text");
+    (void)snprintf(from, sizeof from, "%s/another", top);
     (void)snprintf(to, sizeof to, "%s/rfc2.txt", dir);
     assert_int_equal(link(from, to), 0);
     (void)help_wait_event(&h, HELP_ADDED, 2, 0);

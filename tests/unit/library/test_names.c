@@ -20,9 +20,9 @@ TEST(names_are_read_as_people_write_them)
         {"rfc0010.xml", 10, LIBRARY_XML, NAME_VARIANT},
         {"rfc00000000000000000012.html", 12, LIBRARY_HTML, NAME_VARIANT},
         {"RFC8609.TXT", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"RFC 8609.TXT", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"Rfc-8609.Txt", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"rfc_8609 .txt", 8609, LIBRARY_TXT, NAME_VARIANT},
+        {"RFC 8609.TXT", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"Rfc-8609.Txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"rfc_8609 .txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"rfc8609 (1).txt", 8609, LIBRARY_TXT, NAME_COPY},
         {"rfc8609(12).txt", 8609, LIBRARY_TXT, NAME_COPY},
 
@@ -39,9 +39,9 @@ TEST(names_are_read_as_people_write_them)
         {"RFC8609.TXT;1", 8609, LIBRARY_TXT, NAME_COPY},
         {"rfc8609.txt.txt", 8609, LIBRARY_TXT, NAME_VARIANT},
         {"rfc8609.text", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"RFC%208609.txt", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"RFC+8609.txt", 8609, LIBRARY_TXT, NAME_VARIANT},
-        {"RFC\u00a08609.txt", 8609, LIBRARY_TXT, NAME_VARIANT},
+        {"RFC%208609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"RFC+8609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"RFC\u00a08609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"rfc.8609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"rfc8609", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"rfc8609.1", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
@@ -77,19 +77,13 @@ TEST(names_are_read_as_people_write_them)
     }
 }
 
-TEST(words_besides_the_number_may_be_a_title)
+TEST(words_besides_the_number_are_noticed)
 {
-    static const char *const names[][2] = {
-        {"8609_CCNx_Messages.txt", "_CCNx_Messages"},
-        {"2024/RFC 8609 - CCNx.txt.pdf", " - CCNx"},
-        {"notes on rfc8609.txt", "notes on rfc8609"},
-        {"rfc8609.txt", ""},
-        {"notes.txt", ""},
-    };
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (!slice_equal(name_title_words(names[i][0]), slice_of(names[i][1])))
-            fail_msg("of '%s'", names[i][0]);
-    }
+    assert_true(name_has_words("8609_CCNx_Messages.txt"));
+    assert_true(name_has_words("2024/RFC 8609 - CCNx.txt.pdf"));
+    assert_true(name_has_words("notes on rfc8609.txt"));
+    assert_false(name_has_words("RFC 8609.txt"));
+    assert_false(name_has_words("notes.txt"));
 }
 
 TEST(other_names_are_refused)

@@ -238,7 +238,7 @@ PUBLISH_TEST(a_document_that_cannot_be_stored_is_removed_again)
 PUBLISH_TEST(after_a_failure_the_replaced_document_is_listed_again)
 {
     struct help_waiter told;
-    help_write_text(dir, "RFC 5.txt", "titled");
+    help_write_text(dir, "RFC5.txt", "titled");
     (void)help_wait_event(&h, HELP_ADDED, 5, 0);
     publish_slowly(&told);
     help_assert_listed(&h, 5, "five");
@@ -259,7 +259,7 @@ PUBLISH_TEST(a_scan_keeps_documents_that_are_being_published)
      */
     help_write_text(dir, "rfc6.txt", "six");
     size_t at = help_wait_event(&h, HELP_ADDED, 6, 0);
-    help_write_text(dir, "RFC 6.txt", "titled");
+    help_write_text(dir, "RFC6.txt", "titled");
     help_write_text(dir, "rfc7.txt", "seven");
     (void)help_wait_event(&h, HELP_ADDED, 7, 0); /* then the file before it was noticed, too */
     char path[512];
@@ -275,11 +275,11 @@ PUBLISH_TEST(a_scan_keeps_documents_that_are_being_published)
 
 PUBLISH_TEST(a_published_file_wins_over_another_name)
 {
-    help_write_text(dir, "RFC 5.txt", "titled");
+    help_write_text(dir, "RFC5.txt", "titled");
     (void)help_wait_event(&h, HELP_ADDED, 5, 0);
     assert_int_equal(help_publish(h.lib, 5, "published", 9, ""), DI_OK);
     help_assert_listed(&h, 5, "published");
-    assert_true(help_exists(dir, "RFC 5.txt"));
+    assert_true(help_exists(dir, "RFC5.txt"));
     help_library_close(&h);
     help_library_open(&h, dir, state_dir);
     help_assert_listed(&h, 5, "published"); /* the same after a restart */

@@ -245,7 +245,7 @@ static void play_get(struct edition_candidate *all)
 {
     for (size_t downloads = 1;; downloads++) {
         require(downloads <= edition_count * edition_count + 1, "the downloads do not end");
-        verdict_examine_text(all, edition_count, 0, buf_slice(&find(&all[0])->text));
+        verdict_examine_rfc(1, all, edition_count, 0, buf_slice(&find(&all[0])->text));
         const size_t chosen = verdict_choose(all, edition_count);
         if (chosen == 0)
             break;

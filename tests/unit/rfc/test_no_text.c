@@ -78,3 +78,30 @@ TEST(odd_texts_pass)
     assert_null(why("This one is only on paper.\n", 0, ""));
     assert_null(why("Request for Comments: 1\n\nThe Status Not Found\n\nA short text.\n", 0, ""));
 }
+
+#define HEADER(number) "\n\nNetwork Working Group\nRequest for Comments: " number "\n\n   A Title\n"
+#define LONG_LINE "Obsoletes: 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17.\n"
+
+TEST(a_header_must_not_have_the_number_of_another_rfc)
+{
+    static const struct {
+        const char *text;
+        uint32_t rfc;
+        bool is_accepted;
+    } cases[] = {
+        {HEADER("5001"), 5001, true},
+        {HEADER("5002"), 5001, false},
+        {HEADER("5002"), 90001, false},
+        {HEADER("90001"), 1, true},   /* a copy of a sample */
+        {HEADER("6212"), 6312, true}, /* as it was published */
+        {HEADER("6212"), 6313, false},
+        {"A student's first document\n", 1, true},
+        /* The buffer of the check ends within the number. */
+        {"Network Working Group\n" LONG_LINE LONG_LINE LONG_LINE "Request for Comments: 5001\n",
+         5001, true},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        if ((content_check_rfc(cases[i].rfc, slice_of(cases[i].text)) == NULL) !=
+            cases[i].is_accepted)
+            fail_msg("case %zu", i);
+}
